@@ -54,6 +54,30 @@ internal static class LogRecovery
         Finish(log, recoveryPoint, next, nowMs);
     }
 
+    /// <summary>
+    /// Writes the segments of a log that is not opened again, from that of its recovery point on, and flushes them. Their content and
+    /// their times stay the same. Blocking.
+    /// </summary>
+    public static void RewriteClosed(IFileSystem files, string folder, long recoveryPoint)
+    {
+        foreach (string name in files.ListFiles(folder).OrderDescending(StringComparer.Ordinal))
+        {
+            if (!SegmentNames.TryParse(name, out long offset, out ReadOnlySpan<char> suffix) || !suffix.SequenceEqual(SegmentNames.Log))
+                continue;
+            string path = Path.Join(folder, name);
+            DateTimeOffset modified = files.LastModified(path);
+            using (IFile file = files.Open(path, FileOpen.ReadWrite))
+            {
+                Rewrite(file, 0, (int)Math.Min(file.Length, int.MaxValue));
+                file.Flush();
+            }
+
+            files.SetLastModified(path, modified);
+            if (offset <= recoveryPoint)
+                return;
+        }
+    }
+
     // A segment starts where the previous one ends. Without a flush, the end of one segment may be lost while the start of the next one is
     // kept; continuing after the gap
     // would leave a producer's batches without earlier ones. Segments that Kafka left after a crash may have gaps from cleaning, and
@@ -143,7 +167,7 @@ internal static class LogRecovery
             }
 
             if (log.Directory.HasFailedBefore)
-                Rewrite(file, position, valid);
+                Rewrite(file.File, position, valid);
             segment.Opened(valid, durable: false);
             return valid == size || isSplit;
         }
@@ -169,15 +193,15 @@ internal static class LogRecovery
     }
 
     // See FailedFlushFile: only pages that are written again reach the disk with the next flush.
-    private static void Rewrite(OpenFile file, int from, int to)
+    private static void Rewrite(IFile file, int from, int to)
     {
         byte[] window = new byte[Math.Min(Limits.ScanWindowBytes, to - from)];
         while (from < to)
         {
             int read = file.Read(from, window.AsSpan(0, Math.Min(window.Length, to - from)));
             if (read == 0)
-                throw new EndOfStreamException($"{file.File} ends at byte {from}, but had {to} bytes before");
-            file.File.Write(from, window.AsSpan(0, read));
+                throw new EndOfStreamException($"{file} ends at byte {from}, but had {to} bytes before");
+            file.Write(from, window.AsSpan(0, read));
             from += read;
         }
     }

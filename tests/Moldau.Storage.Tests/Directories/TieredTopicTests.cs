@@ -180,12 +180,51 @@ public sealed class TieredTopicTests
         Assert.Equal(-1, next.Logs.PreviousBrokerEpoch);
     }
 
+    /// <summary>The run that removes the marker of the failed flush ends before it has the metadata.</summary>
+    [Theory]
+    [InlineData(false, 1)]
+    [InlineData(false, 2)]
+    [InlineData(false, 3)]
+    [InlineData(false, 4)]
+    [InlineData(true, 1)]
+    [InlineData(true, 2)]
+    [InlineData(true, 3)]
+    [InlineData(true, 4)]
+    public async Task Data_of_a_failed_flush_is_written_again_in_a_log_that_stays_closed(bool isCopy, ulong seed)
+    {
+        SimulatedDisk disk = await FillAsync(new SimulatedDisk(seed), []);
+        disk.DeleteDirectory("/data/__cluster_metadata-0");
+        await using (TestStore failing = await TestStore.Open(disk, "/data"))
+        {
+            disk.Faults.FailFlush(pathContains: ".log");
+            Append(failing["tiered", 0], failing);
+            Assert.True(failing.Logs.Directories[0].IsOffline);
+        }
+
+        string copy = $"/data/{FolderNames.Future(Tiered, 7)}";
+        if (isCopy)
+            disk.Rename("/data/tiered-0", copy);
+        await using (TestStore waiting = await TestStore.Open(disk, "/data", waitsForMetadata: true))
+            Assert.Null(waiting.Logs.Find(Tiered));
+        if (isCopy)
+            disk.Rename(copy, "/data/tiered-0");
+        disk.FlushDirectory("/data");
+        await using (TestStore again = await TestStore.Open(disk, "/data"))
+            Assert.Equal(102, again["tiered", 0].FlushedOffset.Value);
+
+        disk.PowerCut();
+        await using TestStore last = await TestStore.Open(disk, "/data");
+        Assert.Equal(102, last["tiered", 0].LogEndOffset.Value);
+    }
+
     private static long OffsetIn(string file) => file == "log-start-offset-checkpoint" ? 7 : 101;
 
+    private static Task<SimulatedDisk> KafkaDirectoryAsync(params (string Key, string Value)[] settings) =>
+        FillAsync(new SimulatedDisk(1), settings);
+
     // A metadata log with the topic, and the topic's log, which begins at offset 100.
-    private static async Task<SimulatedDisk> KafkaDirectoryAsync(params (string Key, string Value)[] settings)
+    private static async Task<SimulatedDisk> FillAsync(SimulatedDisk disk, (string Key, string Value)[] settings)
     {
-        var disk = new SimulatedDisk(1);
         await using (TestStore store = await TestStore.Open(disk, "/data"))
         {
             PartitionLog metadata = store.Logs.Create(new TopicPartition("__cluster_metadata", 0), new Uuid(0, 1), LogConfig.Metadata);
