@@ -1,6 +1,8 @@
 using Microsoft.Extensions.Logging;
 using Moldau.Protocol;
 using Moldau.Protocol.Transport;
+using Moldau.Storage.Checkpoints;
+using Moldau.Storage.Directories;
 using Moldau.Storage.Files;
 using Moldau.Storage.Inspection;
 using Moldau.Storage.Logs;
@@ -14,8 +16,12 @@ namespace Moldau.Storage.Verification;
 /// </summary>
 internal sealed class StartForecast
 {
+    private const string UnlessTiered = "unless its topic has tiered storage",
+        AbandonedCopy = "becomes the log if the cluster's metadata has this directory for it, and is otherwise renamed to -stray";
+
     private readonly DryRunFileSystem files;
     private readonly Dictionary<string, Exception> offline = new(StringComparer.Ordinal);
+    private readonly HashSet<string> waiting = new(StringComparer.Ordinal);
     private LogStore? store;
 
     private StartForecast(DryRunFileSystem files) => this.files = files;
@@ -38,10 +44,15 @@ internal sealed class StartForecast
             Directories = directories,
             DefaultConfig = config,
             FlushPolicy = FlushPolicy.PageCache,
+            WaitsForMetadata = true,
         };
+        // Writing data again after a failed flush changes no byte, but would fill the memory and look like a change.
+        foreach (string directory in directories)
+            FailedFlushFile.Remove(forecast.files, directory);
         try
         {
             forecast.store = await LogStore.OpenAsync(options, forecast.files, scheduler, new MessageCollector(forecast.Messages));
+            forecast.OpenWaitingLogs(forecast.store, config);
             foreach (LogDirectory directory in forecast.store.Directories)
             {
                 if (directory.Failure is { } failure)
@@ -75,12 +86,43 @@ internal sealed class StartForecast
         }
 
         Response response = Respond(raw, path, out long? length);
-        return new Finding(raw.Damage, raw.IsDamage, response.Outcome, response.Text, length);
+        string text = waiting.Contains(Path.GetDirectoryName(path) ?? "") ? $"{response.Text} ({UnlessTiered})" : response.Text;
+        return new Finding(raw.Damage, raw.IsDamage, response.Outcome, text, length);
+    }
+
+    // The cluster's metadata is not known here. Such logs are opened, so that the report has the records that they may lose.
+    private void OpenWaitingLogs(LogStore opened, LogConfig config)
+    {
+        IReadOnlySet<string>? tiered = opened.Find(WellKnown.ClusterMetadata) is { } metadata
+            ? TieredTopics.Read(files, metadata.State.Folder)
+            : null;
+        TopicPartition[] partitions =
+        [
+            .. opened
+                .UntouchedPartitions.Where(each => tiered?.Contains(each.Topic) != true)
+                .OrderBy(static each => each.Topic, StringComparer.Ordinal)
+                .ThenBy(static each => each.Partition),
+        ];
+        foreach (TopicPartition partition in partitions)
+        {
+            Messages.Add($"{partition} stays closed until the node has the cluster's metadata, and is then opened {UnlessTiered}");
+            try
+            {
+                if (opened.OpenUntouched(partition, config) is { } log)
+                    waiting.Add(log.State.Folder);
+            }
+            catch (IOException broken)
+            {
+                Messages.Add($"{partition} cannot be opened: {broken.Message}");
+            }
+        }
     }
 
     private Response Respond(in RawFinding raw, string path, out long? lengthAfter)
     {
         lengthAfter = null;
+        if (store?.AbandonedCopies.Exists(copy => copy.Folder == path) == true)
+            return new Response(StartOutcome.Renamed, AbandonedCopy);
         if (!files.Disk.FileExists(path))
             return files.FileExists(path) ? Response.Rebuilt() : raw.Untouched;
         (StartOutcome outcome, long length) = files.ChangeOf(path);

@@ -39,6 +39,46 @@ public sealed class LogDirectoryVerifierTests
     }
 
     [Fact]
+    public async Task The_marker_of_a_failed_flush_does_not_change_the_forecast()
+    {
+        DamagedStore store = await DamagedStore.Create(clean: false);
+        FailedFlushFile.Write(store.Disk, DamagedStore.Directory);
+        string path = store.Segments[^1] + ".log";
+        long length = store.Disk.FileLength(path);
+        store.Change(path, static bytes => [.. bytes, .. bytes[..50]]);
+        await AssertOnly(store, path, length, StartOutcome.Cut);
+    }
+
+    [Fact]
+    public async Task The_forecast_for_a_log_that_waits_for_the_metadata_names_its_condition()
+    {
+        DamagedStore store = await DamagedStore.Create(clean: false);
+        foreach (string suffix in (string[])[".log", ".index", ".timeindex"])
+            store.Disk.DeleteFile(store.Segments[0] + suffix);
+        var partition = new TopicPartition("t", 0);
+        OffsetCheckpointFile.Write(store.Disk, "/data", OffsetCheckpointFile.LogStart, [KeyValuePair.Create(partition, 0L)]);
+        string path = store.Segments[^1] + ".log";
+        store.Change(path, static bytes => [.. bytes, .. bytes[..50]]);
+        VerifyReport report = await store.Verify();
+        Finding finding = Assert.Single(report.Findings, each => each.Damage.Path == path);
+        Assert.Equal(StartOutcome.Cut, finding.Outcome);
+        Assert.EndsWith("(unless its topic has tiered storage)", finding.Recovery, StringComparison.Ordinal);
+        Assert.Contains(report.StartMessages, static message => message.StartsWith("t-0 stays closed", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task A_copy_whose_log_is_gone_may_become_the_log()
+    {
+        DamagedStore store = await DamagedStore.Create(clean: true);
+        string copy = $"/data/t-0.{new string('7', 32)}-future";
+        store.Disk.Rename("/data/t-0", copy);
+        VerifyReport report = await store.Verify();
+        Finding finding = Assert.Single(report.Findings, each => each.Damage.Path == copy);
+        Assert.StartsWith("becomes the log if", finding.Recovery, StringComparison.Ordinal);
+        Assert.DoesNotContain(report.StartMessages, static message => message.Contains("was renamed", StringComparison.Ordinal));
+    }
+
+    [Fact]
     public async Task A_damaged_batch_above_the_recovery_point_ends_the_log()
     {
         DamagedStore store = await DamagedStore.Create(clean: false);
