@@ -1,13 +1,10 @@
-using System.Runtime.CompilerServices;
+using Moldau.Client.Waiting;
 
 namespace Moldau.Client.Schemas;
 
 /// <summary>Represents the configuration of a <see cref="SchemaRegistryClient"/>, and of its serializers.</summary>
 public sealed record SchemaRegistryOptions
 {
-    /// <summary>The time that stands for <see cref="Timeout.InfiniteTimeSpan"/> and for longer ones, as in the client.</summary>
-    internal static readonly TimeSpan Longest = TimeSpan.FromDays(24);
-
     /// <summary>Gets the addresses of the registry (<c>schema.registry.url</c>). If one does not answer, the next one is asked.</summary>
     public required IReadOnlyList<Uri> Addresses { get; init; }
 
@@ -25,7 +22,7 @@ public sealed record SchemaRegistryOptions
     public TimeSpan RequestTimeout
     {
         get;
-        init => field = Limited(value, mayBeZero: false);
+        init => field = TimeLimit.Positive(value);
     } = TimeSpan.FromSeconds(30);
 
     /// <summary>Gets how often all addresses are asked again if none of them answers (<c>max.retries</c>).</summary>
@@ -36,7 +33,7 @@ public sealed record SchemaRegistryOptions
     public TimeSpan RetryPause
     {
         get;
-        init => field = Limited(value, mayBeZero: true);
+        init => field = TimeLimit.Of(value);
     } = TimeSpan.FromMilliseconds(500);
 
     /// <summary>Gets whether serializers register schemas (<c>auto.register.schemas</c>). Otherwise the subject must have them.</summary>
@@ -79,16 +76,4 @@ public sealed record SchemaRegistryOptions
                     ),
             ],
         };
-
-    // The rule of the client's TimeLimit, which is internal to its package.
-    private static TimeSpan Limited(TimeSpan value, bool mayBeZero, [CallerMemberName] string name = "")
-    {
-        if (value == Timeout.InfiniteTimeSpan || value > Longest)
-            return Longest;
-        if (value < TimeSpan.Zero)
-            throw new ArgumentOutOfRangeException(name, value, $"{name} must not be negative; Timeout.InfiniteTimeSpan means no limit");
-        return mayBeZero || value > TimeSpan.Zero
-            ? value
-            : throw new ArgumentOutOfRangeException(name, value, $"{name} must be longer than zero");
-    }
 }

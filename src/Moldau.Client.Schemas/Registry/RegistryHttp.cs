@@ -1,6 +1,7 @@
 using System.Net.Http.Headers;
 using System.Text;
 using System.Text.Json;
+using Moldau.Client.Waiting;
 
 namespace Moldau.Client.Schemas.Registry;
 
@@ -63,7 +64,7 @@ internal sealed class RegistryHttp : IDisposable
             if (attempt >= options.Retries)
                 throw failure!;
             await Task.Delay(pause, time, CancellationToken.None);
-            pause = pause * 2 < SchemaRegistryOptions.Longest ? pause * 2 : SchemaRegistryOptions.Longest;
+            pause = pause * 2 < TimeLimit.Longest ? pause * 2 : TimeLimit.Longest;
         }
     }
 
