@@ -96,8 +96,20 @@ internal sealed class AdminRequests(Cluster cluster)
         Func<TResponse, ErrorCode> error,
         CancellationToken cancellation
     )
+        where TResponse : IResponse, new() => BrokerAsync(what, broker, LinkPurpose.General, api, make, error, cancellation);
+
+    /// <summary>Sends a request to a broker, on the connection for a purpose.</summary>
+    public Task<TResponse> BrokerAsync<TResponse>(
+        string what,
+        int broker,
+        LinkPurpose purpose,
+        ApiKey api,
+        Func<short, IRequest<TResponse>> make,
+        Func<TResponse, ErrorCode> error,
+        CancellationToken cancellation
+    )
         where TResponse : IResponse, new() =>
-        SendAsync(what, api, (_, token) => cluster.BrokerAsync(broker, token), make, error, cancellation);
+        SendAsync(what, api, (_, token) => cluster.BrokerAsync(broker, purpose, token), make, error, cancellation);
 
     /// <summary>Sends a request to a coordinator, which is looked up again after an error.</summary>
     public Task<TResponse> CoordinatorAsync<TResponse>(

@@ -125,6 +125,7 @@ public sealed class ClusterAdmin
         DescribeLogDirsResponse response = await requests.BrokerAsync(
             $"log directories of broker {broker}",
             broker,
+            LinkPurpose.Disks,
             ApiKey.DescribeLogDirs,
             _ => new DescribeLogDirsRequest { Topics = null },
             static response => (ErrorCode)response.ErrorCode,

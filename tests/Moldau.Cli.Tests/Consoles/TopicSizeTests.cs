@@ -71,6 +71,30 @@ public sealed class TopicSizeTests
         Assert.InRange(TimeProvider.System.GetElapsedTime(begun), TimeSpan.Zero, TimeSpan.FromSeconds(15));
     }
 
+    /// <summary>The overview and its lines read the log directories in this way.</summary>
+    [Fact]
+    public async Task A_broker_that_is_slow_to_report_its_log_directories_does_not_delay_other_requests()
+    {
+        await using TestKafka kafka = await TestKafka.StartAsync();
+        await FillAsync(kafka, "orders", [1]);
+        await using var cluster = new ServerAccess(ClientOptions.For(kafka.BootstrapServers), TimeProvider.System, Cancellation);
+        TopicPartition[] partitions = [new TopicPartition("orders", 0)];
+        // Opens the connection, so that the next request is sent before it is abandoned.
+        await cluster.Admin.Cluster.DescribeLogDirsAsync(1, Cancellation);
+        kafka.DelayAnswers(TimeSpan.FromMinutes(10), ApiKey.DescribeLogDirs);
+
+        long begun = TimeProvider.System.GetTimestamp();
+        using var soon = new CancellationTokenSource(TimeSpan.FromMilliseconds(200));
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => cluster.Admin.Cluster.DescribeLogDirsAsync(1, soon.Token));
+        IReadOnlyList<ListedOffset> ends = await cluster.Admin.Partitions.ListOffsetsAsync(
+            partitions,
+            OffsetSpec.Latest,
+            cancellation: Cancellation
+        );
+        Assert.Equal(1L, Assert.Single(ends).Offset);
+        Assert.InRange(TimeProvider.System.GetElapsedTime(begun), TimeSpan.Zero, TimeSpan.FromSeconds(15));
+    }
+
     private static async Task FillAsync(TestKafka kafka, string name, int[] replicas)
     {
         var topic = new NewTopic(name) { Assignment = [replicas] };
