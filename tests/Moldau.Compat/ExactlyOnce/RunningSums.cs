@@ -14,9 +14,9 @@ namespace Moldau.Compat.ExactlyOnce;
 /// </summary>
 internal sealed class RunningSums : IAsyncDisposable
 {
-    public const string Group = "running-sums";
-    private const string Numbers = "numbers",
-        Sums = "sums";
+    public const string Group = "running-sums",
+        Numbers = "numbers";
+    private const string Sums = "sums";
     private const int Partitions = 3,
         Round = 200,
         Instances = 2;

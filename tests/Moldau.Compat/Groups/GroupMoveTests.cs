@@ -1,4 +1,6 @@
+using System.Text.RegularExpressions;
 using Moldau.Compat.Adoption;
+using Moldau.Compat.ExactlyOnce;
 using Moldau.Processes;
 
 namespace Moldau.Compat.Groups;
@@ -37,6 +39,7 @@ public sealed class GroupMoveTests
         {
             await transaction.EndAsync(deadline.Token);
             await groups.CatchUpAsync("after the move to Moldau", deadline.Token);
+            await DescribeStreamsGroupAsync(folder.Setup.Bootstrap, deadline.Token);
             await groups.WriteAsync();
         }
 
@@ -73,5 +76,24 @@ public sealed class GroupMoveTests
         Assert.Equal("", await groups.StopAsync(deadline.Token));
         Assert.Empty(await load.StopAsync());
         Assert.Equal("", string.Join('\n', await copies.StopAsync(deadline.Token)));
+    }
+
+    // Both instances run and have processed all numbers. The repartition topic has a lag because of its transaction markers.
+    private async Task DescribeStreamsGroupAsync(string bootstrap, CancellationToken token)
+    {
+        string offsets = $"{RunningSums.Numbers} +[0-2] +0";
+        await AssertRowsAsync(1, @"\S+ \(\d+\).* Stable +2", "--state");
+        await AssertRowsAsync(2, @"\S+ +\S+ +\S+ +ACTIVE: .+", "--members");
+        await AssertRowsAsync(3, offsets, "--offsets");
+        await AssertRowsAsync(3, offsets);
+
+        async Task AssertRowsAsync(int count, string columns, params string[] options)
+        {
+            string[] command = ["streams-groups", "--bootstrap-server", bootstrap, "--describe", "--group", RunningSums.Group, .. options];
+            Finished described = await Client.EventuallyAsync(() => _kafka.RunToolAsync(command, token: token), HasRows, token);
+            Assert.True(HasRows(described.Succeeded()), $"{string.Join(' ', command)}\n{described.Output}\n{described.Errors}");
+
+            bool HasRows(Finished tool) => tool.Lines.Count(line => Regex.IsMatch(line, $"^{RunningSums.Group} +{columns} *$")) == count;
+        }
     }
 }
