@@ -40,6 +40,12 @@ internal sealed class BrokerHeartbeatState
     /// </summary>
     internal long PreviousIntervalMs { get; set; }
 
+    /// <summary>Gets or sets the time at which the broker's last known interruption began; null if there was none.</summary>
+    internal long? CutOffSinceMs { get; set; }
+
+    /// <summary>Gets or sets the time of the first heartbeat after <see cref="CutOffSinceMs"/>; null before it.</summary>
+    internal long? ReconnectedMs { get; set; }
+
     /// <summary>Gets or sets the offset up to which the broker has read the metadata log; -1 if unknown.</summary>
     internal long MetadataOffset { get; set; } = -1;
 
@@ -68,6 +74,12 @@ internal sealed class BrokerHeartbeatState
 /// <param name="localBroker">The incarnation id of the broker in this process; null if there is none.</param>
 internal sealed class BrokerHeartbeats(long sessionTimeoutMs, Uuid? localBroker = null)
 {
+    /// <summary>
+    /// Time after an interruption within which a broker delivers the requests that it has held back. They travel on another connection
+    /// than heartbeats, which waits for TCP's next retransmission until Kafka's <c>controller.socket.timeout.ms</c> replaces it.
+    /// </summary>
+    private const long BacklogMs = 30_000;
+
     // Never enumerated where the order matters.
     private readonly Dictionary<int, (long Epoch, BrokerHeartbeatState State)> brokers = [];
 
@@ -90,6 +102,9 @@ internal sealed class BrokerHeartbeats(long sessionTimeoutMs, Uuid? localBroker 
                 {
                     LastContactMs = broker.Fenced ? null : nowMs,
                     GoneSinceMs = broker.Id == previousController ? nowMs : null,
+
+                    // Both were out of reach before this controller could notice. If they were stopped, they return with a new epoch.
+                    CutOffSinceMs = broker.Fenced || broker.Id == previousController ? nowMs : null,
                 }
             );
         }
@@ -107,6 +122,8 @@ internal sealed class BrokerHeartbeats(long sessionTimeoutMs, Uuid? localBroker 
     {
         if (!brokers.TryGetValue(broker.Id, out var known) || known.Epoch != broker.Epoch)
             brokers[broker.Id] = known = (broker.Epoch, new BrokerHeartbeatState());
+        if (UnheardSinceMs(known.State, nowMs) is { } since)
+            (known.State.CutOffSinceMs, known.State.ReconnectedMs) = (since, nowMs);
         if (known.State is { HasSentHeartbeat: true, LastContactMs: { } last })
             (known.State.PreviousIntervalMs, known.State.IntervalMs) = (known.State.IntervalMs, nowMs - last);
         known.State.LastContactMs = nowMs;
@@ -150,6 +167,17 @@ internal sealed class BrokerHeartbeats(long sessionTimeoutMs, Uuid? localBroker 
 
     /// <summary>Returns whether this controller has received a heartbeat of the broker in its current epoch.</summary>
     internal bool HasSentHeartbeat(BrokerRegistration broker) => Find(broker) is { HasSentHeartbeat: true };
+
+    /// <summary>
+    /// Returns the time at which a broker was cut off from the controller in its current epoch, if that lasts or has ended so recently that
+    /// requests from that time may still arrive; null otherwise.
+    /// </summary>
+    internal long? CutOffSinceMs(BrokerRegistration broker, long nowMs)
+    {
+        if (Find(broker) is not { } session)
+            return null;
+        return UnheardSinceMs(session, nowMs) ?? (nowMs - session.ReconnectedMs <= BacklogMs ? session.CutOffSinceMs : null);
+    }
 
     /// <summary>Called when another run of a broker has to wait for its registration.</summary>
     internal void Returns(BrokerRegistration broker)
@@ -248,6 +276,14 @@ internal sealed class BrokerHeartbeats(long sessionTimeoutMs, Uuid? localBroker 
     {
         long interval = Math.Max(session.IntervalMs, session.PreviousIntervalMs);
         return Math.Clamp(interval + interval / 2, sessionTimeoutMs / 3, sessionTimeoutMs);
+    }
+
+    // Less than a session, because TCP's back-off can delay a request for twice as long as the interruption lasts.
+    private long? UnheardSinceMs(BrokerHeartbeatState session, long nowMs)
+    {
+        if (session is { CutOffSinceMs: { } since, ReconnectedMs: null })
+            return since;
+        return nowMs - session.LastContactMs > Math.Max(sessionTimeoutMs * 3 / 4, ReturnMs(session)) ? session.LastContactMs : null;
     }
 
     private bool MayExpire(ClusterImage cluster, BrokerRegistration broker) => !broker.Fenced && !IsAloneInThisProcess(cluster, broker);

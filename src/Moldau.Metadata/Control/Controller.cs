@@ -221,6 +221,10 @@ public sealed class Controller
             heartbeats.Disconnected(broker, nowMs);
     }
 
+    /// <inheritdoc cref="BrokerHeartbeats.CutOffSinceMs"/>
+    public long? CutOffSinceMs(int broker, long nowMs) =>
+        state.Cluster.Broker(broker) is { } registration ? heartbeats.CutOffSinceMs(registration, nowMs) : null;
+
     /// <inheritdoc cref="ClusterControl.Unregister"/>
     public ControllerResult<UnregisterBrokerResponse> UnregisterBroker(UnregisterBrokerRequest request) =>
         HandleBounded(() => cluster.Unregister(request));
