@@ -129,6 +129,13 @@ internal static partial class LogMessages
     public static partial void ControllerTaskFailed(this ILogger logger, Exception failure);
 
     [LoggerMessage(
+        15,
+        LogLevel.Information,
+        "Apache Kafka broker {Broker} was cut off from the controller and may forward changes that their clients have given up. The first ones of each client are refused with NOT_CONTROLLER; a client that still waits repeats them"
+    )]
+    public static partial void BacklogRefused(this ILogger logger, int broker);
+
+    [LoggerMessage(
         21,
         LogLevel.Error,
         "The log of partition {Partition} cannot be opened. If space or file descriptors are missing, it is opened once they are there. Otherwise check the log directory with 'moldau log verify' and restart the node"

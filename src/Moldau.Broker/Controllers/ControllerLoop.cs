@@ -168,6 +168,14 @@ internal sealed class ControllerLoop
     /// <summary>Called when the connection on which a broker has sent its heartbeats was closed.</summary>
     public void BrokerDisconnected(int broker) => loop.Post(() => controller.BrokerDisconnected(broker, loop.NowMs));
 
+    /// <summary>Returns <see cref="Controller.CutOffSinceMs"/> of a broker, without waiting for a commit.</summary>
+    public async Task<long?> CutOffSinceMsAsync(int broker)
+    {
+        long? since = null;
+        await PostAsync(() => since = controller.CutOffSinceMs(broker, loop.NowMs));
+        return since;
+    }
+
     /// <summary>
     /// Handles a committed batch: commits it if the active core has replayed it before the append, and replays it otherwise. Completes
     /// afterwards.

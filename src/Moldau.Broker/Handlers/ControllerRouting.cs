@@ -22,6 +22,9 @@ internal static class ControllerRouting
     )
         where TResponse : class, IResponse, new()
     {
+        // Without IsRefusedByController, so that the error reaches the client. As an error of the Envelope, it would make the broker retry.
+        if (context.MayBeAbandoned)
+            return new ControllerAnswer<TResponse>(ErrorCode.NotController, null);
         IControllerChannel channel = routes.Of(servesControllerOnly: context.Connection.Listener.Kind == ListenerKind.Controller);
         ControllerAnswer<TResponse> answer = await channel.SendAsync(
             request,

@@ -1,4 +1,5 @@
 using System.Collections.Frozen;
+using System.Globalization;
 using Moldau.Broker.Controllers;
 using Moldau.Broker.Requests;
 using Moldau.Broker.Requests.Pipeline;
@@ -16,9 +17,9 @@ namespace Moldau.Broker.Handlers;
 /// <remarks>
 /// Errors: CLUSTER_AUTHORIZATION_FAILED, PRINCIPAL_DESERIALIZATION_FAILURE, UNSUPPORTED_VERSION (of the request inside), INVALID_REQUEST
 /// (malformed, or not to be forwarded), NOT_CONTROLLER: the
-/// broker tries again with the next controller.
+/// broker tries again with the next controller. A request that <see cref="BacklogFilter"/> refuses has NOT_CONTROLLER in its own response.
 /// </remarks>
-internal sealed class EnvelopeHandler(Func<HandlerTable> handlers, IScheduler scheduler)
+internal sealed class EnvelopeHandler(Func<HandlerTable> handlers, BacklogFilter backlog, IScheduler scheduler)
     : ApiHandler<EnvelopeRequest, EnvelopeResponse>(ApiKey.Envelope, 0, 0, ListenerKind.Controller)
 {
     /// <summary>
@@ -53,7 +54,7 @@ internal sealed class EnvelopeHandler(Func<HandlerTable> handlers, IScheduler sc
 
         try
         {
-            context.Response.ErrorCode = (short)await HandleAsync(inner, client);
+            context.Response.ErrorCode = (short)await HandleAsync(inner, client, context.ClientId);
             if (context.Response.ErrorCode != (short)ErrorCode.None)
                 return;
             byte[] response = EnvelopeCodec.Pack(inner.ResponseMessage, inner.Version, inner.CorrelationId);
@@ -66,14 +67,21 @@ internal sealed class EnvelopeHandler(Func<HandlerTable> handlers, IScheduler sc
         }
     }
 
-    private async ValueTask<ErrorCode> HandleAsync(RequestContext inner, Access client)
+    private async ValueTask<ErrorCode> HandleAsync(RequestContext inner, Access client, string? forwarder)
     {
         if (!Forwardable.Contains(inner.Handler.Key))
             return ErrorCode.InvalidRequest;
         inner.ForwardedFrom(client);
         bool isReady = !EarlyRequests.MustWait(inner) || await EarlyRequests.WaitAsync(inner, scheduler);
         if (isReady && RequestPipeline.IsAuthorized(inner))
+        {
+            // The client id of a broker's connection to the controller is its node id.
+            inner.MayBeAbandoned =
+                int.TryParse(forwarder, NumberStyles.None, CultureInfo.InvariantCulture, out int broker)
+                && await backlog.RefusesAsync(broker, inner.Handler.Key, $"{client.Host} {inner.ClientId}", inner.CorrelationId);
             await inner.HandleAsync();
+        }
+
         // A request that cannot be answered with an error would close the client's own connection. The broker tries again instead.
         return inner.IsRefusedByController || inner.ClosesConnection ? ErrorCode.NotController : ErrorCode.None;
     }

@@ -59,6 +59,9 @@ internal abstract class RequestContext : IMeasuredRequest
     /// </summary>
     public bool IsRefusedByController { get; set; }
 
+    /// <summary>Gets or sets whether the request was forwarded for a client that may have given up. It must change nothing.</summary>
+    public bool MayBeAbandoned { get; set; }
+
     /// <summary>Gets or sets an object that the handler reuses: it stays with the recycled context.</summary>
     internal object? Scratch { get; set; }
 
@@ -143,6 +146,7 @@ internal abstract class RequestContext : IMeasuredRequest
         forwarded = null;
         hasAllowedNext = 0;
         IsRefusedByController =
+            MayBeAbandoned =
             SendsNoAnswer =
             ClosesConnection =
             IsLastAnswer =

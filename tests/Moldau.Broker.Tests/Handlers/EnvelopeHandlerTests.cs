@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Microsoft.Extensions.Logging.Abstractions;
 using Moldau.Broker.Controllers;
 using Moldau.Broker.Handlers;
 using Moldau.Broker.Requests;
@@ -42,8 +43,9 @@ public sealed class EnvelopeHandlerTests
             ListenerKind.Controller
         );
         EnvelopeRequest envelope = EnvelopeCodec.Pack(new CreateTopicsRequest(), 7, Access.Unrestricted);
+        var backlog = new BacklogFilter(static _ => Task.FromResult<long?>(null), led.Scheduler, NullLogger.Instance);
         EnvelopeResponse response = await led.AskAsync(
-            new EnvelopeHandler(() => new HandlerTable([create]), led.Scheduler),
+            new EnvelopeHandler(() => new HandlerTable([create]), backlog, led.Scheduler),
             0,
             (EnvelopeRequest request) =>
                 (request.RequestData, request.RequestPrincipal, request.ClientHostAddress) = (

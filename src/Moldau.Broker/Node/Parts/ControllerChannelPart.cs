@@ -14,10 +14,7 @@ internal sealed class ControllerChannelPart(NodeContext node, QuorumPart quorum,
     private ActiveControllerChannel? active;
 
     public override IEnumerable<ApiHandler> Handlers =>
-        [
-            .. quorum.LeaderHandlers(active!),
-            .. controller is null ? Array.Empty<ApiHandler>() : [new EnvelopeHandler(handlers, node.Scheduler)],
-        ];
+        [.. quorum.LeaderHandlers(active!), .. controller is null ? Array.Empty<ApiHandler>() : [Envelopes(controller)]];
 
     public override Task StartAsync(CancellationToken cancellation)
     {
@@ -40,6 +37,17 @@ internal sealed class ControllerChannelPart(NodeContext node, QuorumPart quorum,
     }
 
     public override Task StopAsync(bool clean) => active is null ? Task.CompletedTask : active.CloseAsync();
+
+    private EnvelopeHandler Envelopes(ControllerPart local)
+    {
+        return new EnvelopeHandler(handlers, new BacklogFilter(CutOffSinceMsAsync, node.Scheduler, node.Logger), node.Scheduler);
+
+        // A Moldau broker drops the requests of clients that have left (ActiveControllerChannel).
+        Task<long?> CutOffSinceMsAsync(int broker) =>
+            node.Metadata.Image.Cluster.Broker(broker) is { IsMoldau: false }
+                ? local.Loop.CutOffSinceMsAsync(broker)
+                : Task.FromResult<long?>(null);
+    }
 
     private PeerConnection Connection(int timeoutMs)
     {
