@@ -102,6 +102,7 @@ internal static class StartCommand
         command.SetAction(
             static (parsed, _) =>
             {
+                CodePreloading.Begin();
                 var settings = new StartSettings(
                     parsed.GetValue(Config),
                     parsed.GetValue(Data),
