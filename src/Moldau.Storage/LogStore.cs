@@ -200,6 +200,13 @@ public sealed class LogStore
     /// <summary>Returns the log of a partition, or null.</summary>
     public PartitionLog? Find(TopicPartition partition) => logs.GetValueOrDefault(partition);
 
+    /// <summary>Returns the logs that satisfy a rule, ordered by topic and partition. The others are not sorted.</summary>
+    public IEnumerable<PartitionLog> LogsWhere(Func<PartitionLog, bool> rule) =>
+        logs
+            .Values.Where(rule)
+            .OrderBy(static log => log.Partition.Topic, StringComparer.Ordinal)
+            .ThenBy(static log => log.Partition.Partition);
+
     /// <summary>Returns the move of a log to another directory, or null.</summary>
     public LogMove? FindMove(TopicPartition partition) => moves.GetValueOrDefault(partition);
 
@@ -509,12 +516,6 @@ public sealed class LogStore
 
         return false;
     }
-
-    internal IEnumerable<PartitionLog> LogsWhere(Func<PartitionLog, bool> rule) =>
-        logs
-            .Values.Where(rule)
-            .OrderBy(static log => log.Partition.Topic, StringComparer.Ordinal)
-            .ThenBy(static log => log.Partition.Partition);
 
     private LogDirectory? DirectoryOf(string path) => directories.Find(directory => directory.Contains(path));
 

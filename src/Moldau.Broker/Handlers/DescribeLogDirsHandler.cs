@@ -34,7 +34,7 @@ internal sealed class DescribeLogDirsHandler(LogStore store, PartitionTable part
             : null;
         PartitionLog[] logs =
         [
-            .. store.Logs.Where(log =>
+            .. store.LogsWhere(log =>
                 log.Partition.Topic != Metadata.TopicNames.ClusterMetadata && asked?.Contains(log.Partition) != false
             ),
         ];

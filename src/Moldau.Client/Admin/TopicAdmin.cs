@@ -130,7 +130,7 @@ public sealed class TopicAdmin
 
     /// <summary>Returns all topics with their partitions (Metadata).</summary>
     public async Task<IReadOnlyList<TopicMetadata>> ListAsync(CancellationToken cancellation = default) =>
-        await MetadataAsync(null, cancellation);
+        [.. (await MetadataAsync(null, cancellation)).Select(static topic => topic.Describe())];
 
     /// <summary>
     /// Returns topics with their partitions (Metadata). If a topic does not exist, <see cref="TopicMetadata.Error"/> is set. Does not
@@ -139,7 +139,10 @@ public sealed class TopicAdmin
     public async Task<IReadOnlyList<TopicMetadata>> DescribeAsync(
         IReadOnlyCollection<string> topics,
         CancellationToken cancellation = default
-    ) => await MetadataAsync(topics, cancellation);
+    ) => [.. (await MetadataAsync(topics, cancellation)).Select(static topic => topic.Describe())];
+
+    /// <summary>Returns all topics, ordered by name, for callers that need the partitions of only a few.</summary>
+    internal Task<ListedTopic[]> ListNamesAsync(CancellationToken cancellation) => MetadataAsync(null, cancellation);
 
     private async Task<ItemResult> AddAsync(
         string topic,
@@ -177,7 +180,7 @@ public sealed class TopicAdmin
         return results[0];
     }
 
-    private async Task<IReadOnlyList<TopicMetadata>> MetadataAsync(IReadOnlyCollection<string>? topics, CancellationToken cancellation)
+    private async Task<ListedTopic[]> MetadataAsync(IReadOnlyCollection<string>? topics, CancellationToken cancellation)
     {
         MetadataResponse response = await requests.AnyAsync(
             "metadata",
@@ -192,8 +195,8 @@ public sealed class TopicAdmin
             static response => (ErrorCode)response.ErrorCode,
             cancellation
         );
-        List<TopicMetadata> found = [.. response.Topics.Select(MetadataMerge.Of)];
-        found.Sort(static (left, right) => string.CompareOrdinal(left.Name, right.Name));
+        ListedTopic[] found = [.. response.Topics.Select(static topic => new ListedTopic(topic))];
+        Array.Sort(found, static (left, right) => string.CompareOrdinal(left.Name, right.Name));
         return found;
     }
 

@@ -1,4 +1,3 @@
-using Moldau.Client.Clusters;
 using Moldau.Web.Markup;
 
 namespace Moldau.Web.Pages;
@@ -13,10 +12,9 @@ internal static class TopicChoice
     {
         string[] topics =
         [
-            .. (await page.Cluster.Admin.Topics.ListAsync(page.Cluster.Cancellation))
+            .. (await page.Cluster.Admin.Topics.ListNamesAsync(page.Cluster.Cancellation))
                 .Where(static topic => !topic.IsInternal)
-                .Select(static topic => topic.Name)
-                .Order(StringComparer.Ordinal),
+                .Select(static topic => topic.Name),
         ];
         html.Write($"<h2>Which topic?</h2><ul>");
         foreach (string topic in topics.Take(Shown))

@@ -1,3 +1,4 @@
+using Moldau.Client.Admin;
 using Moldau.Client.Clusters;
 using Moldau.Commands;
 using Moldau.Output;
@@ -16,11 +17,10 @@ internal static class TopicsPage
         string wanted = page["q"];
         bool showsInternal = page["internal"].Length > 0;
         int number = Math.Max(1, page.Number("page") ?? 1);
-        TopicMetadata[] topics =
+        ListedTopic[] topics =
         [
-            .. Selected(await page.Cluster.Admin.Topics.ListAsync(page.Cluster.Cancellation), wanted)
-                .Where(topic => showsInternal || !topic.IsInternal)
-                .OrderBy(static topic => topic.Name, StringComparer.Ordinal),
+            .. Selected(await page.Cluster.Admin.Topics.ListNamesAsync(page.Cluster.Cancellation), wanted)
+                .Where(topic => showsInternal || !topic.IsInternal),
         ];
         PageFrame.Begin(html, "Topics", "topics");
         html.Write(
@@ -36,7 +36,7 @@ internal static class TopicsPage
         await WriteTableAsync(
             page,
             html,
-            [.. topics.Skip((number - 1) * PageSize).Take(PageSize)],
+            [.. topics.Skip((number - 1) * PageSize).Take(PageSize).Select(static topic => topic.Describe())],
             wanted.Length > 0 ? "There are no such topics." : "There are no topics. A producer or 'moldau topic create NAME' creates one."
         );
         string others = $"q={Uri.EscapeDataString(wanted)}&internal={(showsInternal ? "1" : "")}";
@@ -83,8 +83,8 @@ internal static class TopicsPage
             html.Write($"<p class=\"hint\">{ShownSizes.WhyUnknown}</p>");
     }
 
-    private static IEnumerable<TopicMetadata> Selected(IReadOnlyList<TopicMetadata> topics, string wanted) =>
+    private static IEnumerable<ListedTopic> Selected(ListedTopic[] topics, string wanted) =>
         wanted.Length == 0 ? topics
-        : NamePatterns.IsPattern(wanted) ? NamePatterns.Filter(topics, [wanted])
+        : NamePatterns.IsPattern(wanted) ? NamePatterns.Filter(topics, static topic => topic.Name, [wanted])
         : topics.Where(topic => topic.Name.Contains(wanted, StringComparison.OrdinalIgnoreCase));
 }
