@@ -30,8 +30,10 @@ internal sealed class RegistryState
             if (!KeyFormat.TryRead(record.Key, out RegistryKey? read))
                 return null;
             RegistryKey key = read.Value;
-            forms.Replay(key, record.Key, record.Value is null);
-            return record.Value is { } value ? Apply(key, value) : Remove(key);
+            // Karapace deletes with an empty value instead of a tombstone.
+            byte[]? value = record.Value is { Length: > 0 } ? record.Value : null;
+            forms.Replay(key, record.Key, value is null);
+            return value is null ? Remove(key) : Apply(key, value);
         }
         // The latter for text that is no valid Unicode.
         catch (Exception error) when (error is JsonException or InvalidOperationException)

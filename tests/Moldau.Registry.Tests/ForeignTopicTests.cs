@@ -1,0 +1,25 @@
+using System.Text;
+
+namespace Moldau.Registry.Tests;
+
+/// <summary>The records here were written by Karapace 3.16 and by the storage classes of Confluent's registry 8.5.</summary>
+public sealed class ForeignTopicTests
+{
+    private readonly LoggedRegistry registry = new();
+
+    [Fact]
+    public void An_empty_value_of_Karapace_is_a_deletion()
+    {
+        const string Schema = """{"keytype":"SCHEMA","subject":"prim","version":1,"magic":1}""";
+        const string Config = """{"keytype":"CONFIG","subject":"same","magic":0}""";
+        Append(Schema, """{"subject":"prim","version":1,"id":4,"schema":"\"string\"","deleted":false}""");
+        Append(Config, """{"compatibilityLevel":"NONE"}""");
+        Append(Schema, "");
+        Append(Config, "");
+        Assert.Equal("[]", registry.Ok("GET", "/subjects?deleted=true"));
+        Assert.Equal(40408, registry.Fails("GET", "/config/same").Code);
+    }
+
+    private void Append(string key, string value) =>
+        registry.Append(new RegistryRecord(Encoding.UTF8.GetBytes(key), Encoding.UTF8.GetBytes(value)));
+}
