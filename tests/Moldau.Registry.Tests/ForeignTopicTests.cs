@@ -20,6 +20,16 @@ public sealed class ForeignTopicTests
         Assert.Equal(40408, registry.Fails("GET", "/config/same").Code);
     }
 
+    [Theory]
+    [InlineData("grüße", "grüße")]
+    [InlineData("emoji\U0001F600", @"emoji\uD83D\uDE00")]
+    public void Keys_have_the_bytes_that_Confluent_writes(string subject, string written)
+    {
+        registry.Register(subject, "\"int\"");
+        string key = $$"""{"keytype":"SCHEMA","subject":"{{written}}","version":1,"magic":1}""";
+        Assert.StartsWith(key, Assert.Single(registry.Log), StringComparison.Ordinal);
+    }
+
     private void Append(string key, string value) =>
         registry.Append(new RegistryRecord(Encoding.UTF8.GetBytes(key), Encoding.UTF8.GetBytes(value)));
 }

@@ -1,4 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
+using System.Globalization;
+using System.Text;
 using System.Text.Json;
 
 namespace Moldau.Registry.Storage;
@@ -9,12 +11,13 @@ internal static class KeyFormat
     public static byte[] Write(RegistryKey key)
     {
         JsonObjectText text = new JsonObjectText().Add("keytype", NameOf(key.Type));
-        return key.Type switch
+        JsonObjectText whole = key.Type switch
         {
-            RegistryKeyType.Schema => text.Add("subject", key.Subject).Add("version", key.Version).Add("magic", 1).ToBytes(),
-            RegistryKeyType.Context => text.Add("tenant", "default").Add("context", key.Subject).Add("magic", 0).ToBytes(),
-            _ => text.Add("subject", key.Subject).Add("magic", 0).ToBytes(),
+            RegistryKeyType.Schema => text.Add("subject", key.Subject).Add("version", key.Version).Add("magic", 1),
+            RegistryKeyType.Context => text.Add("tenant", "default").Add("context", key.Subject).Add("magic", 0),
+            _ => text.Add("subject", key.Subject).Add("magic", 0),
         };
+        return Encoding.UTF8.GetBytes(EscapeSurrogates(whole.ToString()));
     }
 
     /// <summary>Reads a key in any of the forms that versions of Confluent's registry wrote.</summary>
@@ -30,6 +33,21 @@ internal static class KeyFormat
             return false;
         key = new RegistryKey(type, subject, type == RegistryKeyType.Schema ? version : 0);
         return true;
+    }
+
+    // Jackson escapes characters beyond U+FFFF when it writes bytes, though not when it writes a string.
+    private static string EscapeSurrogates(string json)
+    {
+        StringBuilder escaped = new(json.Length);
+        foreach (char character in json)
+        {
+            if (char.IsSurrogate(character))
+                escaped.Append(CultureInfo.InvariantCulture, $"\\u{(int)character:X4}");
+            else
+                escaped.Append(character);
+        }
+
+        return escaped.ToString();
     }
 
     private static string NameOf(RegistryKeyType type) =>
