@@ -30,6 +30,24 @@ public sealed class ForeignTopicTests
         Assert.StartsWith(key, Assert.Single(registry.Log), StringComparison.Ordinal);
     }
 
+    [Fact]
+    public void A_schema_with_encrypted_metadata_keeps_its_guid()
+    {
+        Append(
+            """{"keytype":"SCHEMA","subject":"enc","version":1,"magic":1}""",
+            """
+            {"subject":"enc","version":1,"id":603,"md5":"AAECAwQFBgcICQoLDA0ODw==","schemaType":"AVRO",
+            "metadata":{"properties":{"__enc__":"true","s":"Y2lwaGVy"},"sensitive":["s"]},"schema":"\"int\"","deleted":false}
+            """
+        );
+        registry.Ok("GET", "/schemas/guids/00010203-0405-0607-0809-0a0b0c0d0e0f");
+        // The next version inherits the metadata, but not the hash.
+        Assert.Equal((604, 2), registry.Register("enc", "\"long\""));
+        Assert.DoesNotContain("md5", registry.Log.Last(), StringComparison.Ordinal);
+        registry.Ok("DELETE", "/subjects/enc/versions/1");
+        Assert.Contains("\"md5\":\"AAECAwQFBgcICQoLDA0ODw==\"", registry.Log.Last(), StringComparison.Ordinal);
+    }
+
     private void Append(string key, string value) =>
         registry.Append(new RegistryRecord(Encoding.UTF8.GetBytes(key), Encoding.UTF8.GetBytes(value)));
 }

@@ -34,8 +34,14 @@ internal sealed record SchemaContent(
         (TypeName, Text, References, Metadata, RuleSet) = (other.TypeName, other.Text, other.References, other.Metadata, other.RuleSet);
     }
 
+    /// <summary>
+    /// Gets the hash that came with the record. Confluent's registry stores it when it encrypts sensitive metadata, because it cannot be
+    /// computed from the ciphertext. A copy does not have it.
+    /// </summary>
+    public byte[]? StoredHash { get; init; }
+
     /// <summary>Gets the global id, which is the same in all registries: a hash of the content.</summary>
-    public string Guid => guid ??= ContentHash.Compute(this);
+    public string Guid => guid ??= StoredHash is { } hash ? new System.Guid(hash, bigEndian: true).ToString() : ContentHash.Compute(this);
 
     /// <summary>Gets the language; null if it is unknown.</summary>
     public SchemaType? Type =>

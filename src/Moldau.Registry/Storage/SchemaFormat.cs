@@ -13,6 +13,7 @@ internal static class SchemaFormat
             .Add("subject", entry.Subject.FullName)
             .Add("version", entry.Version)
             .Add("id", entry.Id)
+            .Add("md5", entry.Content.StoredHash is { } hash ? Convert.ToBase64String(hash) : null)
             .Add("schemaType", entry.Content.TypeName)
             .AddJson("references", WriteReferences(entry.Content.References))
             .AddJson("metadata", entry.Content.Metadata)
@@ -26,7 +27,8 @@ internal static class SchemaFormat
     {
         JsonElement value = JsonFields.ParseObject(data);
         int id = JsonFields.NumberOf(value, "id") ?? throw new JsonException("a schema has no id");
-        return new SchemaEntry(SubjectName.Parse(key.Subject), key.Version, id, ReadContent(value), JsonFields.IsTrue(value, "deleted"));
+        SchemaContent content = ReadContent(value) with { StoredHash = ReadHash(value) };
+        return new SchemaEntry(SubjectName.Parse(key.Subject), key.Version, id, content, JsonFields.IsTrue(value, "deleted"));
     }
 
     /// <summary>Reads what a schema consists of, from a record or a request.</summary>
@@ -52,6 +54,14 @@ internal static class SchemaFormat
                         .ToString()
                 )
             );
+
+    private static byte[]? ReadHash(JsonElement value) =>
+        value.TryGetProperty("md5", out JsonElement text)
+        && text.ValueKind == JsonValueKind.String
+        && text.TryGetBytesFromBase64(out byte[]? hash)
+        && hash.Length == 16
+            ? hash
+            : null;
 
     private static IEnumerable<SchemaReference> ReadReferences(JsonElement value)
     {
