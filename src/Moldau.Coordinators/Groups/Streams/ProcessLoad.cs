@@ -12,6 +12,9 @@ internal sealed class ProcessLoad(IReadOnlyDictionary<string, string> tags)
     /// <summary>Gets the number of tasks for each member.</summary>
     public double Load => (double)tasks.Count / Members.Count;
 
+    /// <summary>Gets or sets the turn in which the process last got an active task because of its low load; 0 if it never did.</summary>
+    public int LastTurn { get; set; }
+
     public bool Has(TaskId task) => tasks.Contains(task);
 
     public void Add(TaskId task) => tasks.Add(task);
@@ -28,6 +31,9 @@ internal sealed class MemberLoad(string id, ProcessLoad process)
     public ProcessLoad Process => process;
 
     public int Count => active.Count + standby.Count;
+
+    /// <summary>Gets or sets the turn in which the member last got an active task because of its low load; 0 if it never did.</summary>
+    public int LastTurn { get; set; }
 
     public void Add(TaskId task, bool isActive)
     {

@@ -66,8 +66,16 @@ internal sealed class StickyTaskAssignor
         ];
         tasks.RemoveAll(task => TryGive(FormerOwner(task, activeTasks), task, isActive: true));
         tasks.RemoveAll(task => TryGive(MemberWithState(task, activeTasks), task, isActive: true));
+
+        // Processes with the same load take turns, and so do their members, as in Kafka.
+        int turn = 0;
         foreach (TaskId task in tasks.OrderBy(task => task.Subtopology, StringComparer.Ordinal).ThenBy(task => task.Partition))
-            TryGive(LeastLoaded(task), task, isActive: true);
+        {
+            ProcessLoad process = processes.MinBy(static next => (next.Load, next.LastTurn))!;
+            MemberLoad member = process.Members.MinBy(static next => (next.Count, next.LastTurn))!;
+            process.LastTurn = member.LastTurn = ++turn;
+            TryGive(member, task, isActive: true);
+        }
     }
 
     private void AssignStandby()

@@ -39,6 +39,12 @@ public sealed class StickyTaskAssignorTests
             Text(Assign([Member("a", "p", "0_0 0_2 0_4"), Member("b", "q", "0_1 0_3 0_5"), Member("c", "r")], "0:6", replicas: 0))
         );
 
+    [Theory]
+    [InlineData("p")]
+    [InlineData("q")]
+    public void Members_with_the_same_load_take_turns(string process) =>
+        Assert.Equal("a:0_1 - b:0_0,0_2 -", Text(Assign([Member("a", "p"), Member("b", process, "0_0")], "0:3", replicas: 0)));
+
     [Fact]
     public void A_task_moves_to_its_standby_replica_when_the_active_one_is_gone() =>
         Assert.Equal(
