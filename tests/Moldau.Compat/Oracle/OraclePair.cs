@@ -33,6 +33,9 @@ public class OraclePair : IAsyncLifetime
 
     internal OracleNode Kafka => _kafka!;
 
+    /// <summary>Returns Apache Kafka with the memory that the tests need.</summary>
+    protected virtual KafkaPeer Configure(KafkaPeer peer) => peer;
+
     public async ValueTask InitializeAsync()
     {
         if (KafkaPeer.Find() is { } peer)
@@ -239,7 +242,7 @@ public class OraclePair : IAsyncLifetime
     private async Task StartAsync(KafkaPeer peer, CancellationToken token)
     {
         _starts++;
-        Task<NodeProcess> kafka = StartAsync(peer, $"kafka-{_starts}", token);
+        Task<NodeProcess> kafka = StartAsync(Configure(peer), $"kafka-{_starts}", token);
         _moldau = new OracleNode(await StartAsync(new MoldauProgram(MoldauProgram.BuiltExecutable()), $"moldau-{_starts}", token));
         _kafka = new OracleNode(await kafka);
     }

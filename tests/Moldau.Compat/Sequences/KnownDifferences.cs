@@ -6,87 +6,214 @@ namespace Moldau.Compat.Sequences;
 /// <summary>
 /// Lists where Moldau's coordinators answer otherwise on purpose. The reasons are in the README of Moldau.Coordinators.
 /// </summary>
-internal static class KnownDifferences
+/// <param name="now">The request whose answers differ.</param>
+/// <param name="earlier">The requests of the sequence before it.</param>
+internal sealed class KnownDifferences(Exchange now, IReadOnlyList<Exchange> earlier)
 {
     /// <summary>From this delivery on, few records come at a time, so that a damaged one is found.</summary>
     private const int IsolatingDelivery = 4;
 
-    private const string StatusText = "statusDetail",
-        ShutdownStatus = "\"statusCode\":4";
+    /// <summary>The epoch of the member that creates a streams group.</summary>
+    private const int FirstStreamsEpoch = 2;
 
-    private static readonly string[] Endpoints = ["endpointInformationEpoch", "partitionsByUserEndpoint"],
-        TasksOfMember = ["activeTasks", "standbyTasks", "warmupTasks", StatusText, .. Endpoints],
-        Changelogs = ["stateChangelogTopics"],
-        TasksOfGroup = ["assignment", "targetAssignment", .. Changelogs];
+    private const int WrongPartitionsStatus = 2,
+        ShutdownStatus = 4;
 
-    /// <summary>Returns whether a difference is known and does not affect later answers, so that the sequence goes on.</summary>
-    public static bool IsPassing(ApiKey api, JsonNode ours, JsonNode theirs, Func<string[], bool> agreeWithout) =>
-        api switch
-        {
-            // A status has other words, or the members learn of an endpoint that has left.
-            ApiKey.StreamsGroupHeartbeat => agreeWithout([StatusText])
-                || (agreeWithout([StatusText, .. Endpoints]) && (long)ours[Endpoints[0]]! > (long)theirs[Endpoints[0]]!),
-            // Apache Kafka knows the partitions of internal topics from the second heartbeat on.
-            ApiKey.StreamsGroupDescribe => agreeWithout(Changelogs),
-            _ => false,
-        };
+    private const string EndpointEpoch = "endpointInformationEpoch",
+        Endpoints = "partitionsByUserEndpoint",
+        ActiveTasks = "activeTasks";
 
-    /// <summary>Returns whether a difference is known. From there on the two nodes are in different states, and the sequence ends.</summary>
-    /// <param name="api">The kind of the request.</param>
-    /// <param name="ours">The answer of Moldau.</param>
-    /// <param name="theirs">The answer of Apache Kafka.</param>
-    /// <param name="succeeded">The kinds of the earlier requests that succeeded.</param>
-    /// <param name="agreeWithout">Returns whether the answers are the same apart from some fields.</param>
-    public static bool Explain(
-        ApiKey api,
-        JsonNode ours,
-        JsonNode theirs,
-        IReadOnlySet<ApiKey> succeeded,
-        Func<string[], bool> agreeWithout
-    ) =>
-        (api, Error(ours), Error(theirs)) switch
+    private static readonly string[] Roles = [ActiveTasks, "standbyTasks", "warmupTasks"];
+
+    /// <summary>Returns the fields in which the answers may differ without an effect on later ones, so that the sequence goes on.</summary>
+    public IEnumerable<string> PassingFields() =>
+        (now.Api, now.OurError, now.TheirError) switch
         {
             // A consumer whose group is gone joins again.
-            (ApiKey.ConsumerGroupHeartbeat, ErrorCode.UnknownMemberId, ErrorCode.GroupIdNotFound) => true,
+            (ApiKey.ConsumerGroupHeartbeat, ErrorCode.UnknownMemberId, ErrorCode.GroupIdNotFound) when now.MemberEpoch != 0 =>
+            [
+                "errorCode",
+                "errorMessage",
+            ],
+            // Apache Kafka does not know how much a group has to read before something was acknowledged, and counts below 0 beyond the end.
+            (ApiKey.DescribeShareGroupOffsets, _, _) when Has(now.Theirs, "\"lag\":-") && !Has(now.Ours, "\"lag\":-") => ["lag"],
+            // Apache Kafka knows the partitions of internal topics from the second heartbeat on.
+            (ApiKey.StreamsGroupDescribe, _, _) when Has(now.Theirs, "\"partitions\":0") => ["stateChangelogTopics"],
+            (ApiKey.StreamsGroupHeartbeat, ErrorCode.None, ErrorCode.None) => PassingFieldsOfStreamsHeartbeat(),
+            _ => [],
+        };
+
+    /// <summary>Returns whether the difference is known. From there on the two nodes are in different states, and the sequence ends.</summary>
+    /// <param name="agreeWithout">Returns whether the answers are the same apart from some fields and the passing ones.</param>
+    public bool Explain(Func<string[], bool> agreeWithout) =>
+        now.Api switch
+        {
+            ApiKey.StreamsGroupHeartbeat => ExplainStreamsHeartbeat(agreeWithout),
+            ApiKey.ShareFetch or ApiKey.ShareAcknowledge => ExplainShareSession(agreeWithout),
+            _ => (HasMemberLeftMixedGroup() && ExplainDowngrade(agreeWithout)) || (WasJoinRefused() && ExplainDeletedGroup(agreeWithout)),
+        };
+
+    private bool ExplainDowngrade(Func<string[], bool> agreeWithout) =>
+        (now.Api, now.OurError, now.TheirError) switch
+        {
             // A member that leaves raises the epoch, also if the group becomes a classic one. Apache Kafka does not count that departure.
-            (ApiKey.JoinGroup, ErrorCode.None, ErrorCode.None) => (long)ours["generationId"]! > (long)theirs["generationId"]!,
-            (ApiKey.ConsumerGroupHeartbeat, ErrorCode.None, ErrorCode.None) => succeeded.Contains(ApiKey.JoinGroup)
-                && (long)ours["memberEpoch"]! > (long)theirs["memberEpoch"]!,
+            (ApiKey.JoinGroup, ErrorCode.None, ErrorCode.None) => now.IsOursGreater("generationId") && agreeWithout(["generationId"]),
+            (ApiKey.ConsumerGroupHeartbeat, ErrorCode.None, ErrorCode.None) => now.IsOursGreater("memberEpoch")
+                && agreeWithout(["memberEpoch"]),
             // Members of such a group are in their former epochs until they join again.
             (ApiKey.SyncGroup or ApiKey.Heartbeat, ErrorCode.RebalanceInProgress, ErrorCode.IllegalGeneration) => true,
-            // A refused JoinGroup leaves an empty consumer group as it is. Apache Kafka deletes it.
-            (ApiKey.OffsetCommit, _, _) => HasError(ours, ErrorCode.UnknownMemberId) && HasError(theirs, ErrorCode.IllegalGeneration),
-            // Apache Kafka does not know how much a group has to read before something was acknowledged, and counts below 0 beyond the end.
-            (ApiKey.DescribeShareGroupOffsets, _, _) => theirs.ToJsonString().Contains("\"lag\":-", StringComparison.Ordinal)
-                && agreeWithout(["lag"]),
-            // After the offsets of a group were changed, the sessions that are still open learn it at different moments.
-            (ApiKey.ShareFetch or ApiKey.ShareAcknowledge, _, _) when succeeded.Contains(ApiKey.AlterShareGroupOffsets) => true,
-            // How few records come at a time after failed deliveries depends on the batches in which Apache Kafka keeps their states.
-            (ApiKey.ShareFetch, ErrorCode.None, ErrorCode.None) => theirs["responses"]!
-                .AsArray()
-                .SelectMany(static topic => topic!["partitions"]!.AsArray())
-                .SelectMany(static partition => partition!["acquiredRecords"]!.AsArray())
-                .Any(static records => (long)records!["deliveryCount"]! >= IsolatingDelivery),
-            // A static member that joins again with its own id is accepted, if its request is valid.
-            (ApiKey.StreamsGroupHeartbeat, _, ErrorCode.UnreleasedInstanceId) => true,
-            // Apache Kafka fails if the first member comes with an internal topic that has the wrong number of partitions.
-            (ApiKey.StreamsGroupHeartbeat, ErrorCode.None, ErrorCode.UnknownServerError) => true,
-            // Apache Kafka forgets a request to shut down that comes with the heartbeat that creates the group.
-            (ApiKey.StreamsGroupHeartbeat, ErrorCode.None, ErrorCode.None)
-                when ours.ToJsonString().Contains(ShutdownStatus, StringComparison.Ordinal)
-                    && !theirs.ToJsonString().Contains(ShutdownStatus, StringComparison.Ordinal) => agreeWithout([
-                "status",
-                .. TasksOfMember,
-            ]),
-            // Where several members could have a task, Apache Kafka goes by the hashes of their ids.
-            (ApiKey.StreamsGroupHeartbeat, ErrorCode.None, ErrorCode.None) => agreeWithout(TasksOfMember),
-            (ApiKey.StreamsGroupDescribe, _, _) => agreeWithout(TasksOfGroup),
             _ => false,
         };
 
-    private static bool HasError(JsonNode answer, ErrorCode error) =>
-        answer.ToJsonString().Contains($"\"errorCode\":{(short)error}", StringComparison.Ordinal);
+    // A refused JoinGroup leaves an empty consumer group as it is. Apache Kafka deletes it: it no longer finds it, and begins a new one.
+    private bool ExplainDeletedGroup(Func<string[], bool> agreeWithout) =>
+        now.Api switch
+        {
+            ApiKey.OffsetCommit => HasError(now.Ours, ErrorCode.UnknownMemberId)
+                && (HasError(now.Theirs, ErrorCode.IllegalGeneration) || HasError(now.Theirs, ErrorCode.GroupIdNotFound)),
+            ApiKey.OffsetFetch => HasError(now.Ours, ErrorCode.UnknownMemberId) && !HasError(now.Theirs, ErrorCode.UnknownMemberId),
+            ApiKey.ConsumerGroupDescribe or ApiKey.DeleteGroups => HasError(now.Ours, ErrorCode.None)
+                && HasError(now.Theirs, ErrorCode.GroupIdNotFound),
+            ApiKey.ConsumerGroupHeartbeat => now.IsAccepted(now.Api) && now.IsOursGreater("memberEpoch") && agreeWithout(["memberEpoch"]),
+            _ => false,
+        };
 
-    private static ErrorCode? Error(JsonNode answer) =>
-        answer is JsonObject && answer["errorCode"] is { } code ? (ErrorCode)(short)(long)code : null;
+    /// <summary>Returns whether a member with the consumer protocol has left after one with the classic protocol has joined.</summary>
+    private bool HasMemberLeftMixedGroup() =>
+        earlier
+            .SkipWhile(static then => !then.IsAccepted(ApiKey.JoinGroup))
+            .Any(static then => then.IsAccepted(ApiKey.ConsumerGroupHeartbeat) && then.MemberEpoch == -1);
+
+    /// <summary>Returns whether a member has left, and only refused joins with the classic protocol have followed.</summary>
+    private bool WasJoinRefused()
+    {
+        Exchange[] changes =
+        [
+            .. earlier.Where(static then => then.Api == ApiKey.JoinGroup || then.IsAccepted(ApiKey.ConsumerGroupHeartbeat)),
+        ];
+        return changes is [.., { OurError: ErrorCode.UnknownMemberId }]
+            && changes.LastOrDefault(static then => then.OurError != ErrorCode.UnknownMemberId) is { MemberEpoch: -1 };
+    }
+
+    private bool ExplainShareSession(Func<string[], bool> agreeWithout)
+    {
+        // After the offsets of a group were changed, the sessions that are still open learn it at different moments.
+        if (WasSessionOpenAtChangeOfOffsets())
+            return agreeWithout(["responses", "nodeEndpoints"]);
+        if (!now.IsAccepted(ApiKey.ShareFetch))
+            return false;
+
+        // How few records come at a time after failed deliveries depends on the batches in which Apache Kafka keeps their states.
+        JsonNode[] theirs = [.. Acquired(now.Theirs)];
+        return theirs.Any(static records => (long)records["deliveryCount"]! >= IsolatingDelivery)
+            && (long?)Acquired(now.Ours).FirstOrDefault()?["firstOffset"] == (long)theirs[0]["firstOffset"]!
+            && agreeWithout(["acquiredRecords", "records"]);
+    }
+
+    private bool WasSessionOpenAtChangeOfOffsets()
+    {
+        HashSet<string?> open = [];
+        foreach (Exchange then in earlier)
+        {
+            if (then.IsAccepted(ApiKey.AlterShareGroupOffsets) && open.Count > 0)
+                return true;
+            if (then.IsAccepted(ApiKey.ShareFetch))
+                open.Add(then.MemberId);
+            else if (then.IsAccepted(ApiKey.ShareAcknowledge) && (long)then.Request["shareSessionEpoch"]! == -1)
+                open.Remove(then.MemberId);
+        }
+
+        return false;
+    }
+
+    private IEnumerable<string> PassingFieldsOfStreamsHeartbeat()
+    {
+        // A status has other words.
+        yield return "statusDetail";
+
+        // The members learn of an endpoint that has left.
+        if (now.IsOursGreater(EndpointEpoch) && earlier.Any(static then => then.IsAccepted(then.Api) && then.MemberEpoch == -1))
+        {
+            yield return EndpointEpoch;
+            if (now.Theirs[Endpoints] is null)
+                yield return Endpoints;
+        }
+
+        // A member that has lost a response gets the same tasks again.
+        if (now.MemberEpoch > 0 && now.MemberEpoch < (long?)HeartbeatsOfMember().LastOrDefault()?.Ours["memberEpoch"])
+        {
+            foreach (string role in Roles)
+            {
+                if (now.Theirs[role] is null && now.Ours[role]?.ToJsonString() == now.Request[role]?.ToJsonString())
+                    yield return role;
+            }
+        }
+    }
+
+    private bool ExplainStreamsHeartbeat(Func<string[], bool> agreeWithout) =>
+        (now.OurError, now.TheirError) switch
+        {
+            // A static member that joins again with its own id is accepted, if it has the topology of the group.
+            (ErrorCode.None or ErrorCode.InvalidRequest, ErrorCode.UnreleasedInstanceId) => HeartbeatsOfMember().Any(),
+            // Apache Kafka fails if a member with an endpoint joins while an internal topic has the wrong number of partitions.
+            (ErrorCode.None, ErrorCode.UnknownServerError) => now.Request["userEndpoint"] is not null
+                && HasStatus(now.Ours, WrongPartitionsStatus),
+            (ErrorCode.None, ErrorCode.None) => (IsShutdownForgotten() && agreeWithout(["status"]))
+                || (IsEndpointEpochAhead() && agreeWithout([EndpointEpoch]))
+                || (AreRevokedTasksBack() && agreeWithout([.. Roles, EndpointEpoch, Endpoints])),
+            _ => false,
+        };
+
+    // Apache Kafka forgets a request to shut down after the heartbeat that creates the group, or that replaces its only, static member.
+    private bool IsShutdownForgotten() =>
+        HasStatus(now.Ours, ShutdownStatus)
+        && !HasStatus(now.Theirs, ShutdownStatus)
+        && earlier.LastOrDefault(static then => HasStatus(then.Theirs, ShutdownStatus)) is { MemberEpoch: 0 } last
+        && (CreatesGroup(last) || last.Request["instanceId"] is not null);
+
+    // If the group replaces a classic one that only had offsets, Apache Kafka answers with an epoch of the endpoints that it does not keep.
+    private bool IsEndpointEpochAhead() =>
+        CreatesGroup(now)
+        && earlier.Any(static then => then.Api == ApiKey.OffsetCommit && HasError(then.Theirs, ErrorCode.None))
+        && (long)now.Theirs[EndpointEpoch]! == (long)now.Ours[EndpointEpoch]! + 1;
+
+    // A member that has given up a task, and is to have it again, gets it at once. In Apache Kafka it does with the next heartbeat.
+    private bool AreRevokedTasksBack()
+    {
+        HashSet<string>[] given =
+        [
+            .. HeartbeatsOfMember().Select(static then => then.Theirs[ActiveTasks]).OfType<JsonNode>().Select(Tasks),
+        ];
+        if (given is not [.., var former, var latest] || now.Ours[ActiveTasks] is not { } active)
+            return false;
+        HashSet<string> ours = Tasks(active),
+            theirs = now.Theirs[ActiveTasks] is { } changed ? Tasks(changed) : latest;
+        return ours.IsProperSupersetOf(theirs) && ours.Except(theirs).All(task => former.Contains(task) && !latest.Contains(task));
+    }
+
+    private IEnumerable<Exchange> HeartbeatsOfMember() => earlier.Where(then => then.IsAccepted(now.Api) && then.MemberId == now.MemberId);
+
+    private static bool CreatesGroup(Exchange heartbeat) =>
+        heartbeat.MemberEpoch == 0 && (long)heartbeat.Theirs["memberEpoch"]! == FirstStreamsEpoch;
+
+    private static HashSet<string> Tasks(JsonNode subtopologies) =>
+        [
+            .. subtopologies
+                .AsArray()
+                .SelectMany(static part => part!["partitions"]!.AsArray().Select(partition => $"{part!["subtopologyId"]}_{partition}")),
+        ];
+
+    private static IEnumerable<JsonNode> Acquired(JsonNode answer) =>
+        answer["responses"]!
+            .AsArray()
+            .SelectMany(static topic => topic!["partitions"]!.AsArray())
+            .SelectMany(static partition => partition!["acquiredRecords"]!.AsArray())
+            .OfType<JsonNode>();
+
+    private static bool HasStatus(JsonNode answer, int code) => Has(answer, $"\"statusCode\":{code}");
+
+    private static bool HasError(JsonNode answer, ErrorCode error) =>
+        Has(answer, $"\"errorCode\":{(short)error},") || Has(answer, $"\"errorCode\":{(short)error}" + "}");
+
+    private static bool Has(JsonNode answer, string text) => answer.ToJsonString().Contains(text, StringComparison.Ordinal);
 }

@@ -1,10 +1,13 @@
 using Moldau.Compat.Oracle;
+using Moldau.Processes;
 
 namespace Moldau.Compat.Sequences;
 
 /// <summary>Two nodes whose coordinators do everything at once, so that the answers do not depend on the time between two requests.</summary>
 public sealed class SequencePair : OraclePair
 {
+    private const int ShortRunMax = 500;
+
     protected override IReadOnlyDictionary<string, string> ExtraSettings { get; } =
         new Dictionary<string, string>
         {
@@ -21,5 +24,9 @@ public sealed class SequencePair : OraclePair
             ["group.share.record.lock.duration.ms"] = "60000",
             ["offsets.topic.num.partitions"] = "3",
             ["transaction.state.log.num.partitions"] = "3",
+            ["share.coordinator.state.topic.num.partitions"] = "3",
         };
+
+    // The groups and transactional ids of all sequences stay in memory, and a long run gains from Java's optimizing compiler.
+    protected override KafkaPeer Configure(KafkaPeer peer) => SequenceTests.Count > ShortRunMax ? peer.WithServer("-Xmx2g", "") : peer;
 }

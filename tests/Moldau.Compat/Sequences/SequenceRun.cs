@@ -9,7 +9,8 @@ namespace Moldau.Compat.Sequences;
 internal sealed class SequenceRun(
     OraclePair pair,
     IReadOnlyDictionary<string, string> moldauTopics,
-    IReadOnlyDictionary<string, string> kafkaTopics
+    IReadOnlyDictionary<string, string> kafkaTopics,
+    SemaphoreSlim verifications
 ) : IDisposable
 {
     private const int ShownSteps = 15;
@@ -22,13 +23,13 @@ internal sealed class SequenceRun(
     private readonly OracleNode ourNode = new(pair.Moldau.Process),
         theirNode = new(pair.Kafka.Process);
 
-    private readonly HashSet<ApiKey> succeeded = [];
+    private readonly List<Exchange> earlier = [];
 
     /// <summary>Gets the number of requests whose answers were the same.</summary>
     public int Agreements { get; private set; }
 
-    /// <summary>Gets whether the sequence has ended early, with one of the <see cref="KnownDifferences"/>.</summary>
-    public bool HasKnownDifference { get; private set; }
+    /// <summary>Gets the API at which the sequence has ended early, with one of the <see cref="KnownDifferences"/>.</summary>
+    public ApiKey? KnownDifferenceAt { get; private set; }
 
     public void Dispose()
     {
@@ -39,36 +40,76 @@ internal sealed class SequenceRun(
     /// <returns>The last requests with their answers, if one differs; otherwise null.</returns>
     public async Task<string?> FirstDifferenceAsync(IEnumerable<SequenceStep> steps, Random random, CancellationToken token)
     {
+        string? difference = null;
         foreach (SequenceStep step in steps)
         {
             VersionRange versions = pair.CommonVersions(step.Api);
             short version = step.Version ?? (short)random.Next(versions.Lowest, versions.Highest + 1);
-            Task<JsonNode> asking = AskAsync(ourNode, moldau, step, version, token);
-            JsonNode theirs = await AskAsync(theirNode, kafka, step, version, token),
-                ours = await asking;
-            await Task.Delay(step.Aftermath, token);
-            string request = $"{step.Api} v{version} {step.Body(moldau).ToJsonString()}";
-            step.Follow(moldau, ours);
-            step.Follow(kafka, theirs);
-            string answer = Form(ours, ourNode, moldau, step.Masked),
-                expected = Form(theirs, theirNode, kafka, step.Masked);
-            shown.Enqueue($"{request}\n    {answer}");
-            if (shown.Count > ShownSteps)
-                shown.Dequeue();
-            bool AgreeWithout(string[] fields) =>
-                Form(ours, ourNode, moldau, [.. step.Masked, .. fields]) == Form(theirs, theirNode, kafka, [.. step.Masked, .. fields]);
-            if (answer != expected && !KnownDifferences.IsPassing(step.Api, ours, theirs, AgreeWithout))
-            {
-                HasKnownDifference = KnownDifferences.Explain(step.Api, ours, theirs, succeeded, AgreeWithout);
-                return HasKnownDifference ? null : $"{string.Join('\n', shown)}\n  kafka:\n    {expected}";
-            }
-
-            Agreements += answer == expected ? 1 : 0;
-            if (ours is JsonObject && ours["errorCode"] is { } error && (long)error == 0)
-                succeeded.Add(step.Api);
+            if (difference is null && KnownDifferenceAt is null)
+                difference = Compare(step, version, await ExchangeAsync(step, version, token));
+            else if (step.IsCleanup)
+                await ExchangeAsync(step, version, token);
         }
 
+        return difference;
+    }
+
+    private async Task<Exchange> ExchangeAsync(SequenceStep step, short version, CancellationToken token)
+    {
+        Task<JsonNode> asking = AskAsync(ourNode, moldau, step, version, token);
+        JsonNode theirs = await AskKafkaAsync(step, version, token),
+            ours = await asking;
+        await Task.Delay(theirs is JsonObject ? step.Aftermath(theirs) : TimeSpan.Zero, token);
+        return new Exchange(step.Api, NodeMemory.Plain(step.Body(moldau)), ours, theirs);
+    }
+
+    private string? Compare(SequenceStep step, short version, Exchange exchange)
+    {
+        (JsonNode ours, JsonNode theirs) = (exchange.Ours, exchange.Theirs);
+        string request = $"{step.Api} v{version} {exchange.Request.ToJsonString()}";
+        if (ours is not JsonObject || theirs is not JsonObject)
+            return $"{string.Join('\n', shown)}\n{request}\n    {ours.ToJsonString()}\n  kafka:\n    {theirs.ToJsonString()}";
+        step.Follow(moldau, ours);
+        step.Follow(kafka, theirs);
+        string answer = Form(ours, ourNode, moldau, step.Masked),
+            expected = Form(theirs, theirNode, kafka, step.Masked);
+        shown.Enqueue($"{request}\n    {answer}");
+        if (shown.Count > ShownSteps)
+            shown.Dequeue();
+        if (answer == expected)
+            Agreements++;
+        else
+        {
+            var known = new KnownDifferences(exchange, earlier);
+            string[] masked = [.. step.Masked, .. known.PassingFields()];
+            bool AgreeWithout(string[] fields) =>
+                Form(ours, ourNode, moldau, [.. masked, .. fields]) == Form(theirs, theirNode, kafka, [.. masked, .. fields]);
+            if (!AgreeWithout([]))
+            {
+                if (!known.Explain(AgreeWithout))
+                    return $"{string.Join('\n', shown)}\n  kafka:\n    {expected}";
+                KnownDifferenceAt = step.Api;
+            }
+        }
+
+        earlier.Add(exchange);
         return null;
+    }
+
+    // Apache Kafka verifies several transactions together, and gives all of them the error that suits the client of the first.
+    private async Task<JsonNode> AskKafkaAsync(SequenceStep step, short version, CancellationToken token)
+    {
+        if (!step.IsVerified)
+            return await AskAsync(theirNode, kafka, step, version, token);
+        await verifications.WaitAsync(token);
+        try
+        {
+            return await AskAsync(theirNode, kafka, step, version, token);
+        }
+        finally
+        {
+            verifications.Release();
+        }
     }
 
     private static async Task<JsonNode> AskAsync(
@@ -77,16 +118,19 @@ internal sealed class SequenceRun(
         SequenceStep step,
         short version,
         CancellationToken token
-    ) =>
-        step.Normalize(
-            await Client.EventuallyAsync(
-                () => node.AskAsync(RequestForm.Complete(step.Api, version, step.Body(memory)), version, token),
-                answer => !IsBusy(answer) && !step.IsTemporary(answer),
-                token,
-                SettleTime,
-                pause: TimeSpan.FromMilliseconds(5)
-            )
+    )
+    {
+        JsonNode settled = await Client.EventuallyAsync(
+            () => node.AskAsync(RequestForm.Complete(step.Api, version, step.Body(memory)), version, token),
+            answer => !IsBusy(answer) && !step.IsTemporary(answer),
+            token,
+            SettleTime,
+            pause: TimeSpan.FromMilliseconds(5)
         );
+
+        // A text says why there is no answer.
+        return settled is JsonObject ? step.Normalize(settled) : settled;
+    }
 
     /// <summary>Returns whether an answer has an error that ends by itself: how often it comes depends on the time.</summary>
     private static bool IsBusy(JsonNode? answer) =>

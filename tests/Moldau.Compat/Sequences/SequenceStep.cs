@@ -19,6 +19,10 @@ internal sealed record SequenceStep(ApiKey Api, Func<NodeMemory, JsonObject> Bod
             Version = 4,
         };
 
+    /// <summary>Creates the request that deletes the topic of a sequence, so that many sequences do not use up the files of the nodes.</summary>
+    public static SequenceStep DeleteTopic(string name) =>
+        new(ApiKey.DeleteTopics, _ => new JsonObject { ["topicNames"] = new JsonArray(name) }) { Version = 5, IsCleanup = true };
+
     /// <summary>Gets the version; null for a random one that both nodes serve.</summary>
     public short? Version { get; init; }
 
@@ -28,8 +32,14 @@ internal sealed record SequenceStep(ApiKey Api, Func<NodeMemory, JsonObject> Bod
     /// <summary>Gets whether an answer is passed over, because the node has not finished what was asked before.</summary>
     public Func<JsonNode, bool> IsTemporary { get; init; } = static _ => false;
 
-    /// <summary>Gets how long the nodes go on after their answers.</summary>
-    public TimeSpan Aftermath { get; init; }
+    /// <summary>Gets how long the nodes go on after an answer.</summary>
+    public Func<JsonNode, TimeSpan> Aftermath { get; init; } = static _ => TimeSpan.Zero;
+
+    /// <summary>Gets whether the node asks the transaction coordinator before it answers. Apache Kafka gets one such request at a time.</summary>
+    public bool IsVerified { get; init; }
+
+    /// <summary>Gets whether the request is also sent when the sequence has ended early.</summary>
+    public bool IsCleanup { get; init; }
 
     /// <summary>Gets what brings an answer into the form in which it is compared and followed.</summary>
     public Func<JsonNode, JsonNode> Normalize { get; init; } = static answer => answer;

@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using System.Globalization;
 
 namespace Moldau.Compat.Sequences;
@@ -13,6 +12,9 @@ public sealed class SequenceTests(SequencePair pair) : IClassFixture<SequencePai
         AtATime = 6,
         Attempts = 3;
 
+    /// <summary>Gets the number of sequences of each kind.</summary>
+    internal static int Count => Setting("MOLDAU_SEQUENCES", 40);
+
     [Fact]
     public Task Consumer_groups_are_answered_alike() =>
         AnswersAreAlikeAsync("group", static (random, name) => new ConsumerGroupSequence(random, name).Create());
@@ -21,60 +23,44 @@ public sealed class SequenceTests(SequencePair pair) : IClassFixture<SequencePai
     public Task Streams_groups_are_answered_alike() =>
         AnswersAreAlikeAsync("streams", static (random, name) => new StreamsGroupSequence(random, name).Create());
 
-    // One at a time: Apache Kafka verifies several transactions together, and gives all of them the error that suits the client of the first.
     [Fact]
     public Task Transactions_are_answered_alike() =>
-        AnswersAreAlikeAsync("transaction", static (random, name) => new TransactionSequence(random, name).Create(), atATime: 1);
+        AnswersAreAlikeAsync("transaction", static (random, name) => new TransactionSequence(random, name).Create());
 
+    // More at a time, because they mostly wait: for records that do not come, and for those of closed sessions.
     [Fact]
     public Task Share_groups_are_answered_alike() =>
-        AnswersAreAlikeAsync("share", static (random, name) => new ShareGroupSequence(random, name).Create());
+        AnswersAreAlikeAsync("share", static (random, name) => new ShareGroupSequence(random, name).Create(), atATime: 2 * AtATime);
 
     private async Task AnswersAreAlikeAsync(string kind, Func<Random, string, IEnumerable<SequenceStep>> create, int atATime = AtATime)
     {
         Client.RequirePeer();
         CancellationToken token = TestContext.Current.CancellationToken;
         var topics = await pair.CreateTopicsAsync([("seq-a", 3), ("seq-b", 5), ("seq-a-changelog", 3)], token);
-        int count = Setting("MOLDAU_SEQUENCES", 40),
-            first = Setting("MOLDAU_FIRST_SEQUENCE", 1);
-        var differences = new ConcurrentQueue<string>();
-        long agreements = 0,
-            endedEarly = 0,
-            repeated = 0;
+        var tally = new SequenceTally(kind, TestContext.Current.TestOutputHelper);
+        using var verifications = new SemaphoreSlim(1);
         await Parallel.ForEachAsync(
-            Enumerable.Range(first, count),
+            Enumerable.Range(Setting("MOLDAU_FIRST_SEQUENCE", 1), Count),
             new ParallelOptions { MaxDegreeOfParallelism = atATime, CancellationToken = token },
             async (seed, ended) =>
             {
-                if (differences.Count >= DifferencesMax)
+                // What a node has finished when it answers depends on the load too: only a difference that comes each time counts.
+                for (int i = 0; tally.Differences().Length < DifferencesMax; i++)
+                {
+                    var random = new Random(seed);
+                    using var run = new SequenceRun(pair, topics.Moldau, topics.Kafka, verifications);
+                    string? difference = await run.FirstDifferenceAsync(create(random, $"{kind}-{seed}-{i}"), random, ended);
+                    if (difference is not null && i < Attempts - 1)
+                        continue;
+                    tally.Count(seed, run, difference, isRepeated: i > 0);
                     return;
-                if (await RepeatedDifferenceAsync(seed, ended) is { } difference)
-                    differences.Enqueue($"sequence {seed}:\n{difference}");
+                }
             }
         );
 
-        TestContext.Current.TestOutputHelper?.WriteLine(
-            $"{count} sequences of {kind}: {agreements} equal answers; {endedEarly} ended at a known difference, {repeated} were repeated"
-        );
-        if (!differences.IsEmpty)
+        tally.WriteSummary();
+        if (tally.Differences() is { Length: > 0 } differences)
             Assert.Fail(string.Join("\n\n", differences));
-
-        // What a node has finished when it answers depends on the load too: only a difference that comes each time counts.
-        async Task<string?> RepeatedDifferenceAsync(int seed, CancellationToken ended)
-        {
-            string? difference = null;
-            for (int i = 0; i == 0 || (i < Attempts && difference is not null); i++)
-            {
-                var random = new Random(seed);
-                using var run = new SequenceRun(pair, topics.Moldau, topics.Kafka);
-                difference = await run.FirstDifferenceAsync(create(random, $"{kind}-{seed}-{i}"), random, ended);
-                Interlocked.Add(ref agreements, difference is null ? run.Agreements : 0);
-                Interlocked.Add(ref endedEarly, run.HasKnownDifference ? 1 : 0);
-                Interlocked.Add(ref repeated, i == 1 ? 1 : 0);
-            }
-
-            return difference;
-        }
     }
 
     private static int Setting(string name, int otherwise) =>

@@ -48,7 +48,7 @@ internal sealed class ShareGroupSequence(Random random, string group)
                 < 75 => Acknowledge(member),
                 < 82 => Heartbeat(member),
                 < 85 => Leave(member),
-                < 88 => CloseSession(member),
+                < 88 => CloseSession(member) with { Aftermath = AfterClosing },
                 < 94 => DescribeOffsets(),
                 < 97 => AlterOffsets(),
                 _ => Groups(ApiKey.ShareGroupDescribe, "groupIds") with { Masked = Epochs },
@@ -58,15 +58,19 @@ internal sealed class ShareGroupSequence(Random random, string group)
         for (int member = 0; member < Members; member++)
         {
             yield return CloseSession(member);
-            yield return Leave(member);
+            // One wait for the records of all sessions.
+            yield return member < Members - 1 ? Leave(member) : Leave(member) with { Aftermath = static _ => ReleaseTime };
         }
 
         yield return AlterOffsets();
         yield return DescribeOffsets();
         yield return Groups(ApiKey.DeleteGroups, "groupsNames");
         yield return DescribeOffsets();
-        yield return new SequenceStep(ApiKey.DeleteTopics, _ => new JsonObject { ["topicNames"] = new JsonArray(group) }) { Version = 5 };
+        yield return SequenceStep.DeleteTopic(group);
     }
+
+    // The records of a session are released after the answer.
+    private static TimeSpan AfterClosing(JsonNode answer) => (long)answer["errorCode"]! == 0 ? ReleaseTime : TimeSpan.Zero;
 
     // Clients send a UUID.
     private static string Member(int index) => (char)('a' + index) + new string('A', 21);
@@ -298,7 +302,6 @@ internal sealed class ShareGroupSequence(Random random, string group)
         })
         {
             Masked = ["errorMessage"],
-            Aftermath = ReleaseTime,
             Follow = (memory, _) => (memory[$"session {member}"], memory[$"acquired {member}"]) = (0, null),
         };
 

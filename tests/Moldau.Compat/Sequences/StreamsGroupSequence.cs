@@ -7,6 +7,10 @@ namespace Moldau.Compat.Sequences;
 /// Threads of an application that join its group, send heartbeats, commit and leave, some with wrong epochs, ids or tasks. Their topology has a
 /// part with state, whose changelog topic exists, and one without.
 /// </summary>
+/// <remarks>
+/// Among equally loaded processes or threads Apache Kafka chooses by a hash table and a heap. Moldau makes the same choice if there are at most
+/// two, and the hashes of their ids are in the order of the ids. So there are two processes with two threads each.
+/// </remarks>
 internal sealed class StreamsGroupSequence(Random random, string group)
 {
     private const int Steps = 40,
@@ -18,19 +22,30 @@ internal sealed class StreamsGroupSequence(Random random, string group)
         yield return SequenceStep.FindCoordinator(ofTransactions: false, group);
         for (int i = 0; i < Steps; i++)
         {
-            yield return random.Next(100) switch
+            int member = random.Next(Members),
+                choice = random.Next(100);
+            yield return choice switch
             {
-                < 68 => Heartbeat(random.Next(Members)),
-                < 75 => Leave(random.Next(Members)),
-                < 84 => Commit(random.Next(Members)),
+                < 68 => Heartbeat(member, DrawMistakes(member)),
+                < 75 => Leave(member),
+                < 84 => Commit(member),
                 < 97 => new SequenceStep(ApiKey.StreamsGroupDescribe, _ => new JsonObject { ["groupIds"] = new JsonArray(group) }),
                 < 99 => new SequenceStep(ApiKey.DescribeGroups, _ => new JsonObject { ["groups"] = new JsonArray(group) }),
                 _ => new SequenceStep(ApiKey.DeleteGroups, _ => new JsonObject { ["groupsNames"] = new JsonArray(group) }),
             };
+
+            // Clients say at once what they have given up. Otherwise many tasks would return to a member that is still revoking them.
+            if (choice < 34)
+                yield return Heartbeat(member, new Mistakes());
         }
     }
 
-    private static string Member(NodeMemory memory, int index) => $"~{index}-{memory.Number($"life {index}", 0)}";
+    /// <summary>
+    /// Returns an id that Java puts into the bucket with the number of the member, in a table of 16: the same letter twice adds a multiple of 32
+    /// to the hash, which stays below 65,536.
+    /// </summary>
+    private static string Member(NodeMemory memory, int index) =>
+        $"{index}{new string((char)('A' + memory.Number($"life {index}", 0)), 2)}";
 
     private static string? Instance(int index) => index == Static ? "instance" : null;
 
@@ -58,50 +73,61 @@ internal sealed class StreamsGroupSequence(Random random, string group)
             _ => 0,
         };
 
-    private SequenceStep Heartbeat(int member)
-    {
-        int slip = Slip();
-        bool isRejoining = random.Next(20) == 0,
-            hasOtherTopology = random.Next(25) == 0,
-            hasWrongTask = random.Next(30) == 0,
-            tellsTasks = random.Next(3) > 0,
-            hasEndpoint = member % 2 == 0,
-            knowsEndpoints = random.Next(4) > 0,
-            wantsShutdown = random.Next(60) == 0;
-        return new SequenceStep(ApiKey.StreamsGroupHeartbeat, memory =>
+    // What leads to a known difference is rare, since it ends the sequence.
+    private Mistakes DrawMistakes(int member) =>
+        new()
         {
-            long epoch = isRejoining ? 0 : Math.Max(0, memory.Number($"epoch {member}", 0) + slip);
-            var body = new JsonObject
-            {
-                ["groupId"] = group,
-                ["memberId"] = Member(memory, member),
-                ["memberEpoch"] = epoch,
-                ["instanceId"] = Instance(member),
-                ["endpointInformationEpoch"] = knowsEndpoints ? memory.Number($"endpoints {member}", -1) : -1,
-                ["shutdownApplication"] = wantsShutdown,
-            };
-            if (epoch == 0)
-            {
-                body["rebalanceTimeoutMs"] = 60_000;
-                body["topology"] = Topology(hasOtherTopology);
-                body["processId"] = $"process-{member / 2}";
-                body["clientTags"] = new JsonArray();
-                if (hasEndpoint)
-                    body["userEndpoint"] = new JsonObject { ["host"] = "host", ["port"] = 7000 + member };
-            }
+            Slip = Slip(),
+            IsRejoining = random.Next(member == Static ? 500 : 20) == 0,
+            HasOtherTopology = random.Next(25) == 0,
+            HasWrongTask = random.Next(30) == 0,
+            OmitsTasks = random.Next(3) == 0,
+            ForgetsEndpoints = random.Next(4) == 0,
+            WantsShutdown = random.Next(60) == 0,
+            AppliesToFirst = random.Next(5) == 0,
+        };
 
-            foreach (string role in (string[])["activeTasks", "standbyTasks", "warmupTasks"])
-            {
-                body[role] =
-                    epoch == 0 ? new JsonArray()
-                    : hasWrongTask && role == "activeTasks"
-                        ? new JsonArray(new JsonObject { ["subtopologyId"] = "0", ["partitions"] = new JsonArray(9) })
-                    : tellsTasks || hasWrongTask ? memory[$"{role} {member}"] ?? new JsonArray()
-                    : null;
-            }
+    private SequenceStep Heartbeat(int member, Mistakes mistakes) =>
+        new(ApiKey.StreamsGroupHeartbeat, memory => HeartbeatBody(memory, member, mistakes))
+        {
+            Follow = (memory, answer) => FollowHeartbeat(memory, answer, member),
+        };
 
-            return body;
-        }) { Follow = (memory, answer) => FollowHeartbeat(memory, answer, member) };
+    private JsonObject HeartbeatBody(NodeMemory memory, int member, Mistakes mistakes)
+    {
+        long epoch = mistakes.IsRejoining ? 0 : Math.Max(0, memory.Number($"epoch {member}", 0) + mistakes.Slip);
+        bool applies = mistakes.AppliesToFirst || memory["exists"] is not null;
+        var body = new JsonObject
+        {
+            ["groupId"] = group,
+            ["memberId"] = Member(memory, member),
+            ["memberEpoch"] = epoch,
+            ["instanceId"] = Instance(member),
+            ["endpointInformationEpoch"] = mistakes.ForgetsEndpoints ? -1 : memory.Number($"endpoints {member}", -1),
+            ["shutdownApplication"] = mistakes.WantsShutdown && applies,
+        };
+        if (epoch == 0)
+        {
+            body["rebalanceTimeoutMs"] = 60_000;
+            body["topology"] = Topology(mistakes.HasOtherTopology && applies);
+            // The hashes of p0 and p1 are 3,520 and 3,521: in this order in a table of any size.
+            body["processId"] = $"p{member / 2}";
+            body["clientTags"] = new JsonArray();
+            if (member % 2 == 0)
+                body["userEndpoint"] = new JsonObject { ["host"] = "host", ["port"] = 7000 + member };
+        }
+
+        foreach (string role in (string[])["activeTasks", "standbyTasks", "warmupTasks"])
+        {
+            body[role] =
+                epoch == 0 ? new JsonArray()
+                : mistakes.HasWrongTask && role == "activeTasks"
+                    ? new JsonArray(new JsonObject { ["subtopologyId"] = "0", ["partitions"] = new JsonArray(9) })
+                : !mistakes.OmitsTasks || mistakes.HasWrongTask ? memory[$"{role} {member}"] ?? new JsonArray()
+                : null;
+        }
+
+        return body;
     }
 
     private static void FollowHeartbeat(NodeMemory memory, JsonNode answer, int member)
@@ -109,6 +135,7 @@ internal sealed class StreamsGroupSequence(Random random, string group)
         var error = (ErrorCode)(short)(long)answer["errorCode"]!;
         if (error == ErrorCode.None)
         {
+            memory["exists"] = true;
             memory[$"epoch {member}"] = answer["memberEpoch"];
             memory[$"endpoints {member}"] = answer["endpointInformationEpoch"];
             if (answer["activeTasks"] is null)
@@ -116,13 +143,17 @@ internal sealed class StreamsGroupSequence(Random random, string group)
             foreach (string role in (string[])["activeTasks", "standbyTasks", "warmupTasks"])
                 memory[$"{role} {member}"] = answer[role];
         }
-        else if (error is ErrorCode.UnknownMemberId or ErrorCode.GroupIdNotFound or ErrorCode.FencedMemberEpoch)
+        else if (
+            error is ErrorCode.UnknownMemberId or ErrorCode.GroupIdNotFound
+            || (error == ErrorCode.FencedMemberEpoch && member != Static)
+        )
             Forget(memory, member);
     }
 
     private static void Forget(NodeMemory memory, int member)
     {
         memory[$"epoch {member}"] = 0;
+        memory[$"endpoints {member}"] = null;
         foreach (string role in (string[])["activeTasks", "standbyTasks", "warmupTasks"])
             memory[$"{role} {member}"] = null;
     }
@@ -138,10 +169,11 @@ internal sealed class StreamsGroupSequence(Random random, string group)
             ["instanceId"] = Instance(member),
         })
         {
-            Follow = (memory, _) =>
+            Follow = (memory, answer) =>
             {
                 Forget(memory, member);
-                memory[$"life {member}"] = memory.Number($"life {member}", 0) + 1;
+                if ((long)answer["errorCode"]! == 0)
+                    memory[$"life {member}"] = memory.Number($"life {member}", 0) + 1;
             },
         };
     }
@@ -156,5 +188,26 @@ internal sealed class StreamsGroupSequence(Random random, string group)
             ["generationIdOrMemberEpoch"] = isAnonymous ? -1 : memory.Number($"epoch {member}", 0) + slip,
             ["topics"] = memory.Offset(partition, offset),
         });
+    }
+
+    /// <summary>Represents how a heartbeat departs from a complete and correct one.</summary>
+    private sealed record Mistakes
+    {
+        public int Slip { get; init; }
+
+        public bool IsRejoining { get; init; }
+
+        public bool HasOtherTopology { get; init; }
+
+        public bool HasWrongTask { get; init; }
+
+        public bool OmitsTasks { get; init; }
+
+        public bool ForgetsEndpoints { get; init; }
+
+        public bool WantsShutdown { get; init; }
+
+        /// <summary>Gets whether another topology and a shutdown are also sent in the heartbeat that creates the group.</summary>
+        public bool AppliesToFirst { get; init; }
     }
 }

@@ -28,9 +28,9 @@ internal sealed class TransactionSequence(Random random, string name)
             {
                 < 14 => [Init(producer)],
                 < 24 => [AddPartitions(producer)],
-                < 54 => [Produce(producer)],
+                < 54 => [Produce(producer) with { IsVerified = true }],
                 < 60 => [AddOffsets(producer)],
-                < 70 => [CommitOffsets(producer)],
+                < 70 => [CommitOffsets(producer) with { IsVerified = true }],
                 < 86 => [EndTransaction(producer), Describe(producer), End(0), End(1)],
                 < 90 => [Describe(producer)],
                 < 94 => [List()],
@@ -40,7 +40,7 @@ internal sealed class TransactionSequence(Random random, string name)
                 yield return step;
         }
 
-        yield return new SequenceStep(ApiKey.DeleteTopics, _ => new JsonObject { ["topicNames"] = new JsonArray(name) }) { Version = 5 };
+        yield return SequenceStep.DeleteTopic(name);
     }
 
     private string Id(int producer) => $"{name}-{producer}";
