@@ -31,7 +31,7 @@ public sealed class ContractTests
         string body = LoggedRegistry.Body("\"int\"", more: Contract);
         string version = registry.Ok("POST", "/subjects/s/versions", body);
         Assert.Contains(""" "metadata":{"properties":{"a":"default","b":"own","c":"override"}} """.Trim(), version);
-        Assert.Contains(""" "domainRules":[{"name":"x","type":"CEL"},{"name":"y","type":"JSONATA"}] """.Trim(), version);
+        Assert.Contains(LoggedRegistry.DomainRules(("x", "CEL"), ("y", "JSONATA")), version);
         Assert.Equal(version, registry.Ok("POST", "/subjects/s/versions", body));
     }
 

@@ -2,7 +2,7 @@ using System.Text;
 
 namespace Moldau.Registry.Tests;
 
-/// <summary>The records here were written by Karapace 3.16 and by the storage classes of Confluent's registry 8.5.</summary>
+/// <summary>Records and expected values are those of Karapace 3.16 and of the storage classes of Confluent's registry 8.5.</summary>
 public sealed class ForeignTopicTests
 {
     private readonly LoggedRegistry registry = new();
@@ -46,6 +46,51 @@ public sealed class ForeignTopicTests
         Assert.DoesNotContain("md5", registry.Log.Last(), StringComparison.Ordinal);
         registry.Ok("DELETE", "/subjects/enc/versions/1");
         Assert.Contains("\"md5\":\"AAECAwQFBgcICQoLDA0ODw==\"", registry.Log.Last(), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(""" "metadata":{"properties":{"n":{"a":1}}} """)]
+    [InlineData(""" "metadata":{"properties":{"n":null}} """)]
+    [InlineData(""" "metadata":{"tags":{"a":"x"}} """)]
+    [InlineData(""" "ruleSet":{"enableAt":"nowhere"} """)]
+    [InlineData(""" "ruleSet":{"domainRules":[{"name":"r","type":"CEL","disabled":"yes"}]} """)]
+    public void A_schema_that_Confluent_could_not_read_is_refused(string more)
+    {
+        Assert.Equal(400, registry.Fails("POST", "/subjects/s/versions", LoggedRegistry.Body("\"int\"", more: more)).Code);
+        Assert.Empty(registry.Log);
+    }
+
+    [Theory]
+    [InlineData("""{"compatibilityPolicy":"nonsense"}""")]
+    [InlineData("""{"normalize":"yes"}""")]
+    [InlineData("""{"alias":["a"]}""")]
+    [InlineData("""{"defaultMetadata":{"sensitive":"a"}}""")]
+    public void A_setting_that_Confluent_could_not_read_is_refused(string body) =>
+        Assert.Equal(400, registry.Fails("PUT", "/config/s", body).Code);
+
+    [Fact]
+    public void Settings_are_stored_with_the_types_that_Confluent_reads()
+    {
+        registry.Ok("PUT", "/config/s", """{"normalize":"true","compatibilityPolicy":"lenient","compatibilityGroup":1}""");
+        const string Value = """{"subject":"s","normalize":true,"compatibilityPolicy":"LENIENT","compatibilityGroup":"1"}""";
+        Assert.EndsWith(Value, Assert.Single(registry.Log), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_rule_is_stored_with_its_kind_and_mode()
+    {
+        const string Rules = """ "ruleSet":{"domainRules":[{"name":"r","type":"CEL"}]} """;
+        registry.Ok("POST", "/subjects/s/versions", LoggedRegistry.Body("\"int\"", more: Rules));
+        Assert.Contains(LoggedRegistry.DomainRules(("r", "CEL")), Assert.Single(registry.Log), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(""" "metadata":{"properties":{"n":1,"b":true}} """, "35e03026-9664-43c4-0e9d-c5f1b41471db")]
+    [InlineData(""" "metadata":{"tags":{"a":["x","x"]}} """, "852defa2-10ca-9d4f-1f72-22b58b2ab5a4")]
+    public void Metadata_gives_the_guid_that_Confluent_computes(string more, string expected)
+    {
+        string version = registry.Ok("POST", "/subjects/s/versions", LoggedRegistry.Body("\"int\"", more: more));
+        Assert.Contains(expected, version, StringComparison.Ordinal);
     }
 
     private void Append(string key, string value) =>

@@ -80,6 +80,15 @@ internal sealed class LoggedRegistry(RegistryOptions? options = null)
     public static string Body(string schema, string type = "AVRO", string? more = null) =>
         new JsonObjectText().Add("schema", schema).Add("schemaType", type).ToString().TrimEnd('}') + (more is null ? "}" : $",{more}}}");
 
+    /// <summary>Returns rules that were sent with only a name and a type, as they are stored.</summary>
+    public static string DomainRules(params (string Name, string Type)[] rules) =>
+        "\"domainRules\":"
+        + JsonObjectText.ArrayOf(
+            rules.Select(static rule =>
+                $$"""{"disabled":false,"kind":"TRANSFORM","mode":"WRITEREAD","name":"{{rule.Name}}","type":"{{rule.Type}}"}"""
+            )
+        );
+
     // Some answers are plain schemas, in whatever language.
     private static JsonElement Parse(string text)
     {

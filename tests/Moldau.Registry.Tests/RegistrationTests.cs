@@ -135,7 +135,12 @@ public sealed class RegistrationTests
     [Fact]
     public void Fields_of_an_unexpected_type_do_not_break_requests()
     {
-        registry.Ok("POST", "/subjects/s/versions", LoggedRegistry.Body(One, more: """ "metadata":{"properties":1} """));
+        registry.Append(
+            new RegistryRecord(
+                """{"keytype":"SCHEMA","subject":"s","version":1,"magic":1}"""u8.ToArray(),
+                """{"id":1,"schema":"\"int\"","metadata":{"properties":1}}"""u8.ToArray()
+            )
+        );
         Assert.Equal(40403, registry.Fails("GET", "/subjects/s/metadata?key=a&value=b").Code);
         registry.Register("t", One);
         registry.Ok("POST", "/subjects/t/versions/1/tags", """{"references":[1]}""");

@@ -75,7 +75,7 @@ public sealed class TagTests
         registry.Ok("POST", "/subjects/s/versions", LoggedRegistry.Body(Order, more: Rules));
         string changes = """ "rulesToMerge":{"domainRules":[{"name":"c","type":"CEL"}]},"rulesToRemove":["a"] """;
         string version = registry.Ok("POST", "/subjects/s/versions/1/tags", $"{{{changes}}}");
-        Assert.Contains(""" "domainRules":[{"name":"b","type":"CEL"},{"name":"c","type":"CEL"}] """.Trim(), version);
+        Assert.Contains(LoggedRegistry.DomainRules(("b", "CEL"), ("c", "CEL")), version);
         Assert.Equal(42210, registry.Fails("POST", "/subjects/s/versions/1/tags", $"{{{changes},{Rules}}}").Code);
     }
 

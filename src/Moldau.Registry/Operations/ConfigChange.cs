@@ -30,7 +30,7 @@ internal sealed class ConfigChange(RequestScope scope)
                 continue;
             values.Remove(name);
             if (value.ValueKind != JsonValueKind.Null)
-                values[name] = changed[name] = name == SettingTable.Level ? ReadLevel(value) : value;
+                values[name] = changed[name] = name == SettingTable.Level ? ReadLevel(value) : RequestFields.ReadSetting(value, name);
         }
 
         RuleCheck.Check(new SettingTable(changed).ObjectOf("defaultRuleSet"));

@@ -21,11 +21,12 @@ internal sealed class TagChange(RequestScope scope)
     public SchemaEntry Register(SchemaEntry entry, IReadOnlyList<SchemaTags> added, IReadOnlyList<SchemaTags> removed, JsonElement request)
     {
         int version = JsonFields.NumberOf(request, "newVersion") ?? 0;
+        string? metadata = RequestFields.MetadataOf(request, "metadata") ?? entry.Content.Metadata;
         SchemaContent content = Change(entry.Subject, entry.Content, added, removed) with
         {
             // It tells since when the tags exist.
-            Metadata = ContractText.SetVersion(SchemaFormat.JsonOf(request, "metadata") ?? entry.Content.Metadata, version, isAsked: true),
-            RuleSet = RulesOf(entry.Subject, SchemaFormat.JsonOf(request, "ruleSet"), request),
+            Metadata = ContractText.SetVersion(metadata, version, isAsked: true),
+            RuleSet = RulesOf(entry.Subject, RequestFields.RuleSetOf(request, "ruleSet"), request),
         };
         return new Registration(scope).Register(
             entry.Subject,
@@ -59,10 +60,7 @@ internal sealed class TagChange(RequestScope scope)
     // Rules can be given as a whole, or as changes to those of the latest version.
     private string? RulesOf(SubjectName subject, string? rules, JsonElement request)
     {
-        string? merged =
-            request.TryGetProperty("rulesToMerge", out JsonElement more) && more.ValueKind == JsonValueKind.Object
-                ? SchemaFormat.Sort(more)
-                : null;
+        string? merged = RequestFields.RuleSetOf(request, "rulesToMerge");
         HashSet<string?> removed =
             request.TryGetProperty("rulesToRemove", out JsonElement names) && names.ValueKind == JsonValueKind.Array
                 ? [.. names.EnumerateArray().Select(static name => name.ToString())]

@@ -45,7 +45,11 @@ internal sealed class SubjectRoutes(RequestScope scope, RequestTarget target, Re
         SchemaContent content;
         try
         {
-            content = SchemaFormat.ReadContent(body);
+            content = SchemaFormat.ReadContent(body) with
+            {
+                Metadata = RequestFields.MetadataOf(body, "metadata"),
+                RuleSet = RequestFields.RuleSetOf(body, "ruleSet"),
+            };
         }
         catch (JsonException error)
         {

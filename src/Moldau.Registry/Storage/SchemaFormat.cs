@@ -89,6 +89,6 @@ internal static class SchemaFormat
     }
 
     /// <summary>Returns a property that is an object, sorted; otherwise null.</summary>
-    public static string? JsonOf(JsonElement value, string property) =>
+    private static string? JsonOf(JsonElement value, string property) =>
         value.TryGetProperty(property, out JsonElement content) && content.ValueKind == JsonValueKind.Object ? Sort(content) : null;
 }
