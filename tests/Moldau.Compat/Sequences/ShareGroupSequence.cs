@@ -293,17 +293,12 @@ internal sealed class ShareGroupSequence(Random random, string group)
         };
     }
 
-    private SequenceStep CloseSession(int member) =>
-        new(ApiKey.ShareAcknowledge, _ => new JsonObject
+    private SequenceStep CloseSession(int member) => new(ApiKey.ShareAcknowledge, _ => new JsonObject
         {
             ["groupId"] = group,
             ["memberId"] = Member(member),
             ["shareSessionEpoch"] = -1,
-        })
-        {
-            Masked = ["errorMessage"],
-            Follow = (memory, _) => (memory[$"session {member}"], memory[$"acquired {member}"]) = (0, null),
-        };
+        }) { Masked = ["errorMessage"], Follow = (memory, _) => (memory[$"session {member}"], memory[$"acquired {member}"]) = (0, null) };
 
     private AcknowledgementDraft DraftOf(int member) => new(member, random.Next(1, Renew + 1), random.Next(8), random.Next(4) == 0);
 
