@@ -33,6 +33,8 @@ internal sealed class DirectoryCheck(IFileSystem files, string directory, List<R
         {
             if (name.EndsWith(FolderNames.DeleteSuffix, StringComparison.Ordinal))
                 Note(name, "the log of a deleted partition", Response.Removed("after file.delete.delay.ms"));
+            else if (FolderNames.TryParseFuture(name, out _))
+                Note(name, "the copy of an interrupted move", Response.Kept("until the node starts with all its log directories"));
             else if (!FolderNames.TryParse(name, out TopicPartition partition))
                 Note(name, "not the folder of a log", Response.Kept("the node ignores it"));
             else

@@ -11,6 +11,7 @@ internal sealed class DryRunFileSystem(IFileSystem disk) : IFileSystem
 {
     private readonly Dictionary<string, DryRunContent?> files = new(StringComparer.Ordinal);
     private readonly Dictionary<string, bool> folders = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, string> renamedFolders = new(StringComparer.Ordinal);
     private int pages;
 
     /// <summary>Gets the underlying file system.</summary>
@@ -18,6 +19,13 @@ internal sealed class DryRunFileSystem(IFileSystem disk) : IFileSystem
 
     /// <summary>Gets the lock of the state, including that of open files.</summary>
     public Lock Gate { get; } = new();
+
+    /// <summary>Returns the path to which a folder was renamed, or null.</summary>
+    public string? NewPathOf(string folder)
+    {
+        lock (Gate)
+            return renamedFolders.GetValueOrDefault(folder);
+    }
 
     /// <summary>Returns what has happened to a file on the disk.</summary>
     public (StartOutcome Outcome, long Length) ChangeOf(string path)
@@ -155,6 +163,7 @@ internal sealed class DryRunFileSystem(IFileSystem disk) : IFileSystem
                     RenameFile(Path.Join(from, name), Path.Join(to, name));
                 folders[from] = false;
                 folders[to] = true;
+                renamedFolders[from] = to;
             }
             else
             {

@@ -121,8 +121,8 @@ internal sealed class StartForecast
     private Response Respond(in RawFinding raw, string path, out long? lengthAfter)
     {
         lengthAfter = null;
-        if (store?.AbandonedCopies.Exists(copy => copy.Folder == path) == true)
-            return new Response(StartOutcome.Renamed, AbandonedCopy);
+        if (FolderNames.TryParseFuture(Path.GetFileName(path), out _))
+            return RespondToCopy(path) ?? raw.Untouched;
         if (!files.Disk.FileExists(path))
             return files.FileExists(path) ? Response.Rebuilt() : raw.Untouched;
         (StartOutcome outcome, long length) = files.ChangeOf(path);
@@ -145,6 +145,17 @@ internal sealed class StartForecast
                 bool isIndex = kind is DataFileKind.OffsetIndex or DataFileKind.TimeIndex or DataFileKind.TransactionIndex;
                 return isIndex && IsRebuiltWhenRead(path) ? Response.Rebuilt("from the log when the segment is first read") : raw.Untouched;
         }
+    }
+
+    private Response? RespondToCopy(string folder)
+    {
+        if (store?.AbandonedCopies.Exists(copy => copy.Folder == folder) == true)
+            return new Response(StartOutcome.Renamed, AbandonedCopy);
+        if (files.NewPathOf(folder) is not { } renamed)
+            return null;
+        return renamed.EndsWith(FolderNames.DeleteSuffix, StringComparison.Ordinal)
+            ? Response.Removed("after file.delete.delay.ms")
+            : new Response(StartOutcome.Renamed, "becomes the log: the copy is complete");
     }
 
     // Indexes of closed segments are checked at their first use.

@@ -79,6 +79,33 @@ public sealed class LogDirectoryVerifierTests
     }
 
     [Fact]
+    public async Task A_copy_whose_log_exists_is_removed()
+    {
+        DamagedStore store = await DamagedStore.Create(clean: true);
+        string copy = $"/data/t-0.{new string('7', 32)}-future";
+        store.Disk.CreateDirectory(copy);
+        VerifyReport report = await store.Verify();
+        Finding finding = Assert.Single(report.Findings, each => each.Damage.Path == copy);
+        Assert.Equal(StartOutcome.Removed, finding.Outcome);
+        await store.AssertStartDoes(report);
+        Assert.False(store.Disk.DirectoryExists(copy));
+    }
+
+    [Fact]
+    public async Task A_complete_copy_whose_log_is_gone_becomes_the_log()
+    {
+        DamagedStore store = await DamagedStore.Create(clean: true);
+        string copy = $"/data/t-0.{new string('7', 32)}-future";
+        store.Disk.Rename("/data/t-0", copy);
+        MoveCompleteFile.Write(store.Disk, copy);
+        VerifyReport report = await store.Verify();
+        Finding finding = Assert.Single(report.Findings, each => each.Damage.Path == copy);
+        Assert.Equal((StartOutcome.Renamed, "becomes the log: the copy is complete"), (finding.Outcome, finding.Recovery));
+        await store.AssertStartDoes(report);
+        Assert.True(store.Disk.FileExists(store.Segments[0] + ".log"));
+    }
+
+    [Fact]
     public async Task A_damaged_batch_above_the_recovery_point_ends_the_log()
     {
         DamagedStore store = await DamagedStore.Create(clean: false);
