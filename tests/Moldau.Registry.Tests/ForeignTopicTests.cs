@@ -61,12 +61,20 @@ public sealed class ForeignTopicTests
     }
 
     [Theory]
-    [InlineData("""{"compatibilityPolicy":"nonsense"}""")]
+    [InlineData("""{"compatibilityPolicy":["STRICT"]}""")]
     [InlineData("""{"normalize":"yes"}""")]
     [InlineData("""{"alias":["a"]}""")]
     [InlineData("""{"defaultMetadata":{"sensitive":"a"}}""")]
     public void A_setting_that_Confluent_could_not_read_is_refused(string body) =>
         Assert.Equal(400, registry.Fails("PUT", "/config/s", body).Code);
+
+    [Fact]
+    public void An_unknown_policy_removes_the_policy()
+    {
+        registry.Ok("PUT", "/config/s", """{"compatibilityPolicy":"LENIENT"}""");
+        registry.Ok("PUT", "/config/s", """{"normalize":true,"compatibilityPolicy":"nonsense"}""");
+        Assert.EndsWith("""{"subject":"s","normalize":true}""", registry.Log.Last(), StringComparison.Ordinal);
+    }
 
     [Fact]
     public void Settings_are_stored_with_the_types_that_Confluent_reads()

@@ -29,8 +29,11 @@ internal sealed class ConfigChange(RequestScope scope)
             if (!request.TryGetProperty(name == SettingTable.Level ? "compatibility" : name, out JsonElement value))
                 continue;
             values.Remove(name);
-            if (value.ValueKind != JsonValueKind.Null)
-                values[name] = changed[name] = name == SettingTable.Level ? ReadLevel(value) : RequestFields.ReadSetting(value, name);
+            if (value.ValueKind == JsonValueKind.Null)
+                continue;
+            JsonElement? read = name == SettingTable.Level ? ReadLevel(value) : RequestFields.ReadSetting(value, name);
+            if (read is { } setting)
+                values[name] = changed[name] = setting;
         }
 
         RuleCheck.Check(new SettingTable(changed).ObjectOf("defaultRuleSet"));

@@ -18,18 +18,26 @@ internal static class RequestFields
     public static string? RuleSetOf(JsonElement request, string property) =>
         Find(request, property) is { } value ? Sort(ReadRuleSet(value, property)) : null;
 
-    /// <summary>Returns the value of a setting other than the compatibility level.</summary>
-    public static JsonElement ReadSetting(JsonElement value, string name) =>
-        JsonElement.Parse(
-            name switch
-            {
-                "alias" or "aliasForDeks" or "compatibilityGroup" => JsonObjectText.Quote(ReadText(value, name)),
-                "compatibilityPolicy" => JsonObjectText.Quote(ReadChoice(value, name, "STRICT", "LENIENT", "LOGICAL")),
-                "defaultMetadata" or "overrideMetadata" => Sort(ReadMetadata(value, name)),
-                "defaultRuleSet" or "overrideRuleSet" => Sort(ReadRuleSet(value, name)),
-                _ => ReadFlag(value, name) ? "true" : "false",
-            }
-        );
+    /// <summary>Returns the value of a setting other than the compatibility level; null if the value removes the setting.</summary>
+    public static JsonElement? ReadSetting(JsonElement value, string name)
+    {
+        string? json = name switch
+        {
+            "alias" or "aliasForDeks" or "compatibilityGroup" => JsonObjectText.Quote(ReadText(value, name)),
+            "compatibilityPolicy" => ReadPolicy(value, name),
+            "defaultMetadata" or "overrideMetadata" => Sort(ReadMetadata(value, name)),
+            "defaultRuleSet" or "overrideRuleSet" => Sort(ReadRuleSet(value, name)),
+            _ => ReadFlag(value, name) ? "true" : "false",
+        };
+        return json is null ? null : JsonElement.Parse(json);
+    }
+
+    // Confluent's registry takes an unknown policy for none, although it refuses an unknown level.
+    private static string? ReadPolicy(JsonElement value, string name)
+    {
+        string policy = ReadText(value, name).ToUpperInvariant();
+        return policy is "STRICT" or "LENIENT" or "LOGICAL" ? JsonObjectText.Quote(policy) : null;
+    }
 
     private static JsonObject ReadMetadata(JsonElement value, string name)
     {
