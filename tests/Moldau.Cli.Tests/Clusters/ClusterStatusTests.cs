@@ -4,6 +4,7 @@ using Moldau.Client.Clusters;
 using Moldau.Commands.Clusters;
 using Moldau.Commands.Clusters.Status;
 using Moldau.Protocol;
+using Moldau.Web.Pages;
 
 namespace Moldau.Cli.Tests.Clusters;
 
@@ -89,6 +90,26 @@ public sealed class ClusterStatusTests
                 .Of(view, null, PartitionStatus.Of(view, new Dictionary<string, int>()))
                 .Where(static problem => problem.Contains(": the ", StringComparison.Ordinal))
         );
+    }
+
+    [Fact]
+    public void The_console_has_advice_for_each_kind_of_problem_that_there_is()
+    {
+        ClusterView view = View([Partition(0, 1, [1, 3], [1]), Partition(1, -1, [3], [])]) with
+        {
+            Directories = new Dictionary<int, IReadOnlyList<LogDirDescription>> { [1] = [new("/a", ErrorCode.None, 1000, 0, [])] },
+        };
+        var quorum = new QuorumDescription(1, 5, 100, [Voter(1, 100, -1, 90_000)], []);
+        var status = new ClusterStatus(view, quorum, [], new Dictionary<int, long>(), []);
+        Assert.Collection(
+            HealthAdvice.Of(status),
+            static step => Assert.StartsWith("Read the log of a broker", step, StringComparison.Ordinal),
+            static step => Assert.StartsWith("Make room", step, StringComparison.Ordinal)
+        );
+        List<PartitionStatus> partitions = PartitionStatus.Of(view, new Dictionary<string, int>());
+        string all = string.Join('\n', HealthAdvice.Of(status with { Quorum = null, Partitions = partitions }));
+        Assert.StartsWith("Start the missing voters", all, StringComparison.Ordinal);
+        Assert.Contains("moldau topic elect --unclean", all, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -66,6 +66,13 @@ internal static class OverviewPage
         foreach (string problem in status.Problems)
             html.Write($"<li>{problem}</li>");
         html.Write($"</ul>");
+        string[] steps = [.. HealthAdvice.Of(status)];
+        if (steps.Length == 0)
+            return;
+        html.Write($"<h2>What to do</h2><ul class=\"problems\">");
+        foreach (string step in steps)
+            html.Write($"<li>{step}</li>");
+        html.Write($"</ul>");
     }
 
     private static void WriteFigures(Html html, PageRequest page, ClusterStatus status)
