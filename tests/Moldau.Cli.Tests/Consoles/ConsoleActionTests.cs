@@ -1,6 +1,7 @@
 using System.Net;
 using Microsoft.Extensions.Logging.Abstractions;
 using Moldau.Client;
+using Moldau.Client.Consuming;
 using Moldau.Processes;
 using Moldau.Protocol.Transport;
 using Moldau.Web;
@@ -132,6 +133,26 @@ public sealed class ConsoleActionTests(MoldauCli cli) : IAsyncLifetime
         Assert.Contains(">2</td>", await DoneAsync("move-group", ("id", group), ("offsets", $"{topic}:0:1")), StringComparison.Ordinal);
         Assert.Equal(HttpStatusCode.BadRequest, (await browser.OpenAsync($"offsets?id={group}&to=9")).Status);
         Assert.DoesNotContain(group, await DoneAsync("delete-group", ("id", group), ("confirmed", group)), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_group_with_a_member_shows_its_partitions_and_keeps_its_offsets()
+    {
+        string topic = MoldauCli.NewName("read"),
+            group = MoldauCli.NewName("group");
+        await DoneAsync("create-topic", ("name", topic), ("partitions", "2"));
+        await DoneAsync("write-record", ("topic", topic), ("value", "1"));
+        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
+        deadline.CancelAfter(TimeSpan.FromMinutes(1));
+        await using KafkaClient client = KafkaClient.Create(cli.Bootstrap);
+        await using var consumer = new Consumer(client, new ConsumerOptions { GroupId = group, OffsetReset = OffsetReset.Earliest });
+        consumer.Subscribe([topic]);
+        while ((await consumer.PollAsync(TimeSpan.FromSeconds(1), deadline.Token)).Count == 0)
+            deadline.Token.ThrowIfCancellationRequested();
+        Assert.Contains($">{topic}: 0, 1</td>", await browser.PageAsync($"group?id={group}"), StringComparison.Ordinal);
+        (HttpStatusCode status, string page) = await browser.ActAsync("move-group", ("id", group), ("offsets", $"{topic}:0:0"));
+        Assert.Equal(HttpStatusCode.Conflict, status);
+        Assert.Contains("has members", page, StringComparison.Ordinal);
     }
 
     private async Task<string> DoneAsync(string action, params (string, string)[] fields)

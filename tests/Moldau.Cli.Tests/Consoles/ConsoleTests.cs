@@ -221,6 +221,18 @@ public sealed partial class ConsoleTests(MoldauCli cli) : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_share_group_shows_since_when_it_is_behind()
+    {
+        string topic = MoldauCli.NewName("behind"),
+            group = MoldauCli.NewName("group");
+        (await cli.RunAsync("config", "set", "group", "--name", group, "share.auto.offset.reset=earliest")).Succeeded();
+        await ProduceAsync(topic, 100);
+        (await cli.RunAsync("consume", topic, "--share-group", group, "--max", "1")).Succeeded();
+        Assert.Matches($">{group}</a></td><td class=\"number\">[0-9]+ s</td>", await PageAsync("groups"));
+        Assert.Matches(">[0-9]+ s</td></tr>", await PageAsync($"group?id={group}"));
+    }
+
+    [Fact]
     public async Task The_last_dead_letter_and_its_reason_are_three_links_away()
     {
         string letters = MoldauCli.NewName("0-failed");

@@ -2,6 +2,7 @@ using Moldau.Client.Admin;
 using Moldau.Commands.Connecting;
 using Moldau.Commands.Groups;
 using Moldau.Output;
+using Moldau.Protocol;
 using Moldau.Web.Markup;
 
 namespace Moldau.Web.Pages;
@@ -26,18 +27,24 @@ internal static class GroupPage
         html.Write($"<h2>Partitions</h2>");
         HtmlTable.Write(html, partitions, "The group has no offsets yet.", static topic => $"topic?name={Uri.EscapeDataString(topic)}");
         html.Write($"<h2>Members</h2>");
-        var members = new Listing(
-            new("Member", "id"),
-            new("Client", "clientId"),
-            new("Host", "host"),
-            new("Partitions", "partitions", true)
-        );
+        var members = new Listing(new("Member", "id"), new("Client", "clientId"), new("Host", "host"), new("Partitions", "partitions"));
         foreach (MemberDescription member in group.Members)
-            members.Add(member.Id, member.ClientId, member.Host, member.Assignment.Count);
+            members.Add(member.Id, member.ClientId, member.Host, PartitionsOf(member));
         HtmlTable.Write(html, members, "Nobody reads in this group at present.");
         WriteForms(html, group);
         PageFrame.End(html);
     }
+
+    private static string PartitionsOf(MemberDescription member) =>
+        member.Assignment.Count == 0
+            ? "none"
+            : string.Join(
+                "; ",
+                member
+                    .Assignment.GroupBy(static each => each.Topic, StringComparer.Ordinal)
+                    .OrderBy(static topic => topic.Key, StringComparer.Ordinal)
+                    .Select(static topic => $"{topic.Key}: {string.Join(", ", topic.Select(static each => each.Partition).Order())}")
+            );
 
     private static void WriteForms(Html html, GroupDescription group)
     {
@@ -97,14 +104,22 @@ internal static class GroupPage
             new("Topic", "topic"),
             new("Partition", "partition", true),
             new("Start", "start", true),
-            new("Records behind", "lag", true)
+            new("Records behind", "lag", true),
+            new("Behind by", "lagSeconds", true)
         );
-        foreach (ShareGroupOffset each in await cluster.Admin.ShareGroups.OffsetsAsync(group.Id, cancellation: cluster.Cancellation))
+        IReadOnlyList<ShareGroupOffset> starts = await cluster.Admin.ShareGroups.OffsetsAsync(group.Id, cancellation: cluster.Cancellation);
+        CommittedOffset[] oldest = [.. starts.Select(static start => new CommittedOffset(start.Partition, start.StartOffset))];
+        Dictionary<TopicPartition, long?> seconds = (await GroupPartition.ReadAsync(cluster, group, oldest)).ToDictionary(
+            static read => read.Partition,
+            static read => read.LagSeconds
+        );
+        foreach (ShareGroupOffset each in starts)
             listing.Add(
                 each.Partition.Topic,
                 each.Partition.Partition,
                 each.StartOffset >= 0 ? each.StartOffset : null,
-                each.Lag >= 0 ? each.Lag : null
+                each.Lag >= 0 ? each.Lag : null,
+                Numbers.Duration(seconds.GetValueOrDefault(each.Partition))
             );
         return listing;
     }

@@ -31,9 +31,7 @@ internal static class GroupsPage
                 .ThenBy(static row => row.Group.Id, StringComparer.Ordinal),
         ];
         (string Id, long? Seconds)[] times = await Task.WhenAll(
-            rows.Where(static row => row.Lag > 0 && row.Group.Type != GroupPositions.ShareType)
-                .Take(TimedGroups)
-                .Select(row => BehindAsync(cluster, row.Group.Id))
+            rows.Where(static row => row.Lag > 0).Take(TimedGroups).Select(row => BehindAsync(cluster, row.Group.Id))
         );
         PageFrame.Begin(html, "Groups", "groups", RefreshSeconds);
         Write(html, page, rows, times.ToDictionary(static each => each.Id, static each => each.Seconds, StringComparer.Ordinal));
@@ -75,7 +73,7 @@ internal static class GroupsPage
     private static async Task<(string Id, long? Seconds)> BehindAsync(IClusterAccess cluster, string id)
     {
         GroupDescription group = await cluster.Admin.Groups.DescribeAsync(id, cluster.Cancellation);
-        IReadOnlyList<CommittedOffset> committed = await cluster.Admin.Groups.OffsetsAsync(id, cancellation: cluster.Cancellation);
+        IReadOnlyList<CommittedOffset> committed = await GroupPositions.Of(cluster, group).ReadAsync();
         return (id, (await GroupPartition.ReadAsync(cluster, group, committed)).Max(static partition => partition.LagSeconds));
     }
 }
