@@ -45,6 +45,9 @@ internal sealed partial class Browser : IDisposable
         return await ReadAsync(await client.PostAsync(action, form, Cancellation));
     }
 
+    /// <summary>Sends all further requests as a page of that server would.</summary>
+    public void SendOrigin(string origin) => client.DefaultRequestHeaders.Add("Origin", origin);
+
     public void Dispose() => client.Dispose();
 
     private static async Task<(HttpStatusCode Status, string Page)> ReadAsync(HttpResponseMessage answer)

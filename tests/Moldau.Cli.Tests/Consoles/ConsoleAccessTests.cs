@@ -31,19 +31,25 @@ public sealed class ConsoleAccessTests(LoginNode node) : IClassFixture<LoginNode
         ("limit", "1"),
     ];
 
-    public static TheoryData<string> Pages =>
-        [.. ConsolePages.All.Keys.Select(static path => path.TrimStart('/')), "records", "export", "value"];
+    private static readonly string[] PagePaths =
+    [
+        .. ConsolePages.All.Keys.Select(static path => path.TrimStart('/')),
+        "records",
+        "export",
+        "value",
+    ];
 
-    public static TheoryData<string> Actions => [.. ConsolePages.Actions.Keys.Select(static path => path.TrimStart('/'))];
+    private static readonly string[] ActionPaths = [.. ConsolePages.Actions.Keys.Select(static path => path.TrimStart('/'))];
+
+    public static TheoryData<string> Pages => [.. PagePaths];
+
+    public static TheoryData<string> Actions => [.. ActionPaths];
 
     [Theory]
     [MemberData(nameof(Pages))]
     public async Task A_page_shows_nothing_without_a_login_or_a_permission(string path)
     {
-        string query = string.Join('&', Fields.Select(static field => $"{field.Name}={Uri.EscapeDataString(field.Value)}"));
-        // The id of a schema is a number: with that of a group, the page would not even look.
-        if (path == "schema")
-            query = query.Replace($"id={LoginNode.Group}", "id=1", StringComparison.Ordinal);
+        string query = QueryOf(path);
         using var stranger = new Browser(node.Url);
         Assert.Contains("<h1>Log in</h1>", await stranger.PageAsync($"{path}?{query}"), StringComparison.Ordinal);
 
@@ -80,16 +86,7 @@ public sealed class ConsoleAccessTests(LoginNode node) : IClassFixture<LoginNode
     public async Task A_form_changes_nothing_without_a_login_or_a_permission(string path)
     {
         string before = await node.StateAsync();
-        (string, string)[] confirmed =
-        [
-            .. Fields,
-            (
-                "confirmed",
-                path == "delete-group" ? LoginNode.Group
-                : path == "delete-user" ? LoginNode.User
-                : LoginNode.Topic
-            ),
-        ];
+        (string, string)[] confirmed = FormOf(path);
         using var stranger = new Browser(node.Url);
         Assert.Equal(HttpStatusCode.Forbidden, (await stranger.SendAsync(path, confirmed)).Status);
 
@@ -103,6 +100,127 @@ public sealed class ConsoleAccessTests(LoginNode node) : IClassFixture<LoginNode
         await admin.LogInAsync(LoginNode.Password);
         Assert.Equal(HttpStatusCode.Forbidden, (await admin.SendAsync(path, [("token", "guessed"), .. confirmed])).Status);
         Assert.Equal(before, await node.StateAsync());
+    }
+
+    // The last two columns: the pages that show a secret, and the routes that may change something, which are not tried.
+    [Theory]
+    [InlineData("describe", $"topic:{LoginNode.Topic}", "", "")]
+    [InlineData("read", $"topic:{LoginNode.Topic}", "export record records value", "")]
+    [InlineData("write", $"topic:{LoginNode.Topic}", "", $"write-record topics/{LoginNode.Topic}")]
+    [InlineData("create", $"topic:{LoginNode.Topic}", "", "")]
+    [InlineData("delete", $"topic:{LoginNode.Topic}", "", "delete-topic")]
+    [InlineData("alter", $"topic:{LoginNode.Topic}", "", "add-partitions")]
+    [InlineData("describe-configs", $"topic:{LoginNode.Topic}", "", "")]
+    [InlineData("alter-configs", $"topic:{LoginNode.Topic}", "", "set-topic")]
+    [InlineData("read", "topic:_schemas", "schema", "")]
+    [InlineData("describe", $"group:{LoginNode.Group}", "", "")]
+    [InlineData("read", $"group:{LoginNode.Group}", "", "")]
+    [InlineData("delete", $"group:{LoginNode.Group}", "", "delete-group")]
+    [InlineData("describe", "cluster", "users", "")]
+    [InlineData("create", "cluster", "", "")]
+    [InlineData("describe-configs", "cluster", "quotas", "")]
+    [InlineData("alter-configs", "cluster", "quotas", "set-quota")]
+    [InlineData("alter", "cluster", "users", "add-user delete-user add-permission delete-permission")]
+    public async Task A_permission_opens_only_its_own_routes(string operation, string resource, string shown, string allowed)
+    {
+        using var admin = new Browser(node.Url, "admin");
+        await admin.LogInAsync(LoginNode.Password);
+        (string, string)[] permission = [("user", "eve"), ("operation", operation), ("resource", resource)];
+        Assert.Equal(HttpStatusCode.OK, (await admin.ActAsync("add-permission", permission)).Status);
+        try
+        {
+            string before = await node.StateAsync();
+            using var eve = new Browser(node.Url, "eve");
+            await eve.LogInAsync(LoginNode.Password);
+            List<string> telling = [];
+            foreach (string path in PagePaths.Order(StringComparer.Ordinal))
+            {
+                string page = (await eve.OpenAsync($"{path}?{QueryOf(path)}")).Page;
+                if (LoginNode.Secrets.Any(secret => page.Contains(secret, StringComparison.Ordinal)))
+                    telling.Add(path);
+            }
+
+            Assert.Equal(shown, string.Join(' ', telling));
+            foreach (string path in ActionPaths.Except(allowed.Split(' ')))
+                Assert.True((int)(await eve.ActAsync(path, FormOf(path))).Status is >= 400 and < 500, path);
+            if (!allowed.Contains("topics/", StringComparison.Ordinal))
+                Assert.Contains("\"offset\":null", await SendBytesAsync("eve", LoginNode.Topic), StringComparison.Ordinal);
+            Assert.Equal(before, await node.StateAsync());
+        }
+        finally
+        {
+            await admin.ActAsync("delete-permission", permission);
+        }
+    }
+
+    [Fact]
+    public async Task A_forbidden_topic_hides_only_itself()
+    {
+        using var admin = new Browser(node.Url, "admin");
+        await admin.LogInAsync(LoginNode.Password);
+        await admin.ActAsync("create-topic", ("name", "open"), ("partitions", "1"));
+        await admin.ActAsync("write-record", ("topic", "open"), ("value", "1"));
+        await admin.ActAsync("move-group", ("id", "both"), ("offsets", $"open:0:0\n{LoginNode.Topic}:0:0"));
+        (string, string)[] topic = [("user", "eve"), ("operation", "describe"), ("resource", "topic:open")],
+            group = [("user", "eve"), ("operation", "describe"), ("resource", "group:both")];
+        await admin.ActAsync("add-permission", topic);
+        await admin.ActAsync("add-permission", group);
+        try
+        {
+            using var eve = new Browser(node.Url, "eve");
+            await eve.LogInAsync(LoginNode.Password);
+            foreach (string address in new[] { "topics", "records", "group?id=both" })
+            {
+                string page = await eve.PageAsync(address);
+                Assert.Contains(">open</a>", page, StringComparison.Ordinal);
+                Assert.DoesNotContain("unseen", page, StringComparison.Ordinal);
+            }
+
+            Assert.Contains(">both</a>", await eve.PageAsync("groups"), StringComparison.Ordinal);
+        }
+        finally
+        {
+            await admin.ActAsync("delete-permission", topic);
+            await admin.ActAsync("delete-permission", group);
+        }
+    }
+
+    [Fact]
+    public async Task A_form_from_a_page_of_another_server_is_refused_with_a_valid_token()
+    {
+        using var admin = new Browser(node.Url, "admin");
+        await admin.LogInAsync(LoginNode.Password);
+        admin.SendOrigin("https://other.example");
+        Assert.Equal(HttpStatusCode.Forbidden, (await admin.ActAsync("create-topic", ("name", "planted"))).Status);
+        Assert.DoesNotContain("planted", await node.StateAsync(), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_refusal_is_found_in_the_audit_log()
+    {
+        using var eve = new Browser(node.Url, "eve");
+        await eve.LogInAsync(LoginNode.Password);
+        await eve.ActAsync("create-topic", ("name", "audited"));
+        using var admin = new Browser(node.Url, "admin");
+        await admin.LogInAsync(LoginNode.Password);
+        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
+        deadline.CancelAfter(TimeSpan.FromMinutes(1));
+        // Requests do not wait for the audit log.
+        while (!(await admin.OpenAsync("records?topic=audit&q=audited")).Page.Contains("User:eve", StringComparison.Ordinal))
+            deadline.Token.ThrowIfCancellationRequested();
+        Assert.DoesNotContain("User:eve&quot;", (await eve.OpenAsync("records?topic=audit")).Page, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Binary_records_over_HTTP_are_written_byte_by_byte()
+    {
+        using var admin = new Browser(node.Url, "admin");
+        await admin.LogInAsync(LoginNode.Password);
+        await admin.ActAsync("create-topic", ("name", "bytes"), ("partitions", "1"));
+        Assert.Contains("\"offset\":0,", await SendBytesAsync("admin", "bytes"), StringComparison.Ordinal);
+        string page = await admin.PageAsync("record?topic=bytes&partition=0&offset=0");
+        Assert.Contains(">key</pre>", page, StringComparison.Ordinal);
+        Assert.Contains(">00ff01</pre>", page, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -285,5 +403,35 @@ public sealed class ConsoleAccessTests(LoginNode node) : IClassFixture<LoginNode
         );
         Assert.DoesNotContain("carol", await admin.PageAsync("quotas"), StringComparison.Ordinal);
         Assert.Contains("href=\"records?topic=audit\"", await admin.PageAsync("users"), StringComparison.Ordinal);
+    }
+
+    private static string QueryOf(string path)
+    {
+        string query = string.Join('&', Fields.Select(static field => $"{field.Name}={Uri.EscapeDataString(field.Value)}"));
+        // The id of a schema is a number: with that of a group, the page would not even look.
+        return path == "schema" ? query.Replace($"id={LoginNode.Group}", "id=1", StringComparison.Ordinal) : query;
+    }
+
+    private static (string, string)[] FormOf(string path) =>
+        [
+            .. Fields,
+            (
+                "confirmed",
+                path == "delete-group" ? LoginNode.Group
+                : path == "delete-user" ? LoginNode.User
+                : LoginNode.Topic
+            ),
+        ];
+
+    private async Task<string> SendBytesAsync(string user, string topic)
+    {
+        using var program = new HttpClient();
+        using var request = new HttpRequestMessage(HttpMethod.Post, $"{node.Url}topics/{topic}")
+        {
+            Content = new StringContent("""{"records":[{"key":"a2V5","value":"AP8B"}]}""", null, "application/vnd.kafka.binary.v2+json"),
+        };
+        request.Headers.Authorization = new("Basic", Convert.ToBase64String(Encoding.UTF8.GetBytes($"{user}:{LoginNode.Password}")));
+        using HttpResponseMessage answer = await program.SendAsync(request, TestContext.Current.CancellationToken);
+        return await answer.Content.ReadAsStringAsync(TestContext.Current.CancellationToken);
     }
 }

@@ -221,6 +221,19 @@ public sealed partial class ConsoleTests(MoldauCli cli) : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_large_record_is_shown_up_to_64_KiB_and_saved_whole()
+    {
+        string topic = MoldauCli.NewName("large"),
+            shown = new('a', 64 * 1024),
+            place = $"topic={topic}&partition=0&offset=0";
+        (await cli.RunWithInputAsync($"{shown}and the rest", "produce", topic)).Succeeded();
+        string page = await PageAsync($"record?{place}");
+        Assert.Contains(shown, page, StringComparison.Ordinal);
+        Assert.DoesNotContain("aand", page, StringComparison.Ordinal);
+        Assert.Equal($"{shown}and the rest", await browser.GetStringAsync($"value?{place}", Cancellation));
+    }
+
+    [Fact]
     public async Task A_share_group_shows_since_when_it_is_behind()
     {
         string topic = MoldauCli.NewName("behind"),
