@@ -23,6 +23,26 @@ public sealed class RegistrationTests
     }
 
     [Fact]
+    public void Version_minus_one_is_the_latest()
+    {
+        registry.Register("orders-value", One);
+        registry.Register("orders-value", Two);
+        Assert.Equal(Two, registry.Ok("GET", "/subjects/orders-value/versions/-1/schema"));
+        Assert.Equal("2", registry.Ok("DELETE", "/subjects/orders-value/versions/-1"));
+    }
+
+    // Python writes its booleans with a capital.
+    [Theory]
+    [InlineData("False", "ba")]
+    [InlineData("True", "ab")]
+    public void A_flag_is_read_in_either_case(string flag, string order)
+    {
+        registry.Register("s", """{"type":"object","properties":{"b":{},"a":{}}}""", "JSON", $"?normalize={flag}");
+        JsonElement properties = JsonElement.Parse(registry.Ok("GET", "/schemas/ids/1/schema")).GetProperty("properties");
+        Assert.Equal(order, string.Concat(properties.EnumerateObject().Select(static each => each.Name)));
+    }
+
+    [Fact]
     public void Records_have_the_form_of_Confluents_registry()
     {
         registry.Register("orders-value", "\"int\"");
