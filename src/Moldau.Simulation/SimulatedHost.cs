@@ -9,13 +9,18 @@ public sealed class SimulatedHost
 {
     private readonly SimulatedWorld world;
 
-    internal SimulatedHost(SimulatedWorld world, int index, string name)
+    internal SimulatedHost(SimulatedWorld world, int index, string name, bool isWindows)
     {
         this.world = world;
         Index = index;
         Name = name;
         Address = new IPAddress([10, 0, (byte)(index / 250), (byte)(1 + (index % 250))]);
-        Disk = new SimulatedDisk(world.Random.Next(), new WallClock(this), world.Trace);
+        Disk = new SimulatedDisk(world.Random.Next(), new WallClock(this), world.Trace)
+        {
+            IgnoresCase = isWindows,
+            HoldsOpenFolders = isWindows,
+            HasWindowsNames = isWindows,
+        };
         Disk.PowerLost += LosePower;
     }
 

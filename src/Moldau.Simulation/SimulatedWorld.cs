@@ -64,9 +64,14 @@ public sealed class SimulatedWorld : IDisposable
     internal IReadOnlyList<SimulatedHost> Hosts => hosts;
 
     /// <summary>Adds a machine, switched off.</summary>
-    public SimulatedHost AddHost(string name)
+    public SimulatedHost AddHost(string name) => AddHost(name, isWindows: false);
+
+    /// <summary>Adds a machine, switched off.</summary>
+    /// <param name="name">What other hosts connect to.</param>
+    /// <param name="isWindows">Whether its disk has Windows' rules for names and renames, which include that of macOS.</param>
+    public SimulatedHost AddHost(string name, bool isWindows)
     {
-        SimulatedHost host = new(this, hosts.Count, name);
+        SimulatedHost host = new(this, hosts.Count, name, isWindows);
         hosts.Add(host);
         return host;
     }

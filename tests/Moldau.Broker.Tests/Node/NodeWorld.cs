@@ -18,10 +18,10 @@ internal sealed class NodeWorld : IDisposable
 {
     private const int Port = 9092;
 
-    private NodeWorld(ulong seed)
+    private NodeWorld(ulong seed, bool isWindows = false)
     {
         World = new SimulatedWorld(seed);
-        Machine = World.AddHost("node");
+        Machine = World.AddHost("node", isWindows);
     }
 
     public SimulatedWorld World { get; }
@@ -56,9 +56,9 @@ internal sealed class NodeWorld : IDisposable
     }
 
     /// <summary>Runs a scenario that starts its nodes itself.</summary>
-    public static void Prepare(Func<NodeWorld, Task> scenario)
+    public static void Prepare(Func<NodeWorld, Task> scenario, bool isWindows = false)
     {
-        using var world = new NodeWorld(1);
+        using var world = new NodeWorld(1, isWindows);
         world.World.Run(() => scenario(world));
     }
 
