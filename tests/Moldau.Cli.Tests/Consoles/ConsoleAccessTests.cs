@@ -186,6 +186,40 @@ public sealed class ConsoleAccessTests(LoginNode node) : IClassFixture<LoginNode
     }
 
     [Fact]
+    public async Task A_topic_that_may_not_be_read_leaves_a_lower_bound_for_the_delay_of_a_group()
+    {
+        using var admin = new Browser(node.Url, "admin");
+        await admin.LogInAsync(LoginNode.Password);
+        await admin.ActAsync("create-topic", ("name", "readable"), ("partitions", "1"));
+        await admin.ActAsync("write-record", ("topic", "readable"), ("value", "1"));
+        await admin.ActAsync("move-group", ("id", "partly"), ("offsets", $"readable:0:0\n{LoginNode.Topic}:0:0"));
+        (string, string)[][] permissions =
+        [
+            [("user", "eve"), ("operation", "read"), ("resource", "topic:readable")],
+            [("user", "eve"), ("operation", "describe"), ("resource", $"topic:{LoginNode.Topic}")],
+            [("user", "eve"), ("operation", "describe"), ("resource", "group:partly")],
+        ];
+        foreach ((string, string)[] permission in permissions)
+            await admin.ActAsync("add-permission", permission);
+        try
+        {
+            using var eve = new Browser(node.Url, "eve");
+            await eve.LogInAsync(LoginNode.Password);
+            // On a busy machine, the readable record can be too late for the first pages.
+            string page = await eve.PageAsync("groups");
+            for (int attempt = 0; attempt < 5 && page.Contains(">unknown</td>", StringComparison.Ordinal); attempt++)
+                page = await eve.PageAsync("groups");
+            Assert.Matches(">partly</a></td><td class=\"number\">at least [0-9]+ s</td>", page);
+            Assert.Contains(GroupsPage.WhyUnknown, page, StringComparison.Ordinal);
+        }
+        finally
+        {
+            foreach ((string, string)[] permission in permissions)
+                await admin.ActAsync("delete-permission", permission);
+        }
+    }
+
+    [Fact]
     public async Task A_form_from_a_page_of_another_server_is_refused_with_a_valid_token()
     {
         using var admin = new Browser(node.Url, "admin");

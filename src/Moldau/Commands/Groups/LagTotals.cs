@@ -8,7 +8,8 @@ namespace Moldau.Commands.Groups;
 /// <param name="Group">The group.</param>
 /// <param name="Topic">The topic.</param>
 /// <param name="Lag">The number of records; null if no partition has a known end.</param>
-internal readonly record struct GroupLag(string Group, string Topic, long? Lag);
+/// <param name="Unread">The offsets of the group in the partitions in which it is behind.</param>
+internal readonly record struct GroupLag(string Group, string Topic, long? Lag, IReadOnlyList<RecordPlace> Unread);
 
 /// <summary>Adds up the lag of groups. The ends of all partitions are looked up together.</summary>
 internal static class LagTotals
@@ -46,7 +47,11 @@ internal static class LagTotals
         lags.AddRange(
             from each in committed
             group each by (each.Group, each.Partition.Topic) into topic
-            select new GroupLag(topic.Key.Group, topic.Key.Topic, Sum(topic.Select(each => LagOf(each.Partition, each.Offset))))
+            select Total(
+                topic.Key.Group,
+                topic.Key.Topic,
+                topic.Select(each => (new RecordPlace(each.Partition, each.Offset), LagOf(each.Partition, each.Offset))).ToArray()
+            )
         );
         return
         [
@@ -66,6 +71,17 @@ internal static class LagTotals
         return sum;
     }
 
+    private static GroupLag Total(string group, string topic, (RecordPlace Place, long? Lag)[] partitions) =>
+        new(
+            group,
+            topic,
+            Sum(partitions.Select(static each => each.Lag)),
+            [.. partitions.Where(static each => each.Lag > 0 && each.Place.Offset >= 0).Select(static each => each.Place)]
+        );
+
+    private static (RecordPlace Place, long? Lag) StartOf(ShareGroupOffset start) =>
+        (new RecordPlace(start.Partition, start.StartOffset), start.Lag >= 0 ? start.Lag : (long?)null);
+
     private static async Task<IEnumerable<(string, TopicPartition, long)>> CommittedAsync(IClusterAccess session, string group) =>
         (await session.Admin.Groups.OffsetsAsync(group, cancellation: session.Cancellation))
             .Where(static each => each.Offset >= 0)
@@ -75,6 +91,6 @@ internal static class LagTotals
         [
             .. (await session.Admin.ShareGroups.OffsetsAsync(group, cancellation: session.Cancellation))
                 .GroupBy(static each => each.Partition.Topic, StringComparer.Ordinal)
-                .Select(topic => new GroupLag(group, topic.Key, Sum(topic.Select(static each => each.Lag >= 0 ? each.Lag : (long?)null)))),
+                .Select(topic => Total(group, topic.Key, [.. topic.Select(StartOf)])),
         ];
 }

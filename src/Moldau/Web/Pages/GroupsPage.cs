@@ -8,9 +8,12 @@ namespace Moldau.Web.Pages;
 /// <summary>Lists groups of all kinds, those that are furthest behind first.</summary>
 internal static class GroupsPage
 {
-    // The time costs a read of each partition.
-    private const int TimedGroups = 20,
-        ShownGroups = 500,
+    /// <summary>The explanation of a time that is missing or incomplete.</summary>
+    public const string WhyUnknown =
+        "Unknown, or at least: the oldest unread record of a partition was not read. It needs the permission to read the topic "
+        + "and an answer within two seconds, or only markers of transactions are left. The page of the group shows each partition.";
+
+    private const int ShownGroups = 500,
         RefreshSeconds = 10;
 
     /// <summary>Writes the page.</summary>
@@ -18,27 +21,27 @@ internal static class GroupsPage
     {
         IClusterAccess cluster = page.Cluster;
         IReadOnlyList<GroupListing> groups = await cluster.Admin.Groups.FindAsync(new GroupFilter(), cluster.Cancellation);
-        ILookup<string, long?> lags = (await LagTotals.ReadAsync(cluster, groups)).ToLookup(
+        ILookup<string, GroupLag> lags = (await LagTotals.ReadAsync(cluster, groups)).ToLookup(
             static each => each.Group,
-            static each => each.Lag,
             StringComparer.Ordinal
         );
         (GroupListing Group, long? Lag)[] rows =
         [
             .. groups
-                .Select(group => (Group: group, Lag: LagTotals.Sum(lags[group.Id])))
+                .Select(group => (Group: group, Lag: LagTotals.Sum(lags[group.Id].Select(static each => each.Lag))))
                 .OrderByDescending(static row => row.Lag ?? -1)
                 .ThenBy(static row => row.Group.Id, StringComparer.Ordinal),
         ];
-        (string Id, long? Seconds)[] times = await Task.WhenAll(
-            rows.Where(static row => row.Lag > 0).Take(TimedGroups).Select(row => BehindAsync(cluster, row.Group.Id))
+        Dictionary<string, Delay> delays = await DelaysAsync(
+            cluster,
+            [.. rows.Take(ShownGroups).Where(static row => row.Lag > 0).SelectMany(row => lags[row.Group.Id])]
         );
         PageFrame.Begin(html, "Groups", "groups", RefreshSeconds);
-        Write(html, page, rows, times.ToDictionary(static each => each.Id, static each => each.Seconds, StringComparer.Ordinal));
+        Write(html, page, rows, delays);
         PageFrame.End(html);
     }
 
-    private static void Write(Html html, PageRequest page, (GroupListing Group, long? Lag)[] rows, Dictionary<string, long?> times)
+    private static void Write(Html html, PageRequest page, (GroupListing Group, long? Lag)[] rows, Dictionary<string, Delay> delays)
     {
         if (rows.Length == 0)
         {
@@ -54,7 +57,7 @@ internal static class GroupsPage
         );
         foreach ((GroupListing group, long? lag) in rows.Take(ShownGroups))
         {
-            string time = lag == 0 ? Numbers.Duration(0) : Numbers.Duration(times.GetValueOrDefault(group.Id));
+            string time = lag > 0 ? delays[group.Id].Text : Numbers.Duration(lag is null ? null : 0);
             html.Write(
                 $"""
                 <tr><td><a href="group?id={Uri.EscapeDataString(group.Id)}">{group.Id}</a></td><td class="number">{time}</td>
@@ -66,14 +69,36 @@ internal static class GroupsPage
         }
 
         html.Write($"</tbody></table></div><p class=\"hint\">Behind by: the time since the oldest unread record was written.</p>");
+        if (delays.Values.Any(static delay => !delay.IsComplete))
+            html.Write($"<p class=\"hint\">{WhyUnknown}</p>");
         if (rows.Length > ShownGroups)
             html.Write($"<p class=\"hint\">and {rows.Length - ShownGroups} more, which are less behind</p>");
     }
 
-    private static async Task<(string Id, long? Seconds)> BehindAsync(IClusterAccess cluster, string id)
+    private static async Task<Dictionary<string, Delay>> DelaysAsync(IClusterAccess cluster, GroupLag[] lags)
     {
-        GroupDescription group = await cluster.Admin.Groups.DescribeAsync(id, cluster.Cancellation);
-        IReadOnlyList<CommittedOffset> committed = await GroupPositions.Of(cluster, group).ReadAsync();
-        return (id, (await GroupPartition.ReadAsync(cluster, group, committed)).Max(static partition => partition.LagSeconds));
+        IReadOnlyDictionary<RecordPlace, long> times = await FirstUnread.TimesAsync(cluster, lags.SelectMany(static each => each.Unread));
+        long now = cluster.Time.GetUtcNow().ToUnixTimeMilliseconds();
+        Dictionary<string, Delay> delays = new(StringComparer.Ordinal);
+        foreach (IGrouping<string, GroupLag> topics in lags.GroupBy(static each => each.Group, StringComparer.Ordinal))
+        {
+            long?[] ages = [.. topics.SelectMany(static each => each.Unread).Select(AgeOf)];
+            delays[topics.Key] = new Delay(ages.Max(), ages.Length > 0 && Array.TrueForAll(ages, static age => age is not null));
+        }
+
+        return delays;
+
+        long? AgeOf(RecordPlace place) => times.TryGetValue(place, out long since) ? Math.Max(0, now - since) / 1000 : null;
+    }
+
+    /// <summary>Represents for how long a group has been behind.</summary>
+    /// <param name="Seconds">The greatest known age of its first unread records; null if none is known.</param>
+    /// <param name="IsComplete">Whether the age is known in every partition in which the group is behind.</param>
+    private readonly record struct Delay(long? Seconds, bool IsComplete)
+    {
+        public string Text =>
+            Seconds is null ? "unknown"
+            : IsComplete ? Numbers.Duration(Seconds)
+            : $"at least {Numbers.Duration(Seconds)}";
     }
 }
