@@ -121,7 +121,7 @@ internal sealed class WebConsole : IAsyncDisposable
                 await RecordsExport.SendAsync(page, reply);
                 return;
             case "/value":
-                await RecordPage.SendValueAsync(page, reply);
+                await RecordPage.SendPartAsync(page, reply);
                 return;
         }
 

@@ -6,6 +6,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 using Moldau.Client;
 using Moldau.Client.Producing;
 using Moldau.Processes;
+using Moldau.Protocol.Batches;
 using Moldau.Protocol.Transport;
 using Moldau.Web;
 using Moldau.Web.Markup;
@@ -186,6 +187,40 @@ public sealed partial class ConsoleTests(MoldauCli cli) : IAsyncLifetime
         Assert.Equal(value, await answer.Content.ReadAsByteArrayAsync(Cancellation));
         Assert.Equal("attachment", answer.Content.Headers.ContentDisposition!.DispositionType);
         Assert.Contains("bytes, 97.7 KiB", await PageAsync($"record?topic={topic}&partition=0&offset=0"), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_key_and_headers_that_are_cut_off_are_saved_whole()
+    {
+        string topic = MoldauCli.NewName("parts"),
+            place = $"topic={topic}&partition=0&offset=0";
+        byte[] key = Encoding.UTF8.GetBytes(new string('k', 70_000)),
+            text = Encoding.UTF8.GetBytes(new string('h', 70_000)),
+            binary = [.. Enumerable.Range(0, 2000).Select(static i => (byte)i)];
+        RecordHeader[] headers = [new(Hostile, "short"u8.ToArray()), new(Hostile, text), new(Hostile, binary)];
+        await using (KafkaClient client = KafkaClient.Create(cli.Bootstrap))
+        await using (var producer = new Producer(client))
+            await producer.ProduceAsync(
+                new ProducerRecord(topic, key, NullableBytes.Null) { Partition = 0, Headers = headers },
+                Cancellation
+            );
+
+        string[] links =
+        [
+            .. (await PageAsync($"record?{place}")).Split('"').Where(static part => part.StartsWith("value?", StringComparison.Ordinal)),
+        ];
+        (byte[] Bytes, string Suffix)[] files = [(key, "key"), (text, "header-1"), (binary, "header-2")];
+        Assert.Equal(files.Length, links.Length);
+        for (int i = 0; i < files.Length; i++)
+        {
+            using HttpResponseMessage answer = await browser.GetAsync(WebUtility.HtmlDecode(links[i]), Cancellation);
+            Assert.Equal(files[i].Bytes, await answer.Content.ReadAsByteArrayAsync(Cancellation));
+            Assert.Equal($"{topic}-0-0-{files[i].Suffix}", answer.Content.Headers.ContentDisposition!.FileName!.Trim('"'));
+        }
+
+        await PageAsync($"value?{place}&part=header&index=3", HttpStatusCode.NotFound);
+        await PageAsync($"value?{place}&part=header&index=-1", HttpStatusCode.BadRequest);
+        await PageAsync($"value?{place}&part=other", HttpStatusCode.BadRequest);
     }
 
     [Fact]

@@ -11,14 +11,15 @@ using Moldau.Web.Schemas;
 
 namespace Moldau.Web.Pages;
 
-/// <summary>Shows a record with its headers, and sends its value as a file.</summary>
+/// <summary>Shows a record with its headers, and sends its key, its value or a header as a file.</summary>
 internal static class RecordPage
 {
     /// <summary>Writes the page.</summary>
     public static async Task WriteAsync(PageRequest page, Html html)
     {
         (TopicPartition partition, ConsumedRecord record) = await FindAsync(page);
-        string topic = Uri.EscapeDataString(partition.Topic);
+        string topic = Uri.EscapeDataString(partition.Topic),
+            file = $"value?topic={topic}&partition={partition.Partition}&offset={record.Offset}";
         ConsoleSchemas schemas = ConsoleSchemas.Of(page.Cluster);
         schemas.OnFetched();
         PageFrame.Begin(html, $"Record {record.Offset} of {partition}", "records");
@@ -32,39 +33,69 @@ internal static class RecordPage
             DeadLetterNotice.Write(html, letter);
         html.Write($"<h2>Key</h2>");
         await WriteAsync(html, schemas, record, record.Key, isKey: true);
+        if (record.Key.Length > 0)
+            html.Write($"<p><a href=\"{file}&amp;part=key\">Save the key as a file</a></p>");
         html.Write($"<h2>Value</h2>");
         await WriteAsync(html, schemas, record, record.Value, isKey: false);
         if (record.Value.Length > 0)
-            html.Write(
-                $"<p><a href=\"value?topic={topic}&amp;partition={partition.Partition}&amp;offset={record.Offset}\">Save it as a file</a></p>"
-            );
-        html.Write($"<h2>Headers</h2>");
-        if (record.Headers.Count == 0)
-            html.Write($"<p class=\"empty\">It has none.</p>");
-        html.Write($"<dl>");
-        foreach (RecordHeader header in record.Headers)
-        {
-            RecordText text = RecordText.Of(header.Value, RecordText.ShownBytes);
-            html.Write($"<dt>{header.KeyText}</dt><dd>{text.Text}{text.Rest}</dd>");
-        }
-
-        html.Write($"</dl>");
+            html.Write($"<p><a href=\"{file}\">Save the value as a file</a></p>");
+        WriteHeaders(html, record, file);
         RecordCopyForm.Write(html, record);
         PageFrame.End(html);
     }
 
-    /// <summary>Sends the value as a file. A browser saves it, and never shows it as a page of this server.</summary>
-    public static async Task SendValueAsync(PageRequest page, HttpReply reply)
+    /// <summary>Sends a part of a record as a file. A browser saves it, and never shows it as a page of this server.</summary>
+    public static async Task SendPartAsync(PageRequest page, HttpReply reply)
     {
         (TopicPartition partition, ConsumedRecord record) = await FindAsync(page);
+        (NullableBytes data, string suffix) = PartOf(page, record);
         await reply.SendAsync(
             200,
             "application/octet-stream",
-            record.Value.Memory,
+            data.Memory,
             // The name of a topic has only letters, digits, dots, underscores and hyphens.
-            $"Content-Disposition: attachment; filename=\"{partition}-{record.Offset}\"",
+            $"Content-Disposition: attachment; filename=\"{partition}-{record.Offset}{suffix}\"",
             "X-Content-Type-Options: nosniff"
         );
+    }
+
+    // A header is selected by its index: names may repeat, and are not safe in the name of a file.
+    private static (NullableBytes Data, string Suffix) PartOf(PageRequest page, ConsumedRecord record)
+    {
+        switch (page["part"])
+        {
+            case "" or "value":
+                return (record.Value, "");
+            case "key":
+                return (record.Key, "-key");
+            case "header":
+                int index = page.Number("index") ?? 0;
+                if (index >= record.Headers.Count)
+                    throw new PageException(404, $"The record has no header with the index {index}.");
+                return (record.Headers.ToArray()[index].Value, $"-header-{index}");
+            default:
+                throw new PageException(400, $"part has to be key, value or header, not '{page["part"]}'.");
+        }
+    }
+
+    private static void WriteHeaders(Html html, ConsumedRecord record, string file)
+    {
+        html.Write($"<h2>Headers</h2>");
+        if (record.Headers.Count == 0)
+            html.Write($"<p class=\"empty\">It has none.</p>");
+        html.Write($"<dl>");
+        int index = 0;
+        foreach (RecordHeader header in record.Headers)
+        {
+            RecordText text = RecordText.Of(header.Value, RecordText.ShownBytes);
+            html.Write($"<dt>{header.KeyText}</dt><dd>{text.Text}{text.Rest}");
+            if (!text.IsWhole)
+                html.Write($"<p><a href=\"{file}&amp;part=header&amp;index={index}\">Save this header as a file</a></p>");
+            html.Write($"</dd>");
+            index++;
+        }
+
+        html.Write($"</dl>");
     }
 
     private static async Task WriteAsync(Html html, ConsoleSchemas schemas, ConsumedRecord record, NullableBytes data, bool isKey)
