@@ -153,6 +153,30 @@ public sealed class ConsoleAccessTests(LoginNode node) : IClassFixture<LoginNode
         }
     }
 
+    // The answer is the same for a topic that does not exist, so it does not tell which ones do.
+    [Theory]
+    [InlineData(LoginNode.Topic)]
+    [InlineData("no-such-topic")]
+    public async Task A_topic_that_may_not_be_described_is_forbidden_and_not_missing(string topic)
+    {
+        using var eve = new Browser(node.Url, "eve");
+        await eve.LogInAsync(LoginNode.Password);
+        string place = $"topic={topic}&partition=0&offset=0";
+        (HttpStatusCode Status, string Page)[] answers =
+        [
+            await eve.ActAsync("copy-record", ("topic", topic), ("partition", "0"), ("offset", "0"), ("target", topic)),
+            await eve.OpenAsync($"record?{place}"),
+            await eve.OpenAsync($"value?{place}"),
+            await eve.OpenAsync($"value?{place}&part=key"),
+            await eve.OpenAsync($"value?{place}&part=header&index=0"),
+            await eve.OpenAsync($"records?topic={topic}"),
+            await eve.OpenAsync($"export?topic={topic}"),
+            await eve.OpenAsync($"topic?name={topic}"),
+        ];
+        Assert.All(answers, static answer => Assert.Equal(HttpStatusCode.Forbidden, answer.Status));
+        Assert.All(answers, static answer => Assert.Contains("on the topic is needed", answer.Page, StringComparison.Ordinal));
+    }
+
     [Fact]
     public async Task A_forbidden_topic_hides_only_itself()
     {

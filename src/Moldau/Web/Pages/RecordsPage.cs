@@ -42,9 +42,10 @@ internal static class RecordsPage
         TopicMetadata topic = (await cluster.Admin.Topics.DescribeAsync([name], cluster.Cancellation))[0];
         if (topic.Error is ErrorCode.UnknownTopicOrPartition or ErrorCode.InvalidTopicException)
             throw new PageException(404, $"There is no topic '{name}'.");
+        int status = AccessErrors.IsRefusal(topic.Error) ? 403 : 503;
         return topic.Error == ErrorCode.None
             ? topic
-            : throw new PageException(404, $"Topic '{name}': {AccessErrors.Explain(topic.Error, ApiKey.Metadata)}.");
+            : throw new PageException(status, $"Topic '{name}': {AccessErrors.Explain(topic.Error, ApiKey.Metadata)}.");
     }
 
     /// <summary>Begins to read the records that a request selects.</summary>

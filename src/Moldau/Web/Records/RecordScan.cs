@@ -167,11 +167,14 @@ internal sealed class RecordScan : IAsyncDisposable
 
     /// <summary>Reads the record at an offset. Returns null if it does not exist any more.</summary>
     /// <exception cref="KafkaTimeoutException">The partition does not answer.</exception>
+    /// <exception cref="KafkaException">The brokers refuse the read, for example for lack of a permission.</exception>
     public static async Task<ConsumedRecord?> FindAsync(IClusterAccess cluster, TopicPartition partition, long offset)
     {
         await using RecordScan scan = await BeginAsync(cluster, [partition], isBackwards: false, (_, _) => offset);
-        if (scan.unread.TryGetValue(partition, out ErrorCode error) && error.IsRetriable() && error != ErrorCode.UnknownTopicOrPartition)
-            throw Silent();
+        ErrorCode error = scan.unread.TryGetValue(partition, out ErrorCode reason) ? reason : ErrorCode.None;
+        // With the API of the read: its permission includes that to look up the offsets.
+        if (error is not (ErrorCode.None or ErrorCode.UnknownTopicOrPartition or ErrorCode.InvalidTopicException))
+            throw error.IsRetriable() ? Silent() : KafkaException.Of(error, $"fetch from {partition}", ApiKey.Fetch);
         if (!scan.left.TryGetValue(partition, out var range) || range.From != offset || range.To <= offset)
             return null;
         scan.consumer.Seek(partition, offset);
