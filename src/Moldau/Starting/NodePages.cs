@@ -50,7 +50,8 @@ internal sealed class NodePages : IAsyncDisposable
     {
         if (forConsole is not null)
         {
-            console = new WebConsole(forConsole.Address, ForUsers(forConsole.Options, started), time, logger);
+            var gauges = new NodeGauges(started, node.NodeId);
+            console = new WebConsole(forConsole.Address, ForUsers(forConsole.Options, started), time, logger, gauges);
             logger.ServingConsole(console.Url);
         }
 

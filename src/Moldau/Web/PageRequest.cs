@@ -2,6 +2,7 @@ using System.Globalization;
 using Moldau.Broker.Http;
 using Moldau.Client.Producing;
 using Moldau.Commands.Connecting;
+using Moldau.Web.Alerts;
 using Moldau.Web.Visitors;
 
 namespace Moldau.Web;
@@ -19,6 +20,12 @@ internal sealed class PageRequest(HttpRequest request, Visitor visitor)
 
     /// <summary>Gets what was measured since the reader came.</summary>
     public ClusterTrends Trends => visitor.Trends;
+
+    /// <summary>Gets how far the groups that the reader may see are behind.</summary>
+    public GroupAges GroupAges => visitor.GroupAges;
+
+    /// <summary>Gets the node in which the console runs; null if it runs alone. Reading it checks no permission.</summary>
+    public INodeGauges? Node { get; init; }
 
     /// <summary>Returns a field without blanks around it; empty if it is missing.</summary>
     public string this[string name] => fields[name];

@@ -5,6 +5,7 @@ using Moldau.Output;
 using Moldau.Protocol;
 using Moldau.Security;
 using Moldau.Starting;
+using Moldau.Web.Alerts;
 using Moldau.Web.Markup;
 using Moldau.Web.Pages;
 using Moldau.Web.Producing;
@@ -43,15 +44,18 @@ internal sealed class WebConsole : IAsyncDisposable
     private readonly Visitor everybody;
     private readonly LoginDesk? logins;
     private readonly ILogger logger;
+    private readonly INodeGauges? node;
 
     /// <summary>Initializes the console and begins to serve it.</summary>
     /// <param name="address">Where it is reached. The console disposes the listener.</param>
     /// <param name="options">How to connect to the cluster: as one user, or without a user where each visitor logs in.</param>
     /// <param name="time">The clock.</param>
     /// <param name="logger">The log.</param>
-    public WebConsole(WebAddress address, ClientOptions options, TimeProvider time, ILogger logger)
+    /// <param name="node">The node in which the console runs; null if it runs alone.</param>
+    public WebConsole(WebAddress address, ClientOptions options, TimeProvider time, ILogger logger, INodeGauges? node = null)
     {
         this.logger = logger;
+        this.node = node;
         options = options with { ClientId = "moldau-console" };
         server = new WebServer(address, options, time, logger, Limits, AnswerAsync);
         everybody = new Visitor(user: null, server.Cluster, server.Scheduler);
@@ -110,7 +114,7 @@ internal sealed class WebConsole : IAsyncDisposable
 
     private async Task ShowAsync(HttpRequest request, HttpReply reply, Html html, Visitor visitor)
     {
-        var page = new PageRequest(request, visitor);
+        var page = new PageRequest(request, visitor) { Node = node };
         visitor.Trends.Use(visitor.Cluster);
         switch (request.Path)
         {

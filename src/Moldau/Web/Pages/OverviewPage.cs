@@ -4,11 +4,12 @@ using Moldau.Commands.Clusters;
 using Moldau.Commands.Clusters.Status;
 using Moldau.Output;
 using Moldau.Security;
+using Moldau.Web.Alerts;
 using Moldau.Web.Markup;
 
 namespace Moldau.Web.Pages;
 
-/// <summary>Shows whether the cluster is healthy, and what to do if it is not.</summary>
+/// <summary>Shows whether the cluster is healthy, which alerts are raised, and what to do about both.</summary>
 internal static class OverviewPage
 {
     private const int RefreshSeconds = 5,
@@ -32,6 +33,7 @@ internal static class OverviewPage
 
         PageFrame.Begin(html, "Overview", "./", RefreshSeconds);
         WriteHealth(html, status);
+        await WriteWarningsAsync(html, page, status.View);
         WriteFigures(html, page, status);
         html.Write($"<h2>Brokers</h2>");
         HtmlTable.Write(html, ClusterStatusCommand.Brokers(status), "There are no brokers.");
@@ -73,6 +75,37 @@ internal static class OverviewPage
         foreach (string step in steps)
             html.Write($"<li>{step}</li>");
         html.Write($"</ul>");
+    }
+
+    private static async Task WriteWarningsAsync(Html html, PageRequest page, ClusterView view)
+    {
+        IReadOnlyList<(string Group, long Seconds)> ages = await page.GroupAges.ReadAsync();
+        RaisedAlert[] alerts = [.. RaisedAlert.OfDisks(view), .. RaisedAlert.OfNode(page.Node, view), .. RaisedAlert.OfGroups(ages)];
+        if (alerts.Length > 0)
+            html.Write($"<h2>Warnings</h2>");
+        foreach (IGrouping<AlertRule, RaisedAlert> ofRule in alerts.GroupBy(static alert => alert.Rule))
+        {
+            html.Write($"<div class=\"warning\"><ul>");
+            foreach (RaisedAlert alert in ofRule)
+            {
+                if (alert.Link is { } link)
+                    html.Write($"<li><a href=\"{link}\">{alert.Text}</a></li>");
+                else
+                    html.Write($"<li>{alert.Text}</li>");
+            }
+
+            html.Write($"</ul><p>");
+            string[] parts = ofRule.Key.Advice.Split('`');
+            for (int i = 0; i < parts.Length; i++)
+            {
+                if (i % 2 == 0)
+                    html.Write($"{parts[i]}");
+                else
+                    html.Write($"<code>{parts[i]}</code>");
+            }
+
+            html.Write($"</p></div>");
+        }
     }
 
     private static void WriteFigures(Html html, PageRequest page, ClusterStatus status)

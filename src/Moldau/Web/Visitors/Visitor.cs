@@ -21,6 +21,7 @@ internal sealed class Visitor : IAsyncDisposable
     {
         (User, Cluster) = (user, cluster);
         Trends = new ClusterTrends(scheduler);
+        GroupAges = new GroupAges(cluster, scheduler);
         FormToken = NewSecret(scheduler);
         producer = new Lazy<Producer>(() => new Producer(cluster.Client));
     }
@@ -36,6 +37,9 @@ internal sealed class Visitor : IAsyncDisposable
 
     /// <summary>Gets what was measured since he came.</summary>
     public ClusterTrends Trends { get; }
+
+    /// <summary>Gets how far the groups that he may see are behind.</summary>
+    public GroupAges GroupAges { get; }
 
     /// <summary>Gets the secret in his forms. Pages of other servers cannot read it, and so not send what changes something.</summary>
     public string FormToken { get; }

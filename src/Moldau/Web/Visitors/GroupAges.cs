@@ -1,0 +1,112 @@
+using Moldau.Broker.Scheduling;
+using Moldau.Client;
+using Moldau.Client.Admin;
+using Moldau.Commands.Connecting;
+using Moldau.Commands.Groups;
+using Moldau.Protocol.Transport;
+
+namespace Moldau.Web.Visitors;
+
+/// <summary>
+/// Measures for one visitor how many seconds groups are behind. That reads records, and lasts until a timeout while a coordinator is down,
+/// so it runs in the background and its result serves several pages. Thread-safe.
+/// </summary>
+internal sealed class GroupAges(IClusterAccess cluster, IScheduler scheduler)
+{
+    // The time of a group costs a read of each of its partitions.
+    private const int TimedGroups = 20,
+        GroupsMax = 1000,
+        ParallelGroups = 16;
+
+    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(30),
+        LongestValidity = TimeSpan.FromMinutes(2),
+        LongestWait = TimeSpan.FromMilliseconds(500);
+
+    private readonly Lock gate = new();
+    private (string Group, long Seconds)[] latest = [];
+    private long? measuredAt;
+    private bool isMeasuring;
+
+    /// <summary>
+    /// Returns the age of the oldest unread record of the groups with the most unread records; nothing while there is no recent result.
+    /// </summary>
+    public async Task<IReadOnlyList<(string Group, long Seconds)>> ReadAsync()
+    {
+        if (TryBegin())
+            await scheduler.Start("console group ages", RefreshAsync).EndsWithinAsync(LongestWait, scheduler);
+        lock (gate)
+            return IsYoungerThan(LongestValidity) ? latest : Array.Empty<(string Group, long Seconds)>();
+    }
+
+    private bool TryBegin()
+    {
+        lock (gate)
+        {
+            if (isMeasuring || IsYoungerThan(Interval))
+                return false;
+            isMeasuring = true;
+            return true;
+        }
+    }
+
+    private bool IsYoungerThan(TimeSpan age) => measuredAt is { } at && scheduler.Time.GetElapsedTime(at) < age;
+
+    private async Task RefreshAsync()
+    {
+        (string Group, long Seconds)[] found = [];
+        try
+        {
+            found = await MeasureAsync();
+        }
+        catch (Exception e) when (e is KafkaException or OperationCanceledException or ObjectDisposedException)
+        {
+            // The overview tells what is wrong with the cluster, or the visitor has left.
+        }
+        finally
+        {
+            lock (gate)
+            {
+                latest = found;
+                measuredAt = scheduler.Time.GetTimestamp();
+                isMeasuring = false;
+            }
+        }
+    }
+
+    private async Task<(string Group, long Seconds)[]> MeasureAsync()
+    {
+        IReadOnlyList<GroupListing> groups = await cluster.Admin.Groups.FindAsync(new GroupFilter(), cluster.Cancellation);
+        List<(string Id, long Lag)> lags = [];
+        foreach (GroupListing[] chunk in groups.Take(GroupsMax).Chunk(ParallelGroups))
+            lags.AddRange(await Task.WhenAll(chunk.Select(each => OrZeroAsync(each.Id, RecordsAsync(each)))));
+        return await Task.WhenAll(
+            lags.Where(static each => each.Lag > 0)
+                .OrderByDescending(static each => each.Lag)
+                .Take(TimedGroups)
+                .Select(each => OrZeroAsync(each.Id, SecondsAsync(each.Id)))
+        );
+    }
+
+    private async Task<long?> RecordsAsync(GroupListing group) =>
+        LagTotals.Sum((await LagTotals.ReadAsync(cluster, [group])).Select(static each => each.Lag));
+
+    private async Task<long?> SecondsAsync(string id)
+    {
+        GroupDescription group = await cluster.Admin.Groups.DescribeAsync(id, cluster.Cancellation);
+        IReadOnlyList<CommittedOffset> committed = await GroupPositions.Of(cluster, group).ReadAsync();
+        return (await GroupPartition.ReadAsync(cluster, group, committed)).Max(static partition => partition.LagSeconds);
+    }
+
+    // The permission to describe the cluster lists all groups. One that the visitor may not describe must not hide the others.
+    private static async Task<(string, long)> OrZeroAsync(string id, Task<long?> reading)
+    {
+        try
+        {
+            return (id, await reading ?? 0);
+        }
+        catch (KafkaException)
+        {
+            return (id, 0);
+        }
+    }
+}

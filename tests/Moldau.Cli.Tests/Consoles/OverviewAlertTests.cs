@@ -1,0 +1,217 @@
+using System.Globalization;
+using System.Security.Cryptography.X509Certificates;
+using System.Text.RegularExpressions;
+using Moldau.Client;
+using Moldau.Client.Admin;
+using Moldau.Client.Clusters;
+using Moldau.Client.Consuming;
+using Moldau.Client.Producing;
+using Moldau.Commands.Clusters;
+using Moldau.Fixtures.Certificates;
+using Moldau.Processes;
+using Moldau.Protocol;
+using Moldau.Security;
+using Moldau.Web.Alerts;
+
+namespace Moldau.Cli.Tests.Consoles;
+
+/// <summary>Tests the warnings of the overview, and that they agree with the shipped alerts.</summary>
+public sealed partial class OverviewAlertTests : IDisposable
+{
+    private const string Password = "the password";
+
+    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
+
+    private static readonly AlertRule[] Rules = [OverviewRules.DiskFillsUp, OverviewRules.ConsumerBehind, .. OverviewRules.OfNode];
+
+    private readonly string folder = Directory.CreateTempSubdirectory("moldau-alerts-").FullName;
+
+    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
+
+    public void Dispose() => Directory.Delete(folder, recursive: true);
+
+    [Fact]
+    public void Conditions_and_summaries_are_those_of_the_shipped_rules()
+    {
+        Match[] shipped = [.. ShippedRule().Matches(Read("deploy/monitoring/alerts.yml")).Cast<Match>()];
+        foreach (AlertRule rule in Rules)
+        {
+            Match found = Assert.Single(shipped, each => each.Groups["name"].Value == rule.Name);
+            string expression = found.Groups["expression"].Value,
+                left = $"{rule.Measure} {rule.Comparison} ";
+            Assert.StartsWith(left, expression, StringComparison.Ordinal);
+            double threshold = expression[left.Length..]
+                .Split('*')
+                .Aggregate(1.0, static (product, factor) => product * double.Parse(factor, CultureInfo.InvariantCulture));
+            Assert.Equal(threshold, rule.Threshold);
+            Assert.Equal(found.Groups["summary"].Value, rule.Summary);
+        }
+    }
+
+    [Fact]
+    public void Each_sentence_of_the_advice_is_in_the_runbook()
+    {
+        string runbook = MarkdownLink().Replace(Read("docs/operations/monitoring.md"), "$1").Replace('\n', ' ');
+        foreach (string sentence in Rules.SelectMany(static rule => rule.Advice.Split(". ")))
+            Assert.Contains(sentence, runbook, StringComparison.OrdinalIgnoreCase);
+    }
+
+    [Fact]
+    public void The_manual_of_the_console_names_each_shipped_alert()
+    {
+        string manual = Read("docs/operations/console.md");
+        foreach (Match rule in ShippedRule().Matches(Read("deploy/monitoring/alerts.yml")).Cast<Match>())
+            Assert.Contains($"`{rule.Groups["name"].Value}`", manual, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_volume_warns_below_the_threshold_unless_it_is_full_offline_or_of_unknown_size()
+    {
+        ClusterView view = ViewWith(
+            new LogDirDescription("/low", ErrorCode.None, 1000, 149, []),
+            new LogDirDescription("/enough", ErrorCode.None, 1000, 150, []),
+            new LogDirDescription("/full", ErrorCode.None, 1000, 0, []),
+            new LogDirDescription("/unknown", ErrorCode.None, -1, -1, []),
+            new LogDirDescription("/offline", ErrorCode.KafkaStorageError, 1000, 1, [])
+        );
+        Assert.Equal("The volume of /low on broker 1 has 14.9 % left", Assert.Single(RaisedAlert.OfDisks(view)).Text);
+    }
+
+    [Fact]
+    public void A_group_warns_above_the_threshold_under_its_exact_name()
+    {
+        RaisedAlert alert = Assert.Single(RaisedAlert.OfGroups([("timely", 300L), ("{{ $value }}", 301L)]));
+        Assert.Equal("Group {{ $value }} is 5 min behind", alert.Text);
+    }
+
+    [Fact]
+    public void Conditions_of_the_node_are_shown_only_after_a_broker_has_described_its_log_directories()
+    {
+        var node = new FixedGauges();
+        ClusterView view = ViewWith();
+        Assert.Equal(
+            [
+                "The certificate of listener SOON on broker 1 is valid for 3 days",
+                "The certificate of listener OLD on broker 1 is valid for 0 s: it expired 60 min ago",
+                "2 followers on broker 1 cannot apply what their leader sends",
+                "3 damaged logs in /a of broker 1 are not compacted, and grow",
+            ],
+            RaisedAlert.OfNode(node, view).Select(static alert => alert.Text)
+        );
+        Assert.Empty(RaisedAlert.OfNode(node, view with { Directories = new Dictionary<int, IReadOnlyList<LogDirDescription>>() }));
+    }
+
+    [Fact]
+    public async Task The_overview_of_a_node_warns_each_visitor_as_far_as_his_permissions_go()
+    {
+        const string Expiring = "The certificate of listener SSL on broker 1 is valid for 3 days";
+        int console = FreePorts.NextPair();
+        await using NodeProcess node = await NodeProcess.StartedAsync(
+            new MoldauProgram(MoldauCli.Executable),
+            NodeWithExpiringCertificate(console),
+            Cancellation
+        );
+        await using KafkaClient client = KafkaClient.Create(node.Setup.Bootstrap);
+        await FillAsync(client);
+
+        using var eve = new Browser($"http://127.0.0.1:{console}/", "eve");
+        await eve.LogInAsync(Password);
+        string refused = await eve.PageAsync("");
+        Assert.Contains("You may not see the state of the cluster", refused, StringComparison.Ordinal);
+        Assert.DoesNotContain("certificate", refused, StringComparison.Ordinal);
+
+        using var bob = new Browser($"http://127.0.0.1:{console}/", "bob");
+        await bob.LogInAsync(Password);
+        string page = await OverviewWithAsync(bob, "<a href=\"group?id=billing\">Group billing is 3 h behind</a>");
+        Assert.DoesNotContain("forbidden", page, StringComparison.Ordinal);
+        Assert.Contains("<code>moldau group delete GROUP</code>", page, StringComparison.Ordinal);
+        Assert.Contains(Expiring, page, StringComparison.Ordinal);
+        Assert.Contains("Issue a new one and replace the file", page, StringComparison.Ordinal);
+    }
+
+    private NodeSetup NodeWithExpiringCertificate(int console)
+    {
+        NodeSetup setup = LoginListener.NodeWith(
+            Path.Combine(folder, "node"),
+            console,
+            "PLAIN",
+            $"plain.PlainLoginModule required user_bob=\"{Password}\" user_eve=\"{Password}\""
+        );
+        string keystore = Path.Combine(folder, "node.pem"),
+            listener = $",SSL://127.0.0.1:{FreePorts.NextPair()}";
+        using X509Certificate2 certificate = new TestAuthority().Issue("CN=node", ["127.0.0.1"], until: DateTimeOffset.UtcNow.AddHours(84));
+        File.WriteAllText(keystore, TestAuthority.KeyStorePem(certificate));
+        var settings = new Dictionary<string, string>(setup.Settings) { ["listener.name.ssl.ssl.keystore.location"] = keystore };
+        settings["listeners"] += listener;
+        settings["advertised.listeners"] += listener;
+        settings["listener.security.protocol.map"] += ",SSL:SSL";
+        return setup with { Settings = settings };
+    }
+
+    // Two groups are behind. Bob may describe the cluster and one of them, and read their topic.
+    private static async Task FillAsync(KafkaClient client)
+    {
+        AdminClient admin = client.Admin;
+        await admin.Acls.CreateAsync([
+            new AclEntry(ResourceType.Cluster, AclEntry.ClusterName, "User:bob", AclOperation.Describe),
+            new AclEntry(ResourceType.Group, "billing", "User:bob", AclOperation.Describe),
+            new AclEntry(ResourceType.Topic, "orders", "User:bob", AclOperation.Read),
+        ]);
+        (await admin.Topics.CreateAsync([new NewTopic("orders", 1)]))[0].ThrowIfFailed();
+        await using (var producer = new Producer(client))
+        {
+            await producer.ProduceAsync(
+                new ProducerRecord("orders", "an order"u8.ToArray()) { Timestamp = DateTimeOffset.UtcNow.AddMinutes(-200) }
+            );
+        }
+
+        foreach (string group in new[] { "billing", "forbidden" })
+            await admin.Groups.AlterOffsetsAsync(group, [new CommittedOffset(new TopicPartition("orders", 0), 0)]);
+    }
+
+    // Groups are measured in the background, and can be too late for the first pages.
+    private static async Task<string> OverviewWithAsync(Browser browser, string text)
+    {
+        long begun = TimeProvider.System.GetTimestamp();
+        while (true)
+        {
+            string page = await browser.PageAsync("");
+            if (page.Contains(text, StringComparison.Ordinal))
+                return page;
+            Assert.True(TimeProvider.System.GetElapsedTime(begun) < Patience, page);
+        }
+    }
+
+    private static ClusterView ViewWith(params LogDirDescription[] directories) =>
+        new(
+            new ClusterDescription("id", 1, [new(1, "host1", 9092)]),
+            Array.Empty<TopicMetadata>(),
+            new Dictionary<int, IReadOnlyList<LogDirDescription>> { [1] = directories },
+            new Dictionary<TopicPartition, PartitionReassignment>()
+        );
+
+    private static string Read(string path) => File.ReadAllText(Path.Combine(RepositoryFolder.Root, path)).ReplaceLineEndings("\n");
+
+    [GeneratedRegex(
+        """- alert: (?<name>\w+)\n.*?expr: (?<expression>[^\n]+)\n.*?summary: "(?<summary>[^\n]+)"\n""",
+        RegexOptions.Singleline
+    )]
+    private static partial Regex ShippedRule();
+
+    [GeneratedRegex(@"\[([^\]]+)\]\([^)]+\)")]
+    private static partial Regex MarkdownLink();
+
+    private sealed class FixedGauges : INodeGauges
+    {
+        public int NodeId => 1;
+
+        public IReadOnlyList<(string Label, double Value)> Read(string metric)
+        {
+            if (metric == "moldau_listener_certificate_remaining_seconds")
+                return [("NEW", 14 * 86_400.0), ("SOON", 3 * 86_400.0), ("OLD", -3600.0)];
+            if (metric == "kafka_server_replicafetchermanager_failedpartitionscount")
+                return [("Replica", 2.0)];
+            return [("/a", 3.0), ("/b", 0.0)];
+        }
+    }
+}
