@@ -9,7 +9,8 @@ public sealed class WindowsRulesTests
     [Theory]
     [InlineData("Orders")]
     [InlineData("aux.events")]
-    public void A_topic_that_cannot_have_a_folder_is_refused(string name) => Run(async world =>
+    public void A_topic_that_cannot_have_a_folder_is_refused(string name) =>
+        Run(async world =>
         {
             await world.CreateTopicAsync("orders");
             var request = new CreateTopicsRequest { TimeoutMs = 10_000 };
@@ -25,7 +26,8 @@ public sealed class WindowsRulesTests
     [InlineData("orders")]
     [InlineData("con")]
     [InlineData("orders.")]
-    public void A_topic_survives_a_stop_and_a_power_cut_and_is_created_again(string name) => Run(async world =>
+    public void A_topic_survives_a_stop_and_a_power_cut_and_is_created_again(string name) =>
+        Run(async world =>
         {
             await world.CreateTopicAsync(name);
             Assert.Equal(["a"], await AppendAndReadAsync(world, name, "a"));

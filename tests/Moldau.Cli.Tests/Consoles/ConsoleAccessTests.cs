@@ -210,6 +210,26 @@ public sealed class ConsoleAccessTests(LoginNode node) : IClassFixture<LoginNode
     }
 
     [Fact]
+    public async Task A_group_that_may_not_be_described_hides_only_its_own_lag()
+    {
+        using var admin = new Browser(node.Url, "admin");
+        await admin.LogInAsync(LoginNode.Password);
+        await admin.ActAsync("move-group", ("id", "closed"), ("offsets", $"{LoginNode.Topic}:0:0"));
+        (string, string)[] permission = [("user", "eve"), ("operation", "describe"), ("resource", "cluster")];
+        await admin.ActAsync("add-permission", permission);
+        try
+        {
+            using var eve = new Browser(node.Url, "eve");
+            await eve.LogInAsync(LoginNode.Password);
+            Assert.Contains(">closed</a></td><td class=\"number\">–</td>", await eve.PageAsync("groups"), StringComparison.Ordinal);
+        }
+        finally
+        {
+            await admin.ActAsync("delete-permission", permission);
+        }
+    }
+
+    [Fact]
     public async Task A_topic_that_may_not_be_read_leaves_a_lower_bound_for_the_delay_of_a_group()
     {
         using var admin = new Browser(node.Url, "admin");

@@ -31,9 +31,6 @@ internal sealed class GroupPositions
         return new GroupPositions(cluster, group, description.Type == ShareType);
     }
 
-    /// <summary>Returns the positions of a group whose type is known.</summary>
-    public static GroupPositions Of(IClusterAccess cluster, GroupDescription group) => new(cluster, group.Id, group.Type == ShareType);
-
     /// <summary>Returns the offsets of all partitions that have one.</summary>
     public async Task<IReadOnlyList<CommittedOffset>> ReadAsync() =>
         IsShare

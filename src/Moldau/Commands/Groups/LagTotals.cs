@@ -1,3 +1,4 @@
+using Moldau.Client;
 using Moldau.Client.Admin;
 using Moldau.Commands.Connecting;
 using Moldau.Protocol;
@@ -17,6 +18,7 @@ internal static class LagTotals
     private const int ParallelGroups = 16;
 
     /// <summary>Returns the lag of each group in each topic for which it has offsets.</summary>
+    /// <remarks>The permission to describe the cluster lists all groups. One that the caller may not describe has no lag here.</remarks>
     public static async Task<List<GroupLag>> ReadAsync(IClusterAccess session, IReadOnlyList<GroupListing> groups)
     {
         List<(string Group, TopicPartition Partition, long Offset)> committed = [];
@@ -82,14 +84,26 @@ internal static class LagTotals
     private static (RecordPlace Place, long? Lag) StartOf(ShareGroupOffset start) =>
         (new RecordPlace(start.Partition, start.StartOffset), start.Lag >= 0 ? start.Lag : (long?)null);
 
+    private static async Task<IReadOnlyList<T>> UnlessForbiddenAsync<T>(Task<IReadOnlyList<T>> offsets)
+    {
+        try
+        {
+            return await offsets;
+        }
+        catch (KafkaException e) when (e.Code == ErrorCode.GroupAuthorizationFailed)
+        {
+            return [];
+        }
+    }
+
     private static async Task<IEnumerable<(string, TopicPartition, long)>> CommittedAsync(IClusterAccess session, string group) =>
-        (await session.Admin.Groups.OffsetsAsync(group, cancellation: session.Cancellation))
+        (await UnlessForbiddenAsync(session.Admin.Groups.OffsetsAsync(group, cancellation: session.Cancellation)))
             .Where(static each => each.Offset >= 0)
             .Select(each => (group, each.Partition, each.Offset));
 
     private static async Task<List<GroupLag>> ShareAsync(IClusterAccess session, string group) =>
         [
-            .. (await session.Admin.ShareGroups.OffsetsAsync(group, cancellation: session.Cancellation))
+            .. (await UnlessForbiddenAsync(session.Admin.ShareGroups.OffsetsAsync(group, cancellation: session.Cancellation)))
                 .GroupBy(static each => each.Partition.Topic, StringComparer.Ordinal)
                 .Select(topic => Total(group, topic.Key, [.. topic.Select(StartOf)])),
         ];

@@ -18,7 +18,7 @@ internal static class GroupActions
         if (results.FirstOrDefault(static each => each.Error != ErrorCode.None) is not { } failed)
             return $"group?id={Uri.EscapeDataString(group)}";
         throw new PageException(
-            409,
+            AccessErrors.IsRefusal(failed.Error) ? 403 : 409,
             failed.Error is ErrorCode.UnknownMemberId or ErrorCode.NonEmptyGroup
                 ? $"Group '{group}' has members: stop its consumers first."
                 : $"{failed.Partition}: {AccessErrors.Explain(failed.Error, ApiKey.OffsetCommit)}."

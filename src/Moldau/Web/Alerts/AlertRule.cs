@@ -21,20 +21,16 @@ internal sealed partial record AlertRule(string Name, string Measure, char Compa
     /// <param name="label">The value of the summary's other label: a log directory, a listener or a group.</param>
     public string Describe(double value, string instance, string label) =>
         Placeholder()
-            .Replace(
-                Summary,
-                match =>
-                    match.Groups[1].Value switch
-                    {
-                        "$value" => Numbers.Rounded(value),
-                        "$value | humanizePercentage" => $"{value * 100:0.#} %",
-                        // Only the validity of a certificate becomes negative.
-                        "$value | humanizeDuration" when value < 0 => $"0 s: it expired {Numbers.Duration((long)Math.Abs(value))} ago",
-                        "$value | humanizeDuration" => Numbers.Duration((long)value),
-                        "$labels.instance" => instance,
-                        _ => label,
-                    }
-            );
+            .Replace(Summary, match => match.Groups[1].Value switch
+                {
+                    "$value" => Numbers.Rounded(value),
+                    "$value | humanizePercentage" => $"{value * 100:0.#} %",
+                    // Only the validity of a certificate becomes negative.
+                    "$value | humanizeDuration" when value < 0 => $"0 s: it expired {Numbers.Duration((long)Math.Abs(value))} ago",
+                    "$value | humanizeDuration" => Numbers.Duration((long)value),
+                    "$labels.instance" => instance,
+                    _ => label,
+                });
 
     [GeneratedRegex(@"\{\{ (.+?) \}\}")]
     private static partial Regex Placeholder();

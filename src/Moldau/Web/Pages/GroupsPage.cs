@@ -32,7 +32,7 @@ internal static class GroupsPage
                 .OrderByDescending(static row => row.Lag ?? -1)
                 .ThenBy(static row => row.Group.Id, StringComparer.Ordinal),
         ];
-        Dictionary<string, Delay> delays = await DelaysAsync(
+        Dictionary<string, GroupDelay> delays = await GroupDelay.ReadAsync(
             cluster,
             [.. rows.Take(ShownGroups).Where(static row => row.Lag > 0).SelectMany(row => lags[row.Group.Id])]
         );
@@ -41,7 +41,7 @@ internal static class GroupsPage
         PageFrame.End(html);
     }
 
-    private static void Write(Html html, PageRequest page, (GroupListing Group, long? Lag)[] rows, Dictionary<string, Delay> delays)
+    private static void Write(Html html, PageRequest page, (GroupListing Group, long? Lag)[] rows, Dictionary<string, GroupDelay> delays)
     {
         if (rows.Length == 0)
         {
@@ -57,7 +57,7 @@ internal static class GroupsPage
         );
         foreach ((GroupListing group, long? lag) in rows.Take(ShownGroups))
         {
-            string time = lag > 0 ? delays[group.Id].Text : Numbers.Duration(lag is null ? null : 0);
+            string time = lag > 0 ? TextOf(delays[group.Id]) : Numbers.Duration(lag is null ? null : 0);
             html.Write(
                 $"""
                 <tr><td><a href="group?id={Uri.EscapeDataString(group.Id)}">{group.Id}</a></td><td class="number">{time}</td>
@@ -75,30 +75,8 @@ internal static class GroupsPage
             html.Write($"<p class=\"hint\">and {rows.Length - ShownGroups} more, which are less behind</p>");
     }
 
-    private static async Task<Dictionary<string, Delay>> DelaysAsync(IClusterAccess cluster, GroupLag[] lags)
-    {
-        IReadOnlyDictionary<RecordPlace, long> times = await FirstUnread.TimesAsync(cluster, lags.SelectMany(static each => each.Unread));
-        long now = cluster.Time.GetUtcNow().ToUnixTimeMilliseconds();
-        Dictionary<string, Delay> delays = new(StringComparer.Ordinal);
-        foreach (IGrouping<string, GroupLag> topics in lags.GroupBy(static each => each.Group, StringComparer.Ordinal))
-        {
-            long?[] ages = [.. topics.SelectMany(static each => each.Unread).Select(AgeOf)];
-            delays[topics.Key] = new Delay(ages.Max(), ages.Length > 0 && Array.TrueForAll(ages, static age => age is not null));
-        }
-
-        return delays;
-
-        long? AgeOf(RecordPlace place) => times.TryGetValue(place, out long since) ? Math.Max(0, now - since) / 1000 : null;
-    }
-
-    /// <summary>Represents for how long a group has been behind.</summary>
-    /// <param name="Seconds">The greatest known age of its first unread records; null if none is known.</param>
-    /// <param name="IsComplete">Whether the age is known in every partition in which the group is behind.</param>
-    private readonly record struct Delay(long? Seconds, bool IsComplete)
-    {
-        public string Text =>
-            Seconds is null ? "unknown"
-            : IsComplete ? Numbers.Duration(Seconds)
-            : $"at least {Numbers.Duration(Seconds)}";
-    }
+    private static string TextOf(GroupDelay delay) =>
+        delay.Seconds is null ? "unknown"
+        : delay.IsComplete ? Numbers.Duration(delay.Seconds)
+        : $"at least {Numbers.Duration(delay.Seconds)}";
 }

@@ -13,10 +13,7 @@ namespace Moldau.Web.Visitors;
 /// </summary>
 internal sealed class GroupAges(IClusterAccess cluster, IScheduler scheduler)
 {
-    // The time of a group costs a read of each of its partitions.
-    private const int TimedGroups = 20,
-        GroupsMax = 1000,
-        ParallelGroups = 16;
+    private const int GroupsMax = 1000;
 
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(30),
         LongestValidity = TimeSpan.FromMinutes(2),
@@ -27,9 +24,7 @@ internal sealed class GroupAges(IClusterAccess cluster, IScheduler scheduler)
     private long? measuredAt;
     private bool isMeasuring;
 
-    /// <summary>
-    /// Returns the age of the oldest unread record of the groups with the most unread records; nothing while there is no recent result.
-    /// </summary>
+    /// <summary>Returns the age of the oldest unread record of each group; nothing while there is no recent result.</summary>
     public async Task<IReadOnlyList<(string Group, long Seconds)>> ReadAsync()
     {
         if (TryBegin())
@@ -76,37 +71,7 @@ internal sealed class GroupAges(IClusterAccess cluster, IScheduler scheduler)
     private async Task<(string Group, long Seconds)[]> MeasureAsync()
     {
         IReadOnlyList<GroupListing> groups = await cluster.Admin.Groups.FindAsync(new GroupFilter(), cluster.Cancellation);
-        List<(string Id, long Lag)> lags = [];
-        foreach (GroupListing[] chunk in groups.Take(GroupsMax).Chunk(ParallelGroups))
-            lags.AddRange(await Task.WhenAll(chunk.Select(each => OrZeroAsync(each.Id, RecordsAsync(each)))));
-        return await Task.WhenAll(
-            lags.Where(static each => each.Lag > 0)
-                .OrderByDescending(static each => each.Lag)
-                .Take(TimedGroups)
-                .Select(each => OrZeroAsync(each.Id, SecondsAsync(each.Id)))
-        );
-    }
-
-    private async Task<long?> RecordsAsync(GroupListing group) =>
-        LagTotals.Sum((await LagTotals.ReadAsync(cluster, [group])).Select(static each => each.Lag));
-
-    private async Task<long?> SecondsAsync(string id)
-    {
-        GroupDescription group = await cluster.Admin.Groups.DescribeAsync(id, cluster.Cancellation);
-        IReadOnlyList<CommittedOffset> committed = await GroupPositions.Of(cluster, group).ReadAsync();
-        return (await GroupPartition.ReadAsync(cluster, group, committed)).Max(static partition => partition.LagSeconds);
-    }
-
-    // The permission to describe the cluster lists all groups. One that the visitor may not describe must not hide the others.
-    private static async Task<(string, long)> OrZeroAsync(string id, Task<long?> reading)
-    {
-        try
-        {
-            return (id, await reading ?? 0);
-        }
-        catch (KafkaException)
-        {
-            return (id, 0);
-        }
+        List<GroupLag> lags = await LagTotals.ReadAsync(cluster, [.. groups.Take(GroupsMax)]);
+        return [.. (await GroupDelay.ReadAsync(cluster, lags)).Select(static each => (each.Key, each.Value.Seconds ?? 0))];
     }
 }
