@@ -4,6 +4,7 @@ using Moldau.Broker.Http;
 using Moldau.Client;
 using Moldau.Client.Clusters;
 using Moldau.Commands.Records;
+using Moldau.Security;
 using Moldau.Web.Records;
 
 namespace Moldau.Web.Pages;
@@ -21,12 +22,6 @@ internal static class RecordsExport
         await using RecordScan scan = await RecordsPage.BeginAsync(page, topic);
         if (scan.Unread.Count > 0)
             throw new PageException(503, $"{RecordScan.Describe(scan.Unread)}: the file would lack records. Choose a partition, or wait.");
-        await reply.BeginAsync(
-            "application/x-ndjson",
-            // The name of a topic has only letters, digits, dots, underscores and hyphens.
-            $"Content-Disposition: attachment; filename=\"{topic.Name}.jsonl\"",
-            "X-Content-Type-Options: nosniff"
-        );
         var printer = new RecordPrinter("json", [], []);
         string? problem;
         try
@@ -38,7 +33,7 @@ internal static class RecordsExport
             });
             problem = scan.Unread.Count > 0 ? RecordScan.Describe(scan.Unread) : null;
         }
-        catch (KafkaException e)
+        catch (KafkaException e) when (reply.HasBegun || !AccessErrors.IsRefusal(e.Code))
         {
             problem = e.Message;
         }
@@ -54,8 +49,19 @@ internal static class RecordsExport
 
         await reply.EndAsync();
 
+        // The file begins with its first part, so that a user who may not read the topic gets a page that says so.
         async Task FlushAsync()
         {
+            if (!reply.HasBegun)
+            {
+                await reply.BeginAsync(
+                    "application/x-ndjson",
+                    // The name of a topic has only letters, digits, dots, underscores and hyphens.
+                    $"Content-Disposition: attachment; filename=\"{topic.Name}.jsonl\"",
+                    "X-Content-Type-Options: nosniff"
+                );
+            }
+
             using var part = new MemoryStream();
             printer.FlushTo(part);
             await reply.SendPartAsync(part.ToArray());
