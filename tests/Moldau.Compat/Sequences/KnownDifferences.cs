@@ -139,6 +139,13 @@ internal sealed class KnownDifferences(Exchange now, IReadOnlyList<Exchange> ear
                 yield return Endpoints;
         }
 
+        // A member that names a task while the group has none is told again that it has none.
+        if (HasStatus(now.Ours, WrongPartitionsStatus) && now.Request[ActiveTasks] is JsonArray { Count: > 0 })
+        {
+            foreach (string role in Roles.Where(role => now.Theirs[role] is null && now.Ours[role] is JsonArray { Count: 0 }))
+                yield return role;
+        }
+
         // A member that has lost a response gets the same tasks again.
         if (now.MemberEpoch > 0 && now.MemberEpoch < (long?)HeartbeatsOfMember().LastOrDefault()?.Ours["memberEpoch"])
         {
