@@ -27,9 +27,9 @@ if ! has_linker && command -v apt-get >/dev/null 2>&1 && [ "$(id -u)" = 0 ]; the
   apt-get update -qq && DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends gcc libc6-dev zlib1g-dev >&2
 fi
 has_linker || { echo "native programs need clang or gcc" >&2; exit 1; }
-# They compile everything again, which the analyzers have seen already.
+# The libraries are built, and the analyzers have seen everything.
 export RunAnalyzersDuringBuild=false
-dotnet publish examples/Native -c Release -o "$published/client" -p:PublishAot=true -v q --nologo >&2
+dotnet publish examples/Native -c Release -o "$published/client" -p:PublishAot=true -p:BuildProjectReferences=false -v q --nologo >&2
 dotnet run -c Release --no-build --project bench/Load -- client "$published/client/Native" "$node"
 if [ "${1:-}" = --long ]; then
   dotnet publish src/Moldau -c Release -o "$published/native" -p:PublishAot=true -v q --nologo >&2
