@@ -2,8 +2,8 @@
 # Runs the tests, after bringing the foreign programs that some of them use. Ends with `N passed, N failed` for the whole run.
 #
 #   ./test.sh                        a program that cannot be brought is skipped, with a line that says so
-#   ./test.sh --compat               also Moldau.Compat (foreign clients, Apache Kafka's tools, a browser) and the category "compat"
-#   ./test.sh --long                 all that, the category "long", and five times the seeds
+#   ./test.sh --full                 also Moldau.Compat (foreign clients, Apache Kafka's tools, a browser), the category "full", and four times the seeds
+#   ./test.sh --long                 all that, the category "long", and twenty times the seeds
 #   MOLDAU_REQUIRE_CLIENTS=1 ./test.sh    a skipped test is a failure, unless it needs ../shared, or what this machine does not allow
 #   ./test.sh --no-install           brings nothing, uses what is there
 set -u
@@ -11,22 +11,23 @@ cd "$(dirname "$0")"
 
 say() { printf '%s\n' "$*" >&2; }
 
-install=1 compat=0 long=0
+install=1 full=0 long=0
 for argument in "$@"; do
   case $argument in
     --no-install) install=0 ;;
-    --compat) compat=1 ;;
-    --long) compat=1 long=1; export MOLDAU_SEEDS=${MOLDAU_SEEDS:-400} ;;
-    *) say "unknown argument '$argument'; usage: ./test.sh [--compat | --long] [--no-install]"; exit 2 ;;
+    --full) full=1 ;;
+    --long) full=1 long=1 ;;
+    *) say "unknown argument '$argument'; usage: ./test.sh [--full | --long] [--no-install]"; exit 2 ;;
   esac
 done
+export MOLDAU_SEEDS=${MOLDAU_SEEDS:-$((long ? 400 : full ? 80 : 20))}
 
 bring_debian() {
   command -v apt-get >/dev/null 2>&1 && [ "$(id -u)" = 0 ] || { say "clients: no apt-get as root here; using what is installed"; return; }
   local missing=()
   command -v java >/dev/null 2>&1 || missing+=(openjdk-17-jre-headless)
   for program in zsh fish; do command -v $program >/dev/null 2>&1 || missing+=($program); done
-  if [ $compat = 1 ]; then
+  if [ $full = 1 ]; then
     for program in kcat chromium; do command -v $program >/dev/null 2>&1 || missing+=($program); done
     /usr/bin/python3 -I -c 'import kafka' >/dev/null 2>&1 || missing+=(python3-kafka)
     /usr/bin/python3 -I -c 'import confluent_kafka, requests, jsonschema' >/dev/null 2>&1 || missing+=(python3-confluent-kafka python3-requests python3-jsonschema)
@@ -39,7 +40,7 @@ bring_debian() {
   fi
 
   # By itself, so that the others do not depend on it.
-  [ $compat = 1 ] || return
+  [ $full = 1 ] || return
   [ -x /usr/sbin/krb5kdc ] && [ -x /usr/bin/faketime ] && dpkg -s libsasl2-modules-gssapi-mit python3-gssapi >/dev/null 2>&1 && return
   say "clients: installing krb5-kdc and faketime"
   kerberos() { apt-get install -y -qq --no-install-recommends krb5-kdc krb5-admin-server faketime libsasl2-modules-gssapi-mit python3-gssapi; }
@@ -95,7 +96,7 @@ run_projects() {
   for project in "$@"; do
     name=${project##*/} options=(--output Detailed --no-progress --no-ansi)
     [[ $long = 1 || $project = examples/* ]] || options+=(--filter-not-trait category=long)
-    [[ $compat = 1 || $project = examples/* ]] || options+=(category=compat)
+    [[ $full = 1 || $project = examples/* ]] || options+=(category=full)
     nice -n "$priority" "$project/bin/Release/net10.0/$name" "${options[@]}" >"$logs/$name.log" 2>&1 </dev/null || touch "$logs/$name.failed"
     awk '/^[^ ]/ { shown = /^(failed|skipped|Test run summary:) / } shown' "$logs/$name.log"
   done
@@ -103,7 +104,7 @@ run_projects() {
 
 {
   if [ $install = 1 ]; then bring_debian; bring_unpacked prometheus; fi
-  if [[ $install = 1 && $compat = 1 ]]; then bring_unpacked nginx; bring_npm; fi
+  if [[ $install = 1 && $full = 1 ]]; then bring_unpacked nginx; bring_npm; fi
   tests/java-archives.sh
 } &
 bringing=$!
@@ -122,9 +123,10 @@ computing=() waiting=()
 for project in tests/Moldau.* examples/Shop.*; do
   case ${project#tests/Moldau.} in
     Fixtures | Processes) ;; # libraries
-    Compat) [ $compat = 0 ] || waiting=("$project" "${waiting[@]}") ;;
+    Compat) [ $full = 0 ] || waiting=("$project" "${waiting[@]}") ;;
     Client.Tests | Testing.Tests) waiting=("$project" "${waiting[@]}") ;; # they wait most, and so come first
-    Coordinators.* | House.* | Metadata.* | Protocol.* | Raft.* | Registry.* | Replication.* | Simulation.* | Storage.*) computing+=("$project") ;;
+    Coordinators.* | House.* | Load.* | Metadata.* | Protocol.* | Raft.* | Registry.* | Replication.* | Schemas.* | Security.* | Simulation.* | Storage.*)
+      computing+=("$project") ;;
     *) waiting+=("$project") ;;
   esac
 done
@@ -170,7 +172,7 @@ if [ -n "${MOLDAU_REQUIRE_CLIENTS:-}" ] && [ "$skipped" != 0 ]; then
   fi
 fi
 
-[ $compat = 1 ] || echo "./test.sh --compat also runs the tests with foreign clients"
+[ $full = 1 ] || echo "./test.sh --full also runs the tests with foreign clients, and others that take long"
 [ $long = 1 ] || echo "./test.sh --long runs all tests"
 if [ "$skipped" = 0 ]; then echo "$passed passed, $failed failed"; else echo "$passed passed, $failed failed, $skipped skipped"; fi
 [ "$failed" = 0 ]

@@ -5,7 +5,7 @@ using Moldau.Processes;
 namespace Moldau.Cli.Tests;
 
 /// <summary>Installs the packages like a user: from a folder, outside the repository, with an empty package cache.</summary>
-[Trait("category", "compat")]
+[Trait("category", "full")]
 public sealed partial class PackageTests : IDisposable
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(5);

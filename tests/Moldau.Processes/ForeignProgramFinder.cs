@@ -41,7 +41,7 @@ public static class ForeignProgramFinder
         new(
             "kafkajs",
             HasModule("kafkajs") ? OnPath("node") ?? NewerNode() : null,
-            "run ./test.sh --compat, which installs it with npm in tests/Moldau.Compat/clients"
+            "run ./test.sh --full, which installs it with npm in tests/Moldau.Compat/clients"
         );
 
     /// <summary>Gets @platformatic/kafka. It needs Node.js 24.6 or later, which npm installs beside it.</summary>
@@ -49,7 +49,7 @@ public static class ForeignProgramFinder
         new(
             "@platformatic/kafka",
             HasModule("@platformatic/kafka") ? NewerNode() : null,
-            "run ./test.sh --compat, which installs it with npm in tests/Moldau.Compat/clients"
+            "run ./test.sh --full, which installs it with npm in tests/Moldau.Compat/clients"
         );
 
     /// <summary>Gets Node.js with the serializers of Confluent and of kafkajs.</summary>
@@ -59,7 +59,7 @@ public static class ForeignProgramFinder
             HasModule("@confluentinc/schemaregistry") && HasModule("@kafkajs/confluent-schema-registry")
                 ? OnPath("node") ?? NewerNode()
                 : null,
-            "run ./test.sh --compat, which installs it with npm in tests/Moldau.Compat/clients"
+            "run ./test.sh --full, which installs it with npm in tests/Moldau.Compat/clients"
         );
 
     /// <summary>Gets Debian's Python interpreter with the serializers of Confluent.</summary>
@@ -79,7 +79,7 @@ public static class ForeignProgramFinder
         new(
             "playwright-core",
             HasModule("playwright-core") && HasModule("axe-core") ? OnPath("node") ?? NewerNode() : null,
-            "run ./test.sh --compat, which installs it with npm in tests/Moldau.Compat/clients"
+            "run ./test.sh --full, which installs it with npm in tests/Moldau.Compat/clients"
         );
 
     /// <summary>Gets nginx, unpacked like Prometheus.</summary>
@@ -87,7 +87,7 @@ public static class ForeignProgramFinder
         new(
             "nginx",
             OnPath("nginx") ?? Unpacked("nginx", "sbin"),
-            "run ./test.sh --compat as root on Debian, which unpacks it in artifacts/nginx"
+            "run ./test.sh --full as root on Debian, which unpacks it in artifacts/nginx"
         );
 
     public static ForeignProgram Chromium { get; } = new("chromium", OnPath("chromium"), "apt-get install chromium");

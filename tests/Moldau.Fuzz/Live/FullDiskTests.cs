@@ -4,6 +4,7 @@ using Moldau.Client;
 namespace Moldau.Fuzz.Live;
 
 /// <summary>Behaviour of a node whose disk fills up under load.</summary>
+[Trait("category", "full")]
 public sealed class FullDiskTests
 {
     private const int DiskMebibytes = 24,

@@ -7,6 +7,7 @@ namespace Moldau.Fuzz.Live;
 /// A node in a separate process under attack through real sockets. For longer runs use <c>dotnet run --project tests/Moldau.Fuzz -- --live
 /// 10</c> (minutes).
 /// </summary>
+[Trait("category", "full")]
 public sealed class LiveTests
 {
     private const int IdleConnections = 5000,

@@ -3,6 +3,7 @@ using Moldau.Simulation.Tests.Lies;
 namespace Moldau.Simulation.Tests.Clusters;
 
 /// <summary>Proves that the checks of <see cref="ClusterScenario"/> notice broken promises. Each lie has the seed that finds it.</summary>
+[Trait("category", "full")]
 public sealed class ClusterLieTests
 {
     [Theory]

@@ -46,6 +46,7 @@ public sealed class ClusterTests
     }
 
     [Fact]
+    [Trait("category", "full")]
     public void A_cluster_has_the_same_trace_in_another_process()
     {
         (int exit, string output) = OwnProcess.Run("replay", "2", "cluster");

@@ -41,6 +41,7 @@ public sealed class GroupsTests
     [InlineData("accepted-releases", 203)]
     [InlineData("shared-records", 207)]
     [InlineData("endless-deliveries", 2)]
+    [Trait("category", "full")]
     public void Each_injected_bug_is_detected(string name, ulong kept) =>
         LieSearch.Find(GroupLies.All.Single(lie => lie.Name == name), kept, static (seed, lie) => GroupsScenario.Play(seed, lie));
 }

@@ -3,6 +3,7 @@ using Moldau.Simulation.Tests.Lies;
 namespace Moldau.Simulation.Tests.Nodes;
 
 /// <summary>Proves that the checks of <see cref="NodeScenario"/> notice broken promises.</summary>
+[Trait("category", "full")]
 public sealed class NodeLieTests
 {
     [Fact]

@@ -33,6 +33,7 @@ public sealed class NodeTests
     }
 
     [Fact]
+    [Trait("category", "full")]
     public void A_node_has_the_same_trace_in_another_process()
     {
         (int exit, string output) = OwnProcess.Run("replay", "3", "node");
@@ -41,6 +42,7 @@ public sealed class NodeTests
     }
 
     [Fact]
+    [Trait("category", "full")]
     public void A_failing_seed_prints_the_command_that_replays_it()
     {
         ulong seed = NodeLieTests.FindLostCommits();

@@ -3,6 +3,7 @@ using Moldau.Simulation.Tests.Lies;
 namespace Moldau.Simulation.Tests.Upkeep;
 
 /// <summary>Proves that the checks of <see cref="UpkeepScenario"/> notice broken promises.</summary>
+[Trait("category", "full")]
 public sealed class UpkeepLieTests
 {
     [Fact]

@@ -6,6 +6,7 @@ using Moldau.Protocol;
 namespace Moldau.Coordinators.Tests.Groups.Kafka;
 
 /// <summary>Compares assignments with those of Apache Kafka, for groups whose members, topics and subscriptions have changed.</summary>
+[Trait("category", "full")]
 public sealed class KafkaAssignorTests
 {
     private const int Seed = 17;
