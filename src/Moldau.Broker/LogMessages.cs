@@ -131,7 +131,8 @@ internal static partial class LogMessages
     [LoggerMessage(
         15,
         LogLevel.Information,
-        "Apache Kafka broker {Broker} was cut off from the controller and may forward changes that their clients have given up. The first ones of each client are refused with NOT_CONTROLLER; a client that still waits repeats them"
+        "Apache Kafka broker {Broker} was cut off from the controller and may forward changes that their clients have given up. "
+            + "The first ones of each client are refused with NOT_CONTROLLER; a client that still waits repeats them"
     )]
     public static partial void BacklogRefused(this ILogger logger, int broker);
 

@@ -2,6 +2,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 using Moldau.Client;
 using Moldau.Client.Admin;
 using Moldau.Client.Producing;
+using Moldau.Processes;
 using Moldau.Protocol;
 using Moldau.Protocol.Transport;
 using Moldau.Testing;
@@ -65,6 +66,55 @@ public sealed class GroupDelayTests
         Assert.Matches(Row("behind", "unknown"), page);
         Assert.Matches(Row("current", "0 s"), page);
         Assert.Contains(GroupsPage.WhyUnknown, page, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task The_overview_says_if_it_cannot_measure_the_delay()
+    {
+        const string Unknown = "It is unknown whether groups are behind";
+        await using TestKafka kafka = await TestKafka.StartAsync();
+        await kafka.CreateTopicAsync(Topic);
+        await CommitAsync(kafka, "current", 0);
+        kafka.FailNext(ApiKey.OffsetFetch, ErrorCode.UnknownServerError, times: int.MaxValue);
+        await using WebConsole console = Serve(kafka);
+        using var browser = new Browser(console.Url);
+
+        // A page waits half a second for the measurement.
+        string page = "";
+        for (int attempt = 0; attempt < 100 && !page.Contains(Unknown, StringComparison.Ordinal); attempt++)
+        {
+            await Task.Delay(attempt == 0 ? 0 : 200, Cancellation);
+            page = await browser.PageAsync("");
+        }
+
+        Assert.Contains(Unknown, page, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("--lag")]
+    [InlineData("--by-topic")]
+    public async Task The_list_of_groups_shows_the_others_and_fails_if_one_is_forbidden(string option)
+    {
+        await using TestKafka kafka = await TestKafka.StartAsync();
+        await kafka.CreateTopicAsync(Topic);
+        await CommitAsync(kafka, "first", 0);
+        await CommitAsync(kafka, "second", 0);
+        kafka.FailNext(ApiKey.OffsetFetch, ErrorCode.GroupAuthorizationFailed);
+
+        Finished run = await ChildProcess.RunAsync(
+            MoldauCli.Executable,
+            ["group", "list", option],
+            environment: new Dictionary<string, string> { ["MOLDAU_BOOTSTRAP"] = kafka.BootstrapServers },
+            token: Cancellation
+        );
+        Assert.Equal(1, run.ExitCode);
+        string forbidden = Assert.Single(["first", "second"], group =>
+            run.Errors.Contains($"lag of group '{group}'", StringComparison.Ordinal)
+        );
+        Assert.Single(run.Lines, static line => line.EndsWith(" 0", StringComparison.Ordinal));
+        Assert.DoesNotContain(run.Lines, line =>
+            line.StartsWith(forbidden, StringComparison.Ordinal) && line.EndsWith(" 0", StringComparison.Ordinal)
+        );
     }
 
     private static string Row(string group, string time) => $">{group}</a></td><td class=\"number\">{time}</td>";

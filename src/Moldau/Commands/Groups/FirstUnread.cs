@@ -9,7 +9,7 @@ namespace Moldau.Commands.Groups;
 /// <summary>Represents an offset in a partition.</summary>
 internal readonly record struct RecordPlace(TopicPartition Partition, long Offset);
 
-/// <summary>Finds out when the first records were created that groups have not read.</summary>
+/// <summary>Finds out how old the first records are that groups have not read.</summary>
 internal sealed class FirstUnread
 {
     private const int ParallelConsumers = 4;
@@ -44,10 +44,10 @@ internal sealed class FirstUnread
     private bool HasTime => session.Time.GetElapsedTime(begun) < Longest;
 
     /// <summary>
-    /// Returns the time of the first record at or after each place, in milliseconds since the Unix epoch. A place is left out if it is not
-    /// read within two seconds, if the caller may not read it, or if its record is damaged or missing.
+    /// Returns the age of the first record at or after each place, in seconds. A place is left out if it is not read within two seconds,
+    /// if the caller may not read it, or if its record is damaged or missing.
     /// </summary>
-    public static async Task<IReadOnlyDictionary<RecordPlace, long>> TimesAsync(IClusterAccess session, IEnumerable<RecordPlace> places)
+    public static async Task<IReadOnlyDictionary<RecordPlace, long>> AgesAsync(IClusterAccess session, IEnumerable<RecordPlace> places)
     {
         using var consumers = new SemaphoreSlim(ParallelConsumers);
         var unread = new FirstUnread(session, consumers);
@@ -60,7 +60,8 @@ internal sealed class FirstUnread
                 .ThenBy(static place => place.Offset),
         ];
         await unread.ReadAsync(sorted);
-        return unread.times;
+        long now = session.Time.GetUtcNow().ToUnixTimeMilliseconds();
+        return unread.times.ToDictionary(static each => each.Key, each => Math.Max(0, now - each.Value) / 1000);
     }
 
     // A place that cannot be read ends the poll of all. It is found by halving.

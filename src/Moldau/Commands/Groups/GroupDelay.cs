@@ -10,8 +10,7 @@ internal readonly record struct GroupDelay(long? Seconds, bool IsComplete)
     /// <summary>Returns the delay of each group among the lags.</summary>
     public static async Task<Dictionary<string, GroupDelay>> ReadAsync(IClusterAccess cluster, IReadOnlyList<GroupLag> lags)
     {
-        IReadOnlyDictionary<RecordPlace, long> times = await FirstUnread.TimesAsync(cluster, lags.SelectMany(static each => each.Unread));
-        long now = cluster.Time.GetUtcNow().ToUnixTimeMilliseconds();
+        IReadOnlyDictionary<RecordPlace, long> known = await FirstUnread.AgesAsync(cluster, lags.SelectMany(static each => each.Unread));
         Dictionary<string, GroupDelay> delays = new(StringComparer.Ordinal);
         foreach (IGrouping<string, GroupLag> topics in lags.GroupBy(static each => each.Group, StringComparer.Ordinal))
         {
@@ -21,6 +20,6 @@ internal readonly record struct GroupDelay(long? Seconds, bool IsComplete)
 
         return delays;
 
-        long? AgeOf(RecordPlace place) => times.TryGetValue(place, out long since) ? Math.Max(0, now - since) / 1000 : null;
+        long? AgeOf(RecordPlace place) => known.TryGetValue(place, out long age) ? age : null;
     }
 }

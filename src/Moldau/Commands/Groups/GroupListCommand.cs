@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.CommandLine;
 using Moldau.Client.Admin;
 using Moldau.Output;
@@ -54,14 +55,17 @@ internal static class GroupListCommand
     {
         var filter = new GroupFilter { Types = session.Parsed.GetValue(Types)!, States = session.Parsed.GetValue(States)! };
         IReadOnlyList<GroupListing> groups = await session.Admin.Groups.FindAsync(filter, session.Cancellation);
+        ConcurrentBag<string> forbidden = [];
         Listing listing = session.Parsed.GetValue(ByTopic)
-            ? ByTopics(await LagTotals.ReadAsync(session, groups))
-            : ByGroups(groups, session.Parsed.GetValue(Lag) ? await LagTotals.ReadAsync(session, groups) : null);
+            ? ByTopics(await LagTotals.ReadAsync(session, groups, forbidden))
+            : ByGroups(groups, session.Parsed.GetValue(Lag) ? await LagTotals.ReadAsync(session, groups, forbidden) : null);
         if (groups.Count == 0 && !session.Json)
             Console.Error.WriteLine(filter.Types.Count + filter.States.Count == 0 ? "There are no groups." : "There are no such groups.");
         else
             listing.Write(session.Json);
-        return ExitCode.Success;
+        foreach (string group in forbidden.Order(StringComparer.Ordinal))
+            Terminal.Error($"the lag of group '{group}' is missing: you need the permission to describe the group");
+        return forbidden.IsEmpty ? ExitCode.Success : ExitCode.Failure;
     }
 
     private static Listing ByGroups(IReadOnlyList<GroupListing> groups, List<GroupLag>? lags)

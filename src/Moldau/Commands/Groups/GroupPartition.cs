@@ -50,13 +50,12 @@ internal sealed record GroupPartition(TopicPartition Partition, long? Committed,
         Dictionary<TopicPartition, long> ends = found
             .Where(static end => end.Error == ErrorCode.None)
             .ToDictionary(static end => end.Partition, static end => end.Offset);
-        IReadOnlyDictionary<RecordPlace, long> unread = await FirstUnread.TimesAsync(
+        IReadOnlyDictionary<RecordPlace, long> ages = await FirstUnread.AgesAsync(
             session,
             offsets
                 .Where(each => each.Value >= 0 && ends.GetValueOrDefault(each.Key) > each.Value)
                 .Select(static each => new RecordPlace(each.Key, each.Value))
         );
-        long now = session.Time.GetUtcNow().ToUnixTimeMilliseconds();
         return [.. partitions.Select(Describe)];
 
         GroupPartition Describe(TopicPartition partition)
@@ -65,7 +64,7 @@ internal sealed record GroupPartition(TopicPartition Partition, long? Committed,
             long? end = ends.TryGetValue(partition, out long last) ? last : null;
             long? seconds =
                 end <= at ? 0
-                : unread.TryGetValue(new RecordPlace(partition, offset), out long since) ? Math.Max(0, now - since) / 1000
+                : ages.TryGetValue(new RecordPlace(partition, offset), out long age) ? age
                 : null;
             return new GroupPartition(partition, at, end, seconds, owners.GetValueOrDefault(partition));
         }

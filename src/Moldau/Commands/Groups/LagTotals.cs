@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Moldau.Client;
 using Moldau.Client.Admin;
 using Moldau.Commands.Connecting;
@@ -18,18 +19,26 @@ internal static class LagTotals
     private const int ParallelGroups = 16;
 
     /// <summary>Returns the lag of each group in each topic for which it has offsets.</summary>
-    /// <remarks>The permission to describe the cluster lists all groups. One that the caller may not describe has no lag here.</remarks>
-    public static async Task<List<GroupLag>> ReadAsync(IClusterAccess session, IReadOnlyList<GroupListing> groups)
+    /// <param name="session">The cluster.</param>
+    /// <param name="groups">The groups. The permission to describe the cluster lists all, also those that the caller may not describe.</param>
+    /// <param name="forbidden">Gets the groups that the caller may not describe. They have no lag here.</param>
+    public static async Task<List<GroupLag>> ReadAsync(
+        IClusterAccess session,
+        IReadOnlyList<GroupListing> groups,
+        ConcurrentBag<string>? forbidden = null
+    )
     {
         List<(string Group, TopicPartition Partition, long Offset)> committed = [];
         List<GroupLag> lags = [];
         // A group at a time would take a round trip for each; all at once would fill the coordinators' queues.
         foreach (GroupListing[] chunk in groups.Chunk(ParallelGroups))
         {
-            var share = chunk.Where(static group => group.Type == GroupPositions.ShareType).Select(group => ShareAsync(session, group.Id));
+            var share = chunk
+                .Where(static group => group.Type == GroupPositions.ShareType)
+                .Select(group => UnlessForbiddenAsync(group.Id, ShareAsync));
             var other = chunk
                 .Where(static group => group.Type != GroupPositions.ShareType)
-                .Select(group => CommittedAsync(session, group.Id));
+                .Select(group => UnlessForbiddenAsync(group.Id, CommittedAsync));
             Task<List<GroupLag>[]> shared = Task.WhenAll(share);
             foreach (var found in await Task.WhenAll(other))
                 committed.AddRange(found);
@@ -62,6 +71,19 @@ internal static class LagTotals
 
         // The end may have been read before the group has committed a later offset.
         long? LagOf(TopicPartition partition, long offset) => ends.TryGetValue(partition, out long end) ? Math.Max(0, end - offset) : null;
+
+        async Task<List<T>> UnlessForbiddenAsync<T>(string group, Func<IClusterAccess, string, Task<List<T>>> read)
+        {
+            try
+            {
+                return await read(session, group);
+            }
+            catch (KafkaException e) when (e.Code == ErrorCode.GroupAuthorizationFailed)
+            {
+                forbidden?.Add(group);
+                return [];
+            }
+        }
     }
 
     /// <summary>Returns the sum of the known numbers; null if there is none.</summary>
@@ -84,26 +106,16 @@ internal static class LagTotals
     private static (RecordPlace Place, long? Lag) StartOf(ShareGroupOffset start) =>
         (new RecordPlace(start.Partition, start.StartOffset), start.Lag >= 0 ? start.Lag : (long?)null);
 
-    private static async Task<IReadOnlyList<T>> UnlessForbiddenAsync<T>(Task<IReadOnlyList<T>> offsets)
-    {
-        try
-        {
-            return await offsets;
-        }
-        catch (KafkaException e) when (e.Code == ErrorCode.GroupAuthorizationFailed)
-        {
-            return [];
-        }
-    }
-
-    private static async Task<IEnumerable<(string, TopicPartition, long)>> CommittedAsync(IClusterAccess session, string group) =>
-        (await UnlessForbiddenAsync(session.Admin.Groups.OffsetsAsync(group, cancellation: session.Cancellation)))
-            .Where(static each => each.Offset >= 0)
-            .Select(each => (group, each.Partition, each.Offset));
+    private static async Task<List<(string, TopicPartition, long)>> CommittedAsync(IClusterAccess session, string group) =>
+        [
+            .. (await session.Admin.Groups.OffsetsAsync(group, cancellation: session.Cancellation))
+                .Where(static each => each.Offset >= 0)
+                .Select(each => (group, each.Partition, each.Offset)),
+        ];
 
     private static async Task<List<GroupLag>> ShareAsync(IClusterAccess session, string group) =>
         [
-            .. (await UnlessForbiddenAsync(session.Admin.ShareGroups.OffsetsAsync(group, cancellation: session.Cancellation)))
+            .. (await session.Admin.ShareGroups.OffsetsAsync(group, cancellation: session.Cancellation))
                 .GroupBy(static each => each.Partition.Topic, StringComparer.Ordinal)
                 .Select(topic => Total(group, topic.Key, [.. topic.Select(StartOf)])),
         ];

@@ -6,6 +6,7 @@ using Moldau.Output;
 using Moldau.Security;
 using Moldau.Web.Alerts;
 using Moldau.Web.Markup;
+using Moldau.Web.Visitors;
 
 namespace Moldau.Web.Pages;
 
@@ -79,10 +80,12 @@ internal static class OverviewPage
 
     private static async Task WriteWarningsAsync(Html html, PageRequest page, ClusterView view)
     {
-        IReadOnlyList<(string Group, long Seconds)> ages = await page.GroupAges.ReadAsync();
-        RaisedAlert[] alerts = [.. RaisedAlert.OfDisks(view), .. RaisedAlert.OfNode(page.Node, view), .. RaisedAlert.OfGroups(ages)];
-        if (alerts.Length > 0)
+        MeasuredAges ages = await page.GroupAges.ReadAsync();
+        RaisedAlert[] alerts = [.. RaisedAlert.OfDisks(view), .. RaisedAlert.OfNode(page.Node, view), .. RaisedAlert.OfGroups(ages.Groups)];
+        if (alerts.Length > 0 || ages.Failure is not null)
             html.Write($"<h2>Warnings</h2>");
+        if (ages.Failure is { } failure)
+            html.Write($"<div class=\"warning\"><p>It is unknown whether groups are behind: {failure}</p></div>");
         foreach (IGrouping<AlertRule, RaisedAlert> ofRule in alerts.GroupBy(static alert => alert.Rule))
         {
             html.Write($"<div class=\"warning\"><ul>");

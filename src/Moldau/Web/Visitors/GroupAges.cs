@@ -7,6 +7,13 @@ using Moldau.Protocol.Transport;
 
 namespace Moldau.Web.Visitors;
 
+/// <summary>Represents the age of the oldest unread record of each group, or why it is unknown.</summary>
+internal sealed record MeasuredAges(IReadOnlyList<(string Group, long Seconds)> Groups, string? Failure = null)
+{
+    /// <summary>Gets the result of no measurement.</summary>
+    public static MeasuredAges None { get; } = new([]);
+}
+
 /// <summary>
 /// Measures for one visitor how many seconds groups are behind. That reads records, and lasts until a timeout while a coordinator is down,
 /// so it runs in the background and its result serves several pages. Thread-safe.
@@ -20,17 +27,17 @@ internal sealed class GroupAges(IClusterAccess cluster, IScheduler scheduler)
         LongestWait = TimeSpan.FromMilliseconds(500);
 
     private readonly Lock gate = new();
-    private (string Group, long Seconds)[] latest = [];
+    private MeasuredAges latest = MeasuredAges.None;
     private long? measuredAt;
     private bool isMeasuring;
 
-    /// <summary>Returns the age of the oldest unread record of each group; nothing while there is no recent result.</summary>
-    public async Task<IReadOnlyList<(string Group, long Seconds)>> ReadAsync()
+    /// <summary>Returns the latest result; none while there is no recent one.</summary>
+    public async Task<MeasuredAges> ReadAsync()
     {
         if (TryBegin())
             await scheduler.Start("console group ages", RefreshAsync).EndsWithinAsync(LongestWait, scheduler);
         lock (gate)
-            return IsYoungerThan(LongestValidity) ? latest : Array.Empty<(string Group, long Seconds)>();
+            return IsYoungerThan(LongestValidity) ? latest : MeasuredAges.None;
     }
 
     private bool TryBegin()
@@ -48,14 +55,18 @@ internal sealed class GroupAges(IClusterAccess cluster, IScheduler scheduler)
 
     private async Task RefreshAsync()
     {
-        (string Group, long Seconds)[] found = [];
+        MeasuredAges found = MeasuredAges.None;
         try
         {
-            found = await MeasureAsync();
+            found = new MeasuredAges(await MeasureAsync());
         }
-        catch (Exception e) when (e is KafkaException or OperationCanceledException or ObjectDisposedException)
+        catch (KafkaException e)
         {
-            // The overview tells what is wrong with the cluster, or the visitor has left.
+            found = new MeasuredAges([], e.Message);
+        }
+        catch (Exception e) when (e is OperationCanceledException or ObjectDisposedException)
+        {
+            // The visitor has left.
         }
         finally
         {
