@@ -50,16 +50,26 @@ internal sealed class KnownDifferences(Exchange now, IReadOnlyList<Exchange> ear
         {
             ApiKey.StreamsGroupHeartbeat => ExplainStreamsHeartbeat(agreeWithout),
             ApiKey.ShareFetch or ApiKey.ShareAcknowledge => ExplainShareSession(agreeWithout),
-            _ => (HasMemberLeftMixedGroup() && ExplainDowngrade(agreeWithout)) || (WasJoinRefused() && ExplainDeletedGroup(agreeWithout)),
+            _ => (HasMemberLeftMixedGroup() && ExplainDowngrade(agreeWithout))
+                || (WasJoinRefused() && ExplainDeletedGroup(agreeWithout))
+                || (IsGenerationContinued() && agreeWithout(["generationId"])),
         };
+
+    // A classic group that replaces an empty consumer group counts on from its epoch. Apache Kafka begins with 1.
+    private bool IsGenerationContinued() =>
+        now.IsAccepted(ApiKey.JoinGroup)
+        && (long)now.Theirs["generationId"]! == 1
+        && now.IsOursGreater("generationId")
+        && earlier.LastOrDefault(static then => then.IsAccepted(ApiKey.ConsumerGroupHeartbeat)) is { MemberEpoch: -1 };
 
     private bool ExplainDowngrade(Func<string[], bool> agreeWithout) =>
         (now.Api, now.OurError, now.TheirError) switch
         {
             // A member that leaves raises the epoch, also if the group becomes a classic one. Apache Kafka does not count that departure.
             (ApiKey.JoinGroup, ErrorCode.None, ErrorCode.None) => now.IsOursGreater("generationId") && agreeWithout(["generationId"]),
+            // The classic member keeps what it had. In Apache Kafka it has its target, and so withholds more from a member that joins.
             (ApiKey.ConsumerGroupHeartbeat, ErrorCode.None, ErrorCode.None) => now.IsOursGreater("memberEpoch")
-                && agreeWithout(["memberEpoch"]),
+                && agreeWithout(AssignedCount(now.Ours) > AssignedCount(now.Theirs) ? ["memberEpoch", "assignment"] : ["memberEpoch"]),
             // Members of such a group are in their former epochs until they join again.
             (ApiKey.SyncGroup or ApiKey.Heartbeat, ErrorCode.RebalanceInProgress, ErrorCode.IllegalGeneration) => true,
             _ => false,
@@ -209,6 +219,9 @@ internal sealed class KnownDifferences(Exchange now, IReadOnlyList<Exchange> ear
                 .AsArray()
                 .SelectMany(static part => part!["partitions"]!.AsArray().Select(partition => $"{part!["subtopologyId"]}_{partition}")),
         ];
+
+    private static int AssignedCount(JsonNode answer) =>
+        answer["assignment"]?["topicPartitions"]!.AsArray().Sum(static topic => topic!["partitions"]!.AsArray().Count) ?? 0;
 
     private static IEnumerable<JsonNode> Acquired(JsonNode answer) =>
         answer["responses"]!

@@ -17,22 +17,26 @@ public sealed class SequenceTests(SequencePair pair) : IClassFixture<SequencePai
 
     [Fact]
     public Task Consumer_groups_are_answered_alike() =>
-        AnswersAreAlikeAsync("group", static (random, name) => new ConsumerGroupSequence(random, name).Create());
+        AnswersAreAlikeAsync("group", static (random, name, _) => new ConsumerGroupSequence(random, name).Create());
 
     [Fact]
     public Task Streams_groups_are_answered_alike() =>
-        AnswersAreAlikeAsync("streams", static (random, name) => new StreamsGroupSequence(random, name).Create());
+        AnswersAreAlikeAsync("streams", static (random, name, _) => new StreamsGroupSequence(random, name).Create());
 
     [Fact]
     public Task Transactions_are_answered_alike() =>
-        AnswersAreAlikeAsync("transaction", static (random, name) => new TransactionSequence(random, name).Create());
+        AnswersAreAlikeAsync("transaction", static (random, name, _) => new TransactionSequence(random, name).Create());
 
     // More at a time, because they mostly wait: for records that do not come, and for those of closed sessions.
     [Fact]
     public Task Share_groups_are_answered_alike() =>
-        AnswersAreAlikeAsync("share", static (random, name) => new ShareGroupSequence(random, name).Create(), atATime: 2 * AtATime);
+        AnswersAreAlikeAsync(
+            "share",
+            static (random, name, attempt) => new ShareGroupSequence(random, name, attempt).Create(),
+            atATime: 2 * AtATime
+        );
 
-    private async Task AnswersAreAlikeAsync(string kind, Func<Random, string, IEnumerable<SequenceStep>> create, int atATime = AtATime)
+    private async Task AnswersAreAlikeAsync(string kind, Func<Random, string, int, IEnumerable<SequenceStep>> create, int atATime = AtATime)
     {
         Client.RequirePeer();
         CancellationToken token = TestContext.Current.CancellationToken;
@@ -49,7 +53,7 @@ public sealed class SequenceTests(SequencePair pair) : IClassFixture<SequencePai
                 {
                     var random = new Random(seed);
                     using var run = new SequenceRun(pair, topics.Moldau, topics.Kafka, verifications);
-                    string? difference = await run.FirstDifferenceAsync(create(random, $"{kind}-{seed}-{i}"), random, ended);
+                    string? difference = await run.FirstDifferenceAsync(create(random, $"{kind}-{seed}-{i}", i), random, ended);
                     if (difference is not null && i < Attempts - 1)
                         continue;
                     tally.Count(seed, run, difference, isRepeated: i > 0);

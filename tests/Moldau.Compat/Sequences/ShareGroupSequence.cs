@@ -8,17 +8,24 @@ namespace Moldau.Compat.Sequences;
 /// Members of one share group that fetch the records of a partition and accept, release, reject or keep them; some with wrong epochs, or
 /// records that they do not have.
 /// </summary>
-internal sealed class ShareGroupSequence(Random random, string group)
+/// <param name="random">Decides the requests.</param>
+/// <param name="group">The name of the group and of its topic.</param>
+/// <param name="attempt">
+/// How often the sequence was tried before. Each time it waits four times as long: records that are released are free once that is written.
+/// </param>
+internal sealed class ShareGroupSequence(Random random, string group, int attempt)
 {
     private const int Steps = 35,
         Members = 3,
         GroupResource = 32,
         Renew = 4;
 
-    private static readonly TimeSpan ReleaseTime = TimeSpan.FromMilliseconds(200);
-
     // How often a group rebalances before its partitions are ready depends on the time. Not every error has a text.
     private static readonly string[] Epochs = ["memberEpoch", "groupEpoch", "assignmentEpoch", "errorMessage"];
+
+    private readonly int waitMs = 100 << (2 * attempt);
+
+    private TimeSpan ReleaseTime => TimeSpan.FromMilliseconds(2 * waitMs);
 
     public IEnumerable<SequenceStep> Create()
     {
@@ -59,7 +66,7 @@ internal sealed class ShareGroupSequence(Random random, string group)
         {
             yield return CloseSession(member);
             // One wait for the records of all sessions.
-            yield return member < Members - 1 ? Leave(member) : Leave(member) with { Aftermath = static _ => ReleaseTime };
+            yield return member < Members - 1 ? Leave(member) : Leave(member) with { Aftermath = _ => ReleaseTime };
         }
 
         yield return AlterOffsets();
@@ -70,7 +77,7 @@ internal sealed class ShareGroupSequence(Random random, string group)
     }
 
     // The records of a session are released after the answer.
-    private static TimeSpan AfterClosing(JsonNode answer) => (long)answer["errorCode"]! == 0 ? ReleaseTime : TimeSpan.Zero;
+    private TimeSpan AfterClosing(JsonNode answer) => (long)answer["errorCode"]! == 0 ? ReleaseTime : TimeSpan.Zero;
 
     // Clients send a UUID.
     private static string Member(int index) => (char)('a' + index) + new string('A', 21);
@@ -185,7 +192,7 @@ internal sealed class ShareGroupSequence(Random random, string group)
                 ["groupId"] = group,
                 ["memberId"] = Member(member),
                 ["shareSessionEpoch"] = session,
-                ["maxWaitMs"] = 100,
+                ["maxWaitMs"] = waitMs,
                 ["minBytes"] = 1,
                 // Without a strict limit, how far it is exceeded depends on the batches in memory.
                 ["maxRecords"] = mode == 0 ? 500 : records,
