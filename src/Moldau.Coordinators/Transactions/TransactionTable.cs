@@ -42,8 +42,8 @@ internal sealed class TransactionTable
         }
 
         var transaction = Transaction.From(id, value);
-        // A client with the older protocol may go on where one with the newer one has ended.
-        if (!transaction.HasOwnEpochs && Find(id) is { HasOwnEpochs: true } earlier)
+        // Only the record that ends a transaction tells the epoch before. The next one may be ended in the older protocol, which keeps both.
+        if (Find(id) is { HasOwnEpochs: true, IsIdle: true } earlier)
             formerEpochs[id] = (earlier.Producer, earlier.Epoch, FormerEpochOf(earlier));
         transactions.Set(id, transaction);
         if (!undo.IsRecording || !transaction.IsPrepared)

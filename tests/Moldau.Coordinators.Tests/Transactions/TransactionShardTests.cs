@@ -304,14 +304,17 @@ public sealed class TransactionShardTests
         Assert.Equal(ErrorCode.ProducerFenced, (ErrorCode)driver.Init("a", 100, 1).ErrorCode);
     }
 
-    [Fact]
-    public void An_InitProducerId_is_repeated_after_transactions_of_both_protocols()
+    [Theory]
+    [InlineData(SharedEpoch)]
+    [InlineData(OwnEpochs)]
+    public void An_InitProducerId_is_repeated_after_transactions_of_both_protocols(short versionOfBeginning)
     {
         var driver = new TransactionDriver(OwnEpochs);
         driver.Add("a", driver.Init("a"), First);
         Assert.Equal((0, 100L, 1), Of(driver.End("a", 100, 0, committed: true)));
-        driver.Topics.TransactionVersion = SharedEpoch;
+        driver.Topics.TransactionVersion = versionOfBeginning;
         driver.Add("a", 100, 1, First);
+        driver.Topics.TransactionVersion = SharedEpoch;
         driver.End("a", 100, 1, committed: true);
         Assert.Equal((0, 100L, 1), Of(driver.Init("a", 100, 0)));
     }
