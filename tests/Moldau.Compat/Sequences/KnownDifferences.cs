@@ -107,8 +107,8 @@ internal sealed class KnownDifferences(Exchange now, IReadOnlyList<Exchange> ear
 
     private bool ExplainShareSession(Func<string[], bool> agreeWithout)
     {
-        // After the offsets of a group were changed, the sessions that are still open learn it at different moments.
-        if (WasSessionOpenAtChangeOfOffsets())
+        // Apache Kafka goes on with the former offsets until it writes a state, or until the connections of all members have closed.
+        if (WereOffsetsChangedAfterFetch())
             return agreeWithout(["responses", "nodeEndpoints"]);
         if (!now.IsAccepted(ApiKey.ShareFetch))
             return false;
@@ -120,21 +120,10 @@ internal sealed class KnownDifferences(Exchange now, IReadOnlyList<Exchange> ear
             && agreeWithout(["acquiredRecords", "records"]);
     }
 
-    private bool WasSessionOpenAtChangeOfOffsets()
-    {
-        HashSet<string?> open = [];
-        foreach (Exchange then in earlier)
-        {
-            if (then.IsAccepted(ApiKey.AlterShareGroupOffsets) && open.Count > 0)
-                return true;
-            if (then.IsAccepted(ApiKey.ShareFetch))
-                open.Add(then.MemberId);
-            else if (then.IsAccepted(ApiKey.ShareAcknowledge) && (long)then.Request["shareSessionEpoch"]! == -1)
-                open.Remove(then.MemberId);
-        }
-
-        return false;
-    }
+    private bool WereOffsetsChangedAfterFetch() =>
+        earlier
+            .SkipWhile(static then => !then.IsAccepted(ApiKey.ShareFetch))
+            .Any(static then => then.IsAccepted(ApiKey.AlterShareGroupOffsets));
 
     private IEnumerable<string> PassingFieldsOfStreamsHeartbeat()
     {

@@ -20,6 +20,8 @@ internal sealed class ShareGroupSequence(Random random, string group, int attemp
         GroupResource = 32,
         Renew = 4;
 
+    private const string ResetKey = "share.auto.offset.reset";
+
     // How often a group rebalances before its partitions are ready depends on the time. Not every error has a text.
     private static readonly string[] Epochs = ["memberEpoch", "groupEpoch", "assignmentEpoch", "errorMessage"];
 
@@ -36,6 +38,10 @@ internal sealed class ShareGroupSequence(Random random, string group, int attemp
             IsTemporary = static answer => answer.ToJsonString().Contains("\"offset\":-1", StringComparison.Ordinal),
         };
         yield return BeginAtFirstRecord();
+        yield return DescribeBeginning() with
+        {
+            IsTemporary = static answer => !answer.ToJsonString().Contains("earliest", StringComparison.Ordinal),
+        };
         yield return Produce();
         yield return Heartbeat(0, isFirst: true) with
         {
@@ -101,7 +107,20 @@ internal sealed class ShareGroupSequence(Random random, string group, int attemp
                 {
                     ["resourceType"] = GroupResource,
                     ["resourceName"] = group,
-                    ["configs"] = new JsonArray(new JsonObject { ["name"] = "share.auto.offset.reset", ["value"] = "earliest" }),
+                    ["configs"] = new JsonArray(new JsonObject { ["name"] = ResetKey, ["value"] = "earliest" }),
+                }
+            ),
+        });
+
+    // A broker learns of the setting after the controller has answered.
+    private SequenceStep DescribeBeginning() => new(ApiKey.DescribeConfigs, _ => new JsonObject
+        {
+            ["resources"] = new JsonArray(
+                new JsonObject
+                {
+                    ["resourceType"] = GroupResource,
+                    ["resourceName"] = group,
+                    ["configurationKeys"] = new JsonArray(ResetKey),
                 }
             ),
         });
