@@ -111,9 +111,9 @@ public sealed class GroupDelayTests
         string forbidden = Assert.Single(["first", "second"], group =>
             run.Errors.Contains($"lag of group '{group}'", StringComparison.Ordinal)
         );
-        Assert.Single(run.Lines, static line => line.EndsWith(" 0", StringComparison.Ordinal));
+        Assert.Single(run.Lines, static line => line.EndsWith("\t0", StringComparison.Ordinal));
         Assert.DoesNotContain(run.Lines, line =>
-            line.StartsWith(forbidden, StringComparison.Ordinal) && line.EndsWith(" 0", StringComparison.Ordinal)
+            line.StartsWith(forbidden, StringComparison.Ordinal) && line.EndsWith("\t0", StringComparison.Ordinal)
         );
     }
 
