@@ -133,4 +133,11 @@ internal sealed class SimulatedCluster
 
     /// <summary>Returns the name of a node's machine.</summary>
     public static string NameOf(int id) => string.Create(CultureInfo.InvariantCulture, $"node{id}");
+
+    /// <summary>Lets a usual message fit into a packet in most worlds. What nodes do with parts of messages is seen by all scenarios.</summary>
+    public static void PreferWholeMessages(SimulatedWorld world)
+    {
+        if (world.Random.Chance(750))
+            world.Weather.PacketBytesMax = Math.Max(world.Weather.PacketBytesMax, 1460);
+    }
 }

@@ -61,13 +61,10 @@ internal sealed class GroupsScenario
         int kinds = world.Random.Pick([1, 1, 2, 2, 4, 4, 3, 5, 6]);
         (hasConsumers, hasSharers, hasApplication) = ((kinds & 1) > 0, (kinds & 2) > 0, (kinds & 4) > 0);
         SortedDictionary<string, string> properties = new(StringComparer.Ordinal) { ["min.insync.replicas"] = "2" };
-        NodeProperties.DrawCluster(properties, world.Random);
-        Quieten(properties);
+        NodeProperties.DrawQuietCluster(properties, world.Random);
         int deliveryLimit = DrawGroups(properties, world.Random);
         cluster = new SimulatedCluster(world, [Both, Both, Both], properties);
-        // In most worlds a usual message fits into a packet. What nodes do with parts of messages is seen by all scenarios.
-        if (world.Random.Chance(750))
-            world.Weather.PacketBytesMax = Math.Max(world.Weather.PacketBytesMax, 1460);
+        SimulatedCluster.PreferWholeMessages(world);
         partitions = 1 + world.Random.Below(4);
         hasStaticMember = world.Random.Chance(500);
         hasClassicMembers = world.Random.Chance(300);
@@ -93,22 +90,6 @@ internal sealed class GroupsScenario
         world.Trace.Lines = lines;
         world.Run(new GroupsScenario(world, lie).RunAsync, TimeSpan.FromMinutes(30));
         return world.Trace.Hash;
-    }
-
-    // Idle nodes write checkpoints and records without content, and ask each other for records: half of all steps, which find nothing.
-    private static void Quieten(SortedDictionary<string, string> properties)
-    {
-        foreach (
-            string key in (ReadOnlySpan<string>)["log.flush.offset.checkpoint.interval.ms", "replica.high.watermark.checkpoint.interval.ms"]
-        )
-        {
-            if (properties[key].Length < 4)
-                properties[key] = "1000";
-        }
-
-        properties["metadata.max.idle.interval.ms"] = "5000";
-        if (properties["replica.lag.time.max.ms"] != "1500")
-            properties["replica.fetch.wait.max.ms"] = "2000";
     }
 
     private static int DrawGroups(SortedDictionary<string, string> properties, SeededRandom random)

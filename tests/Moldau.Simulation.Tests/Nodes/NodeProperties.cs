@@ -37,6 +37,22 @@ internal static class NodeProperties
         properties["broker.heartbeat.interval.ms"] = "1000";
     }
 
+    /// <summary>Settings of a cluster whose coordinators are tested, which takes minutes of its time.</summary>
+    /// <remarks>Idle nodes write checkpoints and records without content, and ask each other for records: half of all steps, which find nothing.</remarks>
+    public static void DrawQuietCluster(SortedDictionary<string, string> properties, SeededRandom random)
+    {
+        DrawCluster(properties, random);
+        foreach (string key in (ReadOnlySpan<string>)[Checkpoints, "replica.high.watermark.checkpoint.interval.ms"])
+        {
+            if (properties[key].Length < 4)
+                properties[key] = "1000";
+        }
+
+        properties["metadata.max.idle.interval.ms"] = "5000";
+        if (properties["replica.lag.time.max.ms"] != "1500")
+            properties["replica.fetch.wait.max.ms"] = "2000";
+    }
+
     /// <summary>Settings that make a node look after its logs all the time.</summary>
     public static void DrawUpkeep(SortedDictionary<string, string> properties, SeededRandom random)
     {

@@ -37,10 +37,11 @@ internal sealed class TransactionScenario
     {
         this.world = world;
         SortedDictionary<string, string> properties = new(StringComparer.Ordinal) { ["min.insync.replicas"] = "2" };
-        NodeProperties.DrawCluster(properties, world.Random);
+        NodeProperties.DrawQuietCluster(properties, world.Random);
         properties["transaction.state.log.num.partitions"] = world.Random.Pick(["1", "3"]);
         properties["transaction.abort.timed.out.transaction.cleanup.interval.ms"] = world.Random.Pick(["1000", "10000"]);
         cluster = new SimulatedCluster(world, [Both, Both, Both], properties);
+        SimulatedCluster.PreferWholeMessages(world);
         partitions = 1 + world.Random.Below(3);
         string aim = world.Random.Pick([Topic, "__transaction_state", "__consumer_offsets"]);
         faults = new ClusterFaults(world, cluster, clients, new AimedFaults(world, cluster, clients, aim, world.Random.Fork()));
