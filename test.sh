@@ -2,7 +2,7 @@
 # Runs the tests, after bringing the foreign programs that some of them use. Ends with `N passed, N failed` for the whole run.
 #
 #   ./test.sh                        a program that cannot be brought is skipped, with a line that says so
-#   ./test.sh --full                 also Moldau.Compat (foreign clients, Apache Kafka's tools, a browser), the category "full", and four times the seeds
+#   ./test.sh --full                 also Moldau.Compat (foreign clients, Apache Kafka's tools, a browser), the category "full", and twice the seeds
 #   ./test.sh --long                 all that, the category "long", and twenty times the seeds
 #   MOLDAU_REQUIRE_CLIENTS=1 ./test.sh    a skipped test is a failure, unless it needs ../shared, or what this machine does not allow
 #   ./test.sh --no-install           brings nothing, uses what is there
@@ -20,7 +20,7 @@ for argument in "$@"; do
     *) say "unknown argument '$argument'; usage: ./test.sh [--full | --long] [--no-install]"; exit 2 ;;
   esac
 done
-export MOLDAU_SEEDS=${MOLDAU_SEEDS:-$((long ? 400 : full ? 80 : 20))}
+export MOLDAU_SEEDS=${MOLDAU_SEEDS:-$((long ? 400 : full ? 40 : 20))}
 
 bring_debian() {
   command -v apt-get >/dev/null 2>&1 && [ "$(id -u)" = 0 ] || { say "clients: no apt-get as root here; using what is installed"; return; }
@@ -97,6 +97,8 @@ run_projects() {
     name=${project##*/} options=(--output Detailed --no-progress --no-ansi)
     [[ $long = 1 || $project = examples/* ]] || options+=(--filter-not-trait category=long)
     [[ $full = 1 || $project = examples/* ]] || options+=(category=full)
+    # These mostly wait for timeouts.
+    case $name in Moldau.Cli.Tests | Moldau.Client.Tests) options+=(--max-threads 1.5x) ;; esac
     nice -n "$priority" "$project/bin/Release/net10.0/$name" "${options[@]}" >"$logs/$name.log" 2>&1 </dev/null || touch "$logs/$name.failed"
     awk '/^[^ ]/ { shown = /^(failed|skipped|Test run summary:) / } shown' "$logs/$name.log"
   done
@@ -123,8 +125,8 @@ computing=() waiting=()
 for project in tests/Moldau.* examples/Shop.*; do
   case ${project#tests/Moldau.} in
     Fixtures | Processes) ;; # libraries
-    Compat) [ $full = 0 ] || waiting=("$project" "${waiting[@]}") ;;
-    Client.Tests | Testing.Tests) waiting=("$project" "${waiting[@]}") ;; # they wait most, and so come first
+    Compat) [ $full = 0 ] || waiting+=("$project") ;;
+    Cli.Tests | Client.Tests | Testing.Tests) waiting=("$project" "${waiting[@]}") ;; # they wait most, and so come first
     Coordinators.* | House.* | Load.* | Metadata.* | Protocol.* | Raft.* | Registry.* | Replication.* | Schemas.* | Security.* | Simulation.* | Storage.*)
       computing+=("$project") ;;
     *) waiting+=("$project") ;;

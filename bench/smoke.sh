@@ -1,25 +1,18 @@
 #!/usr/bin/env bash
 # Every benchmark once; the published program (MOLDAU_EXE, or a new one), started and measured: do they run. No figure of it means anything.
-# Then a program with the client is published with Native AOT and runs, with --long also the node.
+# Meanwhile a program with the client is published with Native AOT, and runs at the end, with --long also the node.
 set -eu
 cd "$(dirname "$0")/.."
 log=$(mktemp)
 published=$(mktemp -d)
-trap 'rm -rf "$log" "$published"' EXIT
+trap 'wait; rm -rf "$log" "$published"' EXIT
 # .ci/run has built everything.
 [ -n "${MOLDAU_EXE:-}" ] || dotnet build Moldau.slnx -c Release -v q --nologo -clp:NoSummary >&2
-dotnet run -c Release --no-build --project bench/Moldau.Benchmarks -- --filter '*' --job dry --inProcess >"$log" 2>&1 || { tail -50 "$log" >&2; exit 1; }
-if grep -A20 'Benchmarks with issues' "$log" >&2; then exit 1; fi
-ran=$(grep -c '^// Benchmark: ' "$log" || true)
-[ "$ran" -gt 0 ] || { echo "no benchmark ran" >&2; exit 1; }
-echo "$ran benchmarks ran once"
 node=${MOLDAU_EXE:-}
 if [ -z "$node" ]; then
   dotnet publish src/Moldau -c Release -o "$published" -v q --nologo >&2
   node=$published/moldau
 fi
-dotnet run -c Release --no-build --project bench/Load -- startup --quick --node "$node"
-dotnet run -c Release --no-build --project bench/Load -- compare --quick --busy-ok --driver wire --cells produce-small,consume-big,end-to-end-1k,t1-latency,tls,console --node "$node"
 
 # Native programs are the same source under other rules. They are linked by the C compiler of the distribution.
 has_linker() { command -v clang >/dev/null 2>&1 || command -v gcc >/dev/null 2>&1; }
@@ -29,7 +22,18 @@ fi
 has_linker || { echo "native programs need clang or gcc" >&2; exit 1; }
 # The libraries are built, and the analyzers have seen everything.
 export RunAnalyzersDuringBuild=false
-dotnet publish examples/Native -c Release -o "$published/client" -p:PublishAot=true -p:BuildProjectReferences=false -v q --nologo >&2
+nice dotnet publish examples/Native -c Release -o "$published/client" -p:PublishAot=true -p:BuildProjectReferences=false -v q --nologo >&2 &
+compiler=$!
+
+dotnet run -c Release --no-build --project bench/Moldau.Benchmarks -- --filter '*' --job dry --inProcess >"$log" 2>&1 || { tail -50 "$log" >&2; exit 1; }
+if grep -A20 'Benchmarks with issues' "$log" >&2; then exit 1; fi
+ran=$(grep -c '^// Benchmark: ' "$log" || true)
+[ "$ran" -gt 0 ] || { echo "no benchmark ran" >&2; exit 1; }
+echo "$ran benchmarks ran once"
+dotnet run -c Release --no-build --project bench/Load -- startup --quick --node "$node"
+dotnet run -c Release --no-build --project bench/Load -- compare --quick --busy-ok --driver wire --cells produce-small,consume-big,end-to-end-1k,t1-latency,tls,console --node "$node"
+
+wait $compiler
 dotnet run -c Release --no-build --project bench/Load -- client "$published/client/Native" "$node"
 if [ "${1:-}" = --long ]; then
   dotnet publish src/Moldau -c Release -o "$published/native" -p:PublishAot=true -v q --nologo >&2

@@ -53,6 +53,7 @@ public sealed partial class PackageTests : IDisposable
     }
 
     [Fact]
+    [Trait("category", "long")]
     public async Task A_program_with_the_installed_testing_package_runs_a_cluster()
     {
         await PackAsync("Moldau.Testing");

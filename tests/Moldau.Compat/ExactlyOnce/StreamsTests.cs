@@ -4,6 +4,7 @@ using Moldau.Processes;
 namespace Moldau.Compat.ExactlyOnce;
 
 /// <summary>Tests Kafka Streams with <c>exactly_once_v2</c> on a cluster that loses nodes.</summary>
+[Trait("category", "long")]
 public sealed class StreamsTests
 {
     private readonly KafkaPeer _peer = Client.RequirePeer();

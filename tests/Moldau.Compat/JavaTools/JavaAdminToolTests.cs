@@ -5,6 +5,7 @@ using Moldau.Processes;
 namespace Moldau.Compat.JavaTools;
 
 /// <summary>Apache Kafka's own tools for topics, configurations, groups and transactions.</summary>
+[Trait("category", "long")]
 public sealed class JavaAdminToolTests(NodeFixture node)
 {
     private readonly KafkaPeer _peer = Client.RequirePeer();

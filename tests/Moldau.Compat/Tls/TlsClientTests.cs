@@ -8,7 +8,7 @@ public sealed class TlsClientTests
     private readonly KafkaPeer _peer = Client.RequirePeer();
 
     [Theory]
-    [InlineData("JKS")]
+    [InlineData("JKS", Traits = ["category", "long"])]
     [InlineData("PKCS12")]
     public async Task Java_clients_produce_and_consume_and_are_refused_without_certificate(string type)
     {

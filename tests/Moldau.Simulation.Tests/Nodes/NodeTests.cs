@@ -9,7 +9,7 @@ namespace Moldau.Simulation.Tests.Nodes;
 /// </summary>
 public sealed class NodeTests
 {
-    internal static int SeedCount => (int)Setting("MOLDAU_SEEDS", 80);
+    internal static int SeedCount => (int)Setting("MOLDAU_SEEDS", 40);
 
     internal static ulong FirstSeed => (ulong)Setting("MOLDAU_FIRST_SEED", 1);
 
@@ -33,7 +33,7 @@ public sealed class NodeTests
     }
 
     [Fact]
-    [Trait("category", "full")]
+    [Trait("category", "long")]
     public void A_node_has_the_same_trace_in_another_process()
     {
         (int exit, string output) = OwnProcess.Run("replay", "3", "node");
@@ -42,7 +42,7 @@ public sealed class NodeTests
     }
 
     [Fact]
-    [Trait("category", "full")]
+    [Trait("category", "long")]
     public void A_failing_seed_prints_the_command_that_replays_it()
     {
         ulong seed = NodeLieTests.FindLostCommits();
