@@ -31,6 +31,7 @@ public sealed class IncompleteTests : IDisposable
             (await RunAsync(null, "topic", "create", "t", "--assignment", "1,2,3", "-c", "min.insync.replicas=1")).Succeeded();
             for (int partition = 0; partition < 3; partition++)
                 (await RunAsync($"{partition}\n", "produce", "t", "--partition", $"{partition}")).Succeeded();
+            (await RunAsync(null, "group", "reset", "g", "--topic", "t", "--to", "beginning")).Succeeded();
             await nodes[2].KillAsync();
             await StatusAsync(static status => status.Contains("without a leader", StringComparison.Ordinal));
 
@@ -61,6 +62,12 @@ public sealed class IncompleteTests : IDisposable
             Assert.Contains("not read: t-2", single.Errors, StringComparison.Ordinal);
 
             long begun = Stopwatch.GetTimestamp();
+            Assert.Equal(["g\tt\t2"], (await RunAsync(null, "group", "list", "--by-topic")).Succeeded().Lines);
+            (await RunAsync(null, "group", "describe", "g")).Succeeded();
+            (await RunAsync(null, "topic", "top", "--interval", "0.1")).Succeeded();
+            Assert.InRange(Stopwatch.GetElapsedTime(begun), TimeSpan.Zero, TimeSpan.FromSeconds(25));
+
+            begun = Stopwatch.GetTimestamp();
             Finished sent = await RunAsync("x\n", "produce", "t", "--partition", "2", "--timeout", "3");
             Assert.InRange(Stopwatch.GetElapsedTime(begun), TimeSpan.FromSeconds(2), TimeSpan.FromSeconds(20));
             Assert.NotEqual(0, sent.ExitCode);

@@ -40,7 +40,7 @@ internal sealed record GroupPartition(TopicPartition Partition, long? Committed,
                 .OrderBy(static each => each.Topic, StringComparer.Ordinal)
                 .ThenBy(static each => each.Partition),
         ];
-        var found = await session.Admin.Partitions.ListOffsetsAsync(partitions, OffsetSpec.Latest, cancellation: session.Cancellation);
+        IReadOnlyList<ListedOffset> found = await LogOffsets.EndsAsync(session, partitions);
         // A task of Kafka Streams reads the same partition of several topics, of which some may have fewer.
         if (group.Type == "streams")
             partitions.RemoveAll(partition =>

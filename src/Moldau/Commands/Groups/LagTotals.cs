@@ -47,11 +47,7 @@ internal static class LagTotals
         }
 
         Dictionary<TopicPartition, long> ends = (
-            await session.Admin.Partitions.ListOffsetsAsync(
-                committed.Select(static each => each.Partition).Distinct(),
-                OffsetSpec.Latest,
-                cancellation: session.Cancellation
-            )
+            await LogOffsets.EndsAsync(session, [.. committed.Select(static each => each.Partition).Distinct()])
         )
             .Where(static end => end.Error == ErrorCode.None)
             .ToDictionary(static end => end.Partition, static end => end.Offset);

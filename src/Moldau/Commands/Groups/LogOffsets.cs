@@ -1,5 +1,6 @@
 using Moldau.Client;
 using Moldau.Client.Admin;
+using Moldau.Client.Clusters;
 using Moldau.Commands.Connecting;
 using Moldau.Protocol;
 using Moldau.Security;
@@ -35,6 +36,39 @@ internal static class LogOffsets
 
         Dictionary<TopicPartition, long> found = await ListAsync(cluster, partitions, position.Spec!.Value);
         return [.. found.Select(each => new CommittedOffset(each.Key, each.Value >= 0 ? each.Value : last[each.Key]))];
+    }
+
+    /// <summary>Looks up the ends of partitions. One that is missing or has no leader gets its error at once, and not after the timeout.</summary>
+    public static async Task<IReadOnlyList<ListedOffset>> EndsAsync(IClusterAccess cluster, IReadOnlyCollection<TopicPartition> partitions)
+    {
+        if (partitions.Count == 0)
+            return [];
+        string[] names = [.. partitions.Select(static partition => partition.Topic).Distinct(StringComparer.Ordinal)];
+        Dictionary<string, TopicMetadata> topics = (await cluster.Admin.Topics.DescribeAsync(names, cluster.Cancellation)).ToDictionary(
+            static topic => topic.Name,
+            StringComparer.Ordinal
+        );
+        ILookup<ErrorCode, TopicPartition> byError = partitions.ToLookup(partition =>
+            ErrorOf(topics[partition.Topic], partition.Partition)
+        );
+        return
+        [
+            .. await cluster.Admin.Partitions.ListOffsetsAsync(
+                byError[ErrorCode.None],
+                OffsetSpec.Latest,
+                cancellation: cluster.Cancellation
+            ),
+            .. from failed in byError
+            where failed.Key != ErrorCode.None
+            from partition in failed
+            select new ListedOffset(partition, -1, -1, -1, failed.Key),
+        ];
+
+        static ErrorCode ErrorOf(TopicMetadata topic, int number) =>
+            topic.Error != ErrorCode.None ? topic.Error
+            : topic.Partition(number) is not { } partition ? ErrorCode.UnknownTopicOrPartition
+            : partition.LeaderId < 0 ? ErrorCode.LeaderNotAvailable
+            : ErrorCode.None;
     }
 
     /// <summary>Returns the offset that each partition has for a specification; -1 if there is none.</summary>

@@ -2,6 +2,7 @@ using System.CommandLine;
 using Moldau.Client.Admin;
 using Moldau.Client.Clusters;
 using Moldau.Commands.Clusters;
+using Moldau.Commands.Groups;
 using Moldau.Output;
 using Moldau.Protocol;
 
@@ -71,7 +72,7 @@ internal static class TopicTopCommand
     }
 
     private static async Task<Dictionary<string, long>> EndsAsync(Session session, IReadOnlyCollection<TopicPartition> partitions) =>
-        (await session.Admin.Partitions.ListOffsetsAsync(partitions, OffsetSpec.Latest, cancellation: session.Cancellation))
+        (await LogOffsets.EndsAsync(session, partitions))
             .Where(static end => end.Error == ErrorCode.None)
             .GroupBy(static end => end.Partition.Topic, StringComparer.Ordinal)
             .ToDictionary(static topic => topic.Key, static topic => topic.Sum(static end => end.Offset), StringComparer.Ordinal);
