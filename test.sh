@@ -110,12 +110,14 @@ run_projects() {
   tests/java-archives.sh
 } &
 bringing=$!
+# The tools end before profiles and a small heap pay off: this saves a quarter of the compiler's time.
+sdk() { DOTNET_TieredPGO=0 DOTNET_gcConcurrent=0 DOTNET_GCDynamicAdaptationMode=0 DOTNET_GCgen0size=0x4000000 dotnet "$@" -c Release -v q --nologo; }
 # Tests start the program as it is published: it starts faster, and what the linker removes is missing there, too.
 publish() {
   export MOLDAU_EXE=$PWD/artifacts/published/moldau
-  dotnet publish src/Moldau -c Release -o artifacts/published -v q --nologo
+  sdk publish src/Moldau -o artifacts/published
 }
-{ { [ -n "${MOLDAU_EXE:-}" ] || publish; } && dotnet build Moldau.slnx -c Release -v q --nologo -clp:NoSummary; } >&2 \
+{ { [ -n "${MOLDAU_EXE:-}" ] || publish; } && sdk build Moldau.slnx -clp:NoSummary; } >&2 \
   || { wait $bringing; say "the build failed"; echo "0 passed, 1 failed"; exit 1; }
 wait $bringing
 
@@ -125,8 +127,8 @@ computing=() waiting=()
 for project in tests/Moldau.* examples/Shop.*; do
   case ${project#tests/Moldau.} in
     Fixtures | Processes) ;; # libraries
-    Compat) [ $full = 0 ] || waiting+=("$project") ;;
-    Cli.Tests | Client.Tests | Testing.Tests) waiting=("$project" "${waiting[@]}") ;; # they wait most, and so come first
+    Compat) [ $full = 0 ] || waiting=("$project" "${waiting[@]}") ;;
+    Client.Tests | Testing.Tests) waiting=("$project" "${waiting[@]}") ;; # they wait most, and so come first
     Coordinators.* | House.* | Load.* | Metadata.* | Protocol.* | Raft.* | Registry.* | Replication.* | Schemas.* | Security.* | Simulation.* | Storage.*)
       computing+=("$project") ;;
     *) waiting+=("$project") ;;

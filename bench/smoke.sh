@@ -22,7 +22,7 @@ fi
 has_linker || { echo "native programs need clang or gcc" >&2; exit 1; }
 # The libraries are built, and the analyzers have seen everything.
 export RunAnalyzersDuringBuild=false
-nice dotnet publish examples/Native -c Release -o "$published/client" -p:PublishAot=true -p:BuildProjectReferences=false -v q --nologo >&2 &
+nice dotnet publish examples/Native -c Release -o "$published/client" -p:PublishAot=true -p:NativeDebugSymbols=false -p:BuildProjectReferences=false -v q --nologo >&2 &
 compiler=$!
 
 dotnet run -c Release --no-build --project bench/Moldau.Benchmarks -- --filter '*' --job dry --inProcess >"$log" 2>&1 || { tail -50 "$log" >&2; exit 1; }
