@@ -42,7 +42,8 @@ internal sealed class TransactionTable
         }
 
         var transaction = Transaction.From(id, value);
-        // Only the record that ends a transaction tells the epoch before. The next one may be ended in the older protocol, which keeps both.
+        // The former epoch follows from the earlier record, which this one replaces. It is still needed if the next transaction ends in the
+        // older protocol, because that does not raise the epoch.
         if (Find(id) is { HasOwnEpochs: true, IsIdle: true } earlier)
             formerEpochs[id] = (earlier.Producer, earlier.Epoch, FormerEpochOf(earlier));
         transactions.Set(id, transaction);
