@@ -134,7 +134,7 @@ internal sealed class StreamsGroupHeartbeatHandler(
         foreach (Status status in response.Status ?? [])
         {
             if (status.StatusCode == (sbyte)TopologyStatus.MissingInternalTopics)
-                status.StatusDetail = $"{status.StatusDetail} {reason}";
+                status.StatusDetail = $"{status.StatusDetail}; {reason}";
         }
     }
 }

@@ -124,7 +124,7 @@ public sealed class StreamsGroupApiTests
             await node.PermitAsync(permissions);
             await GroupApiClient.ConnectAsync(node.World);
             StreamsGroupHeartbeatResponse.StatusEntry status = (await BeatAsync()).Status!.First(static entry => entry.StatusCode == 3);
-            Assert.EndsWith($"Unauthorized to CREATE on topics {Changelog}.", status.StatusDetail, StringComparison.Ordinal);
+            Assert.Equal($"Internal topics are missing: {Changelog}; Unauthorized to CREATE on topics {Changelog}.", status.StatusDetail);
             Assert.Null(node.World.Node.Context.Metadata.Image.Topics.Find(Changelog));
 
             await node.PermitAsync([.. permissions, (ResourceType.Topic, Changelog, AclOperation.Create)]);

@@ -196,7 +196,7 @@ internal sealed class StreamsHeartbeatRequests(
     private static Refusal? CheckTasks(CheckedTopology topology, StreamsHeartbeat heartbeat)
     {
         if (topology.Status == TopologyStatus.Invalid)
-            return new Refusal(ErrorCode.StreamsInvalidTopology, $"The topology is invalid: {topology.Detail}.");
+            return new Refusal(ErrorCode.StreamsInvalidTopology, $"The topology is invalid: {topology.Detail}");
         if (topology.Status != TopologyStatus.Ready)
             return null;
         foreach (TaskId task in (heartbeat.Owned ?? new HashSet<TaskInRole>()).Select(static owned => owned.Task))

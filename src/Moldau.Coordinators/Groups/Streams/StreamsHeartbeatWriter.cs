@@ -115,7 +115,7 @@ internal sealed class StreamsHeartbeatWriter(GroupConfig config, IShardContext c
         }
 
         if (topology.Status != TopologyStatus.Ready)
-            yield return Because((sbyte)topology.Status, $"{topology.Detail}.");
+            yield return Because((sbyte)topology.Status, topology.Detail!);
         if (activity.ShutdownRequestedBy is { } requester)
         {
             yield return Because(

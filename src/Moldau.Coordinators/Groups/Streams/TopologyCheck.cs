@@ -195,11 +195,12 @@ internal sealed class TopologyCheck
                 subtopology.StateChangelogTopics.Count > 0
             )),
         ];
+        // The text is Kafka's. It has no full stop, because the broker may add why the topics cannot be created.
         return missing.Length == 0
             ? new(TopologyStatus.Ready, null, tasks, topics, [])
             : new(
                 TopologyStatus.MissingInternalTopics,
-                $"The internal topics {Names(missing.Select(topic => topic.Name))} do not exist",
+                $"Internal topics are missing: {Names(missing.Select(topic => topic.Name))}",
                 tasks,
                 topics,
                 missing
@@ -235,7 +236,7 @@ internal sealed class TopologyCheck
 
     private static bool IsFixed(TopicInfo topic) => topic.Partitions > 0;
 
-    private static CheckedTopology Problem(TopologyStatus status, string detail) => new(status, detail, [], [], []);
+    private static CheckedTopology Problem(TopologyStatus status, string detail) => new(status, $"{detail}.", [], [], []);
 
     private static string Names(IEnumerable<string> topics)
     {

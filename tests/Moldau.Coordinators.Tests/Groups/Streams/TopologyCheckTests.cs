@@ -13,7 +13,7 @@ public sealed class TopologyCheckTests
         StreamsGroupTopologyValue topology = Topology(Part("0", ["in"], changelogs: ["log"]));
         CheckedTopology missing = TopologyCheck.Run(topology, Cluster("in:4"));
         Assert.Equal(TopologyStatus.MissingInternalTopics, missing.Status);
-        Assert.Equal("The internal topics log do not exist", missing.Detail);
+        Assert.Equal("Internal topics are missing: log", missing.Detail);
         Assert.Equal("log:4", Text(missing.MissingTopics));
         Assert.Equal([new SubtopologyTasks("0", 4, IsStateful: true)], missing.Subtopologies);
 
@@ -122,7 +122,7 @@ public sealed class TopologyCheckTests
     private static void AssertProblem(StreamsGroupTopologyValue topology, string cluster, TopologyStatus status, string detail)
     {
         CheckedTopology result = TopologyCheck.Run(topology, Cluster(cluster));
-        Assert.Equal((status, detail), (result.Status, result.Detail));
+        Assert.Equal((status, $"{detail}."), (result.Status, result.Detail));
         Assert.Empty(result.Subtopologies);
         Assert.Empty(result.MissingTopics);
     }
