@@ -65,6 +65,23 @@ public sealed class TransactionTests(MoldauCli cli)
     }
 
     [Fact]
+    public async Task A_transaction_is_aborted_in_its_partition_by_its_producer_id_and_epochs()
+    {
+        string topic = MoldauCli.NewName("given"),
+            id = MoldauCli.NewName("id");
+        (await cli.RunAsync("topic", "create", topic)).Succeeded();
+        await using KafkaClient client = KafkaClient.Create(cli.Bootstrap);
+        await using var producer = new Producer(client, new ProducerOptions { TransactionalId = id });
+        await using Transaction transaction = await producer.BeginTransactionAsync(cancellation: Cancellation);
+        await transaction.ProduceAsync(new ProducerRecord(topic, "x"u8.ToArray()) { Partition = 0 }, Cancellation);
+        long producerId = (await client.Admin.Transactions.DescribeAsync(id, Cancellation)).ProducerId;
+        string[] given = ["--producer-id", $"{producerId}", "--producer-epoch", "0", "--coordinator-epoch", "0"];
+        (await cli.RunAsync(["transaction", "abort", topic, .. given])).Succeeded();
+        Finished again = await cli.RunAsync("transaction", "abort", topic, "--start-offset", "0");
+        Assert.Contains("no open transaction starts at offset 0", again.Errors, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Lines_are_produced_in_one_transaction_or_not_at_all()
     {
         string topic = MoldauCli.NewName("lines"),

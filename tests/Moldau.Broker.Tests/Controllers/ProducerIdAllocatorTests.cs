@@ -38,4 +38,15 @@ public sealed class ProducerIdsTests
         for (long expected = 0; expected < 5; expected++)
             Assert.Equal(expected, (long?)await ids.NextAsync());
     }
+
+    [Fact]
+    public async Task Has_the_next_block_before_a_shard_needs_it()
+    {
+        var ids = new ProducerIdAllocator(Controller, 1, static () => 1);
+        Assert.Equal(0L, (long?)await ids.NextAsync());
+        error = ErrorCode.StaleBrokerEpoch;
+        for (long expected = 1; expected < 4; expected++)
+            Assert.Equal(expected, ids.Take().Value);
+        Assert.Equal(ProducerId.None, ids.Take());
+    }
 }

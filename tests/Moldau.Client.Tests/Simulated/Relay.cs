@@ -12,6 +12,7 @@ namespace Moldau.Client.Tests.Simulated;
 internal sealed class Relay(SimulatedProcess process, string host, int port)
 {
     private readonly Dictionary<ApiKey, int> seen = [];
+    private readonly Dictionary<ApiKey, short> versions = [];
 
     /// <summary>Gets or sets the response to an API instead of that of the node; null to forward the request.</summary>
     public Func<ApiKey, IResponse?> Answer { get; set; } = static _ => null;
@@ -24,6 +25,9 @@ internal sealed class Relay(SimulatedProcess process, string host, int port)
 
     /// <summary>Returns the number of requests of an API.</summary>
     public int Seen(ApiKey api) => seen.GetValueOrDefault(api);
+
+    /// <summary>Returns the version of the last request of an API.</summary>
+    public short LastVersion(ApiKey api) => versions[api];
 
     public void Start(int listenAt)
     {
@@ -46,6 +50,7 @@ internal sealed class Relay(SimulatedProcess process, string host, int port)
             {
                 MessageFrame.TryPeek(request.AsSpan(MessageFrame.SizeBytes), out ApiKey api, out short version, out int id);
                 seen[api] = Seen(api) + 1;
+                versions[api] = version;
                 IResponse? answer = Answer(api);
                 if (answer is null)
                     await SendAsync(node, request);

@@ -172,6 +172,40 @@ public sealed class TransactionFailureTests
             Assert.Equal(values, await ReadCommittedAsync(client));
         });
 
+    // KAFKA-18227.
+    [Fact]
+    public void A_producer_changes_the_protocol_between_transactions_and_with_a_new_epoch() =>
+        Run(ownEpochs: false, async (cluster, client) =>
+        {
+            await using Producer producer = Producer(client);
+            await using (Transaction transaction = await producer.BeginTransactionAsync())
+            {
+                await transaction.ProduceAsync(Record("before"));
+                await client.Admin.Features.UpdateAsync([new FeatureUpdate("transaction.version", 2, FeatureMove.Upgrade)]);
+                await cluster.Delay(TimeSpan.FromSeconds(1));
+                await transaction.ProduceAsync(Record("during"));
+                Assert.True(cluster.Relay.LastVersion(ApiKey.Produce) < 12);
+
+                // A producer learns feature levels when it connects.
+                cluster.Relay.Answer = api =>
+                {
+                    if (api == ApiKey.EndTxn && cluster.Relay.Seen(api) == 1)
+                        throw new IOException("the connection is lost");
+                    return null;
+                };
+                await transaction.CommitAsync();
+                Assert.True(cluster.Relay.LastVersion(ApiKey.EndTxn) < 5);
+            }
+
+            Assert.Equal(0, (await client.Admin.Transactions.DescribeAsync("tests")).ProducerEpoch);
+            await CommitAsync(producer, "after");
+            Assert.True(cluster.Relay.LastVersion(ApiKey.Produce) >= 12);
+
+            // Raised for the change of the protocol, and by the commit.
+            Assert.Equal(2, (await client.Admin.Transactions.DescribeAsync("tests")).ProducerEpoch);
+            Assert.Equal(["before", "during", "after"], await ReadCommittedAsync(client));
+        });
+
     [Fact]
     public void Records_are_refused_outside_of_a_transaction() => Run(ownEpochs: true, async (_, client) =>
         {

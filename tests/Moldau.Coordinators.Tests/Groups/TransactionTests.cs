@@ -1,3 +1,4 @@
+using Moldau.Coordinators.Groups;
 using Moldau.Coordinators.Runtime;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
@@ -48,6 +49,37 @@ public sealed class TransactionTests
         Assert.False(successor.IsAnswered(fetch));
         successor.Commit();
         Assert.Equal(2, new GroupClient(successor, "g").Fetch().CommittedOffset);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_marker_that_is_not_appended_leaves_the_offsets_pending(bool committed)
+    {
+        group.Commit(1);
+        driver.AppendTransactional(OffsetRecord("g", 2), Producer);
+        string before = driver.Durable();
+        driver.Shard.Undo.Begin();
+        driver.Shard.ReplayEndTransaction(driver.Log.Count, Producer, committed);
+        driver.Shard.Undo.Revert();
+        Assert.Equal(before, driver.Durable());
+        Assert.Equal((short)ErrorCode.UnstableOffsetCommit, group.Fetch(requireStable: true).ErrorCode);
+        driver.EndTransaction(Producer, committed: true);
+        Assert.Equal(2, group.Fetch(requireStable: true).CommittedOffset);
+    }
+
+    [Fact]
+    public void TxnOffsetCommit_is_accepted_without_a_member_and_during_a_rebalance()
+    {
+        string member = group.Settle()[0];
+        Assert.Equal(ErrorCode.UnknownMemberId, group.CommitError(group.Commit(1)));
+        Assert.Equal(ErrorCode.None, CommitInTransaction("", -1));
+
+        int generation = group.Joined(group.Join(member, metadata: GroupClient.Subscription("in", "other"))).GenerationId;
+        Assert.Equal(ErrorCode.RebalanceInProgress, group.CommitError(group.Commit(1, member, generation)));
+        Assert.Equal(ErrorCode.None, CommitInTransaction(member, generation));
+        Assert.Equal(ErrorCode.IllegalGeneration, CommitInTransaction(member, generation - 1));
+        Assert.Equal(ErrorCode.UnknownMemberId, CommitInTransaction("stranger", generation));
     }
 
     [Fact]
@@ -123,6 +155,22 @@ public sealed class TransactionTests
         driver.Run((shard, now) => shard.OnClusterChanged(now, new ClusterChange([("in", former)], [], false, false))!);
         driver.EndTransaction(Producer, committed: true);
         Assert.Equal(2, group.Fetch(topicId: current).CommittedOffset);
+    }
+
+    private ErrorCode CommitInTransaction(string memberId, int generation)
+    {
+        var request = new OffsetCommitRequest
+        {
+            GroupId = "g",
+            MemberId = memberId,
+            GenerationIdOrMemberEpoch = generation,
+            Topics = [new() { Name = "in", Partitions = [new() { CommittedOffset = 2 }] }],
+        };
+        var transaction = new TransactionalWrite(Producer, 0, null);
+        var origin = new RequestOrigin("client", "/host", 3);
+        return group.CommitError(
+            driver.Ask((shard, now, token) => shard.Offsets.TxnOffsetCommit(now, request, transaction, origin, token))
+        );
     }
 
     internal static CoordinatorRecord OffsetRecord(string groupId, long offset, int partition = 0, Uuid topicId = default) =>

@@ -69,6 +69,37 @@ public sealed class TransactionShardTests
         Assert.Equal("CompleteAbort", driver.StateOf("a"));
     }
 
+    // KAFKA-19999.
+    [Fact]
+    public void A_marker_that_is_refused_for_its_epoch_does_not_hold_up_the_transaction()
+    {
+        var driver = new TransactionDriver(OwnEpochs) { WritesMarkers = false };
+        driver.Add("a", driver.Init("a"), First);
+        driver.End("a", 100, 0, committed: true);
+        driver.AnswerMarkers(ErrorCode.InvalidProducerEpoch);
+        Assert.Equal("CompleteCommit", driver.StateOf("a"));
+    }
+
+    [Theory]
+    [InlineData(0, 0)]
+    [InlineData(1, 1)]
+    [InlineData(2, 1)]
+    public void The_feature_level_decides_the_version_of_records(short level, short expected)
+    {
+        var request = new InitProducerIdRequest { TransactionalId = "a", TransactionTimeoutMs = 60_000 };
+        List<CoordinatorRecord> records = [];
+        var driver = new TransactionDriver(level);
+        driver.Begin(
+            (shard, now, token) =>
+            {
+                CoordinatorResult result = shard.InitProducerId(now, request, token);
+                records.AddRange(result.Records);
+                return result;
+            }
+        );
+        Assert.Equal(expected, Assert.Single(records).ValueVersion);
+    }
+
     [Fact]
     public void Partitions_that_were_deleted_need_no_marker()
     {
@@ -83,6 +114,7 @@ public sealed class TransactionShardTests
         Assert.Equal("CompleteAbort", driver.StateOf("a"));
     }
 
+    // KAFKA-18464.
     [Fact]
     public void The_next_transaction_has_to_wait_while_markers_are_written()
     {
@@ -132,6 +164,7 @@ public sealed class TransactionShardTests
         Assert.Equal(((int)expected, -1L, -1), Of(driver.Init(request)));
     }
 
+    // KAFKA-18660.
     [Fact]
     public void After_the_last_epoch_a_producer_gets_another_id()
     {
@@ -150,6 +183,22 @@ public sealed class TransactionShardTests
         Assert.Equal(ErrorCode.None, driver.Add("a", 101, 0, First));
     }
 
+    // KAFKA-19367.
+    [Theory]
+    [InlineData(SharedEpoch, 0)]
+    [InlineData(OwnEpochs, 1)]
+    public void A_new_producer_aborts_a_transaction_at_the_last_epoch_without_an_overflow(short version, int epoch)
+    {
+        var driver = new TransactionDriver(version);
+        Exhaust(driver);
+        driver.Add("a", 100, LastEpoch, First);
+        Assert.Equal(ErrorCode.ConcurrentTransactions, (ErrorCode)driver.Init("a").ErrorCode);
+        TransactionEnd marker = Assert.Single(driver.Markers).End;
+        Assert.Equal((false, short.MaxValue), (marker.IsCommitted, marker.Epoch));
+        Assert.Equal((0, 101L, epoch), Of(driver.Init("a")));
+    }
+
+    // KAFKA-20090.
     [Fact]
     public void A_timeout_at_the_last_epoch_does_not_block_the_id()
     {
@@ -173,6 +222,7 @@ public sealed class TransactionShardTests
         Assert.Equal((0, 101L, 0), Of(driver.Init("a")));
     }
 
+    // KAFKA-20090.
     [Fact]
     public void A_late_EndTxn_after_a_timeout_at_the_last_epoch_can_only_abort()
     {
@@ -186,6 +236,7 @@ public sealed class TransactionShardTests
         Assert.Equal(ErrorCode.None, driver.Add("a", 101, 0, First));
     }
 
+    // KAFKA-20310.
     [Fact]
     public void The_next_coordinator_completes_the_change_of_id_after_the_last_epoch()
     {
@@ -202,6 +253,7 @@ public sealed class TransactionShardTests
         Assert.Equal(ErrorCode.None, driver.Add("a", 101, 0, First));
     }
 
+    // KAFKA-18464.
     [Fact]
     public void An_abort_without_records_after_a_commit_does_not_fence_its_producer()
     {
@@ -216,6 +268,7 @@ public sealed class TransactionShardTests
         Assert.Equal(ErrorCode.None, driver.Add("a", 100, 2, First));
     }
 
+    // KAFKA-18227.
     [Theory]
     [InlineData(SharedEpoch, 0)]
     [InlineData(OwnEpochs, 1)]

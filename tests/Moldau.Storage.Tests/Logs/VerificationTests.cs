@@ -24,6 +24,7 @@ public sealed class VerificationTests
             Assert.Equal(ErrorCode.None, Append(log, 0, 1, VerificationGuard.None));
         });
 
+    // KAFKA-14884.
     [Fact]
     public Task A_late_verification_does_not_admit_records_to_the_next_transaction() =>
         RunAsync(log =>
@@ -37,6 +38,29 @@ public sealed class VerificationTests
             Assert.Equal(ErrorCode.None, Append(log, 0, 0, next));
         });
 
+    // KAFKA-18575.
+    [Fact]
+    public Task A_verification_of_the_next_epoch_outlasts_the_marker_of_the_open_transaction() =>
+        RunAsync(log =>
+        {
+            Assert.Equal(ErrorCode.None, Append(log, 0, 0, Verify(log, 0, 0, hasOwnEpoch: true)));
+            VerificationGuard next = Verify(log, 1, 0, hasOwnEpoch: true);
+            Assert.NotEqual(VerificationGuard.None, next);
+            Assert.Equal(ErrorCode.None, End(log, epoch: 1, version: 2));
+            Assert.Equal(ErrorCode.None, Append(log, 1, 0, next));
+        });
+
+    // KAFKA-19690.
+    [Fact]
+    public Task A_batch_whose_transaction_was_ended_during_its_verification_is_refused_for_its_epoch() =>
+        RunAsync(log =>
+        {
+            VerificationGuard late = Verify(log, 0, 0, hasOwnEpoch: true);
+            Assert.Equal(ErrorCode.None, End(log, epoch: 1, version: 2));
+            Assert.Equal(ErrorCode.InvalidProducerEpoch, Append(log, 0, 0, late));
+        });
+
+    // KAFKA-14904.
     [Fact]
     public Task The_second_batch_is_not_written_before_the_first() =>
         RunAsync(log =>
@@ -48,6 +72,7 @@ public sealed class VerificationTests
             Assert.Equal(ErrorCode.None, Append(log, 0, 1, guard));
         });
 
+    // KAFKA-18202.
     [Fact]
     public Task A_transaction_with_its_own_epoch_begins_with_sequence_0() =>
         RunAsync(log =>
@@ -76,6 +101,7 @@ public sealed class VerificationTests
             Assert.Equal(VerificationGuard.None, none);
         });
 
+    // KAFKA-19999.
     [Fact]
     public Task A_repeated_marker_is_accepted_and_a_late_one_is_refused() =>
         RunAsync(log =>

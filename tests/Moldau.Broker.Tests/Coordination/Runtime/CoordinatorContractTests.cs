@@ -75,6 +75,22 @@ public sealed class CoordinatorContractTests
             );
         });
 
+    // KAFKA-17507.
+    [Fact]
+    public void A_marker_is_acknowledged_when_it_is_committed_and_applied() =>
+        SharedCounterWorld.Run(async world =>
+        {
+            await world.LeadAsync(1);
+            await world.SetAsync("a", 7, new TransactionalWrite(new ProducerId(9), 3, null));
+            world.LogOf("a").Commits = false;
+            Task<ErrorCode> ending = world.EndAsync("a", isCommitted: true);
+            await world.Delay(1_000);
+            Assert.False(ending.IsCompleted);
+            world.LogOf("a").Commit();
+            Assert.Equal(ErrorCode.None, await ending);
+            Assert.Equal(7, await world.GetAsync("a"));
+        });
+
     [Fact]
     public void A_marker_that_cannot_be_appended_changes_nothing() =>
         SharedCounterWorld.Run(async world =>
