@@ -13,10 +13,11 @@ public sealed class CompactedLogTests
 
     private readonly ShardDriver driver = new();
 
+    // KAFKA-19862.
     [Fact]
     public void The_record_with_which_the_former_owner_gave_up_a_partition_may_be_missing()
     {
-        // KAFKA-19862: the record was compacted while the log was read, and the latest one of the member follows.
+        // The record was compacted while the log was read, and the latest one of the member follows.
         Append(new ConsumerGroupMetadataKey { GroupId = "g" }, new ConsumerGroupMetadataValue { Epoch = 12 });
         Member("a");
         Member("b");
@@ -27,10 +28,11 @@ public sealed class CompactedLogTests
         Assert.Equal(("b", "a"), (group.OwnerOf(new TopicIdPartition(Topic, 0)), group.OwnerOf(new TopicIdPartition(Topic, 1))));
     }
 
+    // KAFKA-20254.
     [Fact]
     public void Offsets_may_precede_the_first_record_of_their_group()
     {
-        // KAFKA-20254: the records of the classic group before are gone.
+        // The records of the classic group before are gone.
         new GroupClient(driver, "g").Commit(5);
         Member("a");
         ShardDriver loaded = driver.Reload();

@@ -228,6 +228,7 @@ public sealed class ConsumerGroupTests
         Assert.Empty(a.Owned);
     }
 
+    // KAFKA-19431.
     [Fact]
     public void A_member_loses_topics_that_it_unsubscribes_from_before_the_next_assignment()
     {
@@ -239,6 +240,29 @@ public sealed class ConsumerGroupTests
         a.Beat(isComplete: true);
         Assert.Equal(2, a.Owned.Count);
         Assert.Equal("Assigning", State());
+    }
+
+    // KAFKA-19431, KAFKA-19974.
+    [Fact]
+    public void A_member_that_gives_up_partitions_twice_in_a_row_stays_in_its_epoch()
+    {
+        driver.Cluster.SetTopic("more", 2);
+        a.Topics = ["in", "more"];
+        a.Beat();
+        int epoch = a.Epoch;
+        a.Topics = ["in"];
+        a.Beat(isComplete: true);
+        Assert.Equal((epoch, 4), (a.Epoch, a.Owned.Count));
+
+        // In a later epoch the partitions that it still has may be those of another member.
+        driver.Advance(5_000);
+        b.Beat();
+        a.Beat();
+        Assert.Equal((epoch, 2), (a.Epoch, a.Owned.Count));
+        a.Beat();
+        b.Beat();
+        Assert.True(b.Epoch > epoch);
+        Assert.Equal((b.Epoch, 2), (a.Epoch, b.Owned.Count));
     }
 
     [Fact]

@@ -8,8 +8,8 @@ using Moldau.Protocol.Messages;
 namespace Moldau.Coordinators.Tests.Groups.Consumer;
 
 /// <summary>
-/// Random members of both protocols, lost responses, crashes and changes of topics. No partition has two owners, epochs do not go back, and
-/// every log can be loaded, also after compaction. CsCheck prints the seed of a failure.
+/// Random members of both protocols, lost responses, crashes and changes of topics. No partition has two owners at a time or in one epoch,
+/// epochs do not go back, and every log can be loaded, also after compaction. CsCheck prints the seed of a failure.
 /// </summary>
 public sealed class ConsumerModelTests
 {
@@ -205,6 +205,21 @@ public sealed class ConsumerModelTests
             Assert.Equal(held.Length, held.Distinct().Count());
         }
 
+        /// <summary>No two members have a partition in the same epoch, not even one after the other.</summary>
+        private static void CheckEpochs(ConsumerGroup group, Dictionary<(TopicIdPartition, int), string> owners)
+        {
+            foreach (ConsumerMember member in group.Members().Where(static member => member.Assignment.Epoch > 0))
+            {
+                // A static member may return with another id.
+                string owner = member.InstanceId ?? member.Id;
+                foreach (TopicIdPartition partition in member.Assignment.Held)
+                {
+                    if (!owners.TryAdd((partition, member.Assignment.Epoch), owner))
+                        Assert.Equal(owners[(partition, member.Assignment.Epoch)], owner);
+                }
+            }
+        }
+
         private void Settle()
         {
             // Sessions of members that have been restarted end first.
@@ -253,11 +268,19 @@ public sealed class ConsumerModelTests
             string expected = driver.Durable();
             Assert.Equal(expected, driver.Reload().Durable());
             var shard = new GroupShard(driver.Config, driver.Cluster);
+            var owners = new Dictionary<(TopicIdPartition, int), string>();
             foreach (LogRecord record in driver.Log)
             {
                 shard.Replay(record.Offset, ProducerId.None, ShardDriver.Codec.Decode(record.Key, record.Value)!.Value);
-                if (shard.Directory.Find("g") is ConsumerGroup group)
-                    CheckOwners(group);
+                if (shard.Directory.Find("g") is not ConsumerGroup group)
+                {
+                    // The epochs of a group that was deleted begin again.
+                    owners.Clear();
+                    continue;
+                }
+
+                CheckOwners(group);
+                CheckEpochs(group, owners);
             }
 
             int step = Math.Max(1, driver.Log.Count / 10);

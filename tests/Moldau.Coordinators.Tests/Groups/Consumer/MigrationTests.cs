@@ -113,7 +113,7 @@ public sealed class MigrationTests
         Settle(replacement);
         Assert.Equal([1, 1, 2], Counts(replacement));
 
-        // The last member with the consumer protocol returns with the classic one and another subscription (KAFKA-19546).
+        // The last member with the consumer protocol returns with the classic one.
         two.Leave();
         replacement.Leave(-2);
         two = new ClassicClient(driver, "i1");
@@ -122,6 +122,23 @@ public sealed class MigrationTests
         Assert.Equal("classic", Type());
         Settle();
         Assert.Equal([2, 2], Counts());
+    }
+
+    // KAFKA-19546.
+    [Fact]
+    public void A_static_member_that_returns_as_a_classic_one_with_other_topics_causes_a_rebalance()
+    {
+        driver.Cluster.SetTopic("more", 2);
+        Settle();
+        var last = new ConsumerClient(driver, "last", "i1");
+        last.Beat();
+        Settle(last);
+        last.Leave(-2);
+        var group = new GroupClient(driver, "g");
+        JoinGroupResponse joined = group.Joined(group.Join(instance: "i1", metadata: GroupClient.Subscription("in", "more")));
+        Assert.Equal((ErrorCode.None, "classic"), ((ErrorCode)joined.ErrorCode, Type()));
+        Assert.Equal(ErrorCode.RebalanceInProgress, group.Heartbeat(joined.MemberId, joined.GenerationId, "i1"));
+        Assert.Equal(ErrorCode.RebalanceInProgress, group.Heartbeat(one.MemberId, one.Generation));
     }
 
     [Fact]
@@ -145,6 +162,7 @@ public sealed class MigrationTests
         Assert.Equal((2, 2), (replacement.Owned.Count, two.Owned.Count));
     }
 
+    // KAFKA-20272.
     [Fact]
     public void Classic_members_join_again_only_when_there_is_an_assignment()
     {
@@ -152,8 +170,11 @@ public sealed class MigrationTests
         modern.Beat();
         Settle(modern);
         int generation = one.Generation;
-        new ConsumerClient(driver, "late").Beat();
-        new ConsumerClient(driver, "later").Beat();
+        driver.ComputesAtOnce = false;
+        new ConsumerClient(driver, "late").Send();
+        Assert.Equal("Assigning", ((ConsumerGroup)driver.Shard.Directory.Find("g")!).State);
+        Assert.Equal(ErrorCode.None, new GroupClient(driver, "g").Heartbeat(one.MemberId, generation));
+        driver.Compute();
         Assert.Equal(ErrorCode.RebalanceInProgress, new GroupClient(driver, "g").Heartbeat(one.MemberId, generation));
         Assert.Equal(ErrorCode.IllegalGeneration, new GroupClient(driver, "g").Heartbeat(one.MemberId, generation + 1));
         Assert.Equal(ErrorCode.UnknownMemberId, new GroupClient(driver, "g").Heartbeat("modern", modern.Epoch));
@@ -226,6 +247,7 @@ public sealed class MigrationTests
         Assert.Equal([2, 2], Counts());
     }
 
+    // KAFKA-20640.
     [Fact]
     public void Without_migration_classic_members_cannot_join_a_consumer_group_with_members()
     {

@@ -7,8 +7,8 @@ using Moldau.Protocol;
 namespace Moldau.Coordinators.Tests.Groups.Streams;
 
 /// <summary>
-/// Random members, lost responses, crashes and changes of topics. No task is active twice, no process has a task twice, epochs do not go back,
-/// and every log can be loaded, also after compaction. CsCheck prints the seed of a failure.
+/// Random members, lost responses, crashes and changes of topics. No task is active twice at a time or in one epoch, no process
+/// has a task twice, epochs do not go back, and every log can be loaded, also after compaction. CsCheck prints the seed of a failure.
 /// </summary>
 public sealed class StreamsModelTests
 {
@@ -193,6 +193,21 @@ public sealed class StreamsModelTests
             Assert.Equal(active.Length, active.Distinct().Count());
         }
 
+        /// <summary>No two members run a task in the same epoch, not even one after the other.</summary>
+        private static void CheckEpochs(StreamsGroup group, Dictionary<(TaskId, int), string> owners)
+        {
+            foreach (StreamsMember member in group.Members().Where(static member => member.Tasks.Epoch > 0))
+            {
+                // A static member may return with another id.
+                string owner = member.InstanceId ?? member.Id;
+                foreach (TaskId task in member.Tasks.Held.Where(IsActive).Select(IdOf))
+                {
+                    if (!owners.TryAdd((task, member.Tasks.Epoch), owner))
+                        Assert.Equal(owners[(task, member.Tasks.Epoch)], owner);
+                }
+            }
+        }
+
         private static bool IsActive(TaskInRole task) => task.Role == TaskRole.Active;
 
         private static TaskId IdOf(TaskInRole task) => task.Task;
@@ -232,6 +247,22 @@ public sealed class StreamsModelTests
         {
             string expected = driver.Durable();
             Assert.Equal(expected, driver.Reload().Durable());
+            var shard = new GroupShard(driver.Config, driver.Cluster);
+            var owners = new Dictionary<(TaskId, int), string>();
+            foreach (LogRecord record in driver.Log)
+            {
+                shard.Replay(record.Offset, ProducerId.None, ShardDriver.Codec.Decode(record.Key, record.Value)!.Value);
+                if (shard.Directory.Find("g") is not StreamsGroup group)
+                {
+                    // The epochs of a group that was deleted begin again.
+                    owners.Clear();
+                    continue;
+                }
+
+                CheckHolders(group);
+                CheckEpochs(group, owners);
+            }
+
             int step = Math.Max(1, driver.Log.Count / 10);
             for (int end = 0; end <= driver.Log.Count; end += step)
                 Assert.Equal(expected, driver.Load(Compact(end)).Durable());
