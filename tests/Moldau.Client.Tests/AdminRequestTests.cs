@@ -70,6 +70,63 @@ public sealed class AdminRequestTests
         });
     }
 
+    [Fact]
+    public void A_streams_group_is_described_after_the_other_types_have_not_found_it()
+    {
+        const short NotFound = (short)ErrorCode.GroupIdNotFound;
+        using SimulatedWorld world = new(1);
+        var cluster = new ScriptedCluster(world);
+        cluster.Special = static (_, request) =>
+            request switch
+            {
+                DescribeGroupsRequest => new DescribeGroupsResponse { Groups = [new() { ErrorCode = NotFound }] },
+                ConsumerGroupDescribeRequest => new ConsumerGroupDescribeResponse { Groups = [new() { ErrorCode = NotFound }] },
+                ShareGroupDescribeRequest => new ShareGroupDescribeResponse { Groups = [new() { ErrorCode = NotFound }] },
+                StreamsGroupDescribeRequest => new StreamsGroupDescribeResponse { Groups = [StreamsGroupWithOneThread()] },
+                _ => null,
+            };
+        world.Run(async () =>
+        {
+            await using KafkaClient client = cluster.Client(world);
+            GroupDescription group = await client.Admin.Groups.DescribeAsync("app");
+            Assert.Equal("streams", group.Type);
+            MemberDescription member = Assert.Single(group.Members);
+            Assert.Equal(["in-1", "app-repartition-1"], member.Assignment.Select(static each => $"{each.Topic}-{each.Partition}"));
+            Assert.Equal(["0_1 Active", "0_2 Standby"], member.Tasks.Select(static task => $"{task} {task.Role}"));
+        });
+    }
+
+    private static StreamsGroupDescribeResponse.DescribedGroup StreamsGroupWithOneThread() =>
+        new()
+        {
+            GroupId = "app",
+            GroupState = "Stable",
+            Topology = new()
+            {
+                Subtopologies =
+                [
+                    new()
+                    {
+                        SubtopologyId = "0",
+                        SourceTopics = ["in"],
+                        RepartitionSourceTopics = [new() { Name = "app-repartition" }],
+                    },
+                ],
+            },
+            Members =
+            [
+                new()
+                {
+                    MemberId = "thread",
+                    Assignment = new()
+                    {
+                        ActiveTasks = [new() { SubtopologyId = "0", Partitions = [1] }],
+                        StandbyTasks = [new() { SubtopologyId = "0", Partitions = [2] }],
+                    },
+                },
+            ],
+        };
+
     private static DescribeQuorumResponse QuorumWith(int voter, Uuid directory) =>
         new()
         {
