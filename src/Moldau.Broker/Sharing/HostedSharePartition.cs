@@ -171,6 +171,21 @@ internal sealed class HostedSharePartition(
         Changed();
     }
 
+    /// <summary>Begins to write what has changed, if anything has.</summary>
+    public void Save()
+    {
+        ShareWrite? next;
+        lock (gate)
+        {
+            next = hasEnded ? null : partition?.TakeWrite();
+            if (next is null)
+                return;
+            work.Begin();
+        }
+
+        _ = SaveAllAsync(next);
+    }
+
     /// <summary>Completes when no change has to be written, and no record to be copied to the dead letter queue.</summary>
     public Task SettledAsync() => work.IdleAsync();
 
@@ -235,20 +250,6 @@ internal sealed class HostedSharePartition(
     {
         Save();
         Watchers.Wake();
-    }
-
-    private void Save()
-    {
-        ShareWrite? next;
-        lock (gate)
-        {
-            next = hasEnded ? null : partition?.TakeWrite();
-            if (next is null)
-                return;
-            work.Begin();
-        }
-
-        _ = SaveAllAsync(next);
     }
 
     // One write at a time. The next one has everything that has changed meanwhile.

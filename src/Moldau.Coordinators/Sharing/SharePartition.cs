@@ -98,18 +98,22 @@ public sealed class SharePartition
         var acquisition = new RecordAcquisition(ranges, demand, limits, nowMs);
         // The partition may have moved on since the records were read.
         long next = Math.Max(from, StartOffset);
+        List<DeliveryBatch> passed = [];
         foreach (LogBatch batch in batches)
         {
             if (acquisition.IsOver || next > EndOffset)
                 break;
             if (batch.Last < next)
                 continue;
-            PassOver(next, batch.IsDelivered ? batch.First - 1 : batch.Last);
+            PassOver(next, batch.IsDelivered ? batch.First - 1 : batch.Last, passed);
             if (batch.IsDelivered)
                 acquisition.Add(Math.Max(next, batch.First), batch.Last);
             next = batch.Last + 1;
         }
 
+        // Otherwise the write for the acquired records covers them. Until they are written, they count as lag.
+        if (acquisition.Acquired.Count == 0)
+            changed.AddRange(passed);
         PassCompleted();
         return acquisition.Acquired;
     }
@@ -299,14 +303,14 @@ public sealed class SharePartition
         return freed;
     }
 
-    // Markers, aborted records and offsets without a record. Written with the next acknowledgement.
-    private void PassOver(long first, long last)
+    // Markers, aborted records and offsets without a record.
+    private void PassOver(long first, long last, List<DeliveryBatch> passed)
     {
         if (first > last)
             return;
-        ranges.Change(first, last, static range => range.IsFree ? range.In(DeliveryState.Archived) : range);
+        ranges.Change(first, last, range => range.IsFree ? Save(range.In(DeliveryState.Archived), passed) : range);
         if (last >= EndOffset)
-            ranges.Append(new RecordRange(EndOffset, last, DeliveryState.Archived, 0));
+            ranges.Append(Save(new RecordRange(EndOffset, last, DeliveryState.Archived, 0), passed));
     }
 
     private static RecordRange Save(RecordRange range, List<DeliveryBatch> unsaved)

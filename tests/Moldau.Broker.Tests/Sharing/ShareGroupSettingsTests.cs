@@ -25,6 +25,25 @@ public sealed class ShareGroupSettingsTests
             Assert.Equal(acquired, ShareMember.Acquired(await member.FetchAsync(topic, 5000)));
         });
 
+    [Fact]
+    public void An_aborted_transaction_at_the_end_of_the_log_leaves_no_lag() =>
+        Run([("share.isolation.level", "read_committed")], async (world, client, topic) =>
+        {
+            await AbortAsync(world, client, "a", "b");
+            Assert.Equal((0L, 3L), await PositionAsync(client));
+            ShareMember member = await ShareMember.ConnectAsync(world, "one");
+            Assert.Equal("", ShareMember.Acquired(await member.FetchAsync(topic, 5000)));
+            Assert.Equal((3L, 0L), await PositionAsync(client));
+        });
+
+    private static async Task<(long Start, long Lag)> PositionAsync(RawClient client)
+    {
+        var request = new DescribeShareGroupOffsetsRequest { Groups = [new() { GroupId = "g", Topics = [] }] };
+        request.Groups[0].Topics!.Add(new() { TopicName = "t", Partitions = [0] });
+        var partition = (await client.AskAsync(request, 1)).Groups[0].Topics[0].Partitions[0];
+        return (partition.StartOffset, partition.Lag);
+    }
+
     private static async Task AbortAsync(NodeWorld world, RawClient client, params string[] values)
     {
         var options = new RecordBatchOptions

@@ -299,6 +299,20 @@ public sealed class SharePartitionTests
         Assert.Equal(9, partition.StartOffset);
     }
 
+    [Fact]
+    public void A_marker_that_is_passed_over_during_the_last_write_is_written_too()
+    {
+        var partition = new SharePartition(0, []);
+        Fetch(partition, "a", 3, (0, 2));
+        Acknowledge(partition, "a", 0, 2);
+        Assert.Equal(3, partition.TakeWrite()!.StartOffset);
+        Assert.Empty(partition.Acquire(0, new ShareFetchDemand("a", 100, false, 100), 3, [new LogBatch(3, 3, IsDelivered: false)], Limits));
+        partition.WriteEnded(isSaved: true);
+        ShareWrite? write = partition.TakeWrite();
+        Assert.NotNull(write);
+        Assert.Equal((4L, 0), (write.StartOffset, write.CompleteCount));
+    }
+
     // KAFKA-19859.
     [Fact]
     public void Late_acknowledgements_wait_until_the_end_of_the_record_is_written()

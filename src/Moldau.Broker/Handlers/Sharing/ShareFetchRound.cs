@@ -115,6 +115,9 @@ internal sealed class ShareFetchRound(SharePartitionTable shares, PartitionFinde
             ShareRead read = share.Read(demand, maxBytes, mayBlock: false);
             if (read.NeedsDisk)
                 await threads.RunAsync(share.Log.Log.Directory.Path, () => read = share.Read(demand, maxBytes, mayBlock: true));
+            // The read may have passed over markers and aborted records, which no acknowledgement follows.
+            if (read.Acquired.Count == 0)
+                share.Save();
             return read;
         }
         catch (IOException)
