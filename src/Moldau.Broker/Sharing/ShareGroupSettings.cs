@@ -31,7 +31,11 @@ internal sealed class ShareGroupSettings(DynamicConfig config, MetadataCache met
     }
 
     private ShareSettings Read(MetadataImage image, IReadOnlyDictionary<string, string> own) =>
-        ShareSettings.From(config.LayersOf(image.Configs).Group(own), image.Features.Level(FeatureCatalog.ShareVersion) >= WithDeadLetters);
+        ShareSettings.From(
+            config.LayersOf(image.Configs).Group(own),
+            config.Current.Values,
+            image.Features.Level(FeatureCatalog.ShareVersion) >= WithDeadLetters
+        );
 
     private sealed record Known(ConfigurationsImage Configs, FeaturesImage Features, ShareSettings Default)
     {

@@ -26,16 +26,29 @@ internal sealed record ShareSettings(ShareLimits Limits, bool ReadsCommitted, st
 
     /// <summary>Reads the configuration of a group.</summary>
     /// <param name="group">The values of the group.</param>
+    /// <param name="node">The values of the node, whose bounds may have been narrowed since the group set its own (KIP-1240).</param>
     /// <param name="canHaveDeadLetters">Whether <c>share.version</c> has dead letter queues.</param>
-    public static ShareSettings From(ConfigValues group, bool canHaveDeadLetters)
+    public static ShareSettings From(ConfigValues group, ConfigValues node, bool canHaveDeadLetters)
     {
         string deadLetters = canHaveDeadLetters ? group.Get(GroupConfigKeys.ErrorsDeadletterqueueTopicName) ?? "" : "";
         return new ShareSettings(
             new ShareLimits
             {
-                LockDurationMs = group.Get(GroupConfigKeys.ShareRecordLockDurationMs),
-                DeliveryLimit = group.Get(GroupConfigKeys.ShareDeliveryCountLimit),
-                RecordLocks = group.Get(GroupConfigKeys.SharePartitionMaxRecordLocks),
+                LockDurationMs = Math.Clamp(
+                    group.Get(GroupConfigKeys.ShareRecordLockDurationMs),
+                    node.Get(ShareGroupKeys.GroupShareMinRecordLockDurationMs),
+                    node.Get(ShareGroupKeys.GroupShareMaxRecordLockDurationMs)
+                ),
+                DeliveryLimit = Math.Clamp(
+                    group.Get(GroupConfigKeys.ShareDeliveryCountLimit),
+                    node.Get(ShareGroupKeys.GroupShareMinDeliveryCountLimit),
+                    node.Get(ShareGroupKeys.GroupShareMaxDeliveryCountLimit)
+                ),
+                RecordLocks = Math.Clamp(
+                    group.Get(GroupConfigKeys.SharePartitionMaxRecordLocks),
+                    node.Get(ShareGroupKeys.GroupShareMinPartitionMaxRecordLocks),
+                    node.Get(ShareGroupKeys.GroupShareMaxPartitionMaxRecordLocks)
+                ),
                 CanRenew = group.Get(GroupConfigKeys.ShareRenewAcknowledgeEnable),
                 HasDeadLetters = deadLetters.Length > 0,
             },

@@ -1,5 +1,7 @@
 using System.Text;
+using Moldau.Broker.Sharing;
 using Moldau.Broker.Tests.Node;
+using Moldau.Coordinators.Sharing;
 using Moldau.Coordinators.Sharing.State;
 using Moldau.Protocol;
 using Moldau.Protocol.Batches;
@@ -7,7 +9,7 @@ using Moldau.Protocol.Messages;
 
 namespace Moldau.Broker.Tests.Sharing;
 
-/// <summary>Tests what groups set for themselves: the isolation level, and where they begin.</summary>
+/// <summary>Tests what groups set for themselves: the isolation level, where they begin, and their limits.</summary>
 public sealed class ShareGroupSettingsTests
 {
     // A node stops when its only log directory fails.
@@ -98,6 +100,32 @@ public sealed class ShareGroupSettingsTests
             },
             TwoDirectories
         );
+
+    [Fact]
+    public void Limits_of_a_group_stay_within_bounds_that_are_narrowed_later() =>
+        ShareWorld.Run(
+            async (world, _) =>
+            {
+                await world.ConfigureAsync(
+                    ("share.record.lock.duration.ms", "60000"),
+                    ("share.delivery.count.limit", "2"),
+                    ("share.partition.max.record.locks", "4000")
+                );
+                await world.Scheduler.Delay(TimeSpan.FromSeconds(1));
+                Assert.Equal(new ShareLimits { LockDurationMs = 60_000, DeliveryLimit = 2, RecordLocks = 4000 }, LimitsOf(world));
+                await world.StopNodeAsync();
+                await world.StartNodeAsync([
+                    .. ShareWorld.NodeSettings,
+                    ("group.share.max.record.lock.duration.ms", "40000"),
+                    ("group.share.min.delivery.count.limit", "3"),
+                    ("group.share.max.partition.max.record.locks", "2500"),
+                ]);
+                Assert.Equal(new ShareLimits { LockDurationMs = 40_000, DeliveryLimit = 3, RecordLocks = 2500 }, LimitsOf(world));
+            }
+        );
+
+    private static ShareLimits LimitsOf(NodeWorld world) =>
+        new ShareGroupSettings(world.Node.Context.DynamicConfig, world.Node.Services.Metadata).Of("g").Limits;
 
     // Returns a batch whose records are some hours old.
     private static byte[] Aged(NodeWorld world, params (int Hours, string Value)[] records)
