@@ -37,6 +37,29 @@ public sealed class DeadLetterTests
         );
 
     [Fact]
+    public void A_record_that_reaches_the_delivery_limit_goes_to_the_dead_letter_topic() =>
+        Run(
+            async (world, topic) =>
+            {
+                await world.ConfigureAsync(("share.delivery.count.limit", "2"));
+                await world.ProduceAsync("a");
+                ShareMember member = await ShareMember.ConnectAsync(world, "one");
+                foreach (string acquired in (string[])["0-0 x1", "0-0 x2"])
+                {
+                    Assert.Equal(acquired, ShareMember.Acquired(await member.FetchAsync(topic, 5000)));
+                    Assert.Equal(ErrorCode.None, await member.AcknowledgeAsync(topic, 0, 0, type: 2));
+                }
+
+                DecodedRecord record = Assert.Single(await CopiesAsync(world, 1));
+                Assert.Equal(
+                    ["2", "Offset delivery count exceeded the threshold."],
+                    record.Headers.TakeLast(2).Select(static header => Encoding.UTF8.GetString(header.Value.Memory.Span))
+                );
+                Assert.Equal("", ShareMember.Acquired(await member.FetchAsync(topic, 1000)));
+            }
+        );
+
+    [Fact]
     public void A_record_that_is_too_large_for_the_topic_goes_without_its_value() =>
         Run(
             async (world, topic) =>

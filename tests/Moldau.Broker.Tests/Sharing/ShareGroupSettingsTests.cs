@@ -101,6 +101,34 @@ public sealed class ShareGroupSettingsTests
             TwoDirectories
         );
 
+    // Locks last for a second.
+    [Theory]
+    [InlineData("true", ErrorCode.None, "")]
+    [InlineData("false", ErrorCode.InvalidRecordState, "0-0 x2")]
+    public void A_lock_is_renewed_if_the_group_allows_it(string isAllowed, ErrorCode error, string acquired) =>
+        Run([("share.renew.acknowledge.enable", isAllowed)], async (world, _, topic) =>
+        {
+            await world.ProduceAsync("a");
+            ShareMember one = await ShareMember.ConnectAsync(world, "one"),
+                two = await ShareMember.ConnectAsync(world, "two");
+            Assert.Equal("0-0 x1", ShareMember.Acquired(await one.FetchAsync(topic, 5000)));
+            await world.Scheduler.Delay(TimeSpan.FromMilliseconds(700));
+            Assert.Equal(error, await one.AcknowledgeAsync(topic, 0, 0, type: 4));
+            Assert.Equal(acquired, ShareMember.Acquired(await two.FetchAsync(topic, 600)));
+        });
+
+    [Fact]
+    public void A_group_has_no_more_records_locked_than_it_says() =>
+        Run([("share.partition.max.record.locks", "100")], async (world, _, topic) =>
+        {
+            await world.ProduceAsync([.. Enumerable.Repeat("a", 150)]);
+            ShareMember member = await ShareMember.ConnectAsync(world, "one");
+            Assert.Equal("0-99 x1", ShareMember.Acquired(await member.FetchAsync(topic, 5000, records: 500, isExact: true)));
+            Assert.Equal("", ShareMember.Acquired(await member.FetchAsync(topic)));
+            Assert.Equal(ErrorCode.None, await member.AcknowledgeAsync(topic, 0, 99));
+            Assert.Equal("100-149 x1", ShareMember.Acquired(await member.FetchAsync(topic, 5000)));
+        });
+
     [Fact]
     public void Limits_of_a_group_stay_within_bounds_that_are_narrowed_later() =>
         ShareWorld.Run(
