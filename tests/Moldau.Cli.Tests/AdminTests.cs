@@ -1,5 +1,10 @@
+using System.Net;
 using System.Text.Json;
+using Moldau.Client;
+using Moldau.Client.Connections;
 using Moldau.Processes;
+using Moldau.Protocol.Messages;
+using Moldau.Protocol.Transport;
 
 namespace Moldau.Cli.Tests;
 
@@ -142,6 +147,43 @@ public sealed class AdminTests(MoldauCli cli)
         (await cli.RunAsync("group", "reset", group, "--to", "2")).Succeeded();
         Assert.Equal(["2"], (await cli.RunAsync("consume", topic, "--share-group", group, "--max", "1")).Succeeded().Lines);
         Assert.Equal(2, (await cli.RunAsync("group", "forget", group, "--topic", $"{topic}:0")).ExitCode);
+        (await cli.RunAsync("group", "forget", group, "--topic", topic)).Succeeded();
+        (await cli.RunAsync("group", "delete", group)).Succeeded();
+    }
+
+    [Fact]
+    public async Task A_streams_group_is_listed_described_reset_and_deleted()
+    {
+        CancellationToken token = TestContext.Current.CancellationToken;
+        string topic = MoldauCli.NewName("topic"),
+            group = MoldauCli.NewName("group");
+        (await cli.RunWithInputAsync("0\n1\n", "produce", topic)).Succeeded();
+        await using KafkaClient client = KafkaClient.Create(cli.Bootstrap);
+        // Waits until the coordinator serves.
+        await client.Admin.Groups.DescribeAsync(group, token);
+        await using KafkaConnection member = await KafkaConnection.OpenAsync(
+            new SocketTransport(),
+            client.Scheduler,
+            "127.0.0.1",
+            IPEndPoint.Parse(cli.Bootstrap).Port,
+            ClientOptions.For(cli.Bootstrap),
+            token
+        );
+        await JoinStreamsGroupAsync(member, group, topic, token);
+        Assert.Contains(group, (await cli.RunAsync("group", "list", "--type", "streams")).Succeeded().Output, StringComparison.Ordinal);
+        Assert.Equal("streams", (await cli.JsonAsync("group", "describe", group)).GetProperty("type").GetString());
+        Assert.Contains("0_0", (await cli.RunAsync("group", "members", group)).Succeeded().Output, StringComparison.Ordinal);
+        Assert.Equal(1, (await cli.RunAsync("group", "delete", group)).ExitCode);
+
+        var leaving = new StreamsGroupHeartbeatRequest
+        {
+            GroupId = group,
+            MemberId = "m",
+            MemberEpoch = -1,
+        };
+        Assert.Equal(0, (await member.SendAsync(leaving, cancellation: token)).ErrorCode);
+        (await cli.RunAsync("group", "reset", group, "--topic", topic, "--to", "1")).Succeeded();
+        Assert.Equal((1, 1), await CommittedAsync(group));
         (await cli.RunAsync("group", "forget", group, "--topic", topic)).Succeeded();
         (await cli.RunAsync("group", "delete", group)).Succeeded();
     }
@@ -320,6 +362,35 @@ public sealed class AdminTests(MoldauCli cli)
             levels.Single(static each => each.GetProperty("name").GetString() == "Moldau.Broker").GetProperty("value").GetString()
         );
         (await cli.RunAsync("config", "delete", "broker-logger", "Moldau.Broker", "--name", "1")).Succeeded();
+    }
+
+    // Sends the heartbeats of member m until it has a task.
+    private static async Task JoinStreamsGroupAsync(KafkaConnection member, string group, string topic, CancellationToken token)
+    {
+        var request = new StreamsGroupHeartbeatRequest
+        {
+            GroupId = group,
+            MemberId = "m",
+            RebalanceTimeoutMs = 60_000,
+            ProcessId = "p",
+            Topology = new() { Subtopologies = [new() { SubtopologyId = "0", SourceTopics = [topic] }] },
+            ActiveTasks = [],
+            StandbyTasks = [],
+            WarmupTasks = [],
+        };
+        using var pace = new PeriodicTimer(TimeSpan.FromMilliseconds(100));
+        for (int attempt = 0; attempt < 600; attempt++)
+        {
+            StreamsGroupHeartbeatResponse response = await member.SendAsync(request, cancellation: token);
+            Assert.Equal(0, response.ErrorCode);
+            if (response.ActiveTasks is { Count: > 0 })
+                return;
+            request.MemberEpoch = response.MemberEpoch;
+            request.Topology = response.MemberEpoch == 0 ? request.Topology : null;
+            await pace.WaitForNextTickAsync(token);
+        }
+
+        Assert.Fail("the member got no task");
     }
 
     private async Task<(long Committed, long Lag)> CommittedAsync(string group)
