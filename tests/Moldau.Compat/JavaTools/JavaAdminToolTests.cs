@@ -1,6 +1,8 @@
 using Confluent.Kafka;
+using Moldau.Client.Sharing;
 using Moldau.Compat.Confluent;
 using Moldau.Processes;
+using KafkaClient = Moldau.Client.KafkaClient;
 
 namespace Moldau.Compat.JavaTools;
 
@@ -104,8 +106,59 @@ public sealed class JavaAdminToolTests(NodeFixture node)
         Assert.Matches($@"^{group} {topic} 0 \d 0$", Row(await ToolAsync("share-groups", "--describe", "--group", group), group));
         (await ToolAsync("share-groups", "--reset-offsets", "--to-earliest", "--group", group, "--topic", topic, "--execute")).Succeeded();
         Assert.Equal($"{group} {topic} 0 0 3", Row(await ToolAsync("share-groups", "--describe", "--group", group), group));
+        Finished forgotten = await ToolAsync("share-groups", "--delete-offsets", "--group", group, "--topic", topic);
+        Assert.Equal($"{topic} Successful", Row(forgotten, topic));
         (await ToolAsync("share-groups", "--delete", "--group", group)).Succeeded();
         Assert.DoesNotContain(group, (await ToolAsync("share-groups", "--list")).Succeeded().Lines);
+    }
+
+    [Fact]
+    public async Task Members_of_consumer_and_share_groups_are_described()
+    {
+        CancellationToken token = TestContext.Current.CancellationToken;
+        string topic = await CreatedAsync("java-members"),
+            consumers = topic + "-consumers",
+            workers = topic + "-workers";
+        using IConsumer<byte[], byte[]> consumer = new ConfluentClient(node)
+            .Consumer(consumers, static config => config.GroupProtocol = GroupProtocol.Consumer)
+            .Build();
+        consumer.Subscribe(topic);
+        await using KafkaClient client = KafkaClient.Create(node.Bootstrap);
+        await using var worker = new ShareConsumer(client, new ShareConsumerOptions { GroupId = workers });
+        worker.Subscribe([topic]);
+        // The end of the empty partition is reported once it is assigned.
+        Assert.NotNull(consumer.Consume(ConfluentClient.Patience));
+        for (int poll = 0; poll < 60 && worker.Assignment.Count == 0; poll++)
+            await worker.PollAsync(TimeSpan.FromSeconds(1), token);
+
+        Assert.Matches(@"\(1\) uniform Stable 1$", await DescribeAsync("consumer-groups", consumers, "--state"));
+        Assert.Matches(" rdkafka 1$", await DescribeAsync("consumer-groups", consumers, "--members"));
+        Assert.Matches(@"\(1\) Stable 1$", await DescribeAsync("share-groups", workers, "--state"));
+        Assert.Matches($" 1 {topic}:0$", await DescribeAsync("share-groups", workers, "--members"));
+        consumer.Close();
+
+        async Task<string> DescribeAsync(string tool, string group, string option) =>
+            Row(await ToolAsync(tool, "--describe", "--group", group, option), group);
+    }
+
+    [Fact]
+    public async Task A_transaction_is_aborted_in_one_partition()
+    {
+        string topic = await CreatedAsync("java-abort");
+        string[] ofPartition = ["--topic", topic, "--partition", "0"];
+        using IProducer<byte[]?, byte[]?> producer = new ConfluentClient(node).Producer(config =>
+            (config.TransactionalId, config.TransactionTimeoutMs) = (topic + "-id", 10 * 60_000)
+        );
+        producer.InitTransactions(ConfluentClient.Patience);
+        producer.BeginTransaction();
+        await ConfluentClient.ProduceAsync(producer, topic, ["a"]);
+
+        // It does not hang, because its coordinator knows it.
+        Finished hanging = await ToolAsync("transactions", ["find-hanging", .. ofPartition, "--max-transaction-timeout", "0"]);
+        Assert.DoesNotContain(topic, hanging.Succeeded().Output);
+        (await ToolAsync("transactions", ["abort", .. ofPartition, "--start-offset", "0"])).Succeeded();
+        // The last column is the first offset of the open transaction.
+        Assert.Matches(@"\sNone\s*$", (await ToolAsync("transactions", ["describe-producers", .. ofPartition])).Succeeded().Lines[^1]);
     }
 
     [Fact]
