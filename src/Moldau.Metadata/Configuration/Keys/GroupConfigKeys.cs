@@ -69,7 +69,10 @@ public static class GroupConfigKeys
     public static readonly ConfigKey<bool> ShareAssignorOffloadEnable = Section.Bool(
         "share.assignor.offload.enable",
         true,
-        Medium(UpdateMode.ClusterWide, "Whether a share group's assignment is computed outside the coordinator's loop.")
+        Medium(
+                UpdateMode.ClusterWide,
+                "Whether a share group's assignment is computed outside the coordinator's loop. In Moldau it never is."
+            )
             .Internal()
             .From("group.share.assignor.offload.enable")
             .NoEffect()

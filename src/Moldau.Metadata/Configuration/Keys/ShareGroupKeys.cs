@@ -69,7 +69,7 @@ public static class ShareGroupKeys
         "group.share.dlq.manager.class.name",
         "org.apache.kafka.server.share.dlq.DefaultShareGroupDLQManager",
         null,
-        Medium(ReadOnly, "Java class that writes to dead letter queues.").Internal().NoEffect()
+        Medium(ReadOnly, "Java class that writes to dead letter queues. Moldau has a writer of its own.").Internal().NoEffect()
     );
 
     public static readonly ConfigKey<int> GroupShareHeartbeatIntervalMs = Section.Int(
@@ -186,7 +186,9 @@ public static class ShareGroupKeys
         "group.share.persister.class.name",
         "org.apache.kafka.server.share.persister.DefaultStatePersister",
         null,
-        Medium(ReadOnly, "Java class that keeps the state of share partitions.").Internal().NoEffect()
+        Medium(ReadOnly, "Java class that keeps the state of share partitions. Moldau always uses `__share_group_state`.")
+            .Internal()
+            .NoEffect()
     );
 
     public static readonly ConfigKey<int> ShareCoordinatorAppendLingerMs = Section.Int(
@@ -274,7 +276,7 @@ public static class ShareGroupKeys
         "share.coordinator.threads",
         1,
         ConfigRule.AtLeast(1),
-        Medium(ReadOnly, "Threads of the share coordinator.").NoEffect()
+        Medium(ReadOnly, "Threads of the share coordinator. Moldau uses the shared thread pool.").NoEffect()
     );
 
     public static readonly ConfigKey<int> ShareCoordinatorWriteTimeoutMs = Section.Int(

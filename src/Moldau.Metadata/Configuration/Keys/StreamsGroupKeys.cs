@@ -137,7 +137,9 @@ public static class StreamsGroupKeys
         "group.streams.max.warmup.replicas",
         20,
         ConfigRule.AtLeast(0),
-        Medium(ReadOnly, "Largest value that a group may set for `streams.num.warmup.replicas`.").Internal().NoEffect()
+        Medium(ReadOnly, "Largest value that a group may set for `streams.num.warmup.replicas`. No warm-up tasks are assigned.")
+            .Internal()
+            .NoEffect()
     );
 
     public static readonly ConfigKey<IReadOnlyList<string>?> GroupStreamsRackAwareAssignmentTags = Section.List(
@@ -164,6 +166,6 @@ public static class StreamsGroupKeys
     public static readonly ConfigKey<string?> GroupStreamsTopologyDescriptionPluginClass = Section.Class(
         "group.streams.topology.description.plugin.class",
         null,
-        Medium(ReadOnly, "Java class that stores descriptions of topologies.").NoEffect()
+        Medium(ReadOnly, "Java class that stores descriptions of topologies. Moldau runs no Java classes, and stores none.").NoEffect()
     );
 }
