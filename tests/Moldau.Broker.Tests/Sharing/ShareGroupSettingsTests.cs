@@ -140,7 +140,15 @@ public sealed class ShareGroupSettingsTests
                     ("share.partition.max.record.locks", "4000")
                 );
                 await world.Scheduler.Delay(TimeSpan.FromSeconds(1));
-                Assert.Equal(new ShareLimits { LockDurationMs = 60_000, DeliveryLimit = 2, RecordLocks = 4000 }, LimitsOf(world));
+                Assert.Equal(
+                    new ShareLimits
+                    {
+                        LockDurationMs = 60_000,
+                        DeliveryLimit = 2,
+                        RecordLocks = 4000,
+                    },
+                    LimitsOf(world)
+                );
                 await world.StopNodeAsync();
                 await world.StartNodeAsync([
                     .. ShareWorld.NodeSettings,
@@ -148,7 +156,15 @@ public sealed class ShareGroupSettingsTests
                     ("group.share.min.delivery.count.limit", "3"),
                     ("group.share.max.partition.max.record.locks", "2500"),
                 ]);
-                Assert.Equal(new ShareLimits { LockDurationMs = 40_000, DeliveryLimit = 3, RecordLocks = 2500 }, LimitsOf(world));
+                Assert.Equal(
+                    new ShareLimits
+                    {
+                        LockDurationMs = 40_000,
+                        DeliveryLimit = 3,
+                        RecordLocks = 2500,
+                    },
+                    LimitsOf(world)
+                );
             }
         );
 
