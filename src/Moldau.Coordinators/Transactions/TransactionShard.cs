@@ -29,7 +29,7 @@ public sealed class TransactionShard : ICoordinatorShard
         initialization = new ProducerInitialization(config, table, ending, producerIds, context);
         partitions = new TransactionPartitions(table, context);
         markers = new MarkerDelivery(table, context);
-        timeouts = new TransactionTimeouts(config, table, ending);
+        timeouts = new TransactionTimeouts(config, table, ending, context);
         listing = new TransactionListing(table, markers);
     }
 

@@ -318,6 +318,27 @@ public sealed class TransactionShardTests
     }
 
     [Theory]
+    [InlineData(SharedEpoch, true)]
+    [InlineData(OwnEpochs, true)]
+    [InlineData(OwnEpochs, false)]
+    public void A_transaction_that_began_in_the_future_of_its_coordinator_has_its_timeout_from_now(short version, bool isAbandoned)
+    {
+        var driver = new TransactionDriver(version);
+        InitProducerIdResponse producer = driver.Init("a", timeoutMs: 20_000);
+        driver.Add("a", producer, First);
+        driver.Advance(-900_000);
+        driver.Reload();
+        driver.Advance(25_000);
+        Assert.Equal("Ongoing", driver.StateOf("a"));
+        if (!isAbandoned)
+            Assert.Equal(0, driver.End("a", producer.ProducerId, producer.ProducerEpoch, committed: true).ErrorCode);
+        // The next coordinator does not begin to count again.
+        driver.Reload();
+        driver.Advance(15_000);
+        Assert.Equal(isAbandoned ? "CompleteAbort" : "CompleteCommit", driver.StateOf("a"));
+    }
+
+    [Theory]
     [InlineData(SharedEpoch)]
     [InlineData(OwnEpochs)]
     public void A_transaction_that_takes_too_long_is_aborted_and_its_producer_fenced(short version)
