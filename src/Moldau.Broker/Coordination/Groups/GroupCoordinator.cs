@@ -8,26 +8,32 @@ using Moldau.Protocol.Transport;
 namespace Moldau.Broker.Coordination.Groups;
 
 /// <summary>Represents the group coordinator of a node. Thread-safe.</summary>
-/// <param name="options">The configuration.</param>
-/// <param name="scheduler">Runs the loops of the shards.</param>
-/// <param name="purgatory">Wakes the loops for their timers.</param>
-/// <param name="logger">The node's logger.</param>
-/// <param name="questions">Answers the questions of shards: those of share groups to the share coordinators.</param>
-internal sealed class GroupCoordinator(
-    GroupCoordinatorOptions options,
-    IScheduler scheduler,
-    Purgatory purgatory,
-    ILogger logger,
-    IShardQuestions? questions = null
-)
+internal sealed class GroupCoordinator
 {
-    public GroupConfig Config => options.Groups;
+    private readonly IScheduler scheduler;
 
-    /// <summary>Gets the runtime, which routes the operations of a group to its shard.</summary>
-    public CoordinatorRuntime<GroupShard> Shards { get; } =
-        new(
+    /// <summary>Initializes a coordinator without shards.</summary>
+    /// <param name="options">The configuration.</param>
+    /// <param name="scheduler">Runs the loops of the shards.</param>
+    /// <param name="purgatory">Wakes the loops for their timers.</param>
+    /// <param name="logger">The node's logger.</param>
+    /// <param name="questions">Answers the questions of shards: those of share groups to the share coordinators.</param>
+    public GroupCoordinator(
+        GroupCoordinatorOptions options,
+        IScheduler scheduler,
+        Purgatory purgatory,
+        ILogger logger,
+        IShardQuestions? questions = null
+    )
+    {
+        this.scheduler = scheduler;
+        Config = options.Groups;
+        Shards = new(
             new CoordinatorServices<GroupShard>(
-                options.Runtime,
+                options.Runtime with
+                {
+                    OnAppended = Counters.Count,
+                },
                 context => new GroupShard(options.Groups, context),
                 questions ?? NoQuestions.Instance,
                 scheduler,
@@ -35,6 +41,14 @@ internal sealed class GroupCoordinator(
                 logger
             )
         );
+    }
+
+    public GroupConfig Config { get; }
+
+    public GroupCounters Counters { get; } = new();
+
+    /// <summary>Gets the runtime, which routes the operations of a group to its shard.</summary>
+    public CoordinatorRuntime<GroupShard> Shards { get; }
 
     /// <summary>Returns the id of a new member of a consumer group that has not chosen one.</summary>
     public string NewMemberId()

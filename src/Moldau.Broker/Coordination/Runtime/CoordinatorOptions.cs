@@ -1,4 +1,5 @@
 using Moldau.Broker.Controllers;
+using Moldau.Coordinators.Runtime;
 using Moldau.Protocol.Compression;
 using Moldau.Protocol.Messages;
 
@@ -33,4 +34,7 @@ internal sealed record CoordinatorOptions
 
     /// <summary>Gets the size of the largest buffer that a shard keeps after a write, in bytes. May change while the node runs.</summary>
     public Func<int> CachedBufferBytes { get; init; } = static () => CoordinatorCachedBufferBytes;
+
+    /// <summary>Gets what is called with each record that a shard has appended, by the loops of all shards.</summary>
+    public Action<CoordinatorRecord> OnAppended { get; init; } = static _ => { };
 }

@@ -129,7 +129,10 @@ internal sealed class ShardWriter(
         // Compressed records may still be too large.
         if (batch.Length > log.BatchBytesMax)
             return ErrorCode.MessageTooLarge;
-        return Apply(batch, inBatch.Count, transaction?.Guard);
+        ErrorCode error = Apply(batch, inBatch.Count, transaction?.Guard);
+        if (error == ErrorCode.None)
+            inBatch.ForEach(options.OnAppended);
+        return error;
     }
 
     private ErrorCode WriteMarker(long nowMs, in TransactionEnd end)

@@ -1,12 +1,13 @@
 using Moldau.Broker.Coordination;
+using Moldau.Broker.Coordination.Groups;
 using Moldau.Broker.Coordination.Runtime;
 using Moldau.Broker.Metrics;
 
 namespace Moldau.Broker.Node.Monitoring;
 
 /// <summary>
-/// Measures the shards of the coordinators and the verification of transactions, under the names of Kafka's coordinator runtime and
-/// AddPartitionsToTxnManager.
+/// Measures the shards of the coordinators, the commits and rebalances of groups, and the verification of transactions, under the names of
+/// Kafka's coordinators and AddPartitionsToTxnManager.
 /// </summary>
 internal sealed class CoordinatorMetrics(NodeCoordinators coordinators)
 {
@@ -18,6 +19,19 @@ internal sealed class CoordinatorMetrics(NodeCoordinators coordinators)
             OfShards("group", coordinators.Groups.Shards),
             OfShards("transaction", coordinators.Transactions.Shards),
             OfShards("share", coordinators.Sharing.Shards),
+            OfGroups("offset-commit", "{offset}", "Offsets that groups have committed.", static counters => counters.Offsets),
+            OfGroups("group-completed-rebalance", "{rebalance}", "Assignments that classic groups have stored.", static counters =>
+                counters.ClassicAssignments
+            ),
+            OfGroups("consumer-group-rebalance", "{rebalance}", "Epochs that consumer groups have begun.", static counters =>
+                counters.ConsumerEpochs
+            ),
+            OfGroups("share-group-rebalance", "{rebalance}", "Epochs that share groups have begun.", static counters =>
+                counters.ShareEpochs
+            ),
+            OfGroups("streams-group-rebalance", "{rebalance}", "Epochs that streams groups have begun.", static counters =>
+                counters.StreamsEpochs
+            ),
             MetricFamily.Single(
                 $"{Verification}FailureRate",
                 MetricKind.Counter,
@@ -33,6 +47,11 @@ internal sealed class CoordinatorMetrics(NodeCoordinators coordinators)
                 sink => sink.Add(coordinators.Verifier.Durations.Read(), RecentDurations.PerMillisecond)
             ),
         ];
+
+    private MetricFamily OfGroups(string name, string unit, string help, Func<GroupCounters, long> value) =>
+        MetricFamily.Single($"kafka.server.group-coordinator-metrics.{name}-count", MetricKind.Counter, unit, help, () =>
+            value(coordinators.Groups.Counters)
+        );
 
     private static MetricFamily OfShards(string coordinator, ICoordinatorRuntime runtime) =>
         new(
