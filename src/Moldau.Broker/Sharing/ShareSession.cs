@@ -5,7 +5,7 @@ namespace Moldau.Broker.Sharing;
 /// <summary>Represents the partitions that a member of a share group fetches, so that its requests contain only changes (KIP-932).</summary>
 internal sealed class ShareSession(string groupId, string memberId)
 {
-    private readonly List<(Uuid TopicId, int Partition)> partitions = [];
+    private readonly HashSet<(Uuid TopicId, int Partition)> partitions = [];
 
     public string GroupId => groupId;
 
@@ -24,11 +24,7 @@ internal sealed class ShareSession(string groupId, string memberId)
         return [.. partitions.Skip(first), .. partitions.Take(first)];
     }
 
-    public void Add(Uuid topicId, int partition)
-    {
-        if (!partitions.Contains((topicId, partition)))
-            partitions.Add((topicId, partition));
-    }
+    public void Add(Uuid topicId, int partition) => partitions.Add((topicId, partition));
 
     public void Remove(Uuid topicId, int partition) => partitions.Remove((topicId, partition));
 }
