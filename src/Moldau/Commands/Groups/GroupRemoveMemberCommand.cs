@@ -41,6 +41,13 @@ internal static class GroupRemoveMemberCommand
         GroupDescription group = await DescribedGroup.FindAsync(session, session.Parsed.GetValue(Name)!);
         if (DescribedGroup.IsMissing(group))
             return DescribedGroup.ReportMissing(group.Id);
+        if (group.Type is "share" or "streams")
+        {
+            throw new UsageException(
+                $"members of the {group.Type} group '{group.Id}' cannot be removed: stop their programs, or wait until their sessions end"
+            );
+        }
+
         var report = new ResultReport(session.Json, DryRun.Verb(session, "removed", "remove"));
         List<MemberDescription> found = wanted.Length == 0 ? [.. group.Members] : [];
         foreach (string id in wanted.Distinct(StringComparer.Ordinal))
