@@ -34,6 +34,14 @@ public sealed class ConsumerGroupTests
         }
 
         Assert.All(members, static member => Assert.Equal(10, member.Owned.Count));
+
+        // Another group of the shard is served while the next assignment is computed.
+        var other = new ConsumerClient(large, "o", groupId: "other");
+        other.Beat();
+        large.ComputesAtOnce = false;
+        ReplyToken waiting = new ConsumerClient(large, "late").Send();
+        Assert.Equal(ErrorCode.None, other.Beat());
+        Assert.False(large.IsAnswered(waiting));
     }
 
     [Fact]
