@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Net;
 using Moldau.Client;
+using Moldau.Client.Admin;
 using Moldau.Client.Connections;
 using Moldau.Load.Compare.Brokers;
 using Moldau.Load.Compare.Wire;
@@ -14,10 +15,12 @@ namespace Moldau.Load.Compare.Cells;
 /// Measures how long a large consumer group of KIP-848 takes to settle. The members send heartbeats without pauses, so that the coordinator is
 /// the limit and not the heartbeat interval.
 /// </summary>
-internal sealed class RebalanceCell()
+/// <param name="assignsAtOnce">Whether the group does without the second that both brokers wait between two assignments (KIP-1263).</param>
+internal sealed class RebalanceCell(bool assignsAtOnce)
     : ServedCell(
-        "rebalance",
-        "1,000 members of the consumer protocol and 1,000 partitions, heartbeats without pauses, until each member has its partition",
+        assignsAtOnce ? "rebalance-at-once" : "rebalance",
+        "1,000 members of the consumer protocol and 1,000 partitions, heartbeats without pauses, until each member has its partition"
+            + (assignsAtOnce ? "; no pause between assignments" : ""),
         FlushTier.PageCache,
         [new("s until all have joined and settled", Bar.AtMost(0.5)), new("s until settled after half of them left", Bar.AtMost(0.5))]
     )
@@ -31,7 +34,16 @@ internal sealed class RebalanceCell()
     public override async Task<double[]> MeasureAsync(BrokerUnderTest broker, CellScale scale)
     {
         await using TestTopic topic = await TestTopic.CreateAsync(broker, Name, Members);
-        await using var scheduler = KafkaClient.Create(broker.Bootstrap);
+        await using var client = KafkaClient.Create(broker.Bootstrap);
+        string group = $"{Name}-{topic.Id}";
+        if (assignsAtOnce)
+        {
+            await client.Admin.Configs.AlterAsync(
+                new ConfigResource(ConfigResourceType.Group, group),
+                [new ConfigChange("consumer.assignment.interval.ms", ConfigOperation.Set, "0")]
+            );
+        }
+
         List<KafkaConnection> connections = [];
         try
         {
@@ -41,16 +53,13 @@ internal sealed class RebalanceCell()
                 connections.Add(
                     await KafkaConnection.OpenAsync(
                         new SocketTransport(),
-                        scheduler.Scheduler,
+                        client.Scheduler,
                         coordinator.Address.ToString(),
                         coordinator.Port,
                         options
                     )
                 );
-            Member[] members =
-            [
-                .. Enumerable.Range(0, Members).Select(i => new Member(connections[i % Connections], topic, $"{Name}-{topic.Id}")),
-            ];
+            Member[] members = [.. Enumerable.Range(0, Members).Select(i => new Member(connections[i % Connections], topic, group))];
             await members[0].JoinAsync();
             TimeSpan joined = await SettleAsync(members, topic.Partitions);
             Member[] rest = members[..(Members / 2)];
