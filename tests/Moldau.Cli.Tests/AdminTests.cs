@@ -174,7 +174,7 @@ public sealed class AdminTests(MoldauCli cli)
         Assert.Equal("streams", (await cli.JsonAsync("group", "describe", group)).GetProperty("type").GetString());
         Assert.Contains("0_0", (await cli.RunAsync("group", "members", group)).Succeeded().Output, StringComparison.Ordinal);
         Assert.Equal(1, (await cli.RunAsync("group", "delete", group)).ExitCode);
-        Assert.Contains("cannot be removed", (await cli.RunAsync("group", "remove-member", group, "m")).Error, StringComparison.Ordinal);
+        Assert.Contains("cannot be removed", (await cli.RunAsync("group", "remove-member", group, "m")).Errors, StringComparison.Ordinal);
 
         var leaving = new StreamsGroupHeartbeatRequest
         {
