@@ -88,7 +88,8 @@ internal sealed class HostedSharePartition(
             }
         }
 
-        Watchers.Wake();
+        // The start may be later than in the state, from which the lag is computed.
+        Changed();
         CopyDeadLetters(dead);
     }
 

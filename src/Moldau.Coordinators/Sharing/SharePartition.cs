@@ -21,6 +21,10 @@ public sealed class SharePartition
     // What has changed without an acknowledgement stays so if the write fails, and is written again.
     private List<DeliveryBatch> changed = [],
         writing = [];
+
+    // The start also moves without a change of records: when records are deleted, and over those of a write that seemed to have failed.
+    private long savedStart,
+        writingStart;
     private long lastWrite;
     private bool isWriting;
 
@@ -30,6 +34,7 @@ public sealed class SharePartition
     public SharePartition(long startOffset, IEnumerable<DeliveryBatch> batches)
     {
         ranges = new RecordRangeMap(startOffset);
+        savedStart = startOffset;
         foreach (DeliveryBatch batch in DeliveryBatch.Combine(batches, [], startOffset))
         {
             // Nothing was written of records that were locked. There may also be none.
@@ -177,7 +182,7 @@ public sealed class SharePartition
     /// <summary>Returns what has to be written now; null if there is nothing, or a write has not ended yet.</summary>
     public ShareWrite? TakeWrite()
     {
-        if (isWriting || changed.Count + acknowledged.Count == 0)
+        if (isWriting || (changed.Count + acknowledged.Count == 0 && StartOffset <= savedStart))
             return null;
         isWriting = true;
         lastWrite++;
@@ -194,7 +199,7 @@ public sealed class SharePartition
         }
 
         var write = new ShareWrite(lastWrite, start, (int)complete, DeliveryBatch.Combine(changed, acknowledged, start));
-        (writing, changed, acknowledged) = (changed, [], []);
+        (writing, writingStart, changed, acknowledged) = (changed, start, [], []);
         return write;
     }
 
@@ -204,7 +209,9 @@ public sealed class SharePartition
     {
         Invariant.That(isWriting);
         isWriting = false;
-        if (!isSaved)
+        if (isSaved)
+            savedStart = writingStart;
+        else
             changed.InsertRange(0, writing);
         writing = [];
         long saved = lastWrite;

@@ -77,6 +77,25 @@ public sealed class SharePartitionTests
         Assert.Null(partition.TakeWrite());
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_start_that_moves_without_an_acknowledgement_is_written(bool areDeleted)
+    {
+        // The former leader took the write of record 4 for failed, and so wrote 4 as the start with record 5.
+        var partition = new SharePartition(4, areDeleted ? [] : [new DeliveryBatch(4, 5, DeliveryState.Acknowledged, 1)]);
+        if (areDeleted)
+            partition.LogStartMoved(6);
+        foreach (bool isSaved in (bool[])[false, true])
+        {
+            ShareWrite write = partition.TakeWrite()!;
+            Assert.Equal((6L, 0, 0), (write.StartOffset, write.CompleteCount, write.Batches.Count));
+            partition.WriteEnded(isSaved);
+        }
+
+        Assert.Null(partition.TakeWrite());
+    }
+
     [Fact]
     public void A_state_may_reach_to_the_last_offset_that_there_is()
     {

@@ -115,7 +115,7 @@ internal sealed class ShareFetchRound(SharePartitionTable shares, PartitionFinde
             ShareRead read = share.Read(demand, maxBytes, mayBlock: false);
             if (read.NeedsDisk)
                 await threads.RunAsync(share.Log.Log.Directory.Path, () => read = share.Read(demand, maxBytes, mayBlock: true));
-            // The read may have passed over markers and aborted records, which no acknowledgement follows.
+            // The read may have passed over markers, aborted and deleted records, which no acknowledgement follows.
             if (read.Acquired.Count == 0)
                 share.Save();
             return read;
