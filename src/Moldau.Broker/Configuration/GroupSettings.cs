@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Moldau.Broker.Publishing;
 using Moldau.Metadata;
 using Moldau.Metadata.Configuration;
@@ -13,22 +14,22 @@ internal sealed class GroupSettings(DynamicConfig config, MetadataCache metadata
 {
     private static readonly Dictionary<string, string> Nothing = [];
 
-    // The values of groups without own configuration, which most groups are. Each heartbeat needs them.
-    private volatile Defaults? defaults;
+    // Each heartbeat needs the values of its group several times.
+    private volatile Known? known;
 
     /// <summary>Returns the current values of a group.</summary>
     public ConfigValues Of(string group)
     {
         ConfigurationsImage image = metadata.Image.Configs;
-        ConfigLayers layers = config.LayersOf(image);
+        Known? current = known;
+        if (current is null || !ReferenceEquals(current.Image, image))
+            known = current = new Known(image, config.LayersOf(image).Group(Nothing));
         IReadOnlyDictionary<string, string> own = image.Of(ConfigResource.Group(group));
-        if (own.Count > 0)
-            return layers.Group(own);
-        Defaults? known = defaults;
-        if (known?.Layers != layers)
-            defaults = known = new Defaults(layers, layers.Group(Nothing));
-        return known.Values;
+        return own.Count == 0 ? current.Default : current.Groups.GetOrAdd(group, _ => config.LayersOf(image).Group(own));
     }
 
-    private sealed record Defaults(ConfigLayers Layers, ConfigValues Values);
+    private sealed record Known(ConfigurationsImage Image, ConfigValues Default)
+    {
+        public ConcurrentDictionary<string, ConfigValues> Groups { get; } = new(StringComparer.Ordinal);
+    }
 }
