@@ -80,6 +80,37 @@ public sealed class StaticMemberTests
         Assert.Equal([2], group.Synced(group.Sync(response.MemberId, 1, instance: "two")).Assignment);
     }
 
+    [Theory]
+    [InlineData(new[] { 0 }, false, true)]
+    [InlineData(new[] { 0 }, true, true)]
+    [InlineData(new int[0], false, true)]
+    [InlineData(new[] { 0, 1, 2 }, false, false)]
+    public void A_member_that_restarts_while_it_has_to_give_up_partitions_causes_a_rebalance(int[] assigned, bool isLoaded, bool rebalances)
+    {
+        byte[] owned = Bytes(
+            new ConsumerProtocolSubscription { Topics = ["in"], OwnedPartitions = [new() { Topic = "in", Partitions = [0, 1] }] }
+        );
+        byte[] assignment = Bytes(
+            new ConsumerProtocolAssignment { AssignedPartitions = [new() { Topic = "in", Partitions = [.. assigned] }] }
+        );
+        ReplyToken one = group.Join(instance: "one");
+        ReplyToken two = group.Join(instance: "two", metadata: owned);
+        driver.Advance(6_000);
+        string leader = group.Joined(one).MemberId;
+        group.Sync(leader, 1, [(group.Joined(two).MemberId, assignment)], "one");
+
+        GroupClient current = isLoaded ? new GroupClient(driver.Reload(), "g") : group;
+        current.Join(instance: "two");
+        Assert.Equal(rebalances ? ErrorCode.RebalanceInProgress : ErrorCode.None, current.Heartbeat(leader, 1, "one"));
+
+        static byte[] Bytes(IMessage message)
+        {
+            using var writer = new WireWriter();
+            RecordFraming.WriteVersioned(writer, message, 3);
+            return writer.ToArray();
+        }
+    }
+
     [Fact]
     public void From_version_9_a_leader_that_restarts_skips_the_assignment()
     {

@@ -4,8 +4,7 @@ using System.Text;
 namespace Moldau.Coordinators.Groups.Classic;
 
 /// <summary>
-/// Reads the topics that consumers subscribe to, so that the offsets of these topics do not expire and cannot be deleted. The coordinator
-/// reads nothing else of the consumer protocol.
+/// Reads the topics that consumers subscribe to, so that the offsets of these topics do not expire and cannot be deleted.
 /// </summary>
 internal static class ConsumerSubscription
 {

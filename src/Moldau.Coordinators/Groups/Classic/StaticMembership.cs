@@ -1,3 +1,4 @@
+using Moldau.Coordinators.Groups.Consumer;
 using Moldau.Coordinators.Runtime;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
@@ -6,8 +7,7 @@ namespace Moldau.Coordinators.Groups.Classic;
 
 /// <summary>
 /// Handles the JoinGroup of a static member that has restarted (KIP-345): the member gets a new id, and its former id is fenced. A stable
-/// group whose protocol does not change needs no
-/// rebalance for this.
+/// group whose protocol does not change needs no rebalance for this.
 /// </summary>
 internal sealed class StaticMembership(ClassicGroupRegistry groups, Rebalance rebalance)
 {
@@ -30,7 +30,7 @@ internal sealed class StaticMembership(ClassicGroupRegistry groups, Rebalance re
 
         switch (group.State)
         {
-            case ClassicGroupState.Stable when group.SelectProtocol() == group.ProtocolName:
+            case ClassicGroupState.Stable when group.SelectProtocol() == group.ProtocolName && !OwesRebalance(group, former):
                 result.Append(
                     GroupRecords.GroupMetadata(group, group.Members.ToDictionary(each => each.MemberId, each => each.Assignment))
                 );
@@ -64,6 +64,13 @@ internal sealed class StaticMembership(ClassicGroupRegistry groups, Rebalance re
                 break;
         }
     }
+
+    /// <summary>
+    /// Returns whether a member was to give up partitions and join again, so that others get them. After its restart it knows nothing of that,
+    /// and nobody would read them.
+    /// </summary>
+    private static bool OwesRebalance(ClassicGroup group, ClassicMember former) =>
+        group.UsesConsumerProtocol && EmbeddedProtocol.TakesPartitions(former.Assignment, former.Metadata(group.ProtocolName!));
 
     /// <summary>Answers the member after its new id has been written.</summary>
     private void Replaced(ClassicGroup group, ClassicMember member, string? formerLeader, short version, CoordinatorResult result)

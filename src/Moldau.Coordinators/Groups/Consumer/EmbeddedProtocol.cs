@@ -21,6 +21,22 @@ internal static class EmbeddedProtocol
         return bytes.Length > 0 && VersionOf(bytes, assignment) is not null && assignment.UserData is { Length: > 0 };
     }
 
+    /// <summary>Returns whether an assignment lacks partitions that the member said it has (KIP-429); false if the bytes are not readable.</summary>
+    public static bool TakesPartitions(byte[] bytes, byte[] subscription)
+    {
+        var assignment = new ConsumerProtocolAssignment();
+        if (ReadSubscription(subscription) is not { } member || (bytes.Length > 0 && VersionOf(bytes, assignment) is null))
+            return false;
+        HashSet<(string, int)> kept =
+        [
+            .. assignment.AssignedPartitions.SelectMany(
+                static topic => topic.Partitions,
+                static (topic, partition) => (topic.Topic, partition)
+            ),
+        ];
+        return member.OwnedPartitions.Any(topic => topic.Partitions.Any(partition => !kept.Contains((topic.Topic, partition))));
+    }
+
     /// <summary>Returns the partitions of an assignment whose topics exist; null if the bytes are no assignment.</summary>
     public static IReadOnlyList<TopicIdPartition>? ReadAssignment(byte[] bytes, IClusterView cluster)
     {
