@@ -65,7 +65,10 @@ internal sealed class MembershipWatch(string group, bool isExclusive, TimeProvid
         members.Remove(beat.Client);
         if (beat.Epoch < 0)
             return null;
-        return members[beat.Client] = new Member(beat.MemberId, beat.InstanceId ?? beat.MemberId, latestEpoch);
+        return members[beat.Client] = new Member(beat.MemberId, beat.InstanceId ?? beat.MemberId, latestEpoch)
+        {
+            IsClassic = beat.IsRejoin,
+        };
     }
 
     public void Answered(Beat beat, object? asked, BeatAnswer answer)
@@ -148,7 +151,8 @@ internal sealed class MembershipWatch(string group, bool isExclusive, TimeProvid
     {
         latestEpoch = 0;
         ownership = new OwnershipLedger(group);
-        foreach (Member member in members.Values.Where(static member => !member.HasJoined))
+        // A consumer group admits a classic member of the former group under its old id.
+        foreach (Member member in members.Values.Where(static member => !member.HasJoined || member.IsClassic))
             member.Epoch = 0;
     }
 
@@ -169,6 +173,8 @@ internal sealed class MembershipWatch(string group, bool isExclusive, TimeProvid
         public string Owner => owner;
 
         public int Epoch { get; set; } = epoch;
+
+        public bool IsClassic { get; init; }
 
         public bool HasJoined { get; set; }
 
