@@ -23,6 +23,7 @@ public sealed class GroupsTests
     [InlineData(10322)] // an acceptance after the last lock had expired was confirmed before the end of the record was written
     [InlineData(18196)] // a start offset that the next leader had passed at its load was not written
     [InlineData(21094)] // a static member restarted between the rounds of a cooperative rebalance
+    [InlineData(46426)] // a classic member of a consumer group whose JoinGroup was committed late had no session timeout
     public void Seeds_with_known_faults_pass(ulong seed) => GroupsScenario.Play(seed);
 
     [Fact]

@@ -156,11 +156,16 @@ internal sealed class ClassicProtocolAdapter(
         bool isChanged = !topics.SetEquals(metadata.SubscribedTopicNames);
         rebalance.BeginEpochIfChanged(draft, group, isChanged || assignor != rebalance.AssignorOf(group));
         if (member is not null && migration.DowngradeIfClassic(draft, group, memberId) is { } generation)
+        {
             draft.Result.AnswerWhenCommitted(join.Token, Joined(generation, memberId, join), error =>
                 JoinGroupReplies.Refused(memberId, error)
             );
-        else
-            rebalance.Continue(draft, group, ToMemberRequest(join, memberId, subscription, isChanged));
+            return ErrorCode.None;
+        }
+
+        // The member is in the group from now on, also if its request is refused because the commit is late.
+        KeepAlive(group, group.Find(memberId)!, draft.Result);
+        rebalance.Continue(draft, group, ToMemberRequest(join, memberId, subscription, isChanged));
         return ErrorCode.None;
     }
 

@@ -38,6 +38,24 @@ public sealed class MigrationTests
     }
 
     [Fact]
+    public void A_classic_member_whose_join_is_committed_late_has_a_session_timeout()
+    {
+        modern.Beat();
+        driver.Advance(5_000);
+        (driver.CommitsAtOnce, driver.ComputesAtOnce) = (false, false);
+        var classic = new GroupClient(driver, "g");
+        ReplyToken join = classic.Join(version: 3, sessionMs: 10_000);
+        driver.FailCommits(ErrorCode.RequestTimedOut);
+        Assert.NotEqual(0, classic.Joined(join).ErrorCode);
+        (driver.CommitsAtOnce, driver.ComputesAtOnce) = (true, true);
+        driver.Compute();
+        var group = (ConsumerGroup)driver.Shard.Directory.Find("g")!;
+        Assert.Equal(2, group.MemberCount);
+        driver.Advance(10_001);
+        Assert.Equal(1, group.MemberCount);
+    }
+
+    [Fact]
     public void A_group_that_becomes_classic_does_not_use_an_epoch_again()
     {
         Settle();
