@@ -23,8 +23,8 @@ internal sealed class ShareLedger(string group, int deliveryLimit)
     /// <param name="offset">The offset.</param>
     /// <param name="member">The member.</param>
     /// <param name="count">The number of deliveries, as the node counts them.</param>
-    /// <param name="asked">When the member has asked for records.</param>
-    public void Deliver(Partition partition, long offset, string member, int count, long asked)
+    /// <param name="asked">When the member has asked for records; null if it has asked a former leader.</param>
+    public void Deliver(Partition partition, long offset, string member, int count, long? asked)
     {
         SharedOffset known = Of(partition, offset);
         if (count < 1 || count > deliveryLimit)

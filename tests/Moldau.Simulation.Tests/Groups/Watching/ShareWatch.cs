@@ -9,8 +9,8 @@ namespace Moldau.Simulation.Tests.Groups.Watching;
 /// <param name="ledger">The records.</param>
 /// <param name="topic">The topic of the group.</param>
 /// <param name="leads">
-/// Returns whether a machine leads a partition. A former leader that is cut off delivers records that its successor has ended, as in Kafka; it
-/// cannot save what members say of them.
+/// Returns whether a machine leads a partition. A former leader that is cut off delivers records that its successor has ended, as in Kafka. Its
+/// deliveries count towards the limit, because it can save them until its successor has read the state.
 /// </param>
 internal sealed class ShareWatch(ShareLedger ledger, string topic, Func<string, int, bool> leads)
 {
@@ -58,12 +58,13 @@ internal sealed class ShareWatch(ShareLedger ledger, string topic, Func<string, 
         var partitions = response.Responses.SelectMany(static each => each.Partitions).ToList();
         bool promises = End(asked, Refused(partitions.Select(static each => (each.PartitionIndex, each.AcknowledgeErrorCode))));
         string member = ((ShareFetchRequest)exchange.Request).MemberId!;
-        foreach (ShareFetchResponse.PartitionData partition in partitions.Where(each => leads(exchange.Node, each.PartitionIndex)))
+        foreach (ShareFetchResponse.PartitionData partition in partitions)
         {
+            long? moment = leads(exchange.Node, partition.PartitionIndex) ? asked.Moment : null;
             foreach (var range in partition.AcquiredRecords)
             {
                 for (long offset = range.FirstOffset; offset <= range.LastOffset; offset++)
-                    ledger.Deliver(new Partition(topic, partition.PartitionIndex), offset, member, range.DeliveryCount, asked.Moment);
+                    ledger.Deliver(new Partition(topic, partition.PartitionIndex), offset, member, range.DeliveryCount, moment);
             }
         }
 
