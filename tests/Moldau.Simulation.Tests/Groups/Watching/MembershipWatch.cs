@@ -65,10 +65,7 @@ internal sealed class MembershipWatch(string group, bool isExclusive, TimeProvid
         members.Remove(beat.Client);
         if (beat.Epoch < 0)
             return null;
-        return members[beat.Client] = new Member(beat.MemberId, beat.InstanceId ?? beat.MemberId, latestEpoch)
-        {
-            IsClassic = beat.IsRejoin,
-        };
+        return members[beat.Client] = new Member(beat.MemberId, beat.InstanceId ?? beat.MemberId, latestEpoch);
     }
 
     public void Answered(Beat beat, object? asked, BeatAnswer answer)
@@ -89,6 +86,9 @@ internal sealed class MembershipWatch(string group, bool isExclusive, TimeProvid
         // In a group that goes on, a new member begins an epoch.
         if (answer.Epoch <= member.Epoch && !member.HasJoined && MayBeFirst())
             BeginAnew();
+        // A consumer group admits a classic member of the former group under its old id.
+        if (beat.IsRejoin && member.MayBeOfFormerGroup)
+            (member.Epoch, member.MayBeOfFormerGroup) = (Math.Min(member.Epoch, answer.Epoch), false);
         if (answer.Epoch < member.Epoch)
             throw new BrokenPromiseException(
                 string.Create(
@@ -151,9 +151,12 @@ internal sealed class MembershipWatch(string group, bool isExclusive, TimeProvid
     {
         latestEpoch = 0;
         ownership = new OwnershipLedger(group);
-        // A consumer group admits a classic member of the former group under its old id.
-        foreach (Member member in members.Values.Where(static member => !member.HasJoined || member.IsClassic))
-            member.Epoch = 0;
+        foreach (Member member in members.Values)
+        {
+            member.MayBeOfFormerGroup = member.HasJoined;
+            if (!member.HasJoined)
+                member.Epoch = 0;
+        }
     }
 
     private static SortedSet<string> Sorted(IEnumerable<string> items) => new(items, StringComparer.Ordinal);
@@ -174,7 +177,7 @@ internal sealed class MembershipWatch(string group, bool isExclusive, TimeProvid
 
         public int Epoch { get; set; } = epoch;
 
-        public bool IsClassic { get; init; }
+        public bool MayBeOfFormerGroup { get; set; }
 
         public bool HasJoined { get; set; }
 
