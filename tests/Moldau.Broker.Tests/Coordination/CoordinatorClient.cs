@@ -6,10 +6,10 @@ using Moldau.Protocol.Messages;
 namespace Moldau.Broker.Tests.Coordination;
 
 /// <summary>
-/// Sends requests to the coordinator of a group in a cluster. Looks for the coordinator again and repeats the request after each error, as
-/// clients do.
+/// Sends requests to the coordinator of a group or a transactional id in a cluster. Looks for the coordinator again and repeats the request
+/// after each error, as clients do.
 /// </summary>
-internal sealed class CoordinatorClient(ClusterWorld cluster, string groupId) : IMemberClient
+internal sealed class CoordinatorClient(ClusterWorld cluster, string key, sbyte keyType = 0) : IMemberClient
 {
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
 
@@ -53,7 +53,7 @@ internal sealed class CoordinatorClient(ClusterWorld cluster, string groupId) : 
         {
             if (await TryConnectAsync(id) is not { } client)
                 continue;
-            FindCoordinatorResponse? found = await TryAskAsync(client, new FindCoordinatorRequest { Key = groupId }, 3);
+            FindCoordinatorResponse? found = await TryAskAsync(client, new FindCoordinatorRequest { Key = key, KeyType = keyType }, 3);
             await client.CloseAsync();
             if (found is not { ErrorCode: 0 })
                 continue;
