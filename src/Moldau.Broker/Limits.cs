@@ -27,6 +27,11 @@ internal static class Limits
     /// </summary>
     public const int RequestsInFlight = 128;
 
+    /// <summary>
+    /// Maximum number of partitions in a fetch session or a share session. Each request can add some, also ones that do not exist.
+    /// </summary>
+    public const int SessionPartitions = 100_000;
+
     /// <summary>Maximum number of responses in one send.</summary>
     public const int ResponsesPerSend = 64;
 

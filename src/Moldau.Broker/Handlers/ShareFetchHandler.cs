@@ -58,6 +58,12 @@ internal sealed class ShareFetchHandler(
             error = new ApiError(refusal, ShareErrors.OfSession(refusal, request.MemberId!, request.ShareSessionEpoch));
         }
 
+        if (!error.IsFailure && session!.Count > Limits.SessionPartitions)
+        {
+            sessions.End(session);
+            error = new ApiError(ErrorCode.ShareSessionLimitReached, ShareErrors.OfLargeSession(request.MemberId!));
+        }
+
         // The client would try again at once.
         if (error.Code == ErrorCode.ShareSessionLimitReached)
             await stops.WaitAsync(purgatory, WaitOf(request), context.Cancellation);

@@ -14,6 +14,9 @@ internal sealed class ShareSession(string groupId, string memberId)
     /// <summary>Gets or sets the epoch that the next request must have.</summary>
     public int Epoch { get; set; } = 1;
 
+    /// <summary>Gets the number of partitions.</summary>
+    public int Count => partitions.Count;
+
     /// <summary>Gets or sets what ends the session when its connection is closed.</summary>
     public CancellationTokenRegistration WhenClosed { get; set; }
 

@@ -8,7 +8,7 @@ namespace Moldau.Broker.Tests.Node;
 /// <summary>Sends single requests or bytes over a connection and reads the responses frame by frame.</summary>
 internal sealed class RawClient(IConnection connection, IScheduler scheduler)
 {
-    private readonly byte[] received = new byte[4 * 1024 * 1024];
+    private byte[] received = new byte[4 * 1024 * 1024];
     private int start,
         end,
         nextCorrelation;
@@ -77,6 +77,8 @@ internal sealed class RawClient(IConnection connection, IScheduler scheduler)
 
                 if (pause > TimeSpan.Zero)
                     await scheduler.Delay(pause);
+                if (end == received.Length)
+                    Array.Resize(ref received, 2 * end);
                 int count = await connection.ReceiveAsync(received.AsMemory(end), default);
                 if (count == 0)
                     return null;

@@ -191,6 +191,25 @@ public sealed class ShareFetchTests
         );
 
     [Fact]
+    public void A_session_that_grows_beyond_the_limit_ends_and_frees_its_records() =>
+        ShareWorld.Run(
+            async (world, topic) =>
+            {
+                await world.ProduceAsync("a");
+                ShareMember one = await ShareMember.ConnectAsync(world, "one"),
+                    two = await ShareMember.ConnectAsync(world, "two");
+                Assert.Equal("0-0 x1", ShareMember.Acquired(await one.FetchAsync(topic, 5000)));
+                Assert.Equal(0, (await one.FetchAsync(topic, partitions: Limits.SessionPartitions)).ErrorCode);
+
+                ShareFetchResponse refused = await one.FetchAsync(new Uuid(1, 2));
+                Assert.Equal(ErrorCode.ShareSessionLimitReached, (ErrorCode)refused.ErrorCode);
+                Assert.Contains("more than 100000 partitions", refused.ErrorMessage, StringComparison.Ordinal);
+                Assert.Equal("0-0 x2", ShareMember.Acquired(await two.FetchAsync(topic, 500)));
+                Assert.Equal(ErrorCode.ShareSessionNotFound, (ErrorCode)(await one.FetchAsync(topic)).ErrorCode);
+            }
+        );
+
+    [Fact]
     public void A_lock_expires_in_time_when_the_clock_is_set_back() =>
         ShareWorld.Run(
             async (world, topic) =>

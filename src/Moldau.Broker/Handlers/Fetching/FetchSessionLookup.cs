@@ -35,6 +35,13 @@ internal sealed class FetchSessionLookup(FetchSessionCache cache)
         }
 
         Update(session, request);
+        if (session.Count > Limits.SessionPartitions)
+        {
+            // Clients go on with full fetches.
+            cache.Remove(session.Id);
+            return ErrorCode.FetchSessionIdNotFound;
+        }
+
         if (session.Count > 0)
         {
             plan.Begin(session, isIncremental: true);
@@ -71,8 +78,8 @@ internal sealed class FetchSessionLookup(FetchSessionCache cache)
         int size = 0;
         foreach (FetchRequest.FetchTopic topic in request.Topics)
             size += topic.Partitions.Count;
-        FetchSession? session =
-            request.SessionEpoch == FetchEpochs.Initial && size > 0 ? cache.TryCreate(byId, ReplicaId(request) >= 0, size) : null;
+        bool getsSession = request.SessionEpoch == FetchEpochs.Initial && size is > 0 and <= Limits.SessionPartitions;
+        FetchSession? session = getsSession ? cache.TryCreate(byId, ReplicaId(request) >= 0, size) : null;
         if (session is null)
         {
             plan.Begin();

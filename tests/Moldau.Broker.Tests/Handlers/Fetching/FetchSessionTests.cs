@@ -165,6 +165,39 @@ public sealed class FetchSessionTests
             ("max.incremental.fetch.session.cache.slots", "8")
         );
 
+    [Theory]
+    [InlineData(Limits.SessionPartitions, ErrorCode.None)]
+    [InlineData(Limits.SessionPartitions + 1, ErrorCode.FetchSessionIdNotFound)]
+    public void A_fetch_session_ends_when_it_grows_beyond_the_limit(int partitions, ErrorCode expected) =>
+        Run(
+            async (_, client) =>
+            {
+                FetchResponse first = await client.AskAsync(Begin(), 11);
+                Assert.Equal(expected, (ErrorCode)(await client.AskAsync(With(partitions, Next(first, 1)), 11)).ErrorCode);
+                Assert.Equal(expected, (ErrorCode)(await client.AskAsync(Next(first, 2), 11)).ErrorCode);
+            }
+        );
+
+    [Fact]
+    public void A_fetch_of_more_partitions_than_a_session_holds_is_answered_without_one() =>
+        Run(
+            async (_, client) =>
+            {
+                FetchResponse response = await client.AskAsync(With(Limits.SessionPartitions + 1, new() { SessionEpoch = 0 }), 11);
+                Assert.Equal((ErrorCode.None, 0), ((ErrorCode)response.ErrorCode, response.SessionId));
+                Assert.Equal(Limits.SessionPartitions + 1, Partitions(response).Count());
+            }
+        );
+
+    private static FetchRequest With(int partitions, FetchRequest request)
+    {
+        FetchRequest.FetchTopic topic = request.Topics.Add();
+        topic.Topic = "t";
+        for (int i = 0; i < partitions; i++)
+            topic.Partitions.Add().Partition = i;
+        return request;
+    }
+
     private static void Run(Func<NodeWorld, RawClient, Task> scenario) =>
         NodeWorld.Run(async world =>
         {
