@@ -1,6 +1,5 @@
 using Moldau.Broker.Tests.Node;
 using Moldau.Protocol;
-using Moldau.Protocol.Batches;
 using Moldau.Protocol.Messages;
 using Moldau.Protocol.Transport;
 
@@ -39,25 +38,19 @@ public sealed class TransactionClusterTests
                 Assert.Equal(ErrorCode.None, (ErrorCode)(await client.AskAsync(topics, 7)).Topics[0].ErrorCode);
                 await scheduler.Delay(TimeSpan.FromSeconds(1));
 
+                // The leader cannot reach the coordinator, so that the verification does not end.
                 cluster.World.Network.Block(cluster.Machines[leader - 1], cluster.Machines[transactions.Node - 1]);
-                var options = new RecordBatchOptions
-                {
-                    ProducerId = new ProducerId(producer.ProducerId),
-                    ProducerEpoch = producer.ProducerEpoch,
-                    BaseSequence = 0,
-                    IsTransactional = true,
-                };
-                ProduceRequest records = Batches.Produce(
+                ProduceRequest records = Batches.ProduceInTransaction(
                     "t",
-                    0,
-                    Batches.Of(options, scheduler.Time.GetUtcNow().ToUnixTimeMilliseconds(), "a")
+                    "tx",
+                    producer,
+                    scheduler.Time.GetUtcNow().ToUnixTimeMilliseconds()
                 );
-                records.TransactionalId = "tx";
                 Task<ProduceResponse> waiting = client.AskAsync(records, 12);
                 await scheduler.Delay(TimeSpan.FromSeconds(1));
                 Assert.False(waiting.IsCompleted);
 
-                // Connections that do not drain are closed after 5 seconds, without an answer.
+                // If the request went on waiting, the node would close its connection after 5 seconds, without an answer.
                 long before = scheduler.Time.GetTimestamp();
                 await cluster.StopAsync(leader);
                 Assert.InRange(scheduler.Time.GetElapsedTime(before), TimeSpan.Zero, TimeSpan.FromSeconds(4));

@@ -2,7 +2,6 @@ using Moldau.Broker.Tests.Coordination;
 using Moldau.Broker.Tests.Node;
 using Moldau.Broker.Tests.Sharing;
 using Moldau.Protocol;
-using Moldau.Protocol.Batches;
 using Moldau.Protocol.Messages;
 
 namespace Moldau.Broker.Tests.Metrics;
@@ -114,15 +113,7 @@ public sealed class CoordinatorMetricsTests
 
     private static async Task<ErrorCode> ProduceAsync(NodeWorld world, RawClient client, InitProducerIdResponse producer, short version)
     {
-        var options = new RecordBatchOptions
-        {
-            ProducerId = new ProducerId(producer.ProducerId),
-            ProducerEpoch = producer.ProducerEpoch,
-            BaseSequence = 0,
-            IsTransactional = true,
-        };
-        ProduceRequest request = Batches.Produce("t", 0, Batches.Of(options, world.Now(), "a"));
-        request.TransactionalId = "tx";
+        ProduceRequest request = Batches.ProduceInTransaction("t", "tx", producer, world.Now());
         return (ErrorCode)(await client.AskAsync(request, version)).Responses[0].PartitionResponses[0].ErrorCode;
     }
 }

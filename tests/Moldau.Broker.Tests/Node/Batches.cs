@@ -26,6 +26,21 @@ internal static class Batches
         return request;
     }
 
+    /// <summary>Returns a request with a producer's first record for partition 0 of a topic, in a transaction.</summary>
+    public static ProduceRequest ProduceInTransaction(string topic, string transactionalId, InitProducerIdResponse producer, long timestamp)
+    {
+        var options = new RecordBatchOptions
+        {
+            ProducerId = new ProducerId(producer.ProducerId),
+            ProducerEpoch = producer.ProducerEpoch,
+            BaseSequence = 0,
+            IsTransactional = true,
+        };
+        ProduceRequest request = Produce(topic, 0, Of(options, timestamp, "a"));
+        request.TransactionalId = transactionalId;
+        return request;
+    }
+
     public static void Add(ProduceRequest request, string topic, int partition, byte[]? records)
     {
         ProduceRequest.TopicProduceData data = request.TopicData.Add();
