@@ -3,7 +3,10 @@ using Moldau.Processes;
 
 namespace Moldau.Cli.Tests;
 
-/// <summary>Runs the built <c>moldau</c> executable, and a node that all tests share.</summary>
+/// <summary>
+/// Runs the built <c>moldau</c> executable, and a node that all tests share. Classes run in parallel: one that changes more than its own
+/// topics and groups gets another node with <see cref="IClassFixture{TFixture}"/>.
+/// </summary>
 public sealed class MoldauCli : IAsyncLifetime
 {
     /// <summary>Fails the test of a command that hangs.</summary>

@@ -4,9 +4,10 @@ namespace Moldau.Compat.JavaTools;
 
 /// <summary>
 /// Apache Kafka's own tools for the quorum, features, leaders, assignments, and configurations that are neither a topic's nor a broker's.
+/// They have a node of their own, because other tests need the features that are lowered here.
 /// </summary>
 [Trait("category", "long")]
-public sealed class JavaClusterToolTests(NodeFixture node)
+public sealed class JavaClusterToolTests(NodeFixture node) : IClassFixture<NodeFixture>
 {
     private readonly KafkaPeer _peer = Client.RequirePeer();
 

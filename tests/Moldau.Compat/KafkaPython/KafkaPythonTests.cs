@@ -4,7 +4,8 @@ using Moldau.Processes;
 namespace Moldau.Compat.KafkaPython;
 
 /// <summary>kafka-python 2.0, as Debian ships it: it picks the oldest request versions that a node still serves.</summary>
-public sealed class KafkaPythonTests(NodeFixture node)
+/// <remarks>Has a node of its own, because its AlterConfigs replaces the whole configuration of the broker.</remarks>
+public sealed class KafkaPythonTests(NodeFixture node) : IClassFixture<NodeFixture>
 {
     private const int InvalidConfig = 40;
     private const int DynamicBrokerConfig = 2;
