@@ -21,6 +21,7 @@ internal sealed record ClusterStatus(
 )
 {
     private const int TopicsPerRequest = 500;
+    private static readonly TimeSpan SecondLookPause = TimeSpan.FromSeconds(1);
 
     /// <summary>Reads the state of the cluster. Parts that do not answer become problems.</summary>
     /// <exception cref="KafkaException">No broker answers.</exception>
@@ -44,6 +45,7 @@ internal sealed record ClusterStatus(
         {
             Refusals = refusals,
         };
+        view = await ConfirmMissingLogsAsync(session, view);
         Dictionary<string, int> minIsr = await ReadMinIsrAsync(session, view);
         IReadOnlyDictionary<int, long> lags = await FollowerLags.ReadAsync(session, view);
         view = view with { Moving = ((await moving).Found ?? []).ToDictionary(static move => move.Partition) };
@@ -52,6 +54,30 @@ internal sealed record ClusterStatus(
         if ((await quorum).Error is { } error)
             problems.Insert(0, $"the metadata quorum has no leader, or does not answer: {error}");
         return new ClusterStatus(view, (await quorum).Found, partitions, lags, problems);
+    }
+
+    /// <summary>
+    /// Reads topics and logs again if a leader lacks a log, because it does so for a moment whenever a topic is created, deleted or moved.
+    /// Topics that were created meanwhile are omitted.
+    /// </summary>
+    internal static async Task<ClusterView> ConfirmMissingLogsAsync(IClusterAccess session, ClusterView view)
+    {
+        if (!PartitionStatus.LacksLogs(view))
+            return view;
+        await Task.Delay(SecondLookPause, session.Time, session.Cancellation);
+        IReadOnlyList<TopicMetadata> topics = await session.Admin.Topics.ListAsync(session.Cancellation);
+        ClusterDescription answered = view.Cluster with
+        {
+            Brokers = [.. view.Cluster.Brokers.Where(broker => view.Directories.ContainsKey(broker.Id))],
+        };
+        return view with
+        {
+            Topics =
+            [
+                .. topics.IntersectBy(view.Topics.Select(static topic => (topic.Name, topic.Id)), static topic => (topic.Name, topic.Id)),
+            ],
+            Directories = await ClusterView.ReadDirectoriesAsync(session, answered),
+        };
     }
 
     private static async Task<(T? Found, string? Error)> AttemptAsync<T>(Task<T> request)

@@ -42,6 +42,16 @@ internal sealed record PartitionStatus(TopicPartition Partition, PartitionMetada
         ];
     }
 
+    /// <summary>Returns whether a leader lacks the log of a partition.</summary>
+    public static bool LacksLogs(ClusterView view)
+    {
+        Dictionary<int, HashSet<TopicPartition>> served = Served(view);
+        return view.Partitions.Any(partition => LacksLog(served, partition.Id, partition.State));
+    }
+
+    private static bool LacksLog(Dictionary<int, HashSet<TopicPartition>> served, TopicPartition id, PartitionMetadata state) =>
+        served.TryGetValue(state.LeaderId, out HashSet<TopicPartition>? logs) && !logs.Contains(id);
+
     // The logs of the brokers that have described all their directories.
     private static Dictionary<int, HashSet<TopicPartition>> Served(ClusterView view) =>
         view
@@ -62,7 +72,7 @@ internal sealed record PartitionStatus(TopicPartition Partition, PartitionMetada
         int minIsr
     )
     {
-        if (state.LeaderId < 0 || (served.TryGetValue(state.LeaderId, out HashSet<TopicPartition>? logs) && !logs.Contains(id)))
+        if (state.LeaderId < 0 || LacksLog(served, id, state))
             return PartitionHealth.Offline;
         // As in Kafka, a replica that is still being copied is not missing, and the minimum is at most the replication factor.
         int assigned =
