@@ -144,6 +144,24 @@ public sealed class TopicAdmin
     /// <summary>Returns all topics, ordered by name, for callers that need the partitions of only a few.</summary>
     internal Task<ListedTopic[]> ListNamesAsync(CancellationToken cancellation) => MetadataAsync(null, cancellation);
 
+    /// <summary>Returns topics as one broker knows them.</summary>
+    internal async Task<IReadOnlyList<TopicMetadata>> DescribeAtAsync(
+        int broker,
+        IReadOnlyCollection<string> topics,
+        CancellationToken cancellation
+    )
+    {
+        MetadataResponse response = await requests.BrokerAsync(
+            "metadata",
+            broker,
+            ApiKey.Metadata,
+            _ => DescribeRequest(topics),
+            static response => (ErrorCode)response.ErrorCode,
+            cancellation
+        );
+        return [.. response.Topics.Select(static topic => new ListedTopic(topic).Describe())];
+    }
+
     private async Task<ItemResult> AddAsync(
         string topic,
         int total,
@@ -185,19 +203,21 @@ public sealed class TopicAdmin
         MetadataResponse response = await requests.AnyAsync(
             "metadata",
             ApiKey.Metadata,
-            _ =>
-            {
-                var request = new MetadataRequest { AllowAutoTopicCreation = false, Topics = topics is null ? null : new() };
-                foreach (string topic in topics ?? [])
-                    request.Topics!.Add().Name = topic;
-                return request;
-            },
+            _ => DescribeRequest(topics),
             static response => (ErrorCode)response.ErrorCode,
             cancellation
         );
         ListedTopic[] found = [.. response.Topics.Select(static topic => new ListedTopic(topic))];
         Array.Sort(found, static (left, right) => string.CompareOrdinal(left.Name, right.Name));
         return found;
+    }
+
+    private static MetadataRequest DescribeRequest(IReadOnlyCollection<string>? topics)
+    {
+        var request = new MetadataRequest { AllowAutoTopicCreation = false, Topics = topics is null ? null : new() };
+        foreach (string topic in topics ?? [])
+            request.Topics!.Add().Name = topic;
+        return request;
     }
 
     private CreateTopicsRequest CreateRequest(IReadOnlyCollection<NewTopic> topics, bool validateOnly)

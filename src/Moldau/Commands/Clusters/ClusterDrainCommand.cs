@@ -12,9 +12,6 @@ namespace Moldau.Commands.Clusters;
 /// <summary><c>moldau cluster drain</c>.</summary>
 internal static class ClusterDrainCommand
 {
-    // Brokers learn of an election a moment after the controller has answered.
-    private const int LeaderChecks = 50;
-    private static readonly TimeSpan LeaderCheckPause = TimeSpan.FromMilliseconds(100);
     private static readonly Argument<int> Node = new("ID") { Description = "The node id of the broker." };
     private static readonly Option<bool> LeadersOnly = new("--leaders-only")
     {
@@ -148,22 +145,16 @@ internal static class ClusterDrainCommand
         BalancePlan plan = BalancePlanner.DrainLeaders(view.ToPlan(node), view.PartitionsToPlan());
         return await PlanExecution.RunAsync(session, view, plan, isLeadersOnly: true, async () =>
         {
-            List<(TopicPartition Id, PartitionMetadata State)> led = [];
-            for (int check = 0; check < LeaderChecks; check++)
-            {
-                led = await LedByAsync(session, node);
-                // With a single replica there is no other leader.
-                if (led.TrueForAll(static partition => partition.State.Replicas.Count == 1))
-                    break;
-                if (check == 0)
-                    await PlanExecution.ElectAsync(
-                        session,
-                        [.. led.Where(static partition => partition.State.Replicas.Count > 1).Select(static partition => partition.Id)]
-                    );
-                await Task.Delay(LeaderCheckPause, session.Time, session.Cancellation);
-            }
-
-            return Report(session, node, led);
+            // With a single replica there is no other leader.
+            TopicPartition[] led =
+            [
+                .. (await LedByAsync(session, node))
+                    .Where(static partition => partition.State.Replicas.Count > 1)
+                    .Select(static partition => partition.Id),
+            ];
+            await PlanExecution.ElectAsync(session, led);
+            await BrokerAgreement.WaitAsync(session, view.Directories.Keys, led, (_, state) => state.LeaderId != node);
+            return Report(session, node, await LedByAsync(session, node));
         });
     }
 

@@ -75,6 +75,10 @@ internal static class PlanExecution
 
         foreach (PartitionResult refused in run.Refused)
             Terminal.Error($"{refused.Partition}: {refused.Error.KafkaName()}{(refused.Message is null ? "" : $" ({refused.Message})")}");
+        Dictionary<TopicPartition, IReadOnlyList<int>> targets = TargetsOf(view, plan, isLeadersOnly, run.Refused);
+        await BrokerAgreement.WaitAsync(session, view.Directories.Keys, targets.Keys, (id, state) =>
+            state.Replicas.SequenceEqual(targets[id])
+        );
         int finished = await finish();
         return Complete(session, plan, run.Refused.Count == 0, run.Refused.Count == 0 ? finished : ExitCode.Failure);
     }
@@ -96,6 +100,31 @@ internal static class PlanExecution
             if (result.Error is not (ErrorCode.None or ErrorCode.ElectionNotNeeded or ErrorCode.UnknownTopicOrPartition))
                 Terminal.Warning($"{result.Partition}: {result.Error.KafkaName()}");
         }
+    }
+
+    // The replicas of the partitions whose moves have ended. A run for leaders does not wait for the moves in progress.
+    private static Dictionary<TopicPartition, IReadOnlyList<int>> TargetsOf(
+        ClusterView view,
+        BalancePlan plan,
+        bool isLeadersOnly,
+        List<PartitionResult> refused
+    )
+    {
+        Dictionary<TopicPartition, IReadOnlyList<int>> targets = plan.Moves.ToDictionary(
+            static move => move.Partition,
+            static move => move.To
+        );
+        foreach (PartitionReassignment move in view.Moving.Values)
+        {
+            if (isLeadersOnly)
+                targets.Remove(move.Partition);
+            else
+                targets.TryAdd(move.Partition, OngoingReassignments.Remaining(move.Replicas, move));
+        }
+
+        foreach (PartitionResult result in refused)
+            targets.Remove(result.Partition);
+        return targets;
     }
 
     private static int Complete(Session session, BalancePlan plan, bool isComplete, int code)

@@ -19,18 +19,21 @@ internal sealed class ReplicationThrottle(Session session)
     private const string AllReplicas = "*";
     private const int TopicsPerRequest = 500;
 
+    // The keys that this command has set. After short moves, brokers may not show them yet.
+    private readonly Dictionary<ConfigResource, string[]> written = [];
+
     /// <summary>Sets the rate of each broker, and the replicas that it applies to.</summary>
     public async Task SetAsync(long bytesPerSecond, IReadOnlyCollection<PartitionReassignment> moves)
     {
         foreach (BrokerEndpoint broker in (await session.Admin.Cluster.DescribeAsync(session.Cancellation)).Brokers)
-            await AlterAsync(Resource(broker), [Set(LeaderRate, $"{bytesPerSecond}"), Set(FollowerRate, $"{bytesPerSecond}")]);
+            await WriteAsync(Resource(broker), [Set(LeaderRate, $"{bytesPerSecond}"), Set(FollowerRate, $"{bytesPerSecond}")]);
         foreach (
             IGrouping<string, PartitionReassignment> topic in moves.GroupBy(static move => move.Partition.Topic, StringComparer.Ordinal)
         )
         {
             string leaders = List(topic, static move => move.Replicas.Except(move.Adding)),
                 followers = List(topic, static move => move.Adding);
-            await AlterAsync(
+            await WriteAsync(
                 new ConfigResource(ConfigResourceType.Topic, topic.Key),
                 [Set(LeaderReplicas, leaders), Set(FollowerReplicas, followers)]
             );
@@ -62,7 +65,7 @@ internal sealed class ReplicationThrottle(Session session)
     {
         string[] topics = [.. (await session.Admin.Topics.ListAsync(session.Cancellation)).Select(static topic => topic.Name)];
         foreach ((ConfigResource resource, ConfigEntry[] limits) in (await TopicLimitsAsync(topics)).Concat(await BrokerLimitsAsync()))
-            await DeleteAsync(resource, limits);
+            await DeleteAsync(resource, limits.Select(static limit => limit.Name).Union(written.GetValueOrDefault(resource, [])));
     }
 
     private async Task<IReadOnlyList<(ConfigResource Resource, ConfigEntry[] Limits)>> TopicLimitsAsync(IEnumerable<string> topics)
@@ -108,9 +111,15 @@ internal sealed class ReplicationThrottle(Session session)
         return found;
     }
 
-    private async Task DeleteAsync(ConfigResource resource, IEnumerable<ConfigEntry> entries)
+    private Task WriteAsync(ConfigResource resource, ConfigChange[] limits)
     {
-        ConfigChange[] changes = [.. entries.Select(static entry => new ConfigChange(entry.Name, ConfigOperation.Delete, null))];
+        written[resource] = [.. limits.Select(static limit => limit.Name)];
+        return AlterAsync(resource, limits);
+    }
+
+    private async Task DeleteAsync(ConfigResource resource, IEnumerable<string> keys)
+    {
+        ConfigChange[] changes = [.. keys.Select(static key => new ConfigChange(key, ConfigOperation.Delete, null))];
         if (changes.Length > 0)
             await AlterAsync(resource, changes);
     }
