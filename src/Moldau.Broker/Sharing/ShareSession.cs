@@ -3,8 +3,10 @@ using Moldau.Protocol;
 namespace Moldau.Broker.Sharing;
 
 /// <summary>Represents the partitions that a member of a share group fetches, so that its requests contain only changes (KIP-932).</summary>
+/// <remarks>The partitions have a lock: a member can send its next request on another connection before it has a response.</remarks>
 internal sealed class ShareSession(string groupId, string memberId)
 {
+    private readonly Lock gate = new();
     private readonly HashSet<(Uuid TopicId, int Partition)> partitions = [];
 
     public string GroupId => groupId;
@@ -14,8 +16,8 @@ internal sealed class ShareSession(string groupId, string memberId)
     /// <summary>Gets or sets the epoch that the next request must have.</summary>
     public int Epoch { get; set; } = 1;
 
-    /// <summary>Gets the number of partitions.</summary>
-    public int Count => partitions.Count;
+    /// <summary>Gets whether a partition beyond <see cref="Limits.SessionPartitions"/> was refused. The session must end then.</summary>
+    public bool IsTooLarge { get; private set; }
 
     /// <summary>Gets or sets what ends the session when its connection is closed.</summary>
     public CancellationTokenRegistration WhenClosed { get; set; }
@@ -23,11 +25,26 @@ internal sealed class ShareSession(string groupId, string memberId)
     /// <summary>Returns the partitions, beginning with another one each time, so that all get their turn.</summary>
     public IReadOnlyList<(Uuid TopicId, int Partition)> InTurn()
     {
-        int first = partitions.Count == 0 ? 0 : Epoch % partitions.Count;
-        return [.. partitions.Skip(first), .. partitions.Take(first)];
+        lock (gate)
+        {
+            int first = partitions.Count == 0 ? 0 : Epoch % partitions.Count;
+            return [.. partitions.Skip(first), .. partitions.Take(first)];
+        }
     }
 
-    public void Add(Uuid topicId, int partition) => partitions.Add((topicId, partition));
+    /// <summary>Adds partitions and then removes others. Clients name a partition in both lists if they only acknowledge its records.</summary>
+    public void Change(IEnumerable<(Uuid TopicId, int Partition)> added, IEnumerable<(Uuid TopicId, int Partition)> forgotten)
+    {
+        lock (gate)
+        {
+            foreach ((Uuid TopicId, int Partition) partition in added)
+            {
+                IsTooLarge |= partitions.Add(partition) && partitions.Count > Limits.SessionPartitions;
+                if (IsTooLarge)
+                    return;
+            }
 
-    public void Remove(Uuid topicId, int partition) => partitions.Remove((topicId, partition));
+            partitions.ExceptWith(forgotten);
+        }
+    }
 }

@@ -1,3 +1,4 @@
+using Moldau.Broker.Sharing;
 using Moldau.Broker.Tests.Handlers.Permissions;
 using Moldau.Broker.Tests.Node;
 using Moldau.Protocol;
@@ -208,6 +209,17 @@ public sealed class ShareFetchTests
                 Assert.Equal(ErrorCode.ShareSessionNotFound, (ErrorCode)(await one.FetchAsync(topic)).ErrorCode);
             }
         );
+
+    [Fact]
+    public void Partitions_that_a_request_adds_and_forgets_count_for_the_limit()
+    {
+        var session = new ShareSession("group", "member");
+        (Uuid, int)[] partitions = [.. Enumerable.Range(0, Limits.SessionPartitions + 1).Select(static number => (Uuid.Zero, number))];
+        session.Change(partitions[1..], partitions[2..]);
+        Assert.Equal((false, 1), (session.IsTooLarge, session.InTurn().Count));
+        session.Change(partitions, partitions);
+        Assert.True(session.IsTooLarge);
+    }
 
     [Fact]
     public void A_lock_expires_in_time_when_the_clock_is_set_back() =>

@@ -34,8 +34,10 @@ internal sealed class FetchSessionLookup(FetchSessionCache cache)
             session.Epoch = FetchEpochs.Next(session.Epoch);
         }
 
-        Update(session, request);
-        if (session.Count > Limits.SessionPartitions)
+        bool fits = FitsSession(request, out _);
+        if (fits)
+            Update(session, request);
+        if (!fits || session.Count > Limits.SessionPartitions)
         {
             // Clients go on with full fetches.
             cache.Remove(session.Id);
@@ -73,12 +75,23 @@ internal sealed class FetchSessionLookup(FetchSessionCache cache)
     /// <summary>Returns the replica id of the sender; -1 for a consumer. Version 15 has it in another field.</summary>
     public static int ReplicaId(FetchRequest request) => request.ReplicaId >= 0 ? request.ReplicaId : request.ReplicaState.ReplicaId;
 
+    // A session keeps the room of partitions that were added and forgotten, and the names of topics that cannot exist.
+    private static bool FitsSession(FetchRequest request, out int size)
+    {
+        size = 0;
+        foreach (FetchRequest.FetchTopic topic in request.Topics)
+        {
+            if (topic.Topic?.Length > Metadata.Limits.TopicNameLength)
+                return false;
+            size += topic.Partitions.Count;
+        }
+
+        return size <= Limits.SessionPartitions;
+    }
+
     private void BeginFull(FetchRequest request, bool byId, FetchPlan plan)
     {
-        int size = 0;
-        foreach (FetchRequest.FetchTopic topic in request.Topics)
-            size += topic.Partitions.Count;
-        bool getsSession = request.SessionEpoch == FetchEpochs.Initial && size is > 0 and <= Limits.SessionPartitions;
+        bool getsSession = FitsSession(request, out int size) && size > 0 && request.SessionEpoch == FetchEpochs.Initial;
         FetchSession? session = getsSession ? cache.TryCreate(byId, ReplicaId(request) >= 0, size) : null;
         if (session is null)
         {

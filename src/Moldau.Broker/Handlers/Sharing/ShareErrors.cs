@@ -22,7 +22,7 @@ internal static class ShareErrors
     /// <summary>Returns the message for a session with too many partitions.</summary>
     public static string OfLargeSession(string memberId) =>
         $"The share session of member {memberId} has ended, because it had more than {Limits.SessionPartitions} partitions. "
-        + "Subscribe to fewer topics, or add members to the group.";
+        + "Subscribe to fewer topics, or add members to the group, and restart the consumer.";
 
     /// <summary>Returns the message for the error of a partition that is read; null if there is none.</summary>
     public static string? OfFetch(ErrorCode error) =>

@@ -189,10 +189,36 @@ public sealed class FetchSessionTests
             }
         );
 
-    private static FetchRequest With(int partitions, FetchRequest request)
+    [Fact]
+    public void Partitions_that_a_request_adds_and_forgets_count_for_the_limit() =>
+        Run(
+            async (_, client) =>
+            {
+                FetchRequest request = With(Limits.SessionPartitions + 1, Next(await client.AskAsync(Begin(), 11), 1));
+                request.ForgottenTopicsData.Add(new() { Topic = "t", Partitions = [.. Enumerable.Range(1, Limits.SessionPartitions)] });
+                Assert.Equal(ErrorCode.FetchSessionIdNotFound, (ErrorCode)(await client.AskAsync(request, 11)).ErrorCode);
+            }
+        );
+
+    [Theory]
+    [InlineData(249, true)]
+    [InlineData(250, false)]
+    public void A_session_keeps_no_name_that_is_too_long_for_a_topic(int length, bool isKept) =>
+        Run(
+            async (_, client) =>
+            {
+                string name = new('n', length);
+                FetchResponse full = await client.AskAsync(With(1, new() { SessionEpoch = 0 }, name), 11);
+                Assert.Equal((ErrorCode.None, isKept), ((ErrorCode)full.ErrorCode, full.SessionId != 0));
+                FetchResponse added = await client.AskAsync(With(1, Next(await client.AskAsync(Begin(), 11), 1), name), 11);
+                Assert.Equal(isKept ? ErrorCode.None : ErrorCode.FetchSessionIdNotFound, (ErrorCode)added.ErrorCode);
+            }
+        );
+
+    private static FetchRequest With(int partitions, FetchRequest request, string name = "t")
     {
         FetchRequest.FetchTopic topic = request.Topics.Add();
-        topic.Topic = "t";
+        topic.Topic = name;
         for (int i = 0; i < partitions; i++)
             topic.Partitions.Add().Partition = i;
         return request;
