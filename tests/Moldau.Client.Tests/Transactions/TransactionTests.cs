@@ -168,9 +168,13 @@ public sealed class TransactionTests(Peers peers)
         await VerifyAsync(client, "false");
         await client.ConnectAsync(Cancellation);
         KafkaConnection connection = await client.Cluster.AnyAsync(isRepeated: false, Cancellation);
-        InitProducerIdResponse producer = await connection.SendAsync(
-            new InitProducerIdRequest { TransactionalId = null, TransactionTimeoutMs = 1000 },
-            cancellation: Cancellation
+        // With retries: Apache Kafka refuses the first request after its start, while it gets a block of ids.
+        InitProducerIdResponse producer = await new AdminRequests(client.Cluster).AnyAsync(
+            "producer id",
+            ApiKey.InitProducerId,
+            static _ => new InitProducerIdRequest { TransactionalId = null, TransactionTimeoutMs = 1000 },
+            static response => (ErrorCode)response.ErrorCode,
+            Cancellation
         );
         using var batch = new RecordBatchBuilder(
             new RecordBatchOptions
@@ -193,14 +197,16 @@ public sealed class TransactionTests(Peers peers)
         ProduceRequest.PartitionProduceData data = topic.PartitionData.Add();
         data.Index = partition.Partition;
         data.Records = new RecordBytes(batch.Build());
+        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(Cancellation);
+        deadline.CancelAfter(TimeSpan.FromMinutes(1));
         ErrorCode error;
         do
         {
-            ProduceResponse response = await connection.SendAsync(request, version: ProduceWithoutAdding, cancellation: Cancellation);
+            ProduceResponse response = await connection.SendAsync(request, version: ProduceWithoutAdding, cancellation: deadline.Token);
             error = (ErrorCode)response.Responses[0].PartitionResponses[0].ErrorCode;
-            // The broker does not know the new configuration yet, or has learned it while it asked the coordinator. Replicas are
-            // reported as missing while there is no coordinator to ask.
-        } while (error is ErrorCode.InvalidProducerIdMapping or ErrorCode.InvalidTxnState or ErrorCode.NotEnoughReplicas);
+            // The broker does not know the topic or the new configuration yet, or has learned it while it asked the coordinator. Replicas
+            // are reported as missing while there is no coordinator to ask.
+        } while (error is ErrorCode.InvalidProducerIdMapping or ErrorCode.InvalidTxnState || error.IsRetriable());
         await VerifyAsync(client, "true");
         Assert.Equal(ErrorCode.None, error);
     }
