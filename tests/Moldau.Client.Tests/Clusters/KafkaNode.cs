@@ -1,6 +1,5 @@
 using System.Diagnostics;
-using System.Net;
-using System.Net.Sockets;
+using Moldau.Processes;
 
 namespace Moldau.Client.Tests.Clusters;
 
@@ -13,13 +12,15 @@ internal sealed class KafkaNode : ITestCluster
 
     private KafkaNode(string program)
     {
-        int port = FreePortPair();
+        int port = FreePorts.NextPair();
         Bootstrap = $"127.0.0.1:{port}";
         string[] arguments =
         [
             folder,
             $"{port}",
             "num.partitions=3",
+            // Tests write records with times of years ago, which the first check of the retention would delete.
+            "log.initial.task.delay.ms=3600000",
             "offsets.topic.num.partitions=2",
             "group.initial.rebalance.delay.ms=0",
         ];
@@ -70,25 +71,4 @@ internal sealed class KafkaNode : ITestCluster
 
     private static bool HasJava() =>
         (Environment.GetEnvironmentVariable("PATH") ?? "").Split(':').Any(static folder => File.Exists(Path.Join(folder, "java")));
-
-    // The node takes the port behind its own for the controller.
-    private static int FreePortPair()
-    {
-        while (true)
-        {
-            using var first = new TcpListener(IPAddress.Loopback, 0);
-            first.Start();
-            int port = ((IPEndPoint)first.LocalEndpoint).Port;
-            try
-            {
-                using var second = new TcpListener(IPAddress.Loopback, port + 1);
-                second.Start();
-                return port;
-            }
-            catch (SocketException)
-            {
-                // Taken, or beyond the last port: try another pair.
-            }
-        }
-    }
 }

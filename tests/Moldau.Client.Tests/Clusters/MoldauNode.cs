@@ -19,6 +19,8 @@ internal sealed class MoldauNode : ITestCluster
                     Configuration = new Dictionary<string, string>
                     {
                         ["num.partitions"] = "3",
+                        // Tests write records with times of years ago, which the first check of the retention would delete.
+                        ["log.initial.task.delay.ms"] = "3600000",
                         // Coordinators that are responsible for some groups only.
                         ["offsets.topic.num.partitions"] = "2",
                         ["transaction.state.log.num.partitions"] = "2",
