@@ -97,17 +97,20 @@ internal sealed class ShareFetchHandler(
             : ApiError.None;
     }
 
-    private static void Update(ShareSession session, ShareFetchRequest request) =>
-        session.Change(
-            request.Topics.SelectMany(
-                static topic => topic.Partitions,
-                static (topic, partition) => (topic.TopicId, partition.PartitionIndex)
-            ),
-            request.ForgottenTopicsData.SelectMany(
-                static topic => topic.Partitions,
-                static (topic, partition) => (topic.TopicId, partition)
-            )
-        );
+    private static void Update(ShareSession session, ShareFetchRequest request)
+    {
+        foreach (ShareFetchRequest.FetchTopic topic in request.Topics)
+        {
+            foreach (ShareFetchRequest.FetchPartition partition in topic.Partitions)
+                session.Add(topic.TopicId, partition.PartitionIndex);
+        }
+
+        foreach (ShareFetchRequest.ForgottenTopic topic in request.ForgottenTopicsData)
+        {
+            foreach (int partition in topic.Partitions)
+                session.Remove(topic.TopicId, partition);
+        }
+    }
 
     private async ValueTask HandleAsync(RequestContext<ShareFetchRequest, ShareFetchResponse> context, ShareSession session)
     {

@@ -16,7 +16,7 @@ internal sealed class ShareSession(string groupId, string memberId)
     /// <summary>Gets or sets the epoch that the next request must have.</summary>
     public int Epoch { get; set; } = 1;
 
-    /// <summary>Gets whether a partition beyond <see cref="Limits.SessionPartitions"/> was refused. The session must end then.</summary>
+    /// <summary>Gets whether the session has ever had more than <see cref="Limits.SessionPartitions"/>. It must end then.</summary>
     public bool IsTooLarge { get; private set; }
 
     /// <summary>Gets or sets what ends the session when its connection is closed.</summary>
@@ -32,19 +32,19 @@ internal sealed class ShareSession(string groupId, string memberId)
         }
     }
 
-    /// <summary>Adds partitions and then removes others. Clients name a partition in both lists if they only acknowledge its records.</summary>
-    public void Change(IEnumerable<(Uuid TopicId, int Partition)> added, IEnumerable<(Uuid TopicId, int Partition)> forgotten)
+    /// <summary>Adds a partition, unless the session is too large already.</summary>
+    public void Add(Uuid topicId, int partition)
     {
         lock (gate)
         {
-            foreach ((Uuid TopicId, int Partition) partition in added)
-            {
-                IsTooLarge |= partitions.Add(partition) && partitions.Count > Limits.SessionPartitions;
-                if (IsTooLarge)
-                    return;
-            }
-
-            partitions.ExceptWith(forgotten);
+            if (!IsTooLarge && partitions.Add((topicId, partition)))
+                IsTooLarge = partitions.Count > Limits.SessionPartitions;
         }
+    }
+
+    public void Remove(Uuid topicId, int partition)
+    {
+        lock (gate)
+            partitions.Remove((topicId, partition));
     }
 }

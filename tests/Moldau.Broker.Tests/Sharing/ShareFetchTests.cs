@@ -214,11 +214,10 @@ public sealed class ShareFetchTests
     public void Partitions_that_a_request_adds_and_forgets_count_for_the_limit()
     {
         var session = new ShareSession("group", "member");
-        (Uuid, int)[] partitions = [.. Enumerable.Range(0, Limits.SessionPartitions + 1).Select(static number => (Uuid.Zero, number))];
-        session.Change(partitions[1..], partitions[2..]);
-        Assert.Equal((false, 1), (session.IsTooLarge, session.InTurn().Count));
-        session.Change(partitions, partitions);
-        Assert.True(session.IsTooLarge);
+        for (int number = 0; number < 2 * Limits.SessionPartitions; number++)
+            session.Add(Uuid.Zero, number);
+        session.Remove(Uuid.Zero, 0);
+        Assert.Equal((true, Limits.SessionPartitions), (session.IsTooLarge, session.InTurn().Count));
     }
 
     [Fact]

@@ -75,7 +75,8 @@ internal sealed class FetchSessionLookup(FetchSessionCache cache)
     /// <summary>Returns the replica id of the sender; -1 for a consumer. Version 15 has it in another field.</summary>
     public static int ReplicaId(FetchRequest request) => request.ReplicaId >= 0 ? request.ReplicaId : request.ReplicaState.ReplicaId;
 
-    // A session keeps the room of partitions that were added and forgotten, and the names of topics that cannot exist.
+    // Bounds the memory of a session: its dictionary does not shrink when partitions are forgotten, and it stores the names of unknown
+    // topics too, which can have 32 KB.
     private static bool FitsSession(FetchRequest request, out int size)
     {
         size = 0;
