@@ -23,8 +23,8 @@ internal sealed class EpochProtocol(Quorum quorum, LeaderDiscovery discovery)
             return EndAnswer(error);
         if (!discovery.TryFollow(request.LeaderId, request.Epoch, request.LeaderEndpoints))
             return EndAnswer(ErrorCode.InvalidRequest);
-        if (quorum.Role is FollowerRole follower && follower.LeaderId == request.LeaderId)
-            follower.LeaderEnds(quorum.NowMs + SuccessionBackoffMs(request.PreferredCandidates));
+        if (quorum.Role.LeaderId == request.LeaderId && quorum.Role is not (LeaderRole or ResignedRole))
+            quorum.LeaderEnds(quorum.NowMs + SuccessionBackoffMs(request.PreferredCandidates));
         return EndAnswer(ErrorCode.None);
     }
 

@@ -13,6 +13,7 @@ internal sealed class Quorum
     private bool hasForgotten,
         isRemembered;
     private long startedMs;
+    private int endedEpoch = -1;
     private (int LeaderId, int Epoch) announced;
 
     public Quorum(RaftOptions options, ElectionState persisted, LogState log, VoterHistory voters, Func<int, int> random)
@@ -189,6 +190,14 @@ internal sealed class Quorum
         Set(new ResignedRole(Epoch, Local, preferred, Voters.Current, RandomElectionDeadline()));
     }
 
+    /// <summary>Called when the leader of the current epoch has announced that it resigns.</summary>
+    /// <param name="electionMs">When a follower starts an election.</param>
+    public void LeaderEnds(long electionMs)
+    {
+        endedEpoch = Epoch;
+        (Role as FollowerRole)?.LeaderEnds(electionMs);
+    }
+
     /// <summary>
     /// Updates log, voter history and leader for a batch of control records at the end of the log. Returns its base offset.
     /// </summary>
@@ -299,9 +308,15 @@ internal sealed class Quorum
         return Math.Min(Options.ElectionBackoffMaxMs, (long)baseMs * (1 + random(2 << Math.Min(10, retries))));
     }
 
-    // As in Kafka, a few fetches come first, so that a voter does not occupy the leader's only change of voters when it starts.
-    private FollowerRole Follow(int epoch, VoterNode leader, ReplicaKey? voted) =>
-        new(epoch, leader, voted, NowMs + Options.FetchTimeoutMs, NowMs + Options.ReportPeriodMs);
+    private FollowerRole Follow(int epoch, VoterNode leader, ReplicaKey? voted)
+    {
+        // As in Kafka, a few fetches come first, so that a voter does not occupy the leader's only change of voters when it starts.
+        var follower = new FollowerRole(epoch, leader, voted, NowMs + Options.FetchTimeoutMs, NowMs + Options.ReportPeriodMs);
+        // A leader that has resigned never returns in its epoch. Kafka waits a whole fetch timeout for it after a lost pre-vote.
+        if (epoch == endedEpoch)
+            follower.LeaderEnds(RandomElectionDeadline());
+        return follower;
+    }
 
     private long RandomElectionDeadline() => NowMs + Options.ElectionTimeoutMs + random(Options.ElectionTimeoutMs);
 

@@ -150,6 +150,28 @@ public sealed class ElectionTests
     }
 
     [Fact]
+    public void A_lost_pre_vote_after_a_resignation_is_repeated_without_a_fetch_timeout()
+    {
+        Script script = Script.Following();
+        script.Receive(new RaftEndEpochRequest(2, 1, [Script.Key(1), Script.Key(3)], []));
+        script.After(Script.ElectionTimeoutMs);
+        Assert.Equal(RaftRole.Follower, script.Core.Role);
+        script.After(Script.ElectionTimeoutMs);
+        Assert.Equal(RaftRole.Prospective, script.Core.Role);
+    }
+
+    [Fact]
+    public void A_response_that_a_resignation_has_overtaken_does_not_revive_the_leader()
+    {
+        Script script = Script.Following();
+        script.Receive(new RaftEndEpochRequest(2, 1, [Script.Key(3), Script.Key(1)], []));
+        script.Answer(2, Script.Fetched(null));
+        Assert.True(script.Ask<RaftVoteResponse>(Script.Vote(3, 1, preVote: true)).Granted);
+        script.After(500);
+        Assert.Equal(RaftRole.Prospective, script.Core.Role);
+    }
+
+    [Fact]
     public void BeginQuorumEpoch_makes_a_follower_and_an_older_epoch_is_fenced()
     {
         Script script = Script.Started(3);

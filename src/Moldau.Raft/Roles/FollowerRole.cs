@@ -5,6 +5,7 @@ internal sealed class FollowerRole(int epoch, VoterNode leader, ReplicaKey? vote
     : Role(RaftRole.Follower, epoch)
 {
     private long deadlineMs = fetchDeadlineMs;
+    private bool hasLeaderEnded;
 
     /// <summary>Gets the leader and its endpoints.</summary>
     public VoterNode Leader { get; } = leader;
@@ -30,6 +31,9 @@ internal sealed class FollowerRole(int epoch, VoterNode leader, ReplicaKey? vote
     /// <summary>Called after a successful response of the leader.</summary>
     public void LeaderAnswered(long nextDeadlineMs)
     {
+        // The resignation comes on another connection, and may overtake the last response.
+        if (hasLeaderEnded)
+            return;
         HasFetched = true;
         deadlineMs = nextDeadlineMs;
     }
@@ -40,7 +44,7 @@ internal sealed class FollowerRole(int epoch, VoterNode leader, ReplicaKey? vote
     /// </summary>
     public void LeaderEnds(long electionMs)
     {
-        HasFetched = false;
+        (hasLeaderEnded, HasFetched) = (true, false);
         deadlineMs = electionMs;
     }
 
