@@ -118,12 +118,11 @@ public sealed class TestKafka : IAsyncDisposable
     public Task<IReadOnlyList<TestRecord>> ReadAllAsync(string topic) => records.ReadAllAsync(topic);
 
     /// <summary>
-    /// Returns how many records a consumer group has not consumed yet; null if it has neither members with partitions nor committed
-    /// offsets.
+    /// Returns how many records a consumer group has not committed yet, or a share group has not finished; null if the group has not begun.
     /// </summary>
     public Task<long?> LagAsync(string group) => records.LagAsync(group);
 
-    /// <summary>Waits until a consumer group has begun and has committed every record.</summary>
+    /// <summary>Waits until a group has begun and has committed every record; a share group, until it has finished every record.</summary>
     /// <exception cref="TimeoutException">The group has not come to the end in time.</exception>
     public Task WaitUntilIdleAsync(string group) => records.WaitUntilIdleAsync(group);
 
@@ -159,8 +158,10 @@ public sealed class TestKafka : IAsyncDisposable
     public void Resume(int node) => nodes.Resume(node);
 
     /// <summary>
-    /// Cuts a running node off from clients and the other nodes, until <see cref="Reconnect"/>. Completes when the others have replaced it.
+    /// Cuts a running node off from clients and the other nodes, until <see cref="Reconnect"/>. Completes when the others have replaced it,
+    /// or at once if they are no majority.
     /// </summary>
+    /// <exception cref="TimeoutException">The others have not replaced the node in time.</exception>
     public Task CutAsync(int node) => nodes.CutAsync(node);
 
     /// <summary>Connects a node again that was cut off.</summary>

@@ -63,6 +63,49 @@ public sealed class FaultTests(ITestOutputHelper output)
     }
 
     [Fact]
+    public async Task Every_node_that_is_cut_off_has_left_all_ISRs_when_the_call_completes()
+    {
+        await using TestKafka kafka = await TestKafka.StartAsync(nodes: 3);
+        await kafka.CreateTopicAsync("orders", partitions: 3);
+        // Twice around, so that the controller is among them whoever is elected.
+        foreach (int node in (int[])[1, 2, 3, 1, 2, 3])
+        {
+            await kafka.CutAsync(node);
+            Assert.DoesNotContain(node, (await DescribeAsync(kafka)).Partitions.SelectMany(static partition => partition.Isr));
+            kafka.Reconnect(node);
+            Assert.True(await Poll.Real.UntilAsync(IsWholeAsync, TimeSpan.FromSeconds(30)));
+        }
+
+        async Task<bool> IsWholeAsync()
+        {
+            for (int partition = 0; partition < 3; partition++)
+                await kafka.ProduceAsync(new ProducerRecord("orders", "x"u8.ToArray()) { Partition = partition });
+            return (await DescribeAsync(kafka)).Partitions.All(static partition => partition.Isr.Count == 3);
+        }
+    }
+
+    [Fact]
+    public async Task A_failover_that_takes_too_long_is_an_error()
+    {
+        await using TestKafka kafka = await TestKafka.StartAsync(new TestKafkaOptions { Nodes = 3, Timeout = TimeSpan.FromSeconds(1) });
+        kafka.SetDiskFull(2);
+        kafka.SetDiskFull(3);
+        TimeoutException late = await Assert.ThrowsAsync<TimeoutException>(() => kafka.CutAsync(1));
+        Assert.Contains("was not replaced within", late.Message);
+    }
+
+    [Fact]
+    public async Task Nothing_waits_for_a_failover_without_a_majority()
+    {
+        await using TestKafka kafka = await TestKafka.StartAsync(nodes: 3);
+        await kafka.CutAsync(1);
+        await kafka.CutAsync(2);
+        kafka.Reconnect(1);
+        kafka.Reconnect(2);
+        Assert.Equal(0, (await kafka.ProduceAsync("orders", null, "x")).Offset);
+    }
+
+    [Fact]
     public async Task A_paused_node_answers_when_it_is_resumed()
     {
         await using TestKafka kafka = await TestKafka.StartAsync();

@@ -3,6 +3,7 @@ using Moldau.Client;
 using Moldau.Client.Admin;
 using Moldau.Client.Consuming;
 using Moldau.Client.Producing;
+using Moldau.Client.Sharing;
 using Moldau.Hosting;
 using Moldau.Protocol;
 
@@ -170,6 +171,34 @@ public sealed class TestKafkaTests
         await consumer.CommitAsync(TestContext.Current.CancellationToken);
         await kafka.WaitUntilIdleAsync("workers");
         Assert.Equal(0, await kafka.LagAsync("workers"));
+    }
+
+    [Fact]
+    public async Task A_share_group_is_idle_when_it_has_finished_everything()
+    {
+        CancellationToken token = TestContext.Current.CancellationToken;
+        await using TestKafka kafka = await TestKafka.StartAsync();
+        await kafka.CreateTopicAsync("jobs", partitions: 2);
+        var options = new ShareConsumerOptions { GroupId = "queue", AcknowledgementMode = AcknowledgementMode.Explicit };
+        await using var consumer = new ShareConsumer(kafka.Client, options);
+        consumer.Subscribe(["jobs"]);
+        // A share group begins at the end, so that a test waits until it is idle before it writes.
+        Task begun = kafka.WaitUntilIdleAsync("queue");
+        while (!begun.IsCompleted)
+            Assert.Empty(await consumer.PollAsync(TimeSpan.FromMilliseconds(20), token));
+        await begun;
+
+        for (int i = 0; i < 4; i++)
+            await kafka.ProduceAsync("jobs", $"{i}", "x");
+        Assert.Equal(4, await kafka.LagAsync("queue"));
+        for (int read = 0; read < 4; )
+        {
+            foreach (SharedRecord record in await consumer.PollAsync(TimeSpan.FromSeconds(1), token))
+                consumer.Acknowledge(record, read++ == 0 ? Acknowledgement.Reject : Acknowledgement.Accept);
+        }
+
+        await consumer.CommitAsync(token);
+        await kafka.WaitUntilIdleAsync("queue");
     }
 
     [Fact]

@@ -5,11 +5,8 @@ using Moldau.Protocol.Transport;
 namespace Moldau.Testing.Nodes;
 
 /// <summary>Represents a connection of a <see cref="NodeNetwork"/>. While the network is paused, calls wait before they begin.</summary>
-internal sealed class NodeConnection(NodeNetwork network, IConnection inner, bool isAccepted) : IConnection
+internal sealed class NodeConnection(NodeNetwork network, IConnection inner) : IConnection
 {
-    /// <summary>Gets whether the other side has opened the connection.</summary>
-    public bool IsAccepted => isAccepted;
-
     public EndPoint Remote => inner.Remote;
 
     public EndPoint Local => inner.Local;

@@ -4,28 +4,23 @@ using Moldau.Protocol.Transport;
 namespace Moldau.Testing.Nodes;
 
 /// <summary>
-/// Represents the network of one run of a node, which can be paused and cut off in both directions. Thread-safe.
+/// Represents the network of one run of a node, which can be paused and cut off. Thread-safe.
 /// </summary>
 internal sealed class NodeNetwork(ITransport inner) : ITransport
 {
     private readonly Lock gate = new();
     private readonly HashSet<NodeConnection> open = [];
     private TaskCompletionSource? pause;
-    private bool refusesIncoming,
-        refusesOutgoing;
+    private volatile bool isCut;
 
     /// <summary>Gets a task that completes when the network is not paused; null if it is not paused.</summary>
     public Task? Paused => Volatile.Read(ref pause)?.Task;
 
+    /// <summary>Gets whether the network is cut off.</summary>
+    public bool IsCut => isCut;
+
     /// <summary>Gets whether the network is neither paused nor cut off.</summary>
-    public bool IsReachable
-    {
-        get
-        {
-            lock (gate)
-                return pause is null && !refusesIncoming;
-        }
-    }
+    public bool IsReachable => Paused is null && !isCut;
 
     public int WaitingConnections => inner.WaitingConnections;
 
@@ -46,36 +41,25 @@ internal sealed class NodeNetwork(ITransport inner) : ITransport
         }
     }
 
-    /// <summary>Closes the connections to the node, and refuses others until <see cref="Reconnect"/>.</summary>
-    public void CutIncoming()
+    /// <summary>Closes the connections from and to the node, and refuses others until <see cref="Reconnect"/>.</summary>
+    public void Cut()
     {
+        NodeConnection[] cut;
         lock (gate)
-            refusesIncoming = true;
-        Abort(static connection => connection.IsAccepted);
-    }
-
-    /// <summary>Closes the connections that the node has opened, and refuses others until <see cref="Reconnect"/>.</summary>
-    public void CutOutgoing()
-    {
-        lock (gate)
-            refusesOutgoing = true;
-        Abort(static connection => !connection.IsAccepted);
+            (isCut, cut) = (true, [.. open]);
+        foreach (NodeConnection connection in cut)
+            connection.Discard();
     }
 
     /// <summary>Allows connections again.</summary>
-    public void Reconnect()
-    {
-        lock (gate)
-            refusesIncoming = refusesOutgoing = false;
-    }
+    public void Reconnect() => isCut = false;
 
     public async ValueTask<IConnection> ConnectAsync(string host, int port, CancellationToken cancellation)
     {
         if (Paused is { } paused)
             await paused.WaitAsync(cancellation);
         IConnection connection = await inner.ConnectAsync(host, port, cancellation);
-        return Add(connection, isAccepted: false)
-            ?? throw new IOException($"cannot connect to {host}:{port}: the test has cut off this node");
+        return Add(connection) ?? throw new IOException($"cannot connect to {host}:{port}: the test has cut off this node");
     }
 
     public IReadOnlyList<IPAddress> AddressesOf(string host) => inner.AddressesOf(host);
@@ -92,12 +76,12 @@ internal sealed class NodeNetwork(ITransport inner) : ITransport
     }
 
     // Returns null, and closes the connection, if the node is cut off.
-    private NodeConnection? Add(IConnection connection, bool isAccepted)
+    private NodeConnection? Add(IConnection connection)
     {
-        var added = new NodeConnection(this, connection, isAccepted);
+        var added = new NodeConnection(this, connection);
         lock (gate)
         {
-            if (!(isAccepted ? refusesIncoming : refusesOutgoing))
+            if (!isCut)
             {
                 open.Add(added);
                 return added;
@@ -109,15 +93,6 @@ internal sealed class NodeNetwork(ITransport inner) : ITransport
         return null;
     }
 
-    private void Abort(Func<NodeConnection, bool> rule)
-    {
-        NodeConnection[] cut;
-        lock (gate)
-            cut = [.. open.Where(rule)];
-        foreach (NodeConnection connection in cut)
-            connection.Discard();
-    }
-
     private sealed class Listener(NodeNetwork network, IListener inner) : IListener
     {
         public IPEndPoint Local => inner.Local;
@@ -126,7 +101,7 @@ internal sealed class NodeNetwork(ITransport inner) : ITransport
         {
             while (await inner.AcceptAsync(cancellation) is { } accepted)
             {
-                if (network.Add(accepted, isAccepted: true) is { } added)
+                if (network.Add(accepted) is { } added)
                     return added;
             }
 

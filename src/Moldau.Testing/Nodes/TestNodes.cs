@@ -1,11 +1,9 @@
 using Moldau.Broker;
-using Moldau.Broker.Controllers;
 using Moldau.Broker.Node.Parts;
 using Moldau.Broker.Quorum.Formatting;
 using Moldau.Hosting;
 using Moldau.Metadata.Image;
 using Moldau.Protocol;
-using Moldau.Protocol.Messages;
 using Moldau.Protocol.Transport;
 using Moldau.Storage.Files;
 using Moldau.Testing.Disks;
@@ -19,9 +17,6 @@ namespace Moldau.Testing.Nodes;
 internal sealed class TestNodes : IAsyncDisposable
 {
     private const int NodesMax = 5;
-
-    // How long the other nodes may take to notice that a node is gone. Without a majority they never do.
-    private static readonly TimeSpan NoticeTime = TimeSpan.FromSeconds(3);
 
     private readonly TestKafkaOptions options;
     private readonly TestClock clock;
@@ -82,31 +77,29 @@ internal sealed class TestNodes : IAsyncDisposable
         clocks[node - 1]?.End();
     }
 
-    /// <summary>Ends a node as the end of its process does. Its clients notice that before this method returns.</summary>
+    /// <summary>
+    /// Ends a node as the end of its process does. Its clients notice that before this method returns. If the others do not replace it in
+    /// time, its next start or the end of the cluster throws.
+    /// </summary>
     public void Kill(int node)
     {
         if (networks[Index(node)] is not { } network || nodes.Find(node) is not { } killed || !endings[node - 1].IsCompleted)
             return;
-        network.CutIncoming();
+        Task replaced = IsolateAsync(node, killed, network);
         network.Resume();
-        endings[node - 1] = EndAsync();
+        endings[node - 1] = Task.WhenAll(replaced, CrashAsync());
 
-        async Task EndAsync()
+        async Task CrashAsync()
         {
-            await IsolateAsync(node, killed, network);
             await nodes.CrashAsync(node);
             clocks[node - 1]?.End();
         }
     }
 
     /// <summary>Closes the connections of a node, and refuses others. The node goes on.</summary>
-    public Task CutAsync(int node)
-    {
-        if (networks[Index(node)] is not { } network || nodes.Find(node) is not { } cut)
-            return Task.CompletedTask;
-        network.CutIncoming();
-        return IsolateAsync(node, cut, network);
-    }
+    /// <exception cref="TimeoutException">The others have a majority, but have not replaced the node in time.</exception>
+    public Task CutAsync(int node) =>
+        networks[Index(node)] is { } network && nodes.Find(node) is { } cut ? IsolateAsync(node, cut, network) : Task.CompletedTask;
 
     /// <summary>Allows a node that was cut off to connect again.</summary>
     public void Reconnect(int node) => networks[Index(node)]?.Reconnect();
@@ -143,7 +136,8 @@ internal sealed class TestNodes : IAsyncDisposable
         disposed.Cancel();
         foreach (NodeNetwork? network in networks)
             network?.Resume();
-        await Task.WhenAll(endings);
+        Task ended = Task.WhenAll(endings);
+        await Task.WhenAny(ended);
         if (options.DataDirectory is null)
             await Task.WhenAll(Enumerable.Range(1, nodes.Count).Select(nodes.CrashAsync));
         else
@@ -151,6 +145,7 @@ internal sealed class TestNodes : IAsyncDisposable
         foreach (NodeClock? time in clocks)
             time?.End();
         ports.ForEach(static port => port.Dispose());
+        await ended;
     }
 
     private IEnumerable<BrokerNode> Reachable() =>
@@ -220,46 +215,14 @@ internal sealed class TestNodes : IAsyncDisposable
         }
     }
 
-    // The others would notice after the session timeout. A test should not have to wait for that, so that the node resigns as the leader of
-    // the quorum, and another one reports it to the controller.
-    private async Task IsolateAsync(int node, BrokerNode gone, NodeNetwork network)
+    private Task IsolateAsync(int node, BrokerNode gone, NodeNetwork network)
     {
-        BrokerNode[] others = [.. Reachable()];
-        if (others.Length > 0 && gone.Part<QuorumPart>().Raft.Status.LeaderId == node)
-        {
-            gone.Part<QuorumPart>().Resign();
-            await Poll.Real.UntilAsync(
-                () => others.All(other => other.Part<QuorumPart>().Raft.Status.LeaderId is >= 0 and var leader && leader != node),
-                NoticeTime
-            );
-        }
-
-        network.CutOutgoing();
-        if (others.Length > 0)
-            await Task.WhenAny(
-                FenceAsync(gone.Context.Options.NodeId, gone.Context.BrokerEpoch, others[0]),
-                Poll.Real.DelayAsync(NoticeTime)
-            );
-    }
-
-    private static Task FenceAsync(int node, long epoch, BrokerNode reporter) =>
-        Poll.Real.UntilAsync(
-            async () =>
-            {
-                if (!reporter.Context.Metadata.Image.Cluster.IsActive(node))
-                    return true;
-                await reporter.Context.Controller.SendOwnAsync(
-                    new BrokerHeartbeatRequest
-                    {
-                        BrokerId = node,
-                        BrokerEpoch = epoch,
-                        WantFence = true,
-                    }
-                );
-                return false;
-            },
-            NoticeTime
+        network.Cut();
+        return new Failover(gone, nodes, Reachable).RunAsync(
+            isObsolete: () => disposed.IsCancellationRequested || networks[node - 1] != network || !network.IsCut,
+            options.Timeout
         );
+    }
 
     private int Index(int node) =>
         node >= 1 && node <= addresses.Length

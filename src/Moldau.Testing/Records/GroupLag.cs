@@ -16,6 +16,8 @@ internal static class GroupLag
         GroupDescription described = await client.Admin.Groups.DescribeAsync(group);
         if (described.Error is not (ErrorCode.None or ErrorCode.GroupIdNotFound))
             throw new KafkaException(described.Error, $"group '{group}': {described.Error}");
+        if (described.Type == "share")
+            return await OfShareGroupAsync(client, described);
         Dictionary<TopicPartition, long> committed = (await client.Admin.Groups.OffsetsAsync(group))
             .Where(static offset => offset.Offset >= 0)
             .ToDictionary(static offset => offset.Partition, static offset => offset.Offset);
@@ -41,6 +43,20 @@ internal static class GroupLag
         }
 
         return lag;
+    }
+
+    // The broker counts what is neither accepted, rejected nor given up. It knows no lag before the first fetch from a partition.
+    private static async Task<long?> OfShareGroupAsync(KafkaClient client, GroupDescription group)
+    {
+        IReadOnlyList<ShareGroupOffset> offsets = await client.Admin.ShareGroups.OffsetsAsync(group.Id);
+        if (offsets.FirstOrDefault(static offset => offset.Error != ErrorCode.None) is { } failed)
+            throw new KafkaException(failed.Error, $"the lag of share group '{group.Id}' in {failed.Partition} is unknown: {failed.Error}");
+        ShareGroupOffset[] begun = [.. offsets.Where(static offset => offset.StartOffset >= 0)];
+        bool isKnown =
+            begun.Length > 0
+            && begun.All(static offset => offset.Lag >= 0)
+            && !group.Members.SelectMany(static member => member.Assignment).Except(begun.Select(static offset => offset.Partition)).Any();
+        return isKnown ? begun.Sum(static offset => offset.Lag) : null;
     }
 
     private static async Task<Dictionary<TopicPartition, long>> OffsetsAsync(
