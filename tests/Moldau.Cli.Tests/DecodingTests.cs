@@ -139,6 +139,22 @@ public sealed class DecodingTests(MoldauCli cli) : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Blank_lines_are_not_encoded_and_other_encodings_are_refused()
+    {
+        await WriteAsync(0, null);
+        string[] produce = ["produce", topic, "--value-schema", $"{topic}-value"];
+        const string Line = """{"number":1,"price":0.10,"at":"2026-01-31T12:00:00.000Z","note":"é"}""";
+        (await cli.RunWithInputAsync($"{Line}\n\n \n", produce)).Succeeded();
+
+        string file = cli.PathOf(topic);
+        await File.WriteAllBytesAsync(file, Encoding.Latin1.GetBytes($"\n{Line}\n"), Cancellation);
+        Finished refused = await cli.RunAsync([.. produce, "--file", file]);
+        Assert.Equal(1, refused.ExitCode);
+        Assert.Contains("line 2: the byte 0xE9 is not UTF-8", refused.Errors, StringComparison.Ordinal);
+        Assert.Equal([Line], await ReadAsync("--decode"));
+    }
+
+    [Fact]
     public async Task The_console_shows_and_searches_what_the_schema_says()
     {
         await ProduceAsync("17", await WriteAsync(123456789, "<script>alert(2)</script>"));

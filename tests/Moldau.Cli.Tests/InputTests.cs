@@ -11,6 +11,7 @@ public sealed class InputTests(MoldauCli cli)
         {
             { "plain", "žluť\n2\n"u8.ToArray() },
             { "CRLF", "žluť\r\n2\r\n"u8.ToArray() },
+            { "CR", "žluť\r2\r"u8.ToArray() },
             { "UTF-8 with a mark", [0xEF, 0xBB, 0xBF, .. "žluť\r\n2"u8] },
             { "UTF-16", [0xFF, 0xFE, .. Encoding.Unicode.GetBytes("žluť\r\n2\r\n")] },
             { "UTF-16 big-endian", [0xFE, 0xFF, .. Encoding.BigEndianUnicode.GetBytes("žluť\n2\n")] },
@@ -29,6 +30,16 @@ public sealed class InputTests(MoldauCli cli)
             [$"{kind}: žluť", $"{kind}: 2"],
             (await JsonLinesAsync(topic)).Select(line => $"{kind}: {JsonDocument.Parse(line).RootElement.GetProperty("value").GetString()}")
         );
+    }
+
+    [Theory]
+    [InlineData("a:1\n\nb:2\n\n")]
+    [InlineData("a:1\r\nb:2\r\n \t\r\n")]
+    public async Task Blank_lines_without_the_key_separator_are_skipped(string input)
+    {
+        string topic = MoldauCli.NewName("blank");
+        (await cli.RunWithInputAsync(input, "produce", topic, "-K", ":")).Succeeded();
+        Assert.Equal(["1", "2"], await ReadAsync(topic));
     }
 
     [Fact]

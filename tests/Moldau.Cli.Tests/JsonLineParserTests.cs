@@ -26,5 +26,5 @@ public sealed class JsonLineParserTests
     [InlineData("{\"value\":1,\"timestamp\":1e300}")]
     [InlineData("{\"value\":1}")]
     public void A_missing_or_impossible_timestamp_becomes_null(string line) =>
-        Assert.Null(Parser.Parse(Encoding.UTF8.GetBytes(line))!.Value.Timestamp);
+        Assert.Null(Parser.Parse(Encoding.UTF8.GetBytes(line)).Timestamp);
 }

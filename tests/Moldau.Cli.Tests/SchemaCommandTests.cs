@@ -1,3 +1,4 @@
+using System.Text;
 using System.Text.Json;
 using Microsoft.Extensions.Logging.Abstractions;
 using Moldau.Client;
@@ -74,6 +75,27 @@ public sealed class SchemaCommandTests(MoldauCli cli) : IAsyncLifetime
         Assert.Equal([$"{subject}\tfull\tsubject"], (await RunAsync("level", subject, "--set", "FULL")).Succeeded().Lines);
         for (int i = 0; i < 2; i++)
             Assert.Equal([$"{subject}\tbackward\tregistry"], (await RunAsync("level", subject, "--reset")).Succeeded().Lines);
+    }
+
+    [Fact]
+    public async Task A_schema_file_is_read_in_every_Unicode_encoding_and_refused_in_others()
+    {
+        const string Schema = "{\"type\":\"enum\",\"name\":\"Drink\",\r\n\"doc\":\"café\",\"symbols\":[\"A\"]}";
+        string file = await WriteAsync("drink.avsc", "");
+        await File.WriteAllBytesAsync(file, Encoding.Latin1.GetBytes(Schema), TestContext.Current.CancellationToken);
+        Finished refused = await RunAsync("register", subject, file);
+        Assert.Equal(2, refused.ExitCode);
+        Assert.Contains("drink.avsc, line 2: the byte 0xE9 is not UTF-8", refused.Errors, StringComparison.Ordinal);
+
+        foreach (
+            Encoding encoding in (Encoding[])[Encoding.UTF8, Encoding.BigEndianUnicode, new UnicodeEncoding(false, byteOrderMark: false)]
+        )
+        {
+            await File.WriteAllTextAsync(file, Schema, encoding, TestContext.Current.CancellationToken);
+            Assert.Contains("version 1 of", (await RunAsync("register", subject, file)).Succeeded().Output);
+        }
+
+        Assert.Contains("café", (await RunAsync("show", subject)).Succeeded().Output);
     }
 
     [Theory]

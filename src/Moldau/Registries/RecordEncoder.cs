@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Text;
 using Moldau.Client.Schemas;
 using Moldau.Client.Schemas.Wire;
+using Moldau.Output;
 using Moldau.Protocol.Batches;
 using Moldau.Schemas;
 using Moldau.Schemas.Avro;
@@ -36,9 +37,14 @@ internal sealed class RecordEncoder(int id, AvroSchema schema)
         if (schema is { Type: AvroType.Bytes, LogicalType: null })
             buffer.Write(text.Span);
         else if (schema.Type == AvroType.String)
-            AvroEncoder.Encode(schema, Encoding.UTF8.GetString(text.Span), buffer);
+            AvroEncoder.Encode(schema, TextOf(text), buffer);
         else
-            AvroEncoder.EncodeJson(schema, Encoding.UTF8.GetString(text.Span), buffer);
+            AvroEncoder.EncodeJson(schema, TextOf(text), buffer);
         return buffer.WrittenMemory;
     }
+
+    private static string TextOf(NullableBytes text) =>
+        Utf8Text.FindInvalid(text.Span) is >= 0 and int at
+            ? throw new SchemaDataException(Utf8Text.Explain(text.Span[at]))
+            : Encoding.UTF8.GetString(text.Span);
 }

@@ -10,10 +10,9 @@ namespace Moldau.Commands.Records;
 /// <param name="value">Encodes values; null to leave them as they are.</param>
 internal sealed class EncodingLineParser(ILineParser plain, RecordEncoder? key, RecordEncoder? value) : ILineParser
 {
-    public ProducerRecord? Parse(ReadOnlyMemory<byte> line)
+    public ProducerRecord Parse(ReadOnlyMemory<byte> line)
     {
-        if (plain.Parse(line) is not { } record)
-            return null;
+        ProducerRecord record = plain.Parse(line);
         try
         {
             return record with { Key = key?.Encode(record.Key) ?? record.Key, Value = value?.Encode(record.Value) ?? record.Value };

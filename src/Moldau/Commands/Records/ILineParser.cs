@@ -5,9 +5,9 @@ namespace Moldau.Commands.Records;
 /// <summary>Converts input lines to records.</summary>
 internal interface ILineParser
 {
-    /// <summary>Parses a line. Returns null if the line is empty and the format ignores empty lines.</summary>
+    /// <summary>Parses a line.</summary>
     /// <exception cref="InvalidLineException">The line is malformed.</exception>
-    ProducerRecord? Parse(ReadOnlyMemory<byte> line);
+    ProducerRecord Parse(ReadOnlyMemory<byte> line);
 }
 
 /// <summary>Thrown for a malformed input line. The message completes "line N: ".</summary>

@@ -1,6 +1,7 @@
 using System.Text;
 using System.Text.Json;
 using Moldau.Client.Producing;
+using Moldau.Output;
 using Moldau.Protocol.Batches;
 
 namespace Moldau.Commands.Records;
@@ -13,10 +14,8 @@ namespace Moldau.Commands.Records;
 /// </summary>
 internal sealed class JsonLineParser(string topic, int? partition, RecordHeader[] headers) : ILineParser
 {
-    public ProducerRecord? Parse(ReadOnlyMemory<byte> line)
+    public ProducerRecord Parse(ReadOnlyMemory<byte> line)
     {
-        if (line.Span.Trim(" \t\r"u8).IsEmpty)
-            return null;
         try
         {
             using JsonDocument document = JsonDocument.Parse(line);
@@ -32,7 +31,7 @@ internal sealed class JsonLineParser(string topic, int? partition, RecordHeader[
         }
         catch (InvalidOperationException)
         {
-            throw new InvalidLineException("a string is not valid Unicode");
+            throw new InvalidLineException($"a string is not valid Unicode. {Utf8Text.Advice}");
         }
     }
 

@@ -2,10 +2,13 @@ using System.Buffers;
 
 namespace Moldau.Commands.Records;
 
-/// <summary>Splits a stream into lines without decoding them. The last line may lack a line feed.</summary>
+/// <summary>
+/// Splits a stream into lines without decoding them. The last line may lack a line feed. In a stream without any line feed, carriage
+/// returns end the lines.
+/// </summary>
 /// <param name="source">The stream.</param>
 /// <param name="lineBytesMax">The maximum length of a line.</param>
-/// <param name="keepsReturns">Whether a carriage return before the line feed belongs to the line. Otherwise it is removed.</param>
+/// <param name="keepsReturns">Whether carriage returns belong to the lines. Otherwise one before a line feed is removed.</param>
 internal sealed class LineReader(Stream source, int lineBytesMax, bool keepsReturns) : IDisposable
 {
     private const int InitialBufferBytes = 64 * 1024;
@@ -13,6 +16,7 @@ internal sealed class LineReader(Stream source, int lineBytesMax, bool keepsRetu
     private int start;
     private int end;
     private bool isAtEnd;
+    private byte lineEnd = (byte)'\n';
 
     /// <summary>Gets the number of bytes read from the stream.</summary>
     public long BytesRead { get; private set; }
@@ -26,7 +30,7 @@ internal sealed class LineReader(Stream source, int lineBytesMax, bool keepsRetu
         int searched = 0;
         while (true)
         {
-            int found = buffer.AsSpan(start + searched, end - start - searched).IndexOf((byte)'\n');
+            int found = buffer.AsSpan(start + searched, end - start - searched).IndexOf(lineEnd);
             if (found >= 0)
             {
                 int length = searched + found,
@@ -37,6 +41,12 @@ internal sealed class LineReader(Stream source, int lineBytesMax, bool keepsRetu
             }
 
             searched = end - start;
+            if (EndsLinesWithReturns())
+            {
+                (lineEnd, searched) = ((byte)'\r', 0);
+                continue;
+            }
+
             if (isAtEnd)
             {
                 ReadOnlyMemory<byte> rest = buffer.AsMemory(start, searched);
@@ -55,6 +65,14 @@ internal sealed class LineReader(Stream source, int lineBytesMax, bool keepsRetu
         ArrayPool<byte>.Shared.Return(buffer);
         buffer = [];
     }
+
+    // That is known only when the whole input, or more than a line may have, was read without a line feed.
+    private bool EndsLinesWithReturns() =>
+        !keepsReturns
+        && lineEnd == '\n'
+        && end - start == BytesRead
+        && (isAtEnd || BytesRead >= lineBytesMax)
+        && buffer.AsSpan(start, end - start).Contains((byte)'\r');
 
     private async ValueTask FillAsync(CancellationToken cancellation)
     {

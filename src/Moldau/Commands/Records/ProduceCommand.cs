@@ -85,7 +85,7 @@ internal static class ProduceCommand
     private static readonly Option<bool> Raw = new("--raw")
     {
         Description =
-            "Do not convert the input. Otherwise Windows line endings and byte-order marks are removed, and UTF-16 becomes UTF-8.",
+            "Do not convert the input. Otherwise carriage returns at the ends of lines and byte-order marks are removed, and UTF-16 becomes UTF-8.",
     };
 
     private static readonly Option<string?> ValueSchema = new("--value-schema")

@@ -80,10 +80,12 @@ internal sealed class ProduceRun(Session session, ProducerOptions options, strin
         {
             try
             {
-                if (parser.Parse(line) is not { } record)
-                    continue;
-                pending.Enqueue((number, await send(record)));
+                pending.Enqueue((number, await send(parser.Parse(line))));
                 bytes += line.Length;
+            }
+            catch (InvalidLineException) when (line.Span.Trim(" \t\r"u8).IsEmpty)
+            {
+                // Editors leave blank lines. They are records only in a format that has empty ones.
             }
             catch (InvalidLineException e)
             {

@@ -18,7 +18,7 @@ internal sealed class TextLineParser : ILineParser
 
     public required RecordHeader[] Headers { get; init; }
 
-    public ProducerRecord? Parse(ReadOnlyMemory<byte> line)
+    public ProducerRecord Parse(ReadOnlyMemory<byte> line)
     {
         NullableBytes key = default;
         if (KeySeparator is { } separator)

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Globalization;
+using System.Text;
 using Moldau.Client.Schemas;
 using Moldau.Client.Schemas.Registry;
 using Moldau.Output;
@@ -20,7 +21,7 @@ internal static class SchemaFile
     };
 
     /// <summary>Reads a schema with the references of the command line.</summary>
-    /// <exception cref="UsageException">The file does not exist, its language is unknown, or a reference is malformed.</exception>
+    /// <exception cref="UsageException">The file does not exist or is no Unicode, its language is unknown, or a reference is malformed.</exception>
     public static SchemaDocument Read(ParseResult parsed, string path)
     {
         SchemaType type = (parsed.GetValue(Type) ?? Path.GetExtension(path).ToLowerInvariant()) switch
@@ -32,12 +33,33 @@ internal static class SchemaFile
         };
         try
         {
-            return new SchemaDocument(type, File.ReadAllText(path), [.. parsed.GetValue(References)!.Select(ParseReference)]);
+            return new SchemaDocument(type, TextOf(path), [.. parsed.GetValue(References)!.Select(ParseReference)]);
         }
         catch (Exception e) when (e is FileNotFoundException or DirectoryNotFoundException)
         {
             throw new UsageException($"{path}: no such file");
         }
+    }
+
+    private static string TextOf(string path)
+    {
+        byte[] file = File.ReadAllBytes(path);
+        // A schema begins with an ASCII character, so that zeros show UTF-16 without a mark.
+        Encoding? wide = file switch
+        {
+            [0xFF, 0xFE, 0, 0, ..] => Encoding.UTF32,
+            [0, 0, 0xFE, 0xFF, ..] => new UTF32Encoding(bigEndian: true, byteOrderMark: true),
+            [0xFF, 0xFE, ..] or [not 0, 0, ..] => Encoding.Unicode,
+            [0xFE, 0xFF, ..] or [0, not 0, ..] => Encoding.BigEndianUnicode,
+            _ => null,
+        };
+        if (wide is null && Utf8Text.FindInvalid(file) is >= 0 and int at)
+        {
+            int line = Encoding.UTF8.GetString(file, 0, at).ReplaceLineEndings("\n").Count('\n') + 1;
+            throw new UsageException($"{path}, line {line}: {Utf8Text.Explain(file[at])}");
+        }
+
+        return (wide ?? Encoding.UTF8).GetString(file).TrimStart('\uFEFF');
     }
 
     private static Option<string?> CreateType()
