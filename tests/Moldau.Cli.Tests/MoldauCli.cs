@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Text.Json;
 using Moldau.Processes;
 
@@ -87,6 +88,19 @@ public sealed class MoldauCli : IAsyncLifetime
     /// <summary>Runs a command with <c>--json</c> that must succeed, and returns its output.</summary>
     public async Task<JsonElement> JsonAsync(params string[] arguments) =>
         JsonDocument.Parse((await RunAsync([.. arguments, "--json"])).Succeeded().Output).RootElement;
+
+    /// <summary>Waits until <c>cluster status</c> finds no problem in another cluster.</summary>
+    public async Task HealthyAsync(IReadOnlyList<NodeProcess> nodes)
+    {
+        long begin = Stopwatch.GetTimestamp();
+        using var pace = new PeriodicTimer(TimeSpan.FromMilliseconds(200));
+        while (await RunAsync("cluster", "status", "--bootstrap", nodes[0].Setup.Seat!.Addresses) is { ExitCode: not 0 } status)
+        {
+            if (Stopwatch.GetElapsedTime(begin) > Timeout)
+                Assert.Fail(string.Join('\n', [status.Output, status.Errors, .. nodes.Select(static each => each.Log)]));
+            await pace.WaitForNextTickAsync(TestContext.Current.CancellationToken);
+        }
+    }
 
     /// <summary>Parses output with one JSON document per line.</summary>
     public static JsonElement[] Lines(Finished run) => [.. run.Lines.Select(static line => JsonDocument.Parse(line).RootElement)];

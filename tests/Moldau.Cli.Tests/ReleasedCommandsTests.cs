@@ -2,7 +2,7 @@ using System.CommandLine;
 
 namespace Moldau.Cli.Tests;
 
-/// <summary>Scripts written for the released program (commit 50399a6) must keep working: no command or option may be removed.</summary>
+/// <summary>Scripts written for the released program (commit 7739db3) must keep working: no command or option may be removed.</summary>
 public sealed class ReleasedCommandsTests
 {
     [Fact]

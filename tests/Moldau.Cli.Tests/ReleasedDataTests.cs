@@ -1,152 +1,120 @@
 using System.Formats.Tar;
 using System.IO.Compression;
-using System.Security.Cryptography;
-using System.Text;
+using System.Text.Json.Nodes;
 using Moldau.Client;
-using Moldau.Client.Admin;
-using Moldau.Client.Clusters;
-using Moldau.Client.Consuming;
 using Moldau.Processes;
-using Moldau.Protocol;
-using Moldau.Protocol.Batches;
 
 namespace Moldau.Cli.Tests;
 
 /// <summary>
-/// Opens data directories written by the released program (commit 50399a6), one after a clean stop and one after a kill, and compares the
-/// content with what that
-/// program served: topics with ids and configurations, a hash over all records with their metadata, and committed offsets.
+/// Opens the data directories in <c>Released</c>, which released programs have written, and compares the content with what they served.
 /// </summary>
-public sealed class ReleasedDataTests
+public sealed class ReleasedDataTests(MoldauCli cli)
 {
-    private const string ProbeTopic = "moldau-probe";
+    // The data is older than every retention time.
+    private static readonly Dictionary<string, string> Keeping = new()
+    {
+        ["log.retention.ms"] = "-1",
+        ["log.cleaner.enable"] = "false",
+        ["offsets.retention.minutes"] = $"{int.MaxValue}",
+    };
+
+    private readonly string folder = cli.PathOf(MoldauCli.NewName("released"));
+    private readonly MoldauProgram program = new(MoldauCli.Executable);
+
+    private static CancellationToken Token => TestContext.Current.CancellationToken;
 
     [Theory]
-    [InlineData("clean")]
-    [InlineData("killed")]
-    public async Task A_data_directory_of_the_released_program_opens_without_loss(string name)
+    [InlineData("50399a6/clean")]
+    [InlineData("50399a6/killed")]
+    [InlineData("7739db3/clean")]
+    [InlineData("7739db3/killed")]
+    public async Task A_data_directory_of_a_released_program_opens_without_loss(string name)
     {
-        CancellationToken token = TestContext.Current.CancellationToken;
-        string folder = Directory.CreateTempSubdirectory("moldau-released-").FullName;
+        await using NodeProcess node = await StartAsync(
+            name,
+            new("authorizer.class.name", "org.apache.kafka.metadata.authorizer.StandardAuthorizer"),
+            new("super.users", "User:ANONYMOUS")
+        );
+        await using KafkaClient client = KafkaClient.Create(node.Setup.Bootstrap);
+        string[] expected = await ServedAsync(name),
+            data = Lines(await ServedState.DataAsync(client, Token));
+        Assert.Equal(expected.Take(data.Length), data);
+        Assert.Equal(expected.Skip(data.Length).Order(), (await ServedState.SecurityAsync(client, Token)).Order());
+    }
+
+    [Fact]
+    public async Task Transactions_groups_and_schemas_of_a_released_program_are_served()
+    {
+        const string Name = "7739db3/coordinators";
+        int port = FreePorts.NextPair();
+        await using NodeProcess node = await StartAsync(Name, new KeyValuePair<string, string>("moldau.registry.listener", $"{port}"));
+        await using KafkaClient client = KafkaClient.Create(node.Setup.Bootstrap);
+        string[] expected = await ServedAsync(Name),
+            state = Lines(await ServedState.CoordinatorsAsync(client, Token));
+        Assert.Equal(expected.Take(state.Length), state);
+
+        // The other lines have a path of the registry, and the members of its answer that matter.
+        using var http = new HttpClient { BaseAddress = new Uri($"http://127.0.0.1:{port}") };
+        Assert.Equal(10, expected.Length - state.Length);
+        foreach (string[] line in expected.Skip(state.Length).Select(static line => line.Split(' ', 2)))
+        {
+            JsonNode wanted = JsonNode.Parse(line[1])!,
+                answer = JsonNode.Parse(await http.GetStringAsync(line[0], Token))!;
+            bool isSame = wanted is JsonObject members
+                ? members.All(member => JsonNode.DeepEquals(member.Value, answer[member.Key]))
+                : JsonNode.DeepEquals(wanted, answer);
+            Assert.True(isSame, $"{line[0]}: expected {line[1]}, got {answer.ToJsonString()}");
+        }
+    }
+
+    [Fact]
+    public async Task The_directories_of_a_released_cluster_open_without_loss()
+    {
+        const string Name = "7739db3/cluster";
+        await ExtractAsync(Name, folder, Token);
+        NodeProcess[] nodes =
+        [
+            .. NodeSetup.OfCluster(folder, 3).Select(setup => new NodeProcess(program, setup with { Settings = Keeping })),
+        ];
         try
         {
-            await ExtractAsync(name, folder, token);
-            await using NodeProcess node = await NodeProcess.StartedAsync(
-                new MoldauProgram(MoldauCli.Executable),
-                new NodeSetup(folder, FreePorts.NextPair()),
-                token
-            );
-            await using KafkaClient client = KafkaClient.Create(node.Setup.Bootstrap);
-            using var expected = new StreamReader(Resource($"{name}.txt"));
-            Assert.Equal(await expected.ReadToEndAsync(token), await DescribeAsync(client, token));
+            foreach (NodeProcess node in nodes)
+            {
+                Directory.CreateDirectory(node.Setup.Folder);
+                Directory.Move(Path.Combine(folder, "c", $"{node.Setup.Seat!.Node}"), node.Setup.DataFolder);
+                node.Start();
+            }
+
+            await cli.HealthyAsync(nodes);
+            await using KafkaClient client = KafkaClient.Create(nodes[0].Setup.Seat!.Addresses);
+            Assert.Equal(await ServedAsync(Name), Lines(await ServedState.DataAsync(client, Token)));
         }
         finally
         {
-            Directory.Delete(folder, recursive: true);
+            foreach (NodeProcess node in nodes)
+                await node.DisposeAsync();
         }
     }
 
-    /// <summary>Extracts one of the data directories to the subfolder <c>data</c>.</summary>
+    /// <summary>Extracts one of the archives. That of a single node has the folder <c>data</c>.</summary>
     internal static async Task ExtractAsync(string name, string folder, CancellationToken token)
     {
-        await using Stream archive = Resource($"{name}.tar.gz");
+        await using Stream archive = File.OpenRead(PathOf($"{name}.tar.gz"));
         await using var content = new GZipStream(archive, CompressionMode.Decompress);
-        await TarFile.ExtractToDirectoryAsync(content, folder, overwriteFiles: false, token);
+        await TarFile.ExtractToDirectoryAsync(content, Directory.CreateDirectory(folder).FullName, overwriteFiles: false, token);
     }
 
-    private static Stream Resource(string name) => typeof(ReleasedDataTests).Assembly.GetManifestResourceStream(name)!;
-
-    private static async Task<string> DescribeAsync(KafkaClient client, CancellationToken token)
+    private async Task<NodeProcess> StartAsync(string name, params KeyValuePair<string, string>[] settings)
     {
-        var text = new StringBuilder();
-        text.Append($"cluster {(await client.Admin.Cluster.DescribeAsync(token)).ClusterId}\n");
-        foreach (
-            TopicMetadata topic in (await client.Admin.Topics.ListAsync(token))
-                .Where(static topic => !topic.IsInternal && topic.Name != ProbeTopic)
-                .OrderBy(static topic => topic.Name, StringComparer.Ordinal)
-        )
-            await DescribeAsync(client, topic, text, token);
-        foreach (GroupListing group in await client.Admin.Groups.ListAsync(token))
-        {
-            foreach (
-                CommittedOffset offset in (await client.Admin.Groups.OffsetsAsync(group.Id, cancellation: token)).OrderBy(
-                    static each => each.Partition.ToString(),
-                    StringComparer.Ordinal
-                )
-            )
-                text.Append($"group {group.Id} {offset.Partition.Topic} {offset.Partition.Partition} {offset.Offset}\n");
-        }
-
-        return text.ToString();
+        await ExtractAsync(name, folder, Token);
+        var setup = new NodeSetup(folder, FreePorts.NextPair()) { Settings = Keeping.Concat(settings).ToDictionary() };
+        return await NodeProcess.StartedAsync(program, setup, Token);
     }
 
-    private static async Task DescribeAsync(KafkaClient client, TopicMetadata topic, StringBuilder text, CancellationToken token)
-    {
-        TopicPartition[] partitions =
-        [
-            .. topic
-                .Partitions.Select(partition => new TopicPartition(topic.Name, partition.Number))
-                .OrderBy(static partition => partition.Partition),
-        ];
-        foreach (TopicPartition partition in partitions)
-            text.Append($" Topic: {topic.Name} Partition: {partition.Partition}\n");
-        text.Append($"Topic: {topic.Name} TopicId: {topic.Id} PartitionCount: {partitions.Length} ReplicationFactor: 1\n");
-        IReadOnlyList<ConfigEntry> configs = await client.Admin.Configs.DescribeAsync(
-            new ConfigResource(ConfigResourceType.Topic, topic.Name),
-            cancellation: token
-        );
-        foreach (
-            ConfigEntry entry in configs
-                .Where(static entry => entry.Source == ConfigSource.DynamicTopic)
-                .OrderBy(static entry => entry.Name, StringComparer.Ordinal)
-        )
-            text.Append($"  {entry.Name}={entry.Value}\n");
-        long records = 0;
-        foreach (OffsetSpec spec in (OffsetSpec[])[OffsetSpec.Earliest, OffsetSpec.Latest])
-        {
-            foreach (
-                ListedOffset offset in (await client.Admin.Partitions.ListOffsetsAsync(partitions, spec, cancellation: token)).OrderBy(
-                    static each => each.Partition.Partition
-                )
-            )
-            {
-                text.Append($"{topic.Name}:{offset.Partition.Partition}:{offset.Offset}\n");
-                records = spec == OffsetSpec.Latest ? records + offset.Offset : records;
-            }
-        }
+    private static Task<string[]> ServedAsync(string name) => File.ReadAllLinesAsync(PathOf($"{name}.txt"), Token);
 
-        if (records > 0)
-            text.Append($"{await HashAsync(client, partitions, token)}  records of {topic.Name}\n");
-    }
+    private static string[] Lines(string text) => text.Split('\n', StringSplitOptions.RemoveEmptyEntries);
 
-    // Hashes the sorted lines that Kafka's console consumer prints with all details enabled.
-    private static async Task<string> HashAsync(KafkaClient client, TopicPartition[] partitions, CancellationToken token)
-    {
-        Dictionary<TopicPartition, long> ends = (
-            await client.Admin.Partitions.ListOffsetsAsync(partitions, OffsetSpec.Latest, cancellation: token)
-        ).ToDictionary(static end => end.Partition, static end => end.Offset);
-        await using var consumer = new Consumer(client);
-        consumer.Assign(partitions);
-        foreach (TopicPartition partition in partitions)
-            consumer.Seek(partition, OffsetSpec.Earliest);
-        List<string> lines = [];
-        while (partitions.Any(partition => (consumer.Position(partition) ?? -1) < ends[partition]))
-        {
-            foreach (ConsumedRecord record in await consumer.PollAsync(TimeSpan.FromSeconds(1), token))
-                lines.Add(Print(record));
-        }
-
-        lines.Sort(StringComparer.Ordinal);
-        return Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(string.Concat(lines))));
-    }
-
-    private static string Print(ConsumedRecord record)
-    {
-        List<string> headers = [];
-        foreach (RecordHeader header in record.Headers)
-            headers.Add($"{header.KeyText}:{Text(header.Value)}");
-        return $"CreateTime:{record.TimestampMs}\tPartition:{record.Partition.Partition}\tOffset:{record.Offset}\t{(headers.Count == 0 ? "NO_HEADERS" : string.Join(',', headers))}\t{Text(record.Key)}\t{Text(record.Value)}\n";
-    }
-
-    private static string Text(NullableBytes bytes) => bytes.HasValue ? Encoding.UTF8.GetString(bytes.Span) : "null";
+    private static string PathOf(string file) => Path.Combine(RepositoryFolder.Root, "tests", "Moldau.Cli.Tests", "Released", file);
 }
