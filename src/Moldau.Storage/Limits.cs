@@ -64,7 +64,7 @@ internal static class Limits
     public const int RecallBytesMax = 16 * 1024 * 1024;
 
     /// <summary>
-    /// Producers remembered per partition. Beyond it, the ones that were idle longest and have no transaction are forgotten.
+    /// Producers remembered per partition. Beyond it, the ones that appended longest ago and have no transaction are forgotten.
     /// </summary>
     public const int ProducersPerPartitionMax = 100_000;
 

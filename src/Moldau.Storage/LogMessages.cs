@@ -142,6 +142,22 @@ internal static partial class LogMessages
     public static partial void RecordsWithoutKey(ILogger logger, TopicPartition partition, long count);
 
     [LoggerMessage(
+        140,
+        LogLevel.Warning,
+        "{Partition}: {Count} tombstones and transaction markers are kept beyond delete.retention.ms, because a replica is not in sync. The log grows "
+            + "until that replica has caught up. If its broker is gone, reassign the partition"
+    )]
+    public static partial void KeptForReplicas(ILogger logger, TopicPartition partition, long count);
+
+    [LoggerMessage(
+        141,
+        LogLevel.Warning,
+        "{Partition} has reached the limit of {Limit} producers: the {Count} that appended longest ago were forgotten, and a batch that one of them "
+            + "repeats can be stored twice. Let applications reuse their producers, or lower producer.id.expiration.ms"
+    )]
+    public static partial void ProducersForgotten(ILogger logger, TopicPartition partition, int limit, int count);
+
+    [LoggerMessage(
         123,
         LogLevel.Error,
         "{Partition}: the log is damaged and is not compacted until the next start. Undamaged records stay readable"

@@ -121,6 +121,9 @@ public sealed class LogStore
     /// <summary>Gets the damaged logs that are not compacted until the next start.</summary>
     public IEnumerable<PartitionLog> Uncleanable => cleaner.Uncleanable;
 
+    /// <summary>Gets the producers that logs have forgotten because they had too many.</summary>
+    public Producers.ForgottenProducers ForgottenProducers { get; } = new();
+
     /// <summary>Gets the logs that this node leaves as they are.</summary>
     internal UntouchedLogs Untouched { get; } = new();
 

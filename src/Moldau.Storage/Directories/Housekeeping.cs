@@ -257,7 +257,8 @@ internal sealed class Housekeeping
         foreach (PartitionLog log in LogsHere())
         {
             using HeldLog held = log.Hold();
-            held.State.Producers.Expire(Now(), store.ProducerExpirationMs);
+            if (!held.State.Closed)
+                held.State.Producers.Expire(new Producers.ProducerExpiry(held.State, Now()));
         }
     }
 

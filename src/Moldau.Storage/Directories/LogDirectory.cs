@@ -174,6 +174,10 @@ public sealed class LogDirectory
     /// <summary>Reports the duration of a flush, with the wait for a thread.</summary>
     internal void FlushTook(TimeSpan duration) => store.FlushMeasured?.Invoke(duration);
 
+    /// <summary>Reports that a log has forgotten producers at its limit.</summary>
+    internal void ProducersForgotten(TopicPartition partition, int count) =>
+        store.ForgottenProducers.Add(partition, count, UptimeMs, Logger);
+
     /// <summary>Updates the number of logs.</summary>
     internal void CountLog(TopicPartition partition, int by)
     {

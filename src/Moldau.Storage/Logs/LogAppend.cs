@@ -36,7 +36,7 @@ internal static class LogAppend
         // After the write: one that lacks space is repeated, and would then remove the epochs of earlier batches. Readers see the batches
         // once the end is set.
         AssignEpochs(log, batches);
-        ApplyToProducers(log, active, batches, markers);
+        ApplyToProducers(log, active, batches, markers, nowMs);
         log.Touched = true;
         log.AppendedMs = nowMs;
         log.BytesSinceSnapshot += batches.Length;
@@ -62,7 +62,8 @@ internal static class LogAppend
         LogState log,
         LogSegment active,
         ReadOnlySpan<byte> batches,
-        ReadOnlySpan<TransactionMarker?> markers
+        ReadOnlySpan<TransactionMarker?> markers,
+        long nowMs
     )
     {
         int control = 0;
@@ -70,9 +71,12 @@ internal static class LogAppend
         while (walk.MoveNext())
         {
             TransactionMarker? marker = walk.Current.IsControl ? markers[control++] : null;
-            if (log.Producers.Apply(walk.Current, marker) is { } aborted)
+            if (log.Producers.Apply(walk.Current, marker, nowMs) is { } aborted)
                 active.Transactions.Append(aborted);
         }
+
+        if (log.Producers.TakeForgotten() is > 0 and var forgotten)
+            log.Directory.ProducersForgotten(log.Partition, forgotten);
     }
 }
 

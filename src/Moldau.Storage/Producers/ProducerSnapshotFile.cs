@@ -89,6 +89,7 @@ internal static class ProducerSnapshotFile
         var producer = new ProducerState((ProducerId)entry.ProducerId)
         {
             LastTimestampMs = entry.Timestamp,
+            LastOffset = entry.LastOffset,
             CoordinatorEpoch = entry.CoordinatorEpoch,
             TransactionStart = Math.Max(-1, entry.CurrentTxnFirstOffset),
         };

@@ -27,8 +27,19 @@ internal sealed class ProducerState(ProducerId id)
     /// <summary>Gets or sets the epoch of the coordinator that wrote the last marker; -1 without one.</summary>
     public int CoordinatorEpoch { get; set; } = -1;
 
-    /// <summary>Gets or sets the timestamp of the last batch, by which idle producers expire.</summary>
+    /// <summary>Gets or sets the timestamp of the last batch, which the producer has chosen.</summary>
     public long LastTimestampMs { get; set; } = -1;
+
+    /// <summary>
+    /// Gets or sets the last offset of the last batch or marker, which orders the producers by their appends on every replica; -1 for a
+    /// producer from a snapshot without a batch in its epoch.
+    /// </summary>
+    public long LastOffset { get; set; } = -1;
+
+    /// <summary>
+    /// Gets or sets when this node appended the last batch or marker; -1 for a recovered producer (<see cref="ProducerExpiry"/>).
+    /// </summary>
+    public long AppendedMs { get; set; } = -1;
 
     /// <summary>Gets or sets the start of the open transaction; -1 without one.</summary>
     public long TransactionStart { get; set; } = -1;

@@ -15,6 +15,7 @@ internal sealed class ProducerStateTable
     private Dictionary<long, ProducerState>? producers;
     private UnstableOffsets? transactions;
     private TransactionVerifications? verifications;
+    private int forgotten;
 
     /// <summary>Gets or sets the offset up to which batches have been applied.</summary>
     public long EndOffset { get; set; }
@@ -67,17 +68,17 @@ internal sealed class ProducerStateTable
     /// <summary>
     /// Applies a batch of the log. <paramref name="marker"/> is the content of a transaction's control batch. Returns the transaction that
     /// the batch aborts, for the
-    /// transaction index.
+    /// transaction index. <paramref name="appendedMs"/> is the time of the append, or -1 if the batch is read again.
     /// </summary>
-    public AbortedTransaction? Apply(in RecordBatchHeader batch, in TransactionMarker? marker)
+    public AbortedTransaction? Apply(in RecordBatchHeader batch, in TransactionMarker? marker, long appendedMs = -1)
     {
         AbortedTransaction? aborted = null;
         if (batch.HasProducerId)
         {
             if (!batch.IsControl)
-                ApplyData(batch);
+                ApplyData(Appender(batch, appendedMs), batch);
             else if (marker is { } end)
-                aborted = ApplyMarker(batch, end);
+                aborted = ApplyMarker(Appender(batch, appendedMs), batch, end);
         }
 
         EndOffset = batch.LastOffset + 1;
@@ -97,16 +98,24 @@ internal sealed class ProducerStateTable
     public void ForgetReplicated(long offset) => transactions?.ForgetReplicated(offset);
 
     /// <summary>Removes producers that were idle for a time and have no open transaction.</summary>
-    public void Expire(long nowMs, long expirationMs)
+    public void Expire(ProducerExpiry expiry)
     {
-        verifications?.Expire(nowMs, expirationMs);
+        verifications?.Expire(expiry.NowMs, expiry.ExpirationMs);
         if (producers is null)
             return;
         foreach (ProducerState producer in Ordered())
         {
-            if (producer.TransactionStart < 0 && nowMs - producer.LastTimestampMs >= expirationMs)
+            if (expiry.HasExpired(producer))
                 producers.Remove(producer.Id.Value);
         }
+    }
+
+    /// <summary>Returns how many producers were forgotten at the limit since the last call.</summary>
+    public int TakeForgotten()
+    {
+        int count = forgotten;
+        forgotten = 0;
+        return count;
     }
 
     /// <summary>Removes all producers. The next batch has the given offset.</summary>
@@ -118,12 +127,19 @@ internal sealed class ProducerStateTable
         EndOffset = endOffset;
     }
 
-    private void ApplyData(in RecordBatchHeader batch)
+    private ProducerState Appender(in RecordBatchHeader batch, long appendedMs)
     {
         ProducerState producer = GetOrAdd(batch.ProducerId);
+        producer.LastTimestampMs = batch.MaxTimestamp;
+        producer.LastOffset = batch.LastOffset;
+        producer.AppendedMs = appendedMs;
+        return producer;
+    }
+
+    private void ApplyData(ProducerState producer, in RecordBatchHeader batch)
+    {
         producer.SetEpoch(batch.ProducerEpoch);
         producer.Add(new ProducedBatch(batch.LastSequence, batch.LastOffset, batch.LastOffsetDelta, batch.MaxTimestamp));
-        producer.LastTimestampMs = batch.MaxTimestamp;
         if (batch.IsTransactional)
             verifications?.Appended(producer.Id);
         if (!batch.IsTransactional || producer.TransactionStart >= 0)
@@ -132,13 +148,11 @@ internal sealed class ProducerStateTable
         (transactions ??= new()).Begin(batch.BaseOffset, producer.Id);
     }
 
-    private AbortedTransaction? ApplyMarker(in RecordBatchHeader batch, in TransactionMarker marker)
+    private AbortedTransaction? ApplyMarker(ProducerState producer, in RecordBatchHeader batch, in TransactionMarker marker)
     {
-        ProducerState producer = GetOrAdd(batch.ProducerId);
         verifications?.Ended(producer.Id, batch.ProducerEpoch);
         producer.SetEpoch(batch.ProducerEpoch);
         producer.CoordinatorEpoch = marker.CoordinatorEpoch;
-        producer.LastTimestampMs = batch.MaxTimestamp;
         long first = producer.TransactionStart;
         producer.TransactionStart = -1;
         if (first < 0)
@@ -159,14 +173,17 @@ internal sealed class ProducerStateTable
         return producer;
     }
 
-    // Removes a tenth at a time, so that a flood of producers does not cause a sort for every batch.
+    // Removes a tenth at a time, so that a flood of producers does not cause a sort for every batch. Producers without an offset
+    // have the timestamp of a marker, which a broker has set.
     private void ForgetOldest(Dictionary<long, ProducerState> all)
     {
         ProducerState[] idle = [.. all.Values.Where(producer => producer.TransactionStart < 0)];
         Array.Sort(idle, static (a, b) =>
-            a.LastTimestampMs != b.LastTimestampMs ? a.LastTimestampMs.CompareTo(b.LastTimestampMs) : a.Id.CompareTo(b.Id)
+            (a.LastOffset, a.LastTimestampMs, a.Id.Value).CompareTo((b.LastOffset, b.LastTimestampMs, b.Id.Value))
         );
-        foreach (ProducerState producer in idle.AsSpan(0, Math.Min(idle.Length, Limits.ProducersPerPartitionMax / 10)))
+        int count = Math.Min(idle.Length, Limits.ProducersPerPartitionMax / 10);
+        foreach (ProducerState producer in idle.AsSpan(0, count))
             all.Remove(producer.Id.Value);
+        forgotten += count;
     }
 }

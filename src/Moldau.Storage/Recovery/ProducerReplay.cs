@@ -47,9 +47,10 @@ internal static class ProducerReplay
                 continue;
             }
 
+            var expiry = new ProducerExpiry(log, nowMs);
             foreach (ProducerState producer in producers)
             {
-                if (producer.TransactionStart >= 0 || nowMs - producer.LastTimestampMs < log.Directory.ProducerExpirationMs)
+                if (!expiry.HasExpired(producer))
                     into.Load(producer);
             }
 
