@@ -333,6 +333,14 @@ internal static partial class LogMessages
     public static partial void ReplicaRestarted(this ILogger logger, string partition, int leader, long end, long offset);
 
     [LoggerMessage(
+        240,
+        LogLevel.Information,
+        "Follower of {Partition}: the log is copied again from offset {Offset}, because broker {Leader} has compacted the records from offset {End} on, "
+            + "and may have removed tombstones or transaction markers that this replica lacks"
+    )]
+    public static partial void ReplicaCopiedAfresh(this ILogger logger, string partition, int leader, long end, long offset);
+
+    [LoggerMessage(
         74,
         LogLevel.Warning,
         "Follower of {Partition}: the log continues at offset {Offset} instead of {End}, below its high watermark {HighWatermark}, as that of broker {Leader} in leader epoch {Epoch}. Acknowledged records may be lost: a replica that was not in sync has become the leader"

@@ -54,6 +54,9 @@ public sealed class PartitionState
     /// <summary>Gets the in-sync replicas that the controller has committed.</summary>
     public IReadOnlyList<BrokerId> Isr => inSync.Committed;
 
+    /// <summary>Gets whether an assigned replica is not in the committed ISR.</summary>
+    public bool HasReplicaOutOfSync => Isr.Count < Replicas.Count;
+
     /// <summary>Gets whether this node is the leader.</summary>
     public bool IsLeader => Leader == self;
 

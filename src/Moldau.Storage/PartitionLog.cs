@@ -22,6 +22,8 @@ public sealed class PartitionLog
     private volatile LogState log;
     private readonly SpaceUse spaceUse;
     private ValidationRules? rules;
+    private volatile bool hasReplicaOutOfSync;
+    private long keptForReplicas;
 
     internal PartitionLog(LogState log)
     {
@@ -116,6 +118,25 @@ public sealed class PartitionLog
 
             return bytes;
         }
+    }
+
+    /// <summary>
+    /// Gets or sets whether an assigned replica is not in the ISR. The cleaner then keeps tombstones and transaction markers beyond
+    /// <c>delete.retention.ms</c> (docs/adr/0017).
+    /// </summary>
+    public bool HasReplicaOutOfSync
+    {
+        get => hasReplicaOutOfSync;
+        set => hasReplicaOutOfSync = value;
+    }
+
+    /// <summary>
+    /// Gets the number of expired tombstones and markers that the last cleaning kept for <see cref="HasReplicaOutOfSync"/>.
+    /// </summary>
+    public long KeptForReplicas
+    {
+        get => Volatile.Read(ref keptForReplicas);
+        internal set => Volatile.Write(ref keptForReplicas, value);
     }
 
     /// <summary>Gets the number of segments.</summary>

@@ -196,6 +196,7 @@ internal sealed class HostedPartition
         lock (gate)
         {
             state.IsrAccepted(change, leaderEpoch, partitionEpoch, isr, NowMs);
+            Log.HasReplicaOutOfSync = state.HasReplicaOutOfSync;
             Publish();
         }
 
@@ -219,6 +220,9 @@ internal sealed class HostedPartition
         lock (gate)
             return state.Isr.Contains(new BrokerId(broker));
     }
+
+    /// <summary>Gets whether this node is in the ISR, as far as it knows.</summary>
+    public bool IsSelfInSync => IsInSync(self);
 
     /// <inheritdoc cref="PartitionState.FollowerInRack"/>
     public BrokerId? FollowerInRack(string rack, string listener, long offset)
@@ -431,6 +435,7 @@ internal sealed class HostedPartition
                 [.. registration.Replicas.Where(id => registration.DirectoryOf(id) == Uuid.LostDirectory).Select(id => new BrokerId(id))],
                 nowMs
             );
+            Log.HasReplicaOutOfSync = state.HasReplicaOutOfSync;
             if (isNewEpoch && state.IsLeader)
             {
                 Log.AssignEpoch(epoch);

@@ -125,6 +125,13 @@ internal sealed class FetchedDataApplier(IScheduler scheduler, ILogger logger)
     )
     {
         HostedPartition partition = followed.Partition;
+        followed.IsFreshCopy |= partition.Log.LogEndOffset == Offset.Zero;
+        if (
+            !followed.IsFreshCopy
+            && FetchedRecords.HaveGap(records, partition.Log.LogEndOffset, partition.Log.Config.Compact)
+            && await MayMissDeletionsAsync(partition.Log)
+        )
+            return await CopyAfreshAsync(followed, (Offset)data.LogStartOffset);
         ErrorCode error = ErrorCode.None;
         if (FetchedRecords.StartWithin(records, partition.Log.LogStartOffset, partition.Log.LogEndOffset) is { } start)
             error = await RestartAsync(followed, start);
@@ -143,7 +150,36 @@ internal sealed class FetchedDataApplier(IScheduler scheduler, ILogger logger)
         partition.LeaderReported(data.HighWatermark, data.LogStartOffset, followed.Epoch);
         if (partition.Log.FlushOnAppend && partition.Log.LogStartOffset > before)
             SaveStart(followed);
+        if (followed.IsFreshCopy && partition.Log.LogEndOffset >= data.HighWatermark && partition.IsSelfInSync)
+            followed.IsFreshCopy = false;
         return error;
+    }
+
+    // What follows the log was appended after its newest record, and no cleaner removes a tombstone or marker within delete.retention.ms.
+    // Half of that is a margin for clocks that differ.
+    private async Task<bool> MayMissDeletionsAsync(PartitionLog log)
+    {
+        TimestampedOffset? newest = null;
+        await scheduler.RunBlockingOn(log.Directory.Path, () => newest = log.OffsetOfMaxTimestamp());
+        long ageMs = scheduler.Time.GetUtcNow().ToUnixTimeMilliseconds() - (newest?.TimestampMs ?? -1);
+        return newest is not { TimestampMs: >= 0 } || Math.Abs(ageMs) >= log.Config.DeleteRetentionMs / 2;
+    }
+
+    // No election counts on the records that are dropped: only committed records are compacted, so a replica that meets a gap lacks some,
+    // and is in neither ISR nor ELR.
+    private async Task<ErrorCode> CopyAfreshAsync(FollowedPartition followed, Offset leaderStart)
+    {
+        PartitionLog log = followed.Partition.Log;
+        if (log.LogStartOffset < log.LogEndOffset)
+        {
+            logger.ReplicaCopiedAfresh(followed.ToString(), followed.Leader, log.LogEndOffset, leaderStart);
+            // The end goes first: a crash while all segments are removed could leave the later ones without the earlier ones.
+            ErrorCode error = await ChangeAsync(followed, log.LogStartOffset, followed.Partition.TruncateAsFollower);
+            if (error != ErrorCode.None)
+                return error;
+        }
+
+        return await RestartAsync(followed, leaderStart);
     }
 
     // The leader learns of the new start once it is durable. Otherwise deleted records would reappear if this node became the leader after
@@ -199,12 +235,14 @@ internal sealed class FetchedDataApplier(IScheduler scheduler, ILogger logger)
         return ChangeAsync(followed, to, followed.Partition.TruncateAsFollower);
     }
 
-    private Task<ErrorCode> RestartAsync(FollowedPartition followed, Offset start)
+    private async Task<ErrorCode> RestartAsync(FollowedPartition followed, Offset start)
     {
         PartitionLog log = followed.Partition.Log;
         if (log.LogStartOffset < log.LogEndOffset)
             logger.ReplicaRestarted(followed.ToString(), followed.Leader, log.LogEndOffset, start);
-        return ChangeAsync(followed, start, followed.Partition.RestartAsFollower);
+        ErrorCode error = await ChangeAsync(followed, start, followed.Partition.RestartAsFollower);
+        followed.IsFreshCopy = error == ErrorCode.None;
+        return error;
     }
 
     // Truncations block on the disk.

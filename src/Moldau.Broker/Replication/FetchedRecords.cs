@@ -38,6 +38,25 @@ internal static class FetchedRecords
         return own.Epoch == epoch ? Min(cut, end) : cut;
     }
 
+    /// <summary>Returns whether compaction has removed records from the batches that follow the end of a log, or before them.</summary>
+    /// <param name="records">The batches.</param>
+    /// <param name="logEnd">The end of the log.</param>
+    /// <param name="isCompacted">Whether the topic is compacted. Decides for message formats 0 and 1, whose headers do not tell.</param>
+    public static bool HaveGap(ReadOnlyMemory<byte> records, Offset logEnd, bool isCompacted)
+    {
+        long next = logEnd;
+        var batches = new RecordBatchEnumerator(records.Span);
+        while (batches.MoveNext())
+        {
+            RecordBatchHeader batch = batches.Current;
+            if (batch.Count is { } count ? batch.BaseOffset > next || count <= batch.LastOffsetDelta : isCompacted)
+                return true;
+            next = batch.LastOffset + 1;
+        }
+
+        return false;
+    }
+
     /// <summary>Returns whether the first batch belongs to a later epoch than that of the leader.</summary>
     public static bool BeginAfter(ReadOnlyMemory<byte> records, LeaderEpoch leaderEpoch)
     {

@@ -34,6 +34,9 @@ internal sealed record CleaningRules
     /// </summary>
     public bool KeepsLegacyTombstones { get; set; }
 
+    /// <summary>Gets or sets whether tombstones and markers are kept in the current group, because a replica may lack them.</summary>
+    public bool HasReplicaOutOfSync { get; set; }
+
     /// <summary>Gets the delete horizon for tombstones that are cleaned for the first time.</summary>
     public long NewHorizonMs => DeleteRetentionMs > long.MaxValue - NowMs ? long.MaxValue : NowMs + DeleteRetentionMs;
 }
@@ -59,6 +62,9 @@ internal sealed class BatchFilter(CleaningRules rules) : IDisposable
     /// <summary>Gets the number of records without a key. A compacted log should have none, and they are dropped.</summary>
     public long RecordsWithoutKey { get; private set; }
 
+    /// <summary>Gets the number of expired tombstones and markers that were kept for a replica that is not in sync.</summary>
+    public long KeptForReplicas { get; private set; }
+
     /// <summary>Appends the filtered batch to the output. Called in the order of the log.</summary>
     /// <exception cref="RecordFormatException">
     /// The batch is damaged, and writing it again would hide that under a new checksum; or it has to be written again, and the offsets of
@@ -69,7 +75,7 @@ internal sealed class BatchFilter(CleaningRules rules) : IDisposable
         RecordBatch.EnsureValid(batch.Span);
         var header = new RecordBatchHeader(batch.Span);
         bool discardable = header.IsControl ? rules.Transactions.IsObsoleteMarker(header, batch) : rules.Transactions.IsAborted(header);
-        bool discarded = discardable && (!header.IsControl || HorizonPassed(header));
+        bool discarded = discardable && (!header.IsControl || (HorizonPassed(header) && !KeepForReplicas(header)));
         bool keepsEmpty = header.LastOffset + 1 == rules.End || rules.Producers.Has(header);
         if (discarded && !keepsEmpty)
             return;
@@ -131,7 +137,16 @@ internal sealed class BatchFilter(CleaningRules rules) : IDisposable
             return false;
         if (record.Value.HasValue)
             return true;
-        return header.IsLegacy ? rules.KeepsLegacyTombstones : !HorizonPassed(header);
+        bool isExpired = header.IsLegacy ? !rules.KeepsLegacyTombstones : HorizonPassed(header);
+        return !isExpired || KeepForReplicas(header);
+    }
+
+    private bool KeepForReplicas(in RecordBatchHeader header)
+    {
+        if (!rules.HasReplicaOutOfSync || header.Count == 0)
+            return false;
+        KeptForReplicas++;
+        return true;
     }
 
     private bool HorizonPassed(in RecordBatchHeader header) => header.DeleteHorizonMs <= rules.NowMs;

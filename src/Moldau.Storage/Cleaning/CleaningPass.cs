@@ -16,7 +16,8 @@ internal sealed record CleaningReport(
     long BytesWritten,
     long RecordsRead,
     long RecordsKept,
-    long RecordsWithoutKey
+    long RecordsWithoutKey,
+    long KeptForReplicas
 );
 
 /// <summary>
@@ -26,7 +27,7 @@ internal sealed record CleaningReport(
 /// locked only while segments are
 /// swapped.
 /// </summary>
-internal sealed class CleaningPass(LogState log, DirtySection section, CleanerWorker worker)
+internal sealed class CleaningPass(LogState log, DirtySection section, CleanerWorker worker, Func<bool> hasReplicaOutOfSync)
 {
     private readonly LogSegment[] segments = log.Segments;
     private readonly long now = log.Directory.NowMs;
@@ -77,7 +78,8 @@ internal sealed class CleaningPass(LogState log, DirtySection section, CleanerWo
                 bytesWritten,
                 filter.RecordsRead,
                 filter.RecordsKept,
-                filter.RecordsWithoutKey
+                filter.RecordsWithoutKey,
+                filter.KeptForReplicas
             );
         }
         catch (IOException failure) when (IsOutdated(failure))
@@ -156,11 +158,15 @@ internal sealed class CleaningPass(LogState log, DirtySection section, CleanerWo
             });
             rules.Transactions.Kept = target!.Keep;
             rules.Producers = LastBatches.Of(log);
+            rules.HasReplicaOutOfSync = hasReplicaOutOfSync();
             foreach (LogSegment segment in group)
                 await CleanInto(target, segment, rules, filter);
             await worker.RunBlocking(() =>
             {
                 target.Finish(group[^1]);
+                // A new replica may have copied a value that is removed here together with its tombstone.
+                if (!rules.HasReplicaOutOfSync && hasReplicaOutOfSync())
+                    throw new CleaningAbandonedException(log.Partition);
                 swap = new SegmentSwap(log, group, target.Segments, section.Truncations);
                 swap.Run();
             });

@@ -117,7 +117,7 @@ internal sealed class LogCleaner(LogStore store)
     {
         try
         {
-            CleaningReport report = await new CleaningPass(state, section, worker).RunAsync();
+            CleaningReport report = await new CleaningPass(state, section, worker, () => log.HasReplicaOutOfSync).RunAsync();
             await worker.RunBlocking(() => SaveProgress(state, report.To, section.Truncations));
             Report(log, report);
         }
@@ -171,6 +171,9 @@ internal sealed class LogCleaner(LogStore store)
         );
         if (report.RecordsWithoutKey > 0)
             LogMessages.RecordsWithoutKey(store.Logger, log.Partition, report.RecordsWithoutKey);
+        log.KeptForReplicas = report.KeptForReplicas;
+        if (report.KeptForReplicas > 0)
+            LogMessages.KeptForReplicas(store.Logger, log.Partition, report.KeptForReplicas);
     }
 
     // Applies retention to compacted logs: segments below the log start and, with `compact,delete`, old segments.

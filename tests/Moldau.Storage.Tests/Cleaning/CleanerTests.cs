@@ -159,6 +159,49 @@ public sealed class CleanerTests
     }
 
     [Fact]
+    public async Task Expired_tombstones_and_markers_are_kept_while_a_replica_is_out_of_sync()
+    {
+        CompactedLog log = await CompactedLog.New(disk);
+        log.Log.HasReplicaOutOfSync = true;
+        log.Write(("a", "1"));
+        log.Append(TestBatch.Idempotent(7, 0, 0, 1, transactional: true));
+        log.Append(TestBatch.Marker(7, 1, commit: false), AppendOrigin.Coordinator);
+        log.Write(("a", null));
+        for (int i = 0; i < 4; i++)
+            await CleanLaterAsync(log);
+        Assert.Equal(["3:a=", "7:b=1"], log.Contents());
+        Assert.Contains(log.Batches(), static batch => batch is { Control: true, Count: 1 });
+        Assert.Equal(2, log.Log.KeptForReplicas);
+
+        log.Log.HasReplicaOutOfSync = false;
+        await CleanLaterAsync(log);
+        Assert.Equal(["8:b=1"], log.Contents());
+        Assert.DoesNotContain(log.Batches(), static batch => batch is { Control: true, Count: 1 });
+        Assert.Equal(0, log.Log.KeptForReplicas);
+    }
+
+    [Fact]
+    public async Task A_cleaning_removes_no_tombstone_if_a_replica_is_assigned_meanwhile()
+    {
+        CompactedLog log = await CompactedLog.New(disk);
+        log.Write(("a", null));
+        await CleanLaterAsync(log);
+        disk.BeforeOperation += operation =>
+            log.Log.HasReplicaOutOfSync |=
+                operation.Kind == DiskOperationKind.Flush && operation.Path.EndsWith(".cleaned", StringComparison.Ordinal);
+        await CleanLaterAsync(log);
+        Assert.Contains("0:a=", log.Contents());
+    }
+
+    private static async Task CleanLaterAsync(CompactedLog log)
+    {
+        log.Store.Time.Advance(TimeSpan.FromMilliseconds(CompactedLog.Config.DeleteRetentionMs));
+        log.Write(("b", "1"));
+        log.Roll();
+        await log.Store.Clean();
+    }
+
+    [Fact]
     public async Task A_tombstone_is_kept_for_delete_retention_ms_after_its_first_cleaning()
     {
         CompactedLog log = await CompactedLog.New(disk);

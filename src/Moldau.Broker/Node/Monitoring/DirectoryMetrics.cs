@@ -36,6 +36,20 @@ internal sealed class DirectoryMetrics(LogStore store, VolumeSizeMonitor volumes
             Each($"{Cleaner}uncleanable-bytes", "By", "Bytes of these logs that should have been compacted.", directory =>
                 UncleanableIn(directory).Sum(static log => log.UncompactedBytes)
             ),
+            Each(
+                $"{Own}records_kept_for_replicas",
+                "{record}",
+                "Tombstones and transaction markers that the last compactions kept beyond delete.retention.ms, because replicas are not in sync.",
+                directory =>
+                    store.LogsWhere(log => log.HasReplicaOutOfSync && log.Directory == directory).Sum(static log => log.KeptForReplicas)
+            ),
+            MetricFamily.Single(
+                "moldau.producers.forgotten",
+                MetricKind.Counter,
+                "{producer}",
+                "Producers that partitions have forgotten at their limit of producers. A batch that one of them repeats can be stored twice.",
+                () => store.ForgottenProducers.Count
+            ),
             Each($"{Own}free_bytes", "By", "Free space on the volume of a log directory.", directory => volumes.Of(directory)?.FreeBytes),
             Each($"{Own}total_bytes", "By", "Size of the volume of a log directory.", directory => volumes.Of(directory)?.TotalBytes),
         ];
