@@ -110,6 +110,12 @@ internal static class Limits
     /// <summary>Maximum number of idle response writers that are kept for all connections.</summary>
     public const int IdleWriters = 64;
 
+    /// <summary>
+    /// How long a request waits for this node's own flush if its timeout is shorter, or if it has none. Kafka answers without a flush, so
+    /// that clients count on a timeout of 0 where no follower is involved. They wait 30 seconds for a response by default.
+    /// </summary>
+    public static readonly TimeSpan OwnFlushWait = TimeSpan.FromSeconds(5);
+
     /// <summary>How long the automatic creation of a topic waits until this node has published the topic.</summary>
     public static readonly TimeSpan CreatedTopicWait = TimeSpan.FromSeconds(10);
 

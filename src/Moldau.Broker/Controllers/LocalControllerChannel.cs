@@ -41,7 +41,11 @@ internal sealed class LocalControllerChannel(
             return new ControllerAnswer<TResponse>(ErrorCode.RequestTimedOut, null);
         var gate = new OperationGate();
         Task<ControllerAnswer<TResponse>> work = RunAsync(operation, request, version, access, gate);
-        if (await work.EndsWithinAsync(TimeSpan.FromMilliseconds(timeoutMs), scheduler))
+        var timeout = TimeSpan.FromMilliseconds(timeoutMs);
+        if (await work.EndsWithinAsync(timeout, scheduler))
+            return await work;
+        // As in Kafka, the timeout ends the wait in the queue. An operation that has begun gets the time for its flush.
+        if (!gate.TryClose() && timeout < Limits.OwnFlushWait && await work.EndsWithinAsync(Limits.OwnFlushWait - timeout, scheduler))
             return await work;
         await gate.CloseAsync();
         return new ControllerAnswer<TResponse>(ErrorCode.RequestTimedOut, null);

@@ -20,6 +20,9 @@ internal sealed class OperationGate
     /// <summary>Leaves the gate: the operation no longer reads the request.</summary>
     public void Leave() => left.TrySetResult();
 
+    /// <summary>Closes the gate. Returns false if the operation has entered.</summary>
+    public bool TryClose() => Interlocked.CompareExchange(ref state, Closed, Open) != Entered;
+
     /// <summary>Closes the gate. If the operation has entered, completes when it has left.</summary>
-    public Task CloseAsync() => Interlocked.CompareExchange(ref state, Closed, Open) == Entered ? left.Task : Task.CompletedTask;
+    public Task CloseAsync() => TryClose() ? Task.CompletedTask : left.Task;
 }

@@ -18,7 +18,8 @@ namespace Moldau.Broker.Handlers;
 /// reappear after a crash. In Kafka they can, until its next checkpoint. Records that were
 /// appended before the request are flushed first, so that they can be deleted too (docs/adr/0001). Each log directory writes its checkpoint
 /// once for all partitions of the request. After a
-/// timeout the deletion continues, and the response has the previous log start offset.
+/// timeout the deletion continues, and the response has the previous log start offset. The timeout bounds the wait for followers; the
+/// disk of this node has at least <see cref="Limits.OwnFlushWait"/>.
 /// Errors: OFFSET_OUT_OF_RANGE (above the high watermark, or negative), POLICY_VIOLATION (the topic is only compacted),
 /// INVALID_TOPIC_EXCEPTION (internal topics),
 /// UNKNOWN_TOPIC_OR_PARTITION, NOT_LEADER_OR_FOLLOWER, REQUEST_TIMED_OUT, KAFKA_STORAGE_ERROR, TOPIC_AUTHORIZATION_FAILED.
@@ -33,11 +34,12 @@ internal sealed class DeleteRecordsHandler(PartitionFinder partitions, Purgatory
     protected internal override async ValueTask HandleAsync(RequestContext<DeleteRecordsRequest, DeleteRecordsResponse> context)
     {
         long deadline = purgatory.DeadlineAfter(TimeSpan.FromMilliseconds(Math.Max(0, context.Request.TimeoutMs)));
+        long diskDeadline = Math.Max(deadline, purgatory.DeadlineAfter(Limits.OwnFlushWait));
         // In parallel, so that a disk that hangs only delays its own partitions.
         await Task.WhenAll(
             Find(context)
                 .GroupBy(static deletion => deletion.Partition.Log.Directory)
-                .Select(directory => DeleteAsync([.. directory], deadline))
+                .Select(directory => DeleteAsync([.. directory], diskDeadline, deadline))
         );
     }
 
@@ -69,7 +71,7 @@ internal sealed class DeleteRecordsHandler(PartitionFinder partitions, Purgatory
         return found;
     }
 
-    private async Task DeleteAsync(List<Deletion> deletions, long deadline)
+    private async Task DeleteAsync(List<Deletion> deletions, long diskDeadline, long deadline)
     {
         var flushes = new PendingFlushes();
         foreach (Deletion deletion in deletions)
@@ -78,13 +80,13 @@ internal sealed class DeleteRecordsHandler(PartitionFinder partitions, Purgatory
                 flushes.Add(deletion.Partition);
         }
 
-        bool isFlushed = await flushes.WaitAsync(purgatory, deadline);
+        bool isFlushed = await flushes.WaitAsync(purgatory, diskDeadline);
         deletions.RemoveAll(deletion => !TryAdvanceLogStart(deletion, isFlushed));
         if (deletions.Count == 0)
             return;
         var logStarts = new DirectoryLogStarts(deletions.ConvertAll(static deletion => deletion.Partition));
         // After a timeout, the partitions keep the REQUEST_TIMED_OUT that TryAdvanceLogStart has set.
-        if (!await logStarts.PersistAsync(scheduler, threads, purgatory, deadline))
+        if (!await logStarts.PersistAsync(scheduler, threads, purgatory, diskDeadline))
             return;
         for (int i = 0; i < deletions.Count; i++)
         {

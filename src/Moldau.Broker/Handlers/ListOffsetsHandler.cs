@@ -25,12 +25,6 @@ namespace Moldau.Broker.Handlers;
 internal sealed class ListOffsetsHandler(PartitionFinder partitions, Purgatory purgatory, IScheduler scheduler)
     : ApiHandler<ListOffsetsRequest, ListOffsetsResponse>(ApiKey.ListOffsets, 1, 11)
 {
-    /// <summary>
-    /// How long ListOffsets waits for the current flush before it reads the committed end of a partition. Clients wait 30 seconds for a
-    /// response by default.
-    /// </summary>
-    private static readonly TimeSpan FlushWait = TimeSpan.FromSeconds(5);
-
     private const long Latest = -1,
         Earliest = -2,
         MaxTimestamp = -3,
@@ -142,7 +136,7 @@ internal sealed class ListOffsetsHandler(PartitionFinder partitions, Purgatory p
             }
         }
 
-        await flushes.WaitAsync(purgatory, purgatory.DeadlineAfter(FlushWait));
+        await flushes.WaitAsync(purgatory, purgatory.DeadlineAfter(Limits.OwnFlushWait));
     }
 
     private ErrorCode List(

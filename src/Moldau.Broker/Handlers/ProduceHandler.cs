@@ -399,11 +399,20 @@ internal sealed class ProduceHandler(
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder))]
     private async ValueTask WaitForCommitAsync(RequestContext<ProduceRequest, ProduceResponse> context, PendingAppends pending)
     {
-        long deadline = purgatory.DeadlineAfter(TimeSpan.FromMilliseconds(Math.Max(0, context.Request.TimeoutMs)));
+        var timeout = TimeSpan.FromMilliseconds(Math.Max(0, context.Request.TimeoutMs));
+        long deadline = purgatory.DeadlineAfter(timeout);
+        long? diskDeadline = null;
         for (int i = 0; i < pending.Count; i++)
         {
             (HostedPartition partition, ProduceResponse.PartitionProduceResponse answer, long end, LeaderEpoch epoch) = pending[i];
             ErrorCode error = await partition.WaitForCommitAsync(end, epoch, purgatory, deadline, CancellationToken.None);
+            // The timeout bounds the wait for followers. Here only the flush of this node is missing.
+            if (error == ErrorCode.RequestTimedOut && timeout < Limits.OwnFlushWait && partition.HighWatermarkAfterFlush >= end)
+            {
+                diskDeadline ??= purgatory.DeadlineAfter(Limits.OwnFlushWait - timeout);
+                error = await partition.WaitForCommitAsync(end, epoch, purgatory, diskDeadline.Value, CancellationToken.None);
+            }
+
             // The records are committed, but the ISR has shrunk below min.insync.replicas since the append.
             if (error == ErrorCode.None && !partition.HasEnoughAfterAppend)
                 error = ErrorCode.NotEnoughReplicasAfterAppend;

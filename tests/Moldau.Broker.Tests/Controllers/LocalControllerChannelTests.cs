@@ -99,7 +99,7 @@ public sealed class LocalControllerChannelTests : IDisposable
             // The operation asks for permission while it reads the request.
             var authorizer = new CallingAuthorizer(() =>
             {
-                Pass(TimeSpan.FromSeconds(2));
+                Pass(TimeSpan.FromSeconds(6));
                 wasAnswered = asked!.IsCompleted;
             });
             asked = channel.SendAsync(Create("t"), 7, authorizer.Access);
