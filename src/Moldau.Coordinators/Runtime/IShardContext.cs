@@ -12,6 +12,9 @@ public interface IShardContext
     /// </summary>
     int LeaderEpoch { get; }
 
+    /// <summary>Gets whether enough replicas of the partition are in sync to commit records. May change during an operation.</summary>
+    bool HasEnoughReplicas => true;
+
     /// <summary>Gets the current metadata.</summary>
     IClusterView Cluster { get; }
 }

@@ -16,6 +16,9 @@ internal sealed class ProducerInitialization(
     IShardContext context
 )
 {
+    // The ids whose former epoch is not remembered yet. The completion of a write follows some time after its commit.
+    private readonly HashSet<string> writing = new(StringComparer.Ordinal);
+
     public void Initialize(InitProducerIdRequest request, ReplyToken token, CoordinatorResult result)
     {
         ErrorCode error = TryInitialize(request, result, out Transaction? next);
@@ -46,6 +49,8 @@ internal sealed class ProducerInitialization(
             return refused;
         if (table.Find(request.TransactionalId!) is not { } current)
             return TryCreate(request, result, out next);
+        if (table.IsPending(current) || writing.Contains(current.Id))
+            return table.PendingError;
         if (current.IsPrepared)
             return ErrorCode.ConcurrentTransactions;
         bool continues = request.ProducerId >= 0;
@@ -141,6 +146,13 @@ internal sealed class ProducerInitialization(
     private void Write(Transaction next, short former, CoordinatorResult result)
     {
         result.Append(next.ToRecord(context.Cluster.FeatureLevel(TransactionVersions.FeatureName)));
-        result.WhenCompleted((_, _) => table.Remember(next, former));
+        writing.Add(next.Id);
+        result.WhenCompleted(
+            (_, _) =>
+            {
+                writing.Remove(next.Id);
+                table.Remember(next, former);
+            }
+        );
     }
 }

@@ -42,6 +42,14 @@ internal sealed record Transaction
     /// <summary>Gets the level of <c>transaction.version</c> that the producer used.</summary>
     public short ClientVersion { get; init; }
 
+    /// <summary>Gets the offset of the record that this state was replayed from.</summary>
+    public long Offset { get; init; } = -1;
+
+    /// <summary>
+    /// Gets those partitions of the open transaction whose records were committed before this one was appended; null for none.
+    /// </summary>
+    public IReadOnlySet<TopicPartition>? SettledPartitions { get; init; }
+
     /// <summary>Gets whether each transaction of the producer has an epoch of its own.</summary>
     public bool HasOwnEpochs => ClientVersion >= TransactionVersions.WithOwnEpochs;
 

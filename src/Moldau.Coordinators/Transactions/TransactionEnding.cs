@@ -20,14 +20,12 @@ internal sealed class TransactionEnding(TransactionTable table, IProducerIds pro
     public void End(EndTxnRequest request, short clientVersion, ReplyToken token, CoordinatorResult result)
     {
         ErrorCode error = TryEnd(request, clientVersion, result, out Transaction? ended);
-        if (error != ErrorCode.None)
-            result.Answer(token, Answer(error, null));
+        EndTxnResponse answer = Answer(error, error == ErrorCode.None && clientVersion >= TransactionVersions.WithOwnEpochs ? ended : null);
+        // A repeated request finds the transaction complete only after its decision was committed.
+        if (result.HasWrites)
+            result.AnswerWhenCommitted(token, answer, static failure => Answer(failure, null));
         else
-            result.AnswerWhenCommitted(
-                token,
-                Answer(error, clientVersion >= TransactionVersions.WithOwnEpochs ? ended : null),
-                static failure => Answer(failure, null)
-            );
+            result.Answer(token, answer);
     }
 
     /// <summary>
@@ -78,6 +76,8 @@ internal sealed class TransactionEnding(TransactionTable table, IProducerIds pro
             clientVersion >= TransactionVersions.WithOwnEpochs
                 ? EndVerdict.WithOwnEpochs(ended, request)
                 : EndVerdict.WithSharedEpoch(ended, request);
+        if (verdict.Error != ErrorCode.None && table.IsPending(ended))
+            return table.PendingError;
         if (verdict.IsDone || verdict.Error != ErrorCode.None)
             return verdict.Error;
         TransactionStatus status = request.Committed ? TransactionStatus.PrepareCommit : TransactionStatus.PrepareAbort;

@@ -19,48 +19,39 @@ internal sealed class TransactionPartitions(TransactionTable table, IShardContex
         // decided, and the id changes only when the markers are written.
         Transaction? current = table.Find(claim.TransactionalId);
         ErrorCode error = current is { IsPrepared: true } ? ErrorCode.ConcurrentTransactions : Check(claim, current);
-        if (error != ErrorCode.None)
+        bool isOngoing = current?.Status == TransactionStatus.Ongoing;
+        if (error != ErrorCode.None || (isOngoing && added.All(current!.Partitions.Contains)))
         {
-            result.Answer(token, error);
+            result.Answer(token, table.IsPending(current) ? table.PendingError : error);
             return;
         }
 
-        bool isOngoing = current!.Status == TransactionStatus.Ongoing;
-        if (!isOngoing || !added.All(current.Partitions.Contains))
+        Transaction next = current! with
         {
-            Transaction next = current with
-            {
-                Status = TransactionStatus.Ongoing,
-                Previous = current.Producer,
-                Partitions = new HashSet<TopicPartition>(current.Partitions.Concat(added)),
-                StartMs = isOngoing ? current.StartMs : result.NowMs,
-                UpdatedMs = result.NowMs,
-                ClientVersion = clientVersion,
-            };
-            result.Append(next.ToRecord(context.Cluster.FeatureLevel(TransactionVersions.FeatureName)));
-        }
-
+            Status = TransactionStatus.Ongoing,
+            Previous = current.Producer,
+            Partitions = new HashSet<TopicPartition>(current.Partitions.Concat(added)),
+            StartMs = isOngoing ? current.StartMs : result.NowMs,
+            UpdatedMs = result.NowMs,
+            ClientVersion = clientVersion,
+        };
+        result.Append(next.ToRecord(context.Cluster.FeatureLevel(TransactionVersions.FeatureName)));
         result.AnswerWhenCommitted(token, ErrorCode.None, static failure => failure);
     }
 
     /// <summary>
-    /// Returns whether a transaction has partitions. Answered with a list of errors in their order: TRANSACTION_ABORTABLE for one that was
+    /// Returns whether a transaction has partitions. Answered at once with a list of errors in their order: TRANSACTION_ABORTABLE for one that was
     /// not added.
     /// </summary>
     public void Verify(in ProducerClaim claim, IReadOnlyList<TopicPartition> partitions, ReplyToken token, CoordinatorResult result)
     {
         Transaction? current = table.Find(claim.TransactionalId);
         ErrorCode error = Check(claim, current);
-        int count = partitions.Count;
-        List<ErrorCode> errors =
-        [
-            .. partitions.Select(partition =>
-                error != ErrorCode.None ? error
-                : current!.Partitions.Contains(partition) ? ErrorCode.None
-                : ErrorCode.TransactionAbortable
-            ),
-        ];
-        result.AnswerWhenCommitted(token, errors, failure => Enumerable.Repeat(failure, count).ToList());
+        IReadOnlySet<TopicPartition>? known = error == ErrorCode.None ? current!.Partitions : null;
+        ErrorCode otherwise = error == ErrorCode.None ? ErrorCode.TransactionAbortable : error;
+        if (table.IsPending(current))
+            (known, otherwise) = (error == ErrorCode.None ? current!.SettledPartitions : null, table.PendingError);
+        result.Answer(token, partitions.Select(partition => known?.Contains(partition) == true ? ErrorCode.None : otherwise).ToList());
     }
 
     private static ErrorCode Check(in ProducerClaim claim, Transaction? current)

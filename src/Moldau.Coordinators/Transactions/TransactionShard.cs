@@ -24,7 +24,7 @@ public sealed class TransactionShard : ICoordinatorShard
     public TransactionShard(TransactionConfig config, IProducerIds producerIds, IShardContext context)
     {
         this.config = config;
-        table = new TransactionTable(Undo);
+        table = new TransactionTable(Undo, context);
         ending = new TransactionEnding(table, producerIds, context);
         initialization = new ProducerInitialization(config, table, ending, producerIds, context);
         partitions = new TransactionPartitions(table, context);
@@ -42,7 +42,11 @@ public sealed class TransactionShard : ICoordinatorShard
     public void Replay(long offset, ProducerId producer, CoordinatorRecord record) => table.Replay(offset, record);
 
     /// <inheritdoc/>
-    public CoordinatorResult? OnCommitted(long nowMs, long offset) => markers.Begin(nowMs, offset);
+    public CoordinatorResult? OnCommitted(long nowMs, long offset)
+    {
+        table.Committed = Math.Max(table.Committed, offset);
+        return markers.Begin(nowMs, offset);
+    }
 
     /// <inheritdoc/>
     public CoordinatorResult OnLoaded(long nowMs)

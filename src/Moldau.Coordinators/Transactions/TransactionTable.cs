@@ -8,6 +8,7 @@ namespace Moldau.Coordinators.Transactions;
 internal sealed class TransactionTable
 {
     private readonly UndoLog undo;
+    private readonly IShardContext context;
     private readonly ReplayedDictionary<string, Transaction> transactions;
     private readonly LinkedList<(long Offset, string Id)> decided = new();
 
@@ -15,9 +16,10 @@ internal sealed class TransactionTable
     private readonly Dictionary<string, (ProducerId Producer, short Epoch, short Former)> formerEpochs = new(StringComparer.Ordinal);
     private long lastOffset = -1;
 
-    public TransactionTable(UndoLog undo)
+    public TransactionTable(UndoLog undo, IShardContext context)
     {
         this.undo = undo;
+        this.context = context;
         transactions = new ReplayedDictionary<string, Transaction>(undo, StringComparer.Ordinal);
     }
 
@@ -30,6 +32,18 @@ internal sealed class TransactionTable
 
     public Transaction? Find(string id) => transactions.Entries.GetValueOrDefault(id);
 
+    /// <summary>Gets or sets the offset below which the records are committed.</summary>
+    public long Committed { get; set; }
+
+    /// <summary>
+    /// Gets the error for a request that depends on a record which is not committed. It is answered at once, and the producer repeats it:
+    /// a wait would delay the requests behind it, and a fatal error could follow from a record that is lost.
+    /// </summary>
+    public ErrorCode PendingError => context.HasEnoughReplicas ? ErrorCode.ConcurrentTransactions : ErrorCode.CoordinatorNotAvailable;
+
+    /// <summary>Returns whether there is a state whose record is not committed.</summary>
+    public bool IsPending(Transaction? transaction) => transaction?.Offset >= Committed;
+
     public void Replay(long offset, CoordinatorRecord record)
     {
         lastOffset = offset;
@@ -41,7 +55,9 @@ internal sealed class TransactionTable
             return;
         }
 
-        var transaction = Transaction.From(id, value);
+        Transaction transaction = Transaction.From(id, value) with { Offset = offset };
+        if (transaction.Status == TransactionStatus.Ongoing && Find(id) is { Status: TransactionStatus.Ongoing } open)
+            transaction = transaction with { SettledPartitions = IsPending(open) ? open.SettledPartitions : open.Partitions };
         // The former epoch follows from the earlier record, which this one replaces. It is still needed if the next transaction ends in the
         // older protocol, because that does not raise the epoch.
         if (Find(id) is { HasOwnEpochs: true, IsIdle: true } earlier)

@@ -148,10 +148,16 @@ internal sealed class TransactionDriver : IShardContext, IShardServices, IProduc
         NowMs = end;
     }
 
-    public void Commit()
+    /// <summary>Tells the shard that the log is committed, without completing the results that wait for that.</summary>
+    public void ReportCommit()
     {
         if (shard.OnCommitted(NowMs, log.Count) is { } result)
             CarryOut(result);
+    }
+
+    public void Commit()
+    {
+        ReportCommit();
         while (awaitingCommit.TryDequeue(out CoordinatorResult? written))
             CarryOut(written.Complete(NowMs, ErrorCode.None));
     }
