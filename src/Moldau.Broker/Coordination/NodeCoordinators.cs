@@ -60,7 +60,7 @@ internal sealed class NodeCoordinators
         Transactions = new TransactionCoordinator(
             TransactionCoordinatorOptions.From(options.Values),
             producerIds,
-            new MarkerSender(self, Markers, channels.ForMarkers, refused),
+            new MarkerSender(self, Markers, metadata, channels.ForMarkers, refused),
             scheduler,
             purgatory,
             logger

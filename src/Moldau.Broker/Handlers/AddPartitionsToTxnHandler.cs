@@ -1,10 +1,12 @@
 using Moldau.Broker.Coordination.Transactions;
 using Moldau.Broker.Publishing;
 using Moldau.Broker.Requests;
+using Moldau.Broker.Scheduling;
 using Moldau.Coordinators.Transactions;
 using Moldau.Metadata;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
+using Moldau.Protocol.Transport;
 using Moldau.Security;
 
 namespace Moldau.Broker.Handlers;
@@ -17,11 +19,17 @@ namespace Moldau.Broker.Handlers;
 /// NOT_COORDINATOR, COORDINATOR_LOAD_IN_PROGRESS, COORDINATOR_NOT_AVAILABLE, TRANSACTIONAL_ID_AUTHORIZATION_FAILED,
 /// TOPIC_AUTHORIZATION_FAILED, and CLUSTER_AUTHORIZATION_FAILED for the whole request of a broker.
 /// </remarks>
-internal sealed class AddPartitionsToTxnHandler(TransactionCoordinator transactions, MetadataCache metadata)
+internal sealed class AddPartitionsToTxnHandler(TransactionCoordinator transactions, MetadataCache metadata, IScheduler scheduler)
     : ApiHandler<AddPartitionsToTxnRequest, AddPartitionsToTxnResponse>(ApiKey.AddPartitionsToTxn, 0, 5)
 {
     private const short FencedSince = 2,
         ForBrokersSince = 4;
+
+    /// <summary>
+    /// How long the request of a broker waits for its records. Then they are answered with CONCURRENT_TRANSACTIONS, like their repetitions:
+    /// Apache Kafka's brokers send the requests for all shards together, and one at a time.
+    /// </summary>
+    private static readonly TimeSpan BrokerWait = TimeSpan.FromSeconds(1);
 
     protected internal override async ValueTask HandleAsync(RequestContext<AddPartitionsToTxnRequest, AddPartitionsToTxnResponse> context)
     {
@@ -63,11 +71,18 @@ internal sealed class AddPartitionsToTxnHandler(TransactionCoordinator transacti
             running.Add((claim.TransactionalId, partitions, errors));
         }
 
+        long start = scheduler.Time.GetTimestamp();
         foreach ((string transactionalId, TopicPartition[] partitions, Task<List<ErrorCode>> errors) in running)
         {
+            TimeSpan left = BrokerWait - scheduler.Time.GetElapsedTime(start);
+            bool isDone = errors.IsCompleted || (left > TimeSpan.Zero && await errors.EndsWithinAsync(left, scheduler));
             AddPartitionsToTxnResponse.AddPartitionsToTxnResult result = response.ResultsByTransaction.Add();
             result.TransactionalId = transactionalId;
-            Fill(result.TopicResults, partitions, await errors);
+            Fill(
+                result.TopicResults,
+                partitions,
+                isDone ? await errors : [.. partitions.Select(static _ => ErrorCode.ConcurrentTransactions)]
+            );
         }
     }
 

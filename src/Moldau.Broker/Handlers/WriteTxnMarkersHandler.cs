@@ -12,7 +12,8 @@ namespace Moldau.Broker.Handlers;
 /// </summary>
 /// <remarks>
 /// v2 the version of the transaction, by which late markers are recognised (KIP-1228). Errors by partition: UNKNOWN_TOPIC_OR_PARTITION,
-/// NOT_LEADER_OR_FOLLOWER, NOT_ENOUGH_REPLICAS, REQUEST_TIMED_OUT, KAFKA_STORAGE_ERROR, INVALID_PRODUCER_EPOCH, TRANSACTION_COORDINATOR_FENCED.
+/// NOT_LEADER_OR_FOLLOWER, NOT_ENOUGH_REPLICAS, NOT_ENOUGH_REPLICAS_AFTER_APPEND, REQUEST_TIMED_OUT, KAFKA_STORAGE_ERROR,
+/// INVALID_PRODUCER_EPOCH, TRANSACTION_COORDINATOR_FENCED.
 /// </remarks>
 internal sealed class WriteTxnMarkersHandler(MarkerWriter markers)
     : ApiHandler<WriteTxnMarkersRequest, WriteTxnMarkersResponse>(ApiKey.WriteTxnMarkers, 1, 2)

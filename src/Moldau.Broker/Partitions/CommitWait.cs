@@ -27,6 +27,7 @@ internal static class CommitWait
     /// <param name="purgatory">Ends the wait at the deadline.</param>
     /// <param name="deadline">The timestamp of the deadline.</param>
     /// <param name="cancellation">Cancels the wait.</param>
+    /// <param name="needsReplicas">Whether the wait ends with NOT_ENOUGH_REPLICAS_AFTER_APPEND while too few replicas are in sync.</param>
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     public static async ValueTask<ErrorCode> WaitForCommitAsync(
         this HostedPartition partition,
@@ -34,7 +35,8 @@ internal static class CommitWait
         LeaderEpoch epoch,
         Purgatory purgatory,
         long deadline,
-        CancellationToken cancellation
+        CancellationToken cancellation,
+        bool needsReplicas = false
     )
     {
         while (true)
@@ -49,6 +51,8 @@ internal static class CommitWait
             // Checked after the waiter was added, because an earlier change did not wake it.
             if (partition.CommitOf(offset, epoch) is { } result)
                 return result;
+            if (needsReplicas && !partition.HasEnoughAfterAppend)
+                return ErrorCode.NotEnoughReplicasAfterAppend;
             if (waiter is not null && !await purgatory.WaitAsync(waiter, deadline, cancellation))
                 return partition.CommitOf(offset, epoch) ?? ErrorCode.RequestTimedOut;
         }

@@ -9,7 +9,7 @@ using Moldau.Protocol.Transport;
 namespace Moldau.Broker.Peers;
 
 /// <summary>
-/// Holds a connection to each broker to which a part of this node sends requests. Brokers handle the requests of a connection one after the
+/// Holds connections to each broker to which a part of this node sends requests. Brokers handle the requests of a connection one after the
 /// other: parts whose requests take long have connections of their own. Thread-safe.
 /// </summary>
 /// <param name="addressOf">Returns the address of a broker; null if it is not available.</param>
@@ -23,17 +23,22 @@ internal sealed class BrokerChannel(
     Func<ClientOptions> options
 )
 {
-    private readonly ConcurrentDictionary<int, PeerConnection> connections = new();
+    private readonly ConcurrentDictionary<Route, PeerConnection> connections = new();
     private volatile bool isClosed;
 
     /// <summary>Sends a request in the newest version that both brokers have.</summary>
     /// <exception cref="KafkaException">The broker is not available, or the connection was lost.</exception>
-    public async Task<TResponse> SendAsync<TResponse>(BrokerId broker, IRequest<TResponse> request)
+    public Task<TResponse> SendAsync<TResponse>(BrokerId broker, IRequest<TResponse> request)
+        where TResponse : class, IResponse, new() => SendAsync(new Route(broker, 0), request);
+
+    /// <summary>As the other overload, over one of several connections to the broker. The caller bounds their number.</summary>
+    /// <exception cref="KafkaException">The broker is not available, or the connection was lost.</exception>
+    public async Task<TResponse> SendAsync<TResponse>(Route route, IRequest<TResponse> request)
         where TResponse : class, IResponse, new()
     {
-        if (isClosed || addressOf(broker) is not { } endpoint)
-            throw new KafkaConnectionException($"broker {broker} is not available");
-        PeerConnection peer = connections.GetOrAdd(broker, _ => new PeerConnection(transport, scheduler, options));
+        if (isClosed || addressOf(route.Broker) is not { } endpoint)
+            throw new KafkaConnectionException($"broker {route.Broker} is not available");
+        PeerConnection peer = connections.GetOrAdd(route, _ => new PeerConnection(transport, scheduler, options));
         KafkaConnection connection = await peer.ToAsync(endpoint.Host, endpoint.Port);
         return await connection.SendAsync(request);
     }
@@ -42,7 +47,7 @@ internal sealed class BrokerChannel(
     public async Task CloseAsync()
     {
         isClosed = true;
-        foreach ((_, PeerConnection connection) in connections.OrderBy(connection => connection.Key))
+        foreach ((_, PeerConnection connection) in connections.OrderBy(static each => (each.Key.Broker.Value, each.Key.Connection)))
             await connection.CloseAsync();
     }
 }

@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Logging.Abstractions;
 using Moldau.Broker.Coordination.Transactions;
 using Moldau.Broker.Peers;
+using Moldau.Broker.Publishing;
 using Moldau.Broker.Tests.Node;
 using Moldau.Client;
 using Moldau.Coordinators.Runtime;
@@ -57,7 +58,7 @@ public sealed class MarkerSenderTests
             foreach (Task<Outcome<IReadOnlyList<ErrorCode>>> answer in asked)
             {
                 Assert.True(answer.IsCompleted);
-                Assert.Equal(ErrorCode.NetworkException, (await answer).Error);
+                Assert.Equal([ErrorCode.NetworkException], (await answer).Value!);
             }
         });
     }
@@ -82,7 +83,7 @@ public sealed class MarkerSenderTests
                 static () => new ClientOptions { BootstrapServers = [] }
             );
             var refused = new RefusedRequests(world.Driver.Scheduler.Time, NullLogger.Instance);
-            sender = new MarkerSender(new BrokerId(1), local: null!, Channel, refused);
+            sender = new MarkerSender(new BrokerId(1), local: null!, new MetadataCache(), Channel, refused);
         }
 
         public BrokerChannel Channel { get; }

@@ -62,7 +62,9 @@ internal sealed class MemoryCoordinatorLog(IScheduler scheduler) : ICoordinatorL
 
     public void Commit(long before) => committed = before;
 
-    public async ValueTask<ErrorCode> WaitForCommitAsync(long offset, TimeSpan timeout, CancellationToken cancellation)
+    public bool HasEnoughReplicas => true;
+
+    public async ValueTask<ErrorCode> WaitForCommitAsync(long offset, TimeSpan timeout, bool needsReplicas, CancellationToken cancellation)
     {
         DateTimeOffset deadline = scheduler.Time.GetUtcNow() + timeout;
         while (HighWatermark < offset)

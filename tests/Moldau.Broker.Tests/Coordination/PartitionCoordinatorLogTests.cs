@@ -85,7 +85,10 @@ public sealed class PartitionCoordinatorLogTests
         Assert.Equal(-1, former.HighWatermark);
         Assert.Equal(ErrorCode.NotLeaderOrFollower, former.Append(Batches.Of(1, "v")).Error);
         Assert.Equal(ErrorCode.NotLeaderOrFollower, former.Read(0, 1_000).Error);
-        Assert.Equal(ErrorCode.NotLeaderOrFollower, await former.WaitForCommitAsync(0, TimeSpan.FromMinutes(1), default));
+        Assert.Equal(
+            ErrorCode.NotLeaderOrFollower,
+            await former.WaitForCommitAsync(0, TimeSpan.FromMinutes(1), needsReplicas: true, default)
+        );
 
         var current = new PartitionCoordinatorLog(partition, 2, purgatory);
         Assert.Equal(1, current.Append(Batches.Of(1, "v")).BaseOffset);

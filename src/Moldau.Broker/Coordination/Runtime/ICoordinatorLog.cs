@@ -13,6 +13,9 @@ internal interface ICoordinatorLog
     /// <summary>Gets whether this node has led without interruption and the log can be used. Once false, it stays false.</summary>
     bool IsLed { get; }
 
+    /// <summary>Gets whether <c>min.insync.replicas</c> replicas are in sync. Nothing is committed without them.</summary>
+    bool HasEnoughReplicas { get; }
+
     /// <summary>Gets the size of the largest batch that the topic accepts.</summary>
     int BatchBytesMax { get; }
 
@@ -35,9 +38,10 @@ internal interface ICoordinatorLog
     CoordinatorAppend Append(Memory<byte> batch, VerificationGuard? guard = null, short transactionVersion = 0);
 
     /// <summary>
-    /// Waits until all records below an offset are committed. Errors: REQUEST_TIMED_OUT, NOT_LEADER_OR_FOLLOWER, KAFKA_STORAGE_ERROR.
+    /// Waits until all records below an offset are committed. Errors: REQUEST_TIMED_OUT, NOT_LEADER_OR_FOLLOWER, KAFKA_STORAGE_ERROR, and
+    /// with <paramref name="needsReplicas"/> NOT_ENOUGH_REPLICAS_AFTER_APPEND as soon as too few replicas are in sync.
     /// </summary>
-    ValueTask<ErrorCode> WaitForCommitAsync(long offset, TimeSpan timeout, CancellationToken cancellation);
+    ValueTask<ErrorCode> WaitForCommitAsync(long offset, TimeSpan timeout, bool needsReplicas, CancellationToken cancellation);
 
     /// <summary>
     /// Reads batches from an offset on: at least one, if there is one. The last one may be incomplete. Blocks on the disk.

@@ -17,6 +17,8 @@ internal sealed class PartitionCoordinatorLog(HostedPartition partition, int fir
     // No record is below 0, so that only the leadership decides.
     public bool IsLed => !partition.Log.Directory.IsOffline && partition.CommitOf(0, since) == ErrorCode.None;
 
+    public bool HasEnoughReplicas => partition.HasEnoughAfterAppend;
+
     public int BatchBytesMax => partition.Log.Config.MaxMessageBytes;
 
     public long EndOffset => partition.Log.LogEndOffset;
@@ -54,8 +56,8 @@ internal sealed class PartitionCoordinatorLog(HostedPartition partition, int fir
         }
     }
 
-    public ValueTask<ErrorCode> WaitForCommitAsync(long offset, TimeSpan timeout, CancellationToken cancellation) =>
-        partition.WaitForCommitAsync(offset, since, purgatory, purgatory.DeadlineAfter(timeout), cancellation);
+    public ValueTask<ErrorCode> WaitForCommitAsync(long offset, TimeSpan timeout, bool needsReplicas, CancellationToken cancellation) =>
+        partition.WaitForCommitAsync(offset, since, purgatory, purgatory.DeadlineAfter(timeout), cancellation, needsReplicas);
 
     public CoordinatorRead Read(long from, int bytesMax)
     {

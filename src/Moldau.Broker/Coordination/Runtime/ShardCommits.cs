@@ -26,7 +26,9 @@ internal sealed class ShardCommits(
     private bool isWatching,
         isOver;
 
-    /// <summary>Completes a result when everything below an offset is committed, which may be at once.</summary>
+    /// <summary>
+    /// Completes a result when everything below an offset is committed, which may be at once. Fails it while too few replicas are in sync.
+    /// </summary>
     public void Await(CoordinatorResult result, long end)
     {
         if (waiting.Count == 0 && log.HighWatermark >= end)
@@ -35,8 +37,11 @@ internal sealed class ShardCommits(
             return;
         }
 
-        waiting.Enqueue((end, result));
         written = Math.Max(written, end);
+        if (waiting.Count == 0 && !log.HasEnoughReplicas && log.IsLed)
+            complete(result, ErrorCode.NotEnoughReplicasAfterAppend);
+        else
+            waiting.Enqueue((end, result));
         Watch();
     }
 
@@ -70,7 +75,8 @@ internal sealed class ShardCommits(
         ErrorCode outcome;
         try
         {
-            outcome = await log.WaitForCommitAsync(end, timeout, ended.Token);
+            // A wait without results outlasts the lack of replicas: the shard has to learn of the commit.
+            outcome = await log.WaitForCommitAsync(end, timeout, needsReplicas: covered > 0 || log.HasEnoughReplicas, ended.Token);
         }
         catch (OperationCanceledException)
         {
@@ -84,7 +90,7 @@ internal sealed class ShardCommits(
     // its own timeout.
     private void WaitEnded(int covered, ErrorCode outcome)
     {
-        isOver = outcome is not (ErrorCode.None or ErrorCode.RequestTimedOut);
+        isOver = outcome is not (ErrorCode.None or ErrorCode.RequestTimedOut or ErrorCode.NotEnoughReplicasAfterAppend);
         committed();
         while (waiting.TryPeek(out (long End, CoordinatorResult Result) first))
         {

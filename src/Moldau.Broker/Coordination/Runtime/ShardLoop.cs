@@ -117,6 +117,8 @@ internal sealed class ShardLoop<TShard> : IShardContext, IShardServices
 
     int IShardContext.LeaderEpoch => leaderEpoch;
 
+    bool IShardContext.HasEnoughReplicas => Leadership.Log.HasEnoughReplicas;
+
     IClusterView IShardContext.Cluster => cluster;
 
     /// <summary>Shows the shard new metadata.</summary>

@@ -9,7 +9,6 @@ using Moldau.Coordinators.Runtime;
 using Moldau.Coordinators.Sharing;
 using Moldau.Coordinators.Sharing.State;
 using Moldau.Metadata;
-using Moldau.Metadata.Image;
 using Moldau.Protocol;
 using Moldau.Protocol.Transport;
 
@@ -79,7 +78,7 @@ internal sealed class ShareStateClient(
         return new Outcome<TAnswer>(ErrorCode.None, (TAnswer)await AskAsync(requests.Requests));
     }
 
-    protected override async Task<IReadOnlyList<ShareStateAnswer>> SendAsync(BrokerId broker, IReadOnlyList<ShareStateRequest> items)
+    protected override async Task<IReadOnlyList<ShareStateAnswer>> SendAsync(Route route, IReadOnlyList<ShareStateRequest> items)
     {
         var answers = new ShareStateAnswer[items.Count];
         int[] left = [.. Enumerable.Range(0, items.Count)];
@@ -87,11 +86,11 @@ internal sealed class ShareStateClient(
         {
             // Requests for the same share partition keep their order.
             HashSet<int> next = [.. left.DistinctBy(i => items[i].Key)];
-            // A message has requests of one kind for one group. A group whose coordinator cannot write must not delay the others.
+            // A message has requests of one kind for one group. The messages are on their way together.
             Task[] running =
             [
                 .. next.GroupBy(i => (items[i].GetType(), items[i].Key.GroupId))
-                    .Select(message => SendAsync(broker, items, [.. message], answers)),
+                    .Select(message => SendAsync(route, items, [.. message], answers)),
             ];
             foreach (Task sent in running)
                 await sent;
@@ -101,13 +100,13 @@ internal sealed class ShareStateClient(
         return answers;
     }
 
-    private async Task SendAsync(BrokerId broker, IReadOnlyList<ShareStateRequest> items, int[] indexes, ShareStateAnswer[] answers)
+    private async Task SendAsync(Route route, IReadOnlyList<ShareStateRequest> items, int[] indexes, ShareStateAnswer[] answers)
     {
         Dictionary<SharePartitionKey, ShareStateAnswer> received = [];
         ErrorCode missing = ErrorCode.UnknownServerError;
         try
         {
-            received = await ExchangeOf(items[indexes[0]]).SendAsync(brokers, broker, [.. indexes.Select(i => items[i])]);
+            received = await ExchangeOf(items[indexes[0]]).SendAsync(brokers, route, [.. indexes.Select(i => items[i])]);
         }
         catch (KafkaException)
         {
@@ -149,14 +148,19 @@ internal sealed class ShareStateClient(
             return new ShareStateAnswer(ErrorCode.CoordinatorNotAvailable);
         }
 
-        if (LeaderOf(topic, request.Key) is not { } leader)
+        int shard = coordinator.Shards.PartitionOf(request.Key.ToString());
+        if (topic.Partition(shard) is not { Leader: >= 0 and var leader })
             return new ShareStateAnswer(ErrorCode.CoordinatorNotAvailable);
         // Without a batch: one flush covers what is written at the same time.
-        return leader == self ? (await coordinator.HandleAsync([request]))[0] : await AskAsync(leader, request);
+        if (leader == self)
+            return (await coordinator.HandleAsync([request]))[0];
+        try
+        {
+            return await AskAsync(new BrokerId(leader), shard, request);
+        }
+        catch (KafkaException full)
+        {
+            return new ShareStateAnswer(ErrorCode.CoordinatorNotAvailable, null, full.Message);
+        }
     }
-
-    private BrokerId? LeaderOf(TopicImage topic, SharePartitionKey key) =>
-        topic.Partition(coordinator.Shards.PartitionOf(key.ToString())) is { Leader: >= 0 } partition
-            ? new BrokerId(partition.Leader)
-            : null;
 }

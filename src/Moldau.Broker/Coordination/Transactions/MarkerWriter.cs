@@ -45,7 +45,8 @@ internal sealed class MarkerWriter(
             appended.LeaderEpoch,
             purgatory,
             purgatory.DeadlineAfter(timeout),
-            CancellationToken.None
+            CancellationToken.None,
+            needsReplicas: true
         );
     }
 

@@ -66,7 +66,7 @@ internal sealed class TransactionVerifier(
         }
     }
 
-    protected override async Task<IReadOnlyList<IReadOnlyList<ErrorCode>>> SendAsync(BrokerId broker, IReadOnlyList<Question> items)
+    protected override async Task<IReadOnlyList<IReadOnlyList<ErrorCode>>> SendAsync(Route route, IReadOnlyList<Question> items)
     {
         var answers = new IReadOnlyList<ErrorCode>?[items.Count];
         while (Array.IndexOf(answers, null) >= 0)
@@ -76,9 +76,9 @@ internal sealed class TransactionVerifier(
             [
                 .. Enumerable.Range(0, items.Count).Where(i => answers[i] is null).DistinctBy(i => items[i].Claim.TransactionalId),
             ];
-            AddPartitionsToTxnResponse response = await brokers.SendAsync(broker, ToRequest(next.Select(i => items[i])));
+            AddPartitionsToTxnResponse response = await brokers.SendAsync(route, ToRequest(next.Select(i => items[i])));
             if (response.ErrorCode != (short)ErrorCode.None)
-                refused.Report(broker, (ErrorCode)response.ErrorCode);
+                refused.Report(route.Broker, (ErrorCode)response.ErrorCode);
             foreach (int i in next)
                 answers[i] = ErrorsOf(items[i], response);
         }
@@ -93,17 +93,17 @@ internal sealed class TransactionVerifier(
         if (leader == BrokerId.None)
             return All(question, ErrorCode.CoordinatorNotAvailable);
         if (leader != self)
-            return await AskOtherAsync(new BrokerId(leader), question);
+            return await AskOtherAsync(new BrokerId(leader), partition, question);
         return question.Adds
             ? All(question, await coordinator.AddAsync(question.Claim, question.Partitions, TransactionVersions.WithOwnEpochs))
             : await coordinator.VerifyAsync(question.Claim, question.Partitions);
     }
 
-    private async Task<IReadOnlyList<ErrorCode>> AskOtherAsync(BrokerId broker, Question question)
+    private async Task<IReadOnlyList<ErrorCode>> AskOtherAsync(BrokerId broker, int shard, Question question)
     {
         try
         {
-            return await AskAsync(broker, question);
+            return await AskAsync(broker, shard, question);
         }
         catch (KafkaException unreachable)
         {

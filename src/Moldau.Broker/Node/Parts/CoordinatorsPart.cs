@@ -48,7 +48,7 @@ internal sealed class CoordinatorsPart(NodeContext node, StoragePart storage, To
                 .. GroupHandlerList.Share(groups, protocols, Coordinators.ShareOffsets, latest, node.Metadata),
                 .. GroupHandlerList.Streams(groups, protocols, topics.ApplicationCreation),
                 new InitProducerIdHandler(producerIds!, transactions, node.Options.Values.Get(NodeKeys.UnstableApiVersionsEnable)),
-                new AddPartitionsToTxnHandler(transactions, node.Metadata),
+                new AddPartitionsToTxnHandler(transactions, node.Metadata, node.Scheduler),
                 new AddOffsetsToTxnHandler(transactions, groups, creation),
                 new TxnOffsetCommitHandler(groups, known, new OffsetVerification(groups, finder, Coordinators.Verifier, AreVerified)),
                 new EndTxnHandler(transactions),

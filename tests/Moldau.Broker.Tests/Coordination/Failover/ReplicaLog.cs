@@ -30,7 +30,9 @@ internal sealed class ReplicaLog(PartitionReplica replica, IScheduler scheduler)
         return new CoordinatorAppend(ErrorCode.None, first);
     }
 
-    public async ValueTask<ErrorCode> WaitForCommitAsync(long offset, TimeSpan timeout, CancellationToken cancellation)
+    public bool HasEnoughReplicas => true;
+
+    public async ValueTask<ErrorCode> WaitForCommitAsync(long offset, TimeSpan timeout, bool needsReplicas, CancellationToken cancellation)
     {
         DateTimeOffset deadline = scheduler.Time.GetUtcNow() + timeout;
         while (HighWatermark < offset)

@@ -25,7 +25,7 @@ internal abstract class StateExchange<TRequest, TResponse>(ApiKey key, short max
 
     public async Task<Dictionary<SharePartitionKey, ShareStateAnswer>> SendAsync(
         BrokerChannel brokers,
-        BrokerId coordinator,
+        Route coordinator,
         IReadOnlyList<ShareStateRequest> requests
     )
     {
@@ -51,7 +51,7 @@ internal interface IStateExchange
     /// <exception cref="Client.KafkaException">The coordinator is not available, or the connection was lost.</exception>
     Task<Dictionary<SharePartitionKey, ShareStateAnswer>> SendAsync(
         BrokerChannel brokers,
-        BrokerId coordinator,
+        Route coordinator,
         IReadOnlyList<ShareStateRequest> requests
     );
 }
