@@ -40,8 +40,8 @@ internal sealed class TransactionPartitions(TransactionTable table, IShardContex
     }
 
     /// <summary>
-    /// Returns whether a transaction has partitions. Answered at once with a list of errors in their order: TRANSACTION_ABORTABLE for one that was
-    /// not added.
+    /// Returns whether a transaction has partitions. Answered at once with a list of errors in their order: TRANSACTION_ABORTABLE for one
+    /// that was not added.
     /// </summary>
     public void Verify(in ProducerClaim claim, IReadOnlyList<TopicPartition> partitions, ReplyToken token, CoordinatorResult result)
     {

@@ -9,8 +9,8 @@ using static Moldau.Broker.Coordination.Runtime.KeyPartitioner;
 namespace Moldau.Broker.Tests.Coordination;
 
 /// <summary>
-/// Tests with whole nodes that a partition whose follower, node 3, has stopped delays no other one. Node 1 leads the healthy partition 0 and
-/// the sick partition 1 of a topic.
+/// Tests with whole nodes that a partition whose follower, node 3, has stopped delays no other one. Node 1 leads the healthy partition 0
+/// and the sick partition 1 of a topic.
 /// </summary>
 public sealed class SlowShardTests
 {

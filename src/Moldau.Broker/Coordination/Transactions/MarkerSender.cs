@@ -95,8 +95,8 @@ internal sealed class MarkerSender(
         }
     }
 
-    // A marker waits for the disks of the replicas, so partitions with the same ones and the same ISR are slow together, and may share requests. A
-    // lane for each partition would need a connection for each. The offsets of groups also wait for the loop of their shard.
+    // A marker waits for the disks of the replicas, so partitions with the same ones and the same ISR are slow together, and may
+    // share requests. A lane for each partition would need a connection for each. Offsets also wait for the loop of their shard.
     private long LaneOf(TopicPartition partition)
     {
         if (metadata.Image.Topics.Find(partition.Topic)?.Partition(partition.Partition) is not { } replicas)
