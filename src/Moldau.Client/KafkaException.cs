@@ -23,6 +23,13 @@ public class KafkaException : Exception
     public virtual bool IsRetriable => Code.IsRetriable();
 
     /// <summary>
+    /// Returns what to throw if a deserializer has thrown this exception because a service that it needs has failed; null if the record is
+    /// the cause.
+    /// </summary>
+    /// <param name="place">The partition and offset of the record.</param>
+    internal virtual KafkaException? AsFailureOfService(string place) => IsRetriable ? this : null;
+
+    /// <summary>
     /// Converts an exception from background work for the caller. Any exception other than <see cref="KafkaException"/> is a bug in the
     /// client.
     /// </summary>
@@ -74,11 +81,11 @@ public sealed class KafkaTimeoutException(string message, Exception? inner = nul
 
 /// <summary>
 /// The exception for a transaction that cannot be committed. None of its records is returned to consumers with read_committed, and none of
-/// its offsets is committed: repeat its work in a new transaction. <see cref="Exception.InnerException"/> is the reason.
+/// its offsets is committed: repeat its work in a new transaction. <see cref="Exception.InnerException"/> is the first failure.
 /// </summary>
 public sealed class TransactionFailedException : KafkaException
 {
-    internal TransactionFailedException(string transactionalId, KafkaException? cause)
+    internal TransactionFailedException(string transactionalId, Exception? cause)
         : base(
             ErrorCode.TransactionAbortable,
             cause is null

@@ -173,11 +173,16 @@ internal sealed class BatchCompleter(Cluster cluster, Accumulator accumulator, P
     /// <summary>
     /// Fails the batches that are not in flight, because their transaction has failed or is aborted. That is not logged for each of them.
     /// </summary>
-    public void Drop(KafkaException reason)
+    public void DropRefused(IBatchNumbering numbering)
     {
         List<ProducerBatch> dropped = [];
+        KafkaException? reason;
         lock (accumulator.Gate)
         {
+            // Read under the lock: otherwise the next transaction could begin in between, and be committed without its first records.
+            reason = numbering.Refusal;
+            if (reason is null)
+                return;
             foreach (PartitionQueue queue in accumulator.Queues)
             {
                 while (queue.Head is { } head)

@@ -93,8 +93,8 @@ internal sealed class Sender
         while (!stopping.IsCancellationRequested && !cluster.Links.Closing.IsCancellationRequested)
         {
             TimeSpan next = outcomes.ExpireOverdue();
-            if (ids.Refusal is { } refusal)
-                outcomes.Drop(refusal);
+            if (ids.Refusal is not null)
+                outcomes.DropRefused(ids);
             ClusterSnapshot known = cluster.Snapshot;
             foreach ((ProducerConnection target, KafkaConnection connection, List<ProducerBatch> batches) in TakeReady(known, ref next))
                 Send(target, connection, new ProduceExchange(batches), known);

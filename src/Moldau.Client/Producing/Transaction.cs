@@ -7,7 +7,8 @@ namespace Moldau.Client.Producing;
 
 /// <summary>
 /// Represents a transaction: consumers with <see cref="IsolationLevel.ReadCommitted"/> get all of its records after
-/// <see cref="CommitAsync"/>, or none. A transaction that is disposed without a commit is aborted. Records can be added by several threads.
+/// <see cref="CommitAsync"/>, or none. A transaction that is disposed without a commit is aborted, and so is one of which a record has
+/// failed in any way, also if the caller has caught the exception. Records can be added by several threads.
 /// </summary>
 /// <example>
 /// <code>
@@ -24,6 +25,7 @@ public sealed class Transaction : IAsyncDisposable
     private readonly TransactionalProducer transactions;
     private readonly Consumer? consumer;
     private readonly OpenCalls calls = new();
+    private readonly CancellationToken aborted;
     private IReadOnlyCollection<CommittedOffset> offsets = [];
     private bool isPrepared;
     private int isEnding;
@@ -34,6 +36,7 @@ public sealed class Transaction : IAsyncDisposable
         this.producer = producer;
         this.transactions = transactions;
         this.consumer = consumer;
+        aborted = transactions.Stopping;
         consumer?.BeginTransaction();
     }
 
@@ -45,36 +48,31 @@ public sealed class Transaction : IAsyncDisposable
     /// <see cref="CommitAsync"/> throws if a record was not delivered.
     /// </summary>
     /// <exception cref="InvalidOperationException">The transaction has ended.</exception>
-    /// <exception cref="TransactionFailedException">An earlier record was not delivered.</exception>
-    /// <exception cref="KafkaException">The record cannot be sent, as with <see cref="Producer.EnqueueAsync"/>.</exception>
-    public ValueTask<Delivery> EnqueueAsync(in ProducerRecord record, CancellationToken cancellation = default)
-    {
-        if (!calls.TryEnter())
-            throw Ended();
-        ValueTask<Delivery> appending;
-        try
-        {
-            if (transactions.Failure is { } failure)
-                throw failure;
-            appending = producer.AppendAsync(record, cancellation);
-        }
-        catch
-        {
-            calls.Exit();
-            throw;
-        }
-
-        if (!appending.IsCompletedSuccessfully)
-            return WaitAsync(appending);
-        calls.Exit();
-        return appending;
-    }
+    /// <exception cref="TransactionFailedException">An earlier record has failed.</exception>
+    /// <exception cref="KafkaException">The record cannot be sent, as with <see cref="Producer.EnqueueAsync"/>. The transaction cannot be
+    /// committed, as after any other exception.</exception>
+    public ValueTask<Delivery> EnqueueAsync(in ProducerRecord record, CancellationToken cancellation = default) =>
+        AddAsync(record, static (transaction, record, token) => transaction.AppendAsync(record, token), cancellation);
 
     /// <summary>Sends a record and waits for its delivery. To send many records, use <see cref="EnqueueAsync"/>.</summary>
     /// <exception cref="InvalidOperationException">The transaction has ended.</exception>
-    /// <exception cref="KafkaException">The record was not delivered. The transaction cannot be committed.</exception>
-    public async Task<DeliveryReport> ProduceAsync(ProducerRecord record, CancellationToken cancellation = default) =>
-        await (await EnqueueAsync(record, cancellation)).AsTask().OrCancelled(cancellation);
+    /// <exception cref="KafkaException">The record was not delivered. The transaction cannot be committed, as after any other
+    /// exception.</exception>
+    public async Task<DeliveryReport> ProduceAsync(ProducerRecord record, CancellationToken cancellation = default)
+    {
+        Delivery delivery = await EnqueueAsync(record, cancellation);
+        try
+        {
+            return await delivery.AsTask().OrCancelled(cancellation);
+        }
+        catch (OperationCanceledException e)
+        {
+            // The record is still sent, but a caller that repeats the call would commit it twice.
+            if (calls.TryEnter())
+                ExitWith(e);
+            throw;
+        }
+    }
 
     /// <summary>
     /// Delivers all records and commits them, together with the offsets of the consumer that was passed to
@@ -83,7 +81,8 @@ public sealed class Transaction : IAsyncDisposable
     /// <param name="cancellation">
     /// Stops waiting. It is unknown then whether the transaction is committed, as after a timeout: another call finds out.
     /// </param>
-    /// <exception cref="TransactionFailedException">The transaction was aborted. Repeat its work in a new one.</exception>
+    /// <exception cref="TransactionFailedException">The transaction was aborted, because of the first failure, which is its inner exception.
+    /// Repeat its work in a new one.</exception>
     /// <exception cref="ProducerFencedException">Another producer with the same transactional id has started. Close this one.</exception>
     /// <exception cref="KafkaException">The coordinator has not responded within <see cref="ClientOptions.OperationTimeout"/>. Call the
     /// method again to find out whether the transaction is committed.</exception>
@@ -131,6 +130,56 @@ public sealed class Transaction : IAsyncDisposable
             await AbortAsync();
     }
 
+    /// <summary>
+    /// Runs a call that adds a record, from its first step until the record is in the buffer. All records take this way: the transaction
+    /// ends only after the call, and fails if the call does.
+    /// </summary>
+    /// <param name="state">The record, and what else <paramref name="add"/> needs.</param>
+    /// <param name="add">Ends with <see cref="AppendAsync"/>. It waits for other things through <see cref="UnlessAbortedAsync"/>.</param>
+    /// <param name="cancellation">The token of the caller.</param>
+    internal ValueTask<Delivery> AddAsync<TState>(
+        in TState state,
+        Func<Transaction, TState, CancellationToken, ValueTask<Delivery>> add,
+        CancellationToken cancellation
+    )
+    {
+        if (!calls.TryEnter())
+            throw Ended();
+        ValueTask<Delivery> appending;
+        try
+        {
+            ThrowIfFailed();
+            appending = add(this, state, cancellation);
+        }
+        catch (Exception e)
+        {
+            ExitWith(e);
+            throw;
+        }
+
+        if (!appending.IsCompletedSuccessfully)
+            return WaitAsync(appending);
+        calls.Exit();
+        return appending;
+    }
+
+    /// <summary>Appends the record of a call of <see cref="AddAsync"/> to the buffer.</summary>
+    internal ValueTask<Delivery> AppendAsync(in ProducerRecord record, CancellationToken cancellation) =>
+        aborted.IsCancellationRequested ? throw transactions.Failure ?? (Exception)Ended() : producer.AppendAsync(record, cancellation);
+
+    /// <summary>Waits for a task within a call of <see cref="AddAsync"/>, without holding up an abort.</summary>
+    internal async Task UnlessAbortedAsync(Task task)
+    {
+        try
+        {
+            await task.OrCancelled(aborted);
+        }
+        catch (OperationCanceledException) when (aborted.IsCancellationRequested)
+        {
+            throw transactions.Failure ?? (Exception)Ended();
+        }
+    }
+
     private async Task EndWithCommitAsync(bool isNested, CancellationToken cancellation)
     {
         try
@@ -152,10 +201,10 @@ public sealed class Transaction : IAsyncDisposable
 
     private async Task PrepareAsync(bool isNested, CancellationToken cancellation)
     {
+        ThrowIfFailed();
         await calls.CloseAsync().OrCancelled(cancellation);
         await producer.FlushAsync(cancellation);
-        if (transactions.Failure is { } failure)
-            throw failure;
+        ThrowIfFailed();
         if (consumer is not null)
             offsets = await consumer.CommitInTransactionAsync(isNested, transactions.CommitOffsetsAsync, cancellation);
         isPrepared = true;
@@ -180,15 +229,34 @@ public sealed class Transaction : IAsyncDisposable
     private static InvalidOperationException Ended() =>
         new("the transaction has ended: begin another one with Producer.BeginTransactionAsync");
 
+    private void ThrowIfFailed()
+    {
+        if (transactions.Failure is { } failure)
+            throw failure;
+    }
+
     private async ValueTask<Delivery> WaitAsync(ValueTask<Delivery> appending)
     {
+        Delivery delivery;
         try
         {
-            return await appending;
+            delivery = await appending;
         }
-        finally
+        catch (Exception e)
         {
-            calls.Exit();
+            ExitWith(e);
+            throw;
         }
+
+        calls.Exit();
+        return delivery;
+    }
+
+    // In this order: a commit that waits for the call must see its failure. After an abort, the next transaction may have begun.
+    private void ExitWith(Exception failure)
+    {
+        if (!aborted.IsCancellationRequested)
+            transactions.Fail(failure);
+        calls.Exit();
     }
 }

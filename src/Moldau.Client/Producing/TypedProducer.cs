@@ -67,13 +67,29 @@ public sealed class Producer<TKey, TValue> : IProducer<TKey, TValue>
     public ValueTask<Delivery> EnqueueAsync(in ProducerRecord<TKey, TValue> record, CancellationToken cancellation = default) =>
         EnqueueAsync(null, record, cancellation);
 
-    /// <summary>Adds a record to a transaction of the same producer, as <see cref="Transaction.EnqueueAsync"/> does.</summary>
+    /// <summary>
+    /// Adds a record to a transaction of the same producer, as <see cref="Transaction.EnqueueAsync"/> does. After any exception, the
+    /// transaction cannot be committed.
+    /// </summary>
     /// <exception cref="SerializationException">The key or value cannot be written.</exception>
     /// <exception cref="KafkaException">The record cannot be sent, as with <see cref="Transaction.EnqueueAsync"/>.</exception>
     public ValueTask<Delivery> EnqueueAsync(
         Transaction? transaction,
         in ProducerRecord<TKey, TValue> record,
         CancellationToken cancellation = default
+    ) =>
+        transaction is null
+            ? SerializeAsync(null, record, cancellation)
+            : transaction.AddAsync(
+                (Producer: this, Record: record),
+                static (open, call, token) => call.Producer.SerializeAsync(open, call.Record, token),
+                cancellation
+            );
+
+    private ValueTask<Delivery> SerializeAsync(
+        Transaction? transaction,
+        in ProducerRecord<TKey, TValue> record,
+        CancellationToken cancellation
     )
     {
         string topic = record.Topic ?? Topic;
@@ -93,7 +109,8 @@ public sealed class Producer<TKey, TValue> : IProducer<TKey, TValue>
         CancellationToken cancellation
     )
     {
-        await Task.WhenAll(key, value);
+        Task preparing = Task.WhenAll(key, value);
+        await (transaction?.UnlessAbortedAsync(preparing) ?? preparing);
         return await AppendAsync(transaction, topic, record, cancellation);
     }
 
@@ -117,7 +134,7 @@ public sealed class Producer<TKey, TValue> : IProducer<TKey, TValue>
 
         ValueTask<Delivery> appending = transaction is null
             ? producer.EnqueueAsync(written, cancellation)
-            : transaction.EnqueueAsync(written, cancellation);
+            : transaction.AppendAsync(written, cancellation);
         // A call that waits for metadata or memory copies the record later. Its buffer is left to the garbage collector.
         if (appending.IsCompletedSuccessfully)
             RecordBuffer.Return(buffer);

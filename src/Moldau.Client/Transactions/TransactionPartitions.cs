@@ -12,7 +12,7 @@ namespace Moldau.Client.Transactions;
 /// (<see cref="TransactionSession.HasOwnEpochs"/>). The accumulator's lock guards the state.
 /// </summary>
 /// <remarks>
-/// The first batch that fails makes the transaction fail: it cannot be committed, and its other batches are not sent any more. Unlike an
+/// The first record that fails makes the transaction fail: it cannot be committed, and its other batches are not sent any more. Unlike an
 /// idempotent producer, a transactional one never raises its epoch itself, because another producer may have the next one.
 /// </remarks>
 internal sealed class TransactionPartitions(
@@ -31,7 +31,7 @@ internal sealed class TransactionPartitions(
     private readonly HashSet<TopicPartition> missing = [];
     private CancellationTokenSource stopping = new();
     private TransactionSession session = TransactionSession.None;
-    private volatile KafkaException? failure;
+    private volatile Exception? failure;
     private volatile bool isStopped;
     private volatile bool hasBegun;
 
@@ -42,7 +42,7 @@ internal sealed class TransactionPartitions(
     public CancellationToken Stopping => stopping.Token;
 
     /// <inheritdoc/>
-    public KafkaException? LastFailure => failure;
+    public KafkaException? LastFailure => failure as KafkaException;
 
     /// <inheritdoc/>
     public KafkaException? Refusal => failure is not null || isStopped ? new TransactionFailedException(transactionalId, failure) : null;
@@ -66,7 +66,7 @@ internal sealed class TransactionPartitions(
     public void MarkBegun() => hasBegun = true;
 
     /// <summary>Makes the transaction fail. The first reason counts.</summary>
-    public void Fail(KafkaException reason)
+    public void Fail(Exception reason)
     {
         lock (accumulator.Gate)
         {

@@ -62,6 +62,9 @@ internal sealed class TransactionalProducer(
         partitions.Begin(session);
     }
 
+    /// <inheritdoc cref="TransactionPartitions.Fail"/>
+    public void Fail(Exception reason) => partitions.Fail(reason);
+
     /// <summary>Adds offsets of a group to the transaction.</summary>
     public Task CommitOffsetsAsync(
         CommittingMember member,
