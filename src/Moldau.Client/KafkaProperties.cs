@@ -12,7 +12,8 @@ namespace Moldau.Client;
 
 /// <summary>
 /// Represents client properties with Kafka's names, such as <c>linger.ms</c>, and applies them to options. One set may hold properties of
-/// clients, producers and consumers. Empty values count as missing.
+/// clients, producers and consumers. Empty values count as missing. Names of choices may have any letter case, and the spelling of
+/// Confluent.Kafka's enums, such as <c>ReadCommitted</c>.
 /// </summary>
 public sealed class KafkaProperties
 {
@@ -81,6 +82,7 @@ public sealed class KafkaProperties
         "max.partition.fetch.bytes",
         "check.crcs",
         "share.acquire.mode",
+        "share.acknowledgement.mode",
         "session.timeout.ms",
         "heartbeat.interval.ms",
         "max.poll.interval.ms",
@@ -118,9 +120,13 @@ public sealed class KafkaProperties
 
     /// <summary>Returns the security options.</summary>
     /// <exception cref="FormatException">A property has an invalid value.</exception>
-    public ClientSecurity ToSecurity() =>
+    public ClientSecurity ToSecurity()
+    {
+        CheckStoreType("ssl.truststore.type");
+        CheckStoreType("ssl.keystore.type");
         // An empty ssl.endpoint.identification.algorithm has a meaning of its own, so that empty values are not left out.
-        ClientSecurity.FromProperties(values.GetValueOrDefault);
+        return ClientSecurity.FromProperties(values.GetValueOrDefault);
+    }
 
     /// <summary>Returns options in which the properties replace values. <c>bootstrap.servers</c> is left to the caller.</summary>
     /// <exception cref="FormatException">A property has an invalid value.</exception>
@@ -182,11 +188,19 @@ public sealed class KafkaProperties
     public ShareConsumerOptions ApplyTo(ShareConsumerOptions options) =>
         options with
         {
+            GroupId = this["group.id"] ?? options.GroupId,
+            AcknowledgementMode = GetChoice<AcknowledgementMode?>(
+                "share.acknowledgement.mode",
+                ("implicit", AcknowledgementMode.Implicit),
+                ("explicit", AcknowledgementMode.Explicit)
+            ) ?? options.AcknowledgementMode,
             AcquireMode = GetChoice<AcquireMode?>(
                 "share.acquire.mode",
                 ("batch_optimized", AcquireMode.BatchOptimized),
                 ("record_limit", AcquireMode.RecordLimit)
             ) ?? options.AcquireMode,
+            PollRecordsMax = GetInt("max.poll.records", minimum: 1) ?? options.PollRecordsMax,
+            AllowTopicCreation = GetFlag("allow.auto.create.topics") ?? options.AllowTopicCreation,
             Rack = this["client.rack"] ?? options.Rack,
             FetchBytesMin = GetInt("fetch.min.bytes") ?? options.FetchBytesMin,
             FetchBytesMax = GetInt("fetch.max.bytes") ?? options.FetchBytesMax,
@@ -198,10 +212,18 @@ public sealed class KafkaProperties
     private ProducerOptions ApplyKeysTo(ProducerOptions options) =>
         options with
         {
-            Acks = GetChoice<Acks?>("acks", ("all", Acks.All), ("-1", Acks.All), ("1", Acks.Leader), ("0", Acks.None)) ?? options.Acks,
+            Acks = GetChoice<Acks?>(
+                "acks",
+                ("all", Acks.All),
+                ("-1", Acks.All),
+                ("leader", Acks.Leader),
+                ("1", Acks.Leader),
+                ("none", Acks.None),
+                ("0", Acks.None)
+            ) ?? options.Acks,
             Compression =
                 this["compression.type"] is not { } name ? options.Compression
-                : CompressionNames.TryParse(name, out CompressionType? codec) && codec is not null ? codec.Value
+                : CompressionNames.TryParse(name.ToLowerInvariant(), out CompressionType? codec) && codec is not null ? codec.Value
                 : throw new KafkaPropertyException("compression.type", name, "expected none, gzip, snappy, lz4 or zstd"),
             Linger = GetTime("linger.ms") ?? options.Linger,
             BatchBytes = GetInt("batch.size") ?? options.BatchBytes,
@@ -238,11 +260,11 @@ public sealed class KafkaProperties
             AllowTopicCreation = GetFlag("allow.auto.create.topics") ?? options.AllowTopicCreation,
             PollRecordsMax = GetInt("max.poll.records", minimum: 1) ?? options.PollRecordsMax,
             Assignors = GetAssignors() ?? options.Assignors,
-            IsolationLevel = GetChoice<IsolationLevel?>(
+            StatedIsolation = GetChoice<IsolationLevel?>(
                 "isolation.level",
                 ("read_uncommitted", IsolationLevel.ReadUncommitted),
                 ("read_committed", IsolationLevel.ReadCommitted)
-            ) ?? options.IsolationLevel,
+            ) ?? options.StatedIsolation,
             Rack = this["client.rack"] ?? options.Rack,
             FetchBytesMin = GetInt("fetch.min.bytes") ?? options.FetchBytesMin,
             FetchBytesMax = GetInt("fetch.max.bytes") ?? options.FetchBytesMax,
@@ -261,13 +283,14 @@ public sealed class KafkaProperties
             byDuration = "by_duration:";
         if (this[name] is not { } text)
             return null;
+        // The first name is Kafka's, the others are librdkafka's.
         switch (text.ToLowerInvariant())
         {
-            case "latest":
+            case "latest" or "largest" or "end":
                 return (OffsetReset.Latest, default);
-            case "earliest":
+            case "earliest" or "smallest" or "beginning":
                 return (OffsetReset.Earliest, default);
-            case "none":
+            case "none" or "error":
                 return (OffsetReset.None, default);
         }
 
@@ -275,7 +298,7 @@ public sealed class KafkaProperties
         {
             try
             {
-                TimeSpan age = XmlConvert.ToTimeSpan(text[byDuration.Length..]);
+                TimeSpan age = XmlConvert.ToTimeSpan(text[byDuration.Length..].ToUpperInvariant());
                 if (age >= TimeSpan.Zero)
                     return (OffsetReset.ByDuration, age);
             }
@@ -299,16 +322,19 @@ public sealed class KafkaProperties
             ?.Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries)
             // Java's client takes the names of its classes.
             .Select<string, IPartitionAssignor>(assignor =>
-                assignor[(assignor.LastIndexOf('.') + 1)..] switch
+                assignor[(assignor.LastIndexOf('.') + 1)..].ToLowerInvariant() switch
                 {
-                    "range" or "RangeAssignor" => new RangeAssignor(),
-                    "roundrobin" or "RoundRobinAssignor" => new RoundRobinAssignor(),
-                    "cooperative-sticky" or "CooperativeStickyAssignor" => new CooperativeStickyAssignor(),
+                    "range" or "rangeassignor" => new RangeAssignor(),
+                    "roundrobin" or "roundrobinassignor" => new RoundRobinAssignor(),
+                    "cooperative-sticky" or "cooperativesticky" or "cooperativestickyassignor" => new CooperativeStickyAssignor(),
                     _ => throw new KafkaPropertyException(name, assignor, "expected range, roundrobin or cooperative-sticky"),
                 }
             )
             .ToArray();
     }
+
+    // These formats are recognized by the content of a store. Others, such as PKCS11 and Windows-MY, cannot be read.
+    private void CheckStoreType(string key) => GetChoice(key, ("PEM", true), ("PKCS12", true), ("JKS", true));
 
     // Java clients need this class for access tokens. Moldau does the same without it.
     private static bool IsBuiltIn(string name, string value) =>
@@ -341,7 +367,7 @@ public sealed class KafkaProperties
             return default;
         foreach ((string name, T value) in choices)
         {
-            if (name.Equals(text, StringComparison.OrdinalIgnoreCase))
+            if (text.Spells(name))
                 return value;
         }
 

@@ -62,6 +62,20 @@ internal static partial class LogMessages
     )]
     public static partial void PositionTruncated(this ILogger logger, TopicPartition partition, long position, long end);
 
+    [LoggerMessage(
+        220,
+        LogLevel.Warning,
+        "{Partition} has records of transactions, and the consumer has no IsolationLevel (isolation.level). With the default, read_uncommitted, it also returns records of open and aborted transactions; the default of Confluent.Kafka is read_committed. Set ReadCommitted to leave them out, or ReadUncommitted to end this warning"
+    )]
+    public static partial void IsolationNotStated(this ILogger logger, TopicPartition partition);
+
+    [LoggerMessage(
+        221,
+        LogLevel.Warning,
+        "Share group '{Group}': the consumer loses the locks of {Count} records of {Partition} that are not acknowledged, so that they are delivered again: {Reason}"
+    )]
+    public static partial void LocksLost(this ILogger logger, string group, int count, TopicPartition partition, string reason);
+
     [LoggerMessage(211, LogLevel.Debug, "Group '{Group}': the coordinator has assigned {Partitions} partitions")]
     public static partial void AssignmentChanged(this ILogger logger, string group, int partitions);
 

@@ -80,9 +80,14 @@ public sealed record ConsumerOptions
     } = TimeSpan.FromSeconds(5);
 
     /// <summary>
-    /// Gets whether records of open and aborted transactions are returned (<c>isolation.level</c>). Default read_uncommitted.
+    /// Gets whether records of open and aborted transactions are returned (<c>isolation.level</c>). Default read_uncommitted, unlike
+    /// in Confluent.Kafka. A consumer for which it is not set logs a warning at the first record of a transaction.
     /// </summary>
-    public IsolationLevel IsolationLevel { get; init; } = IsolationLevel.ReadUncommitted;
+    public IsolationLevel IsolationLevel
+    {
+        get => StatedIsolation ?? IsolationLevel.ReadUncommitted;
+        init => StatedIsolation = value;
+    }
 
     /// <summary>Gets the maximum number of records that a poll returns (<c>max.poll.records</c>). Default 500.</summary>
     public int PollRecordsMax { get; init; } = 500;
@@ -163,6 +168,9 @@ public sealed record ConsumerOptions
 
     /// <summary>Gets what sees the records that polls return, in this order (<c>interceptor.classes</c>). Default none.</summary>
     public IReadOnlyList<IConsumerInterceptor> Interceptors { get; init; } = [];
+
+    /// <summary>Gets the isolation level that the application has chosen; null if it has the default.</summary>
+    internal IsolationLevel? StatedIsolation { get; init; }
 
     /// <summary>
     /// Gets a function that returns whether to move past a batch with magic 2 without copying or returning its records. It is called

@@ -9,6 +9,8 @@ namespace Moldau.Client.Consuming;
 /// <summary>Reads fetch responses: buffers the records and handles the error of each partition.</summary>
 internal sealed class FetchResultReader(Cluster cluster, ConsumerOptions options, ConsumerMetadata metadata)
 {
+    private readonly IsolationWarning isolation = new(cluster.Logger, options);
+
     public void Read(FetchResult result, Func<AssignedPartition, bool> isAssigned, Queue<FetchedPartition> buffered, PollFailures failures)
     {
         foreach ((AssignedPartition partition, _) in result.Requested.Values)
@@ -139,6 +141,7 @@ internal sealed class FetchResultReader(Cluster cluster, ConsumerOptions options
         {
             IsFirst = !partition.HasFetched,
         };
+        isolation.Check(partition.Partition, fetched.Batches);
         if (fetched.IsFirst)
             buffered.Enqueue(fetched);
         else

@@ -49,6 +49,9 @@ internal sealed class FetchedPartition
 
     public AssignedPartition Partition { get; }
 
+    /// <summary>Gets the batches, until all of them were read.</summary>
+    public ReadOnlySpan<byte> Batches => bytes.Span;
+
     /// <summary>Gets the id of the broker that has sent the records.</summary>
     public int Broker { get; }
 

@@ -35,12 +35,12 @@ public sealed record ClientSecurity
     }
 
     private static SecurityProtocol ProtocolOf(string? name) =>
-        name?.Trim().ToUpperInvariant() switch
+        name switch
         {
-            null or "" or "PLAINTEXT" => SecurityProtocol.Plaintext,
-            "SSL" => SecurityProtocol.Ssl,
-            "SASL_PLAINTEXT" => SecurityProtocol.SaslPlaintext,
-            "SASL_SSL" => SecurityProtocol.SaslSsl,
+            _ when string.IsNullOrWhiteSpace(name) || name.Spells("PLAINTEXT") => SecurityProtocol.Plaintext,
+            _ when name.Spells("SSL") => SecurityProtocol.Ssl,
+            _ when name.Spells("SASL_PLAINTEXT") => SecurityProtocol.SaslPlaintext,
+            _ when name.Spells("SASL_SSL") => SecurityProtocol.SaslSsl,
             _ => throw new FormatException($"security.protocol={name}: expected PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL"),
         };
 }

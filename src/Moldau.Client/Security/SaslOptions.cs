@@ -9,11 +9,24 @@ namespace Moldau.Client.Security;
 /// </summary>
 public sealed record SaslOptions
 {
+    private static readonly string[] Mechanisms =
+    [
+        SaslMechanisms.Plain,
+        SaslMechanisms.ScramSha256,
+        SaslMechanisms.ScramSha512,
+        SaslMechanisms.OAuthBearer,
+        SaslMechanisms.Gssapi,
+    ];
+
     /// <summary>
     /// Gets the mechanism: <c>PLAIN</c>, <c>SCRAM-SHA-256</c>, <c>SCRAM-SHA-512</c>, <c>OAUTHBEARER</c> or <c>GSSAPI</c>
-    /// (<c>sasl.mechanism</c>). Default <c>GSSAPI</c>, as in Kafka.
+    /// (<c>sasl.mechanism</c>). Spellings such as <c>ScramSha256</c> are converted. Default <c>GSSAPI</c>, as in Kafka.
     /// </summary>
-    public string Mechanism { get; init; } = SaslMechanisms.Gssapi;
+    public string Mechanism
+    {
+        get;
+        init => field = Array.Find(Mechanisms, value.Spells) ?? value;
+    } = SaslMechanisms.Gssapi;
 
     /// <summary>
     /// Gets the name of the user, the id of a delegation token, or the client id for a token endpoint

@@ -124,9 +124,9 @@ public sealed record TlsOptions
 
     private static bool ReadsHttps(string algorithm)
     {
-        if (algorithm.Trim() is not { Length: > 0 } name)
+        if (algorithm.Trim() is not { Length: > 0 } name || name.Spells("none"))
             return false;
-        if (name.Equals("https", StringComparison.OrdinalIgnoreCase))
+        if (name.Spells("https"))
             return true;
         throw new FormatException(
             $"ssl.endpoint.identification.algorithm={name}: expected https, or nothing to accept a certificate for any host"

@@ -179,14 +179,12 @@ internal static class ConsumeCommand
             throw new UsageException("--key, --header and --grep cannot be used with --share-group");
 
         ConsumedTopics topics = await ConsumedTopics.FindAsync(session);
-        ShareConsumerOptions options = session.Properties.ApplyTo(
-            new ShareConsumerOptions
-            {
-                GroupId = group,
-                AcknowledgementMode = AcknowledgementMode.Explicit,
-                AllowTopicCreation = false,
-            }
-        );
+        ShareConsumerOptions options = session.Properties.ApplyTo(new ShareConsumerOptions { GroupId = group }) with
+        {
+            GroupId = group,
+            AcknowledgementMode = AcknowledgementMode.Explicit,
+            AllowTopicCreation = false,
+        };
         // Other members get the records that would not be printed.
         if (session.Parsed.GetValue(Max) is > 0 and var max)
             options = options with { AcquireMode = AcquireMode.RecordLimit, PollRecordsMax = (int)Math.Min(max, options.PollRecordsMax) };
