@@ -21,6 +21,7 @@ public sealed class KafkaClient : IAsyncDisposable
     public KafkaClient(ClientOptions options, ITransport transport, IScheduler scheduler)
     {
         cluster = new Cluster(options, transport, scheduler);
+        Scheduler = scheduler;
         Admin = new AdminClient(cluster);
     }
 
@@ -28,7 +29,7 @@ public sealed class KafkaClient : IAsyncDisposable
     public AdminClient Admin { get; }
 
     /// <summary>Gets the scheduler on which the client runs its loops and waits for time.</summary>
-    public IScheduler Scheduler => cluster.Scheduler;
+    public IScheduler Scheduler { get; }
 
     /// <summary>Gets the latest metadata without sending a request.</summary>
     public ClusterSnapshot Snapshot => cluster.Snapshot;

@@ -60,7 +60,7 @@ internal sealed partial class PollLoop
             throw new IOException($"epoll_create1 failed: {Marshal.GetLastPInvokeErrorMessage()}");
         receives = new CallBatch(ring, SocketOperation.Receive);
         sends = new CallBatch(ring, SocketOperation.Send);
-        new Thread(Run) { IsBackground = true, Name = name }.Start();
+        new Thread(Run) { IsBackground = true, Name = name }.UnsafeStart();
     }
 
     /// <summary>Gets whether small receives and sends may go through io_uring.</summary>

@@ -34,7 +34,7 @@ internal sealed class Cluster
     {
         Options = options;
         Logger = new SafeLogger(options.LoggerFactory.CreateLogger("Moldau.Client"));
-        Scheduler = scheduler;
+        Scheduler = scheduler = DetachedScheduler.Of(scheduler);
         Metrics = new MetricsPusher(this);
         Links = new BrokerLinkPool(transport, scheduler, options, Metrics.ConnectionsOf);
         Retries = new Retries(scheduler, options);

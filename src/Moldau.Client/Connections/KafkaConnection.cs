@@ -82,6 +82,7 @@ public sealed class KafkaConnection : IAsyncDisposable
         CancellationToken cancellation = default
     )
     {
+        scheduler = DetachedScheduler.Of(scheduler);
         // The time limit is for the broker, not for the code of the application.
         if (options.Security is { UsesSasl: true, Sasl: { Mechanism: SaslMechanisms.OAuthBearer, TokenProvider: not null } sasl })
             await SaslTokens.Of(sasl).GetAsync(scheduler, options.LoggerFactory, cancellation);
