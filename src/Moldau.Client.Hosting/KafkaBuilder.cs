@@ -80,6 +80,13 @@ public sealed class KafkaBuilder
         return this;
     }
 
+    /// <summary>Writes and reads a type with a serializer in one topic.</summary>
+    public KafkaBuilder UseSerde<T>(string topic, ISerde<T> serde)
+    {
+        registration.Serdes = registration.Serdes.With(topic, serde);
+        return this;
+    }
+
     /// <summary>
     /// Adds a <see cref="Producer{TKey, TValue}"/> for a topic to the services, also as <see cref="IProducer{TKey, TValue}"/>. If the application has several with the same types, ask for
     /// the others by their topic: <c>[FromKeyedServices("invoices")]</c>.

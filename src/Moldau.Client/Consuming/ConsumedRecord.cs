@@ -1,3 +1,4 @@
+using Moldau.Client.Telemetry;
 using Moldau.Protocol;
 using Moldau.Protocol.Batches;
 
@@ -75,6 +76,9 @@ public readonly struct ConsumedRecord
 
     /// <summary>Gets whether the partition is still assigned, and its position was not set since the fetch.</summary>
     internal bool IsCurrent => Source.Revision == revision;
+
+    /// <summary>Gets what metrics and traces need.</summary>
+    internal TracedRecord Traced => new(Partition, Offset, Headers);
 
     /// <summary>Marks the record and all records before it as finished.</summary>
     internal void Finish() => Source.Finish(Offset + 1, LeaderEpoch);

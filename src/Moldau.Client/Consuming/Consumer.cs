@@ -260,7 +260,7 @@ public sealed class Consumer : IConsumer, IAsyncDisposable
     /// <exception cref="KafkaException">A partition cannot be read, or the group refuses the consumer, as with
     /// <see cref="PollAsync"/>.</exception>
     public IAsyncEnumerable<ConsumedRecord> ReadAsync(CancellationToken cancellation = default) =>
-        Trace(ReadUntracedAsync(cancellation), static record => record);
+        Trace(ReadUntracedAsync(cancellation), static record => record.Traced);
 
     /// <summary>Returns records as <see cref="ReadAsync"/> does, without metrics and activities for the loop of the caller.</summary>
     internal async IAsyncEnumerable<ConsumedRecord> ReadUntracedAsync([EnumeratorCancellation] CancellationToken cancellation = default)
@@ -300,14 +300,8 @@ public sealed class Consumer : IConsumer, IAsyncDisposable
     /// </summary>
     /// <param name="records">A record, or several that are processed together.</param>
     /// <returns>The processing, which ends when it is disposed.</returns>
-    public RecordProcessing BeginProcessing(params IReadOnlyList<ConsumedRecord> records)
-    {
-        if (records.Count == 0 || !ConsumerTelemetry.IsListening)
-            return default;
-        var processing = new ConsumerTelemetry(cluster.Scheduler.Time, options.GroupId);
-        processing.Begin(records);
-        return new RecordProcessing(processing);
-    }
+    public RecordProcessing BeginProcessing(params IReadOnlyList<ConsumedRecord> records) =>
+        BeginProcessingOf(records, static record => record.Traced);
 
     /// <summary>
     /// Ends the current poll early, which then returns an empty list, or the next one if there is none. Thread-safe, unlike other calls: for
@@ -414,8 +408,12 @@ public sealed class Consumer : IConsumer, IAsyncDisposable
         : group;
 
     /// <summary>Measures and traces the loop of the caller over records.</summary>
-    internal IAsyncEnumerable<T> Trace<T>(IAsyncEnumerable<T> records, Func<T, ConsumedRecord> sourceOf) =>
-        new ProcessedRecords<T>(records, telemetry, sourceOf);
+    internal IAsyncEnumerable<T> Trace<T>(IAsyncEnumerable<T> records, Func<T, TracedRecord> traced) =>
+        new ProcessedRecords<T>(records, telemetry, traced);
+
+    /// <inheritdoc cref="BeginProcessing"/>
+    internal RecordProcessing BeginProcessingOf<T>(IReadOnlyList<T> records, Func<T, TracedRecord> traced) =>
+        ConsumerTelemetry.Begin(cluster.Scheduler.Time, options.GroupId, records, traced);
 
     /// <summary>Returns a record again that the caller could not read, and the later records of its partition.</summary>
     internal void PutBack(in ConsumedRecord record)

@@ -1,7 +1,6 @@
 using System.Runtime.CompilerServices;
 using Moldau.Client.Serialization;
 using Moldau.Client.Telemetry;
-using Moldau.Protocol.Batches;
 
 namespace Moldau.Client.Consuming;
 
@@ -20,15 +19,13 @@ namespace Moldau.Client.Consuming;
 /// <typeparam name="TValue">The type of the values.</typeparam>
 public sealed class Consumer<TKey, TValue> : IConsumer<TKey, TValue>, IAsyncDisposable
 {
-    private readonly IDeserializer<TKey> keys;
-    private readonly IDeserializer<TValue> values;
+    private readonly RecordDeserializer<TKey, TValue> deserializer;
 
     /// <summary>Initializes a typed consumer with deserializers. It closes the given consumer.</summary>
     public Consumer(Consumer consumer, IDeserializer<TKey> keys, IDeserializer<TValue> values)
     {
         Untyped = consumer;
-        this.keys = keys;
-        this.values = values;
+        deserializer = new RecordDeserializer<TKey, TValue>(keys, values, Advice);
     }
 
     /// <summary>Initializes a typed consumer with the deserializers of a set.</summary>
@@ -36,8 +33,7 @@ public sealed class Consumer<TKey, TValue> : IConsumer<TKey, TValue>, IAsyncDisp
     /// <exception cref="ArgumentOutOfRangeException">An option is out of range.</exception>
     public Consumer(KafkaClient client, ConsumerOptions options, SerdeSet serdes)
     {
-        keys = serdes.Get<TKey>();
-        values = serdes.Get<TValue>();
+        deserializer = new RecordDeserializer<TKey, TValue>(serdes.Get<TKey>(), serdes.Get<TValue>(), Advice);
         Untyped = new Consumer(client, options);
     }
 
@@ -58,7 +54,7 @@ public sealed class Consumer<TKey, TValue> : IConsumer<TKey, TValue>, IAsyncDisp
     /// <exception cref="OperationCanceledException">The token was cancelled.</exception>
     /// <exception cref="KafkaException">A partition cannot be read, or the group refuses the consumer.</exception>
     public IAsyncEnumerable<ConsumedRecord<TKey, TValue>> ReadAsync(CancellationToken cancellation = default) =>
-        Untyped.Trace(ReadUntracedAsync(cancellation), static record => record.Source);
+        Untyped.Trace(ReadUntracedAsync(cancellation), static record => record.Source.Traced);
 
     /// <summary>
     /// Returns the next records, as <see cref="Consumer.PollAsync"/> does. If one of them cannot be read, returns those before it, and the
@@ -98,19 +94,13 @@ public sealed class Consumer<TKey, TValue> : IConsumer<TKey, TValue>, IAsyncDisp
     /// <exception cref="SerializationException">The key or value cannot be read.</exception>
     public ValueTask<ConsumedRecord<TKey, TValue>> DeserializeAsync(in ConsumedRecord record, CancellationToken cancellation = default)
     {
-        string topic = record.Partition.Topic;
-        SerializationContext key = new(topic, RecordPart.Key),
-            value = new(topic, RecordPart.Value);
-        ValueTask preparingKey = record.Key.HasValue ? keys.PrepareAsync(record.Key.Memory, key, cancellation) : default;
-        ValueTask preparingValue = record.Value.HasValue ? values.PrepareAsync(record.Value.Memory, value, cancellation) : default;
-        return preparingKey.IsCompletedSuccessfully && preparingValue.IsCompletedSuccessfully
-            ? ValueTask.FromResult(Read(record))
-            : PrepareAndReadAsync(preparingKey.AsTask(), preparingValue.AsTask(), record);
+        ValueTask preparing = deserializer.PrepareAsync(record.Partition, record.Offset, record.Key, record.Value, cancellation);
+        return preparing.IsCompletedSuccessfully ? ValueTask.FromResult(Read(record)) : PrepareAndReadAsync(preparing, record);
     }
 
     /// <inheritdoc cref="Consumer.BeginProcessing"/>
     public RecordProcessing BeginProcessing(params IReadOnlyList<ConsumedRecord<TKey, TValue>> records) =>
-        ConsumerTelemetry.IsListening ? Untyped.BeginProcessing([.. records.Select(static record => record.Source)]) : default;
+        Untyped.BeginProcessingOf(records, static record => record.Source.Traced);
 
     /// <inheritdoc cref="Consumer.CloseAsync"/>
     public Task CloseAsync(CancellationToken cancellation = default) => Untyped.CloseAsync(cancellation);
@@ -138,27 +128,18 @@ public sealed class Consumer<TKey, TValue> : IConsumer<TKey, TValue>, IAsyncDisp
         }
     }
 
-    private async ValueTask<ConsumedRecord<TKey, TValue>> PrepareAndReadAsync(Task key, Task value, ConsumedRecord record)
+    private async ValueTask<ConsumedRecord<TKey, TValue>> PrepareAndReadAsync(ValueTask preparing, ConsumedRecord record)
     {
-        await Task.WhenAll(key, value);
+        await preparing;
         return Read(record);
     }
 
     private ConsumedRecord<TKey, TValue> Read(in ConsumedRecord record) =>
-        new(record, Read(keys, record.Key, record, RecordPart.Key), Read(values, record.Value, record, RecordPart.Value));
+        new(
+            record,
+            deserializer.ReadKey(record.Partition, record.Offset, record.Key),
+            deserializer.ReadValue(record.Partition, record.Offset, record.Value)
+        );
 
-    private static T? Read<T>(IDeserializer<T> deserializer, NullableBytes data, in ConsumedRecord record, RecordPart part)
-    {
-        if (!data.HasValue)
-            return default;
-        var context = new SerializationContext(record.Partition.Topic, part);
-        try
-        {
-            return deserializer.Deserialize(data.Memory, context);
-        }
-        catch (Exception e)
-        {
-            throw SerializationException.ForReading(context, record.Partition, record.Offset, data, typeof(T), e);
-        }
-    }
+    private static string Advice(long offset) => $"To skip the record, call Seek with offset {offset + 1}";
 }

@@ -243,7 +243,9 @@ public sealed class Producer : IProducer, IAsyncDisposable
     }
 
     private ValueTask<Delivery> TraceAndAppendAsync(in ProducerRecord record, CancellationToken cancellation) =>
-        ClientTelemetry.Source.HasListeners() ? AppendWithActivityAsync(record, cancellation) : AppendAsync(record, null, cancellation);
+        ClientTelemetry.Source.HasListeners() || (options.TraceHeaders && Activity.Current is not null)
+            ? AppendWithActivityAsync(record, cancellation)
+            : AppendAsync(record, null, cancellation);
 
     private async ValueTask<Delivery> AppendWithActivityAsync(ProducerRecord record, CancellationToken cancellation)
     {

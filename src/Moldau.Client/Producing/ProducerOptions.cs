@@ -118,9 +118,9 @@ public sealed record ProducerOptions
     } = TimeSpan.FromSeconds(15);
 
     /// <summary>
-    /// Gets whether the trace context is added to the headers of records (<c>traceparent</c>, <c>tracestate</c> and <c>baggage</c>, as
-    /// defined by W3C), provided that there is a listener
-    /// for the activities of <see cref="Telemetry.ClientTelemetry"/>. Default false.
+    /// Gets whether records carry the trace context in their headers (<c>traceparent</c>, <c>tracestate</c> and <c>baggage</c>, as defined by
+    /// W3C): that of their own activity, or of <see cref="System.Diagnostics.Activity.Current"/> if no listener samples them. It replaces the
+    /// context that a record has. Default false.
     /// </summary>
     public bool TraceHeaders { get; init; }
 

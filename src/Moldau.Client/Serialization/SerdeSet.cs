@@ -6,23 +6,30 @@ using System.Text.Json.Serialization.Metadata;
 namespace Moldau.Client.Serialization;
 
 /// <summary>
-/// Chooses the serializer of a type: one that was added for it, then that of <see cref="Serdes"/>, then JSON. Immutable.
+/// Chooses the serializer of a type: one that was added for it in the topic of a record, then one that was added for it, then
+/// that of <see cref="Serdes"/>, then JSON. Immutable.
 /// </summary>
 /// <example><code>SerdeSet serdes = SerdeSet.Default.WithJson(ShopJson.Default);</code></example>
 public sealed class SerdeSet
 {
     private readonly ImmutableDictionary<Type, object> known;
+    private readonly ImmutableDictionary<(Type Type, SerializationContext Place), object> byTopic;
     private readonly ImmutableList<JsonSerializerOptions> json;
 
-    private SerdeSet(ImmutableDictionary<Type, object> known, ImmutableList<JsonSerializerOptions> json)
+    private SerdeSet(
+        ImmutableDictionary<Type, object> known,
+        ImmutableDictionary<(Type Type, SerializationContext Place), object> byTopic,
+        ImmutableList<JsonSerializerOptions> json
+    )
     {
+        this.byTopic = byTopic;
         this.known = known;
         this.json = json;
     }
 
     /// <summary>Gets the serializers of <see cref="Serdes"/>, also for the nullable types.</summary>
     public static SerdeSet Default { get; } =
-        new SerdeSet(ImmutableDictionary<Type, object>.Empty, [])
+        new SerdeSet(ImmutableDictionary<Type, object>.Empty, ImmutableDictionary<(Type, SerializationContext), object>.Empty, [])
             .With(Serdes.String)
             .With(Serdes.Bytes)
             .With(Serdes.Memory)
@@ -32,18 +39,57 @@ public sealed class SerdeSet
             .WithNullable(Serdes.Guid);
 
     /// <summary>Returns a set in which a type has another serializer.</summary>
-    public SerdeSet With<T>(ISerde<T> serde) => new(known.SetItem(typeof(T), serde), json);
+    public SerdeSet With<T>(ISerde<T> serde) => new(known.SetItem(typeof(T), serde), byTopic, json);
+
+    /// <summary>Returns a set in which a type has another serializer in one topic, for keys and values.</summary>
+    public SerdeSet With<T>(string topic, ISerde<T> serde) => With(topic, RecordPart.Key, serde).With(topic, RecordPart.Value, serde);
+
+    /// <summary>Returns a set in which a type has another serializer for either the keys or the values of one topic.</summary>
+    public SerdeSet With<T>(string topic, RecordPart part, ISerde<T> serde)
+    {
+        ArgumentException.ThrowIfNullOrEmpty(topic);
+        ArgumentNullException.ThrowIfNull(serde);
+        return new SerdeSet(known, byTopic.SetItem((typeof(T), new SerializationContext(topic, part)), serde), json);
+    }
+
+    /// <summary>
+    /// Returns a set in which the serializers of a topic also serve topics with copies of its records, such as those for retries and dead
+    /// letters. Serializers that were added for these topics stay.
+    /// </summary>
+    public SerdeSet WithCopies(string topic, IEnumerable<string> copies)
+    {
+        var copied =
+            from copy in copies
+            from entry in byTopic
+            where entry.Key.Place.Topic == topic
+            select KeyValuePair.Create((entry.Key.Type, entry.Key.Place with { Topic = copy }), entry.Value);
+        return new SerdeSet(known, byTopic.SetItems(copied).SetItems(byTopic), json);
+    }
 
     /// <summary>Returns a set that writes the types of a source-generated context as JSON. Works with Native AOT.</summary>
     public SerdeSet WithJson(JsonSerializerContext context) => WithJson(context.Options);
 
     /// <summary>Returns a set that writes types as JSON, provided that the options have metadata for them
     /// (<see cref="JsonSerializerOptions.TypeInfoResolver"/>).</summary>
-    public SerdeSet WithJson(JsonSerializerOptions options) => new(known, json.Add(options));
+    public SerdeSet WithJson(JsonSerializerOptions options) => new(known, byTopic, json.Add(options));
 
-    /// <summary>Returns the serializer of a type.</summary>
+    /// <summary>Returns the serializer of a type. If topics have their own ones, it chooses by the topic of each record.</summary>
     /// <exception cref="InvalidOperationException">The set has none.</exception>
     public ISerde<T> Get<T>()
+    {
+        ISerde<T>? serde = Find<T>();
+        if (!byTopic.IsEmpty && FindByTopic<T>() is { Count: > 0 } byPlace)
+            return new TopicSerde<T>(byPlace, serde);
+        if (serde is not null)
+            return serde;
+        throw new InvalidOperationException(
+            json.IsEmpty
+                ? $"there is no serializer for {typeof(T)}: add one with SerdeSet.With, or a JsonSerializerContext with SerdeSet.WithJson"
+                : $"there is no serializer for {typeof(T)}: add [JsonSerializable(typeof({typeof(T).Name}))] to your JsonSerializerContext, or a serializer with SerdeSet.With"
+        );
+    }
+
+    private ISerde<T>? Find<T>()
     {
         if (known.TryGetValue(typeof(T), out object? serde))
             return (ISerde<T>)serde;
@@ -53,12 +99,13 @@ public sealed class SerdeSet
                 return Serdes.Json((JsonTypeInfo<T>)type);
         }
 
-        throw new InvalidOperationException(
-            json.IsEmpty
-                ? $"there is no serializer for {typeof(T)}: add one with SerdeSet.With, or a JsonSerializerContext with SerdeSet.WithJson"
-                : $"there is no serializer for {typeof(T)}: add [JsonSerializable(typeof({typeof(T).Name}))] to your JsonSerializerContext, or a serializer with SerdeSet.With"
-        );
+        return null;
     }
+
+    private Dictionary<SerializationContext, ISerde<T>> FindByTopic<T>() =>
+        byTopic
+            .Where(static entry => entry.Key.Type == typeof(T))
+            .ToDictionary(static entry => entry.Key.Place, static entry => (ISerde<T>)entry.Value);
 
     private SerdeSet WithNullable<T>(ISerde<T> serde)
         where T : struct => With(serde).With(Serdes.Nullable(serde));

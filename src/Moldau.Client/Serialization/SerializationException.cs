@@ -8,7 +8,7 @@ namespace Moldau.Client.Serialization;
 /// is the exception of the serializer.
 /// </summary>
 /// <remarks>A consumer stays at a record that it cannot read, and throws again, until the caller moves it past the record with
-/// <c>Seek</c>.</remarks>
+/// <c>Seek</c>. A share consumer releases the record.</remarks>
 public sealed class SerializationException : KafkaException
 {
     private SerializationException(SerializationContext context, Type type, string message, Exception inner)
@@ -46,12 +46,13 @@ public sealed class SerializationException : KafkaException
         long offset,
         NullableBytes data,
         Type type,
-        Exception inner
+        Exception inner,
+        string advice
     ) =>
         new(
             context,
             type,
-            $"{partition}, offset {offset}: the {NameOf(context.Part)} of {data.Length} bytes cannot be read as {type}: {ReasonOf(inner)}. To skip the record, call Seek with offset {offset + 1}",
+            $"{partition}, offset {offset}: the {NameOf(context.Part)} of {data.Length} bytes cannot be read as {type}: {ReasonOf(inner)}. {advice}",
             inner
         )
         {

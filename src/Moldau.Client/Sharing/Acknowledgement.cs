@@ -12,6 +12,9 @@ public enum Acknowledgement : sbyte
     /// <summary>The record cannot be handled. It is not delivered again.</summary>
     Reject = 3,
 
-    /// <summary>The record is still being handled. The time begins again after which it is delivered to another consumer.</summary>
+    /// <summary>
+    /// The record is still being handled, and its lock begins again. The consumer renews locks by itself, so that this is needed only for a
+    /// record that takes longer than <see cref="ShareConsumerOptions.PollIntervalMax"/>.
+    /// </summary>
     Renew = 4,
 }

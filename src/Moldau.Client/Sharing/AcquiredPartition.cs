@@ -14,7 +14,11 @@ namespace Moldau.Client.Sharing;
 internal sealed class AcquiredPartition(TopicIdPartition id, TopicPartition name, ShareLeader leader, long lockedUntil)
 {
     private readonly int session = leader.Session.Number;
-    private readonly HashSet<long> open = [];
+    private readonly Queue<SharedRecord> waiting = new();
+    private Stack<SharedRecord>? returned;
+
+    // The offsets that the caller has got and not acknowledged, with the time since when it works on them; null after their last renewal.
+    private readonly Dictionary<long, long?> open = [];
 
     public TopicIdPartition Id => id;
 
@@ -22,37 +26,74 @@ internal sealed class AcquiredPartition(TopicIdPartition id, TopicPartition name
 
     public ShareLeader Leader => leader;
 
-    /// <summary>Gets or sets when the lock ends of the records that the caller has not got yet, as a timestamp of the clock.</summary>
+    /// <summary>Gets or sets when the locks of the records end, as a timestamp of the clock.</summary>
     public long LockedUntil { get; set; } = lockedUntil;
 
-    /// <summary>Gets or sets whether the leader has refused to renew the lock.</summary>
-    public bool IsRenewalRefused { get; set; }
+    /// <summary>Gets or sets why the leader has refused for good to renew the locks.</summary>
+    public ErrorCode RenewalRefusal { get; set; }
 
-    /// <summary>Gets the records that the caller has not got yet.</summary>
-    public Queue<SharedRecord> Records { get; } = new();
+    /// <summary>Gets whether the locks can be renewed.</summary>
+    public bool CanRenew => leader.CanRenew && RenewalRefusal == ErrorCode.None;
 
-    /// <summary>Gets the offsets that the caller has got and not acknowledged.</summary>
-    public IReadOnlyCollection<long> Open => open;
+    /// <summary>Gets whether there are records that the caller has not got yet.</summary>
+    public bool HasWaiting => waiting.Count > 0 || returned is { Count: > 0 };
+
+    /// <summary>Gets the offsets whose locks the consumer wants to keep: the records wait for the caller, or are being handled.</summary>
+    public IEnumerable<long> Kept =>
+        waiting
+            .Concat(returned ?? [])
+            .Select(static record => record.Offset)
+            .Concat(open.Where(static each => each.Value is not null).Select(static each => each.Key));
+
+    /// <summary>Gets whether the session has ended in which the records were acquired. The leader has released them then.</summary>
+    public bool IsSessionLost => session != leader.Session.Number;
 
     /// <summary>Returns whether the records are still locked for the consumer. Otherwise they are delivered again.</summary>
-    public bool IsLocked(long now) => session == leader.Session.Number && now < LockedUntil;
+    public bool IsLocked(long now) => !IsSessionLost && now < LockedUntil;
+
+    /// <summary>Adds a record of the response.</summary>
+    public void Add(in SharedRecord record) => waiting.Enqueue(record);
 
     /// <summary>Returns the next record for the caller.</summary>
-    public SharedRecord HandOut()
+    public SharedRecord HandOut(long now)
     {
-        SharedRecord record = Records.Dequeue();
-        open.Add(record.Offset);
+        SharedRecord record = returned is { Count: > 0 } ? returned.Pop() : waiting.Dequeue();
+        open[record.Offset] = now;
         return record;
+    }
+
+    /// <summary>Takes back a record that was not acknowledged. It is the next one to be handed out.</summary>
+    public void PutBack(in SharedRecord record)
+    {
+        if (open.Remove(record.Offset))
+            (returned ??= new()).Push(record);
+    }
+
+    /// <summary>Stops renewing the locks of records on which the caller has worked since a time or longer.</summary>
+    /// <returns>The number of these records.</returns>
+    public int GiveUp(long since)
+    {
+        long[] overdue = [.. open.Where(each => each.Value <= since).Select(static each => each.Key)];
+        foreach (long offset in overdue)
+            open[offset] = null;
+        return overdue.Length;
     }
 
     /// <summary>Acknowledges a record.</summary>
     /// <returns>False if the caller has acknowledged the record already.</returns>
     public bool TryAcknowledge(long offset, Acknowledgement type)
     {
-        bool isOpen = type == Acknowledgement.Renew ? open.Contains(offset) : open.Remove(offset);
+        bool isOpen = type == Acknowledgement.Renew ? open.ContainsKey(offset) : open.Remove(offset);
         if (isOpen)
             Send(offset, (sbyte)type);
         return isOpen;
+    }
+
+    /// <summary>Notes that the caller still works on a record, so that the time until <see cref="GiveUp"/> begins again.</summary>
+    public void Touch(long offset, long now)
+    {
+        if (open.GetValueOrDefault(offset) is not null)
+            open[offset] = now;
     }
 
     /// <summary>Acknowledges an offset that the caller does not get.</summary>
@@ -61,7 +102,7 @@ internal sealed class AcquiredPartition(TopicIdPartition id, TopicPartition name
     /// <summary>Acknowledges all records that the caller has got and not acknowledged.</summary>
     public void AcknowledgeAll(Acknowledgement type)
     {
-        foreach (long offset in open)
+        foreach (long offset in open.Keys)
             Send(offset, (sbyte)type);
         open.Clear();
     }
@@ -69,7 +110,7 @@ internal sealed class AcquiredPartition(TopicIdPartition id, TopicPartition name
     // The leader has released the records of a former session.
     private void Send(long offset, sbyte type)
     {
-        if (session == leader.Session.Number)
+        if (!IsSessionLost)
             leader.Acknowledge(id, offset, type);
         else if (type != PendingAcknowledgements.Gap && type != (sbyte)Acknowledgement.Release)
             leader.NoteRefusal(name, ErrorCode.ShareSessionNotFound);

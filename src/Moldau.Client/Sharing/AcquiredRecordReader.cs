@@ -85,7 +85,7 @@ internal sealed class AcquiredRecordReader
                 return;
             if (next != record.Offset.Value)
                 continue;
-            target.Records.Enqueue(new SharedRecord(target, record, timestampType, epoch, ranges[current].DeliveryCount));
+            target.Add(new SharedRecord(target, record, timestampType, epoch, ranges[current].DeliveryCount));
             Advance();
         }
     }

@@ -12,8 +12,9 @@ namespace Moldau.Client.Sharing;
 
 /// <summary>
 /// Reads records as a member of a share group (KIP-932), whose members work on the same partitions like on a queue. Each record is locked
-/// for the consumer that gets it. If the consumer does not acknowledge it before its lock ends, the record is delivered again. Takes one
-/// call at a time; a call during another one throws an <see cref="InvalidOperationException"/>.
+/// for the consumer that gets it, which renews the lock in the background for up to <see cref="ShareConsumerOptions.PollIntervalMax"/>. A record
+/// that is not acknowledged before its lock ends is delivered again. Takes one call at a time; a call during another one throws an
+/// <see cref="InvalidOperationException"/>.
 /// </summary>
 /// <remarks>
 /// With <see cref="AcknowledgementMode.Implicit"/>, the loop of <see cref="ReadAsync"/> accepts a record when the caller requests the next
@@ -73,7 +74,7 @@ public sealed class ShareConsumer : IAsyncDisposable
     }
 
     /// <summary>
-    /// Gets how long a record is locked, from its delivery or the last <see cref="Acknowledgement.Renew"/>
+    /// Gets how long a record is locked, from its delivery or the last renewal
     /// (<c>share.record.lock.duration.ms</c>); null before the first response.
     /// </summary>
     public TimeSpan? LockDuration => fetcher.LockDuration;
@@ -132,28 +133,17 @@ public sealed class ShareConsumer : IAsyncDisposable
     /// <exception cref="InvalidOperationException">The consumer is not subscribed.</exception>
     /// <exception cref="OperationCanceledException">The token was cancelled.</exception>
     /// <exception cref="KafkaException">As with <see cref="PollAsync"/>.</exception>
-    public async IAsyncEnumerable<SharedRecord> ReadAsync([EnumeratorCancellation] CancellationToken cancellation = default)
-    {
-        while (true)
-        {
-            SharedRecord record = await NextAsync(cancellation);
-            bool isFinished = false;
-            telemetry.Begin(record.Partition, record.Offset, record.Headers);
-            try
-            {
-                yield return record;
-                isFinished = true;
-            }
-            finally
-            {
-                telemetry.End();
-                if (options.AcknowledgementMode == AcknowledgementMode.Implicit)
-                    fetcher.TryAcknowledge(record, isFinished ? Acknowledgement.Accept : Acknowledgement.Release);
-            }
+    public IAsyncEnumerable<SharedRecord> ReadAsync(CancellationToken cancellation = default) =>
+        Trace(ReadUntracedAsync(cancellation), static record => record.Traced);
 
-            cancellation.ThrowIfCancellationRequested();
-        }
-    }
+    /// <summary>
+    /// Begins to measure and trace the processing of records that <see cref="PollAsync"/> has returned. <see cref="ReadAsync"/> does that by
+    /// itself. Thread-safe.
+    /// </summary>
+    /// <param name="records">A record, or several that are processed together.</param>
+    /// <returns>The processing, which ends when it is disposed.</returns>
+    public RecordProcessing BeginProcessing(params IReadOnlyList<SharedRecord> records) =>
+        BeginProcessingOf(records, static record => record.Traced);
 
     /// <summary>
     /// Acknowledges a record. The acknowledgement is sent with one of the next requests, see <see cref="CommitAsync"/>.
@@ -209,6 +199,39 @@ public sealed class ShareConsumer : IAsyncDisposable
 
     /// <summary>Closes the consumer, as <see cref="CloseAsync"/> does.</summary>
     public async ValueTask DisposeAsync() => await CloseAsync();
+
+    /// <summary>Returns records as <see cref="ReadAsync"/> does, without activities.</summary>
+    internal async IAsyncEnumerable<SharedRecord> ReadUntracedAsync([EnumeratorCancellation] CancellationToken cancellation)
+    {
+        while (true)
+        {
+            SharedRecord record = await NextAsync(cancellation);
+            bool isFinished = false;
+            try
+            {
+                yield return record;
+                isFinished = true;
+            }
+            finally
+            {
+                if (options.AcknowledgementMode == AcknowledgementMode.Implicit)
+                    fetcher.TryAcknowledge(record, isFinished ? Acknowledgement.Accept : Acknowledgement.Release);
+            }
+
+            cancellation.ThrowIfCancellationRequested();
+        }
+    }
+
+    /// <summary>Measures and traces the loop of the caller.</summary>
+    internal IAsyncEnumerable<T> Trace<T>(IAsyncEnumerable<T> records, Func<T, TracedRecord> traced) =>
+        new ProcessedRecords<T>(records, telemetry, traced);
+
+    /// <inheritdoc cref="BeginProcessing"/>
+    internal RecordProcessing BeginProcessingOf<T>(IReadOnlyList<T> records, Func<T, TracedRecord> traced) =>
+        ConsumerTelemetry.Begin(cluster.Scheduler.Time, options.GroupId, records, traced);
+
+    /// <summary>Keeps a record that the caller has not seen, and returns it next. That does not count as another delivery.</summary>
+    internal void PutBack(in SharedRecord record) => fetcher.PutBack(record);
 
     private async ValueTask<SharedRecord> NextAsync(CancellationToken cancellation)
     {

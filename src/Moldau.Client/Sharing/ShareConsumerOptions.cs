@@ -51,7 +51,8 @@ public sealed record ShareConsumerOptions
 
     /// <summary>
     /// Gets the time between two polls, or between two records of <see cref="ShareConsumer.ReadAsync"/>, after which the consumer leaves the
-    /// group until its next poll (<c>max.poll.interval.ms</c>). Default 5 minutes.
+    /// group until its next poll (<c>max.poll.interval.ms</c>). It also limits for how long the lock of a record is renewed while the caller
+    /// handles it. Default 5 minutes.
     /// </summary>
     public TimeSpan PollIntervalMax
     {

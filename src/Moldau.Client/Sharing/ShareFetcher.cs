@@ -22,16 +22,17 @@ internal sealed class ShareFetcher(
 )
 {
     private const int UpkeepsPerLock = 10;
+
+    // Until the duration of locks is known. The shortest one that a broker allows is a second.
+    private static readonly TimeSpan FirstUpkeep = TimeSpan.FromMilliseconds(250);
     private static readonly Dictionary<TopicIdPartition, TopicPartition> NoPartitions = [];
     private readonly Dictionary<int, ShareLeader> leaders = [];
     private readonly Dictionary<Uuid, string> topics = [];
-    private readonly Queue<AcquiredPartition> buffered = new();
+    private readonly RecordLocks locks = new(cluster, options);
     private readonly ConcurrentQueue<ShareResult> results = new();
     private readonly Lock gate = new();
     private readonly AcknowledgementFailures refused = new(cluster, options.GroupId);
     private KafkaException? failure;
-    private TimeSpan? lockDuration;
-    private long calledAt = cluster.Scheduler.Time.GetTimestamp();
 
     // Only the caller requests metadata.
     private bool needsMetadata;
@@ -42,7 +43,7 @@ internal sealed class ShareFetcher(
         get
         {
             lock (gate)
-                return lockDuration;
+                return locks.Duration;
         }
     }
 
@@ -54,7 +55,7 @@ internal sealed class ShareFetcher(
     {
         lock (gate)
         {
-            calledAt = cluster.Scheduler.Time.GetTimestamp();
+            locks.MarkCalled();
             ReadResults();
             foreach (ShareLeader leader in leaders.Values)
             {
@@ -76,8 +77,8 @@ internal sealed class ShareFetcher(
     }
 
     /// <summary>
-    /// Sends acknowledgements, and renews the locks of records that wait for the caller, who may need longer for a record than the locks
-    /// last.
+    /// Sends acknowledgements, and renews the locks of records that wait for the caller or that it handles, which may take longer than the
+    /// locks last.
     /// </summary>
     /// <returns>The time until the next call.</returns>
     public TimeSpan KeepUp()
@@ -86,23 +87,23 @@ internal sealed class ShareFetcher(
         {
             ReadResults();
             long now = cluster.Scheduler.Time.GetTimestamp();
+            locks.Sweep(now);
             foreach (ShareLeader leader in leaders.Values)
             {
-                if (!leader.IsBusy && leader.NotBefore <= now && (Renew(leader, now) ?? leader.Send(wanted: null)) is { } request)
+                if (!leader.IsBusy && leader.NotBefore <= now && NextRequest(leader, wanted: null, now) is { } request)
                     Start(request);
             }
 
-            return lockDuration is { } duration && duration / UpkeepsPerLock < Limits.AcknowledgementDelay
-                ? duration / UpkeepsPerLock
-                : Limits.AcknowledgementDelay;
+            TimeSpan pause = locks.Duration / UpkeepsPerLock ?? FirstUpkeep;
+            return pause < Limits.AcknowledgementDelay ? pause : Limits.AcknowledgementDelay;
         }
     }
 
-    /// <summary>Returns whether there are records that are still locked for the consumer.</summary>
+    /// <summary>Returns whether there are records that the caller can get.</summary>
     public bool HasRecords()
     {
         lock (gate)
-            return HasLocked();
+            return locks.Next(cluster.Scheduler.Time.GetTimestamp()) is not null;
     }
 
     /// <summary>Returns the next record.</summary>
@@ -110,17 +111,33 @@ internal sealed class ShareFetcher(
     {
         lock (gate)
         {
-            bool hasRecords = HasLocked();
-            record = hasRecords ? buffered.Peek().HandOut() : default;
-            return hasRecords;
+            long now = cluster.Scheduler.Time.GetTimestamp();
+            AcquiredPartition? next = locks.Next(now);
+            record = next?.HandOut(now) ?? default;
+            return next is not null;
         }
+    }
+
+    /// <inheritdoc cref="AcquiredPartition.PutBack"/>
+    public void PutBack(in SharedRecord record)
+    {
+        lock (gate)
+            locks.PutBack(record);
     }
 
     /// <inheritdoc cref="AcquiredPartition.TryAcknowledge"/>
     public bool TryAcknowledge(in SharedRecord record, Acknowledgement type)
     {
         lock (gate)
+        {
+            if (type == Acknowledgement.Renew)
+            {
+                locks.MarkCalled();
+                record.Source.Touch(record.Offset, cluster.Scheduler.Time.GetTimestamp());
+            }
+
             return record.Source.TryAcknowledge(record.Offset, type);
+        }
     }
 
     /// <summary>Accepts all records that the caller has got and not acknowledged.</summary>
@@ -188,35 +205,24 @@ internal sealed class ShareFetcher(
 
         ShareLeader? next = options.AcquireMode == AcquireMode.RecordLimit ? NextInTurn(wanted.Keys) : null;
         TimeProvider time = cluster.Scheduler.Time;
+        long now = time.GetTimestamp();
+        locks.Sweep(now);
         foreach ((int broker, ShareLeader leader) in leaders)
         {
-            long left = leader.NotBefore - time.GetTimestamp();
+            long left = leader.NotBefore - now;
             bool mayFetch = options.AcquireMode == AcquireMode.BatchOptimized || leader == next;
             if (leader.NotBefore > 0 && left > 0)
                 metadata.WakeIn(TimeSpan.FromSeconds(left / (double)time.TimestampFrequency));
-            else if (!leader.IsBusy && leader.Send(mayFetch ? wanted.GetValueOrDefault(broker) : null) is { } request)
+            else if (!leader.IsBusy && NextRequest(leader, mayFetch ? wanted.GetValueOrDefault(broker) : null, now) is { } request)
                 Start(request);
         }
-    }
-
-    private bool HasLocked()
-    {
-        long now = cluster.Scheduler.Time.GetTimestamp();
-        while (buffered.TryPeek(out AcquiredPartition? partition))
-        {
-            if (partition.Records.Count > 0 && partition.IsLocked(now))
-                return true;
-            buffered.Dequeue();
-        }
-
-        return false;
     }
 
     private bool IsFlushed()
     {
         lock (gate)
         {
-            calledAt = cluster.Scheduler.Time.GetTimestamp();
+            locks.MarkCalled();
             ReadResults();
             SendAll(NoPartitions);
             return !leaders.Values.Any(static leader => leader.HasAcknowledgements);
@@ -228,30 +234,18 @@ internal sealed class ShareFetcher(
         lock (gate)
         {
             ReadResults();
-            buffered.Clear();
+            locks.Clear();
             foreach (ShareLeader leader in leaders.Values.Where(static leader => !leader.IsBusy && leader.Session.IsOpen))
                 Start(leader.EndSession());
             return !leaders.Values.Any(static leader => leader.IsBusy);
         }
     }
 
-    // Returns null if no locks have to be renewed. A caller that has stopped asking for records leaves them to other members.
-    private Task<ShareResult>? Renew(ShareLeader leader, long now)
-    {
-        TimeProvider time = cluster.Scheduler.Time;
-        if (!leader.CanRenew || lockDuration is not { } duration || time.GetElapsedTime(calledAt, now) >= options.PollIntervalMax)
-            return null;
-        AcquiredPartition[] waiting =
-        [
-            .. buffered.Where(each =>
-                each.Leader == leader
-                && each is { Records.Count: > 0, IsRenewalRefused: false }
-                && each.IsLocked(now)
-                && time.GetElapsedTime(now, each.LockedUntil) < duration / 2
-            ),
-        ];
-        return waiting.Length > 0 ? leader.RenewAsync(waiting) : null;
-    }
+    // Renewals come first: a caller that polls all the time would otherwise keep the leader busy with fetches.
+    private Task<ShareResult>? NextRequest(ShareLeader leader, IReadOnlySet<TopicIdPartition>? wanted, long now) =>
+        leader.MayRenew && locks.DueAt(leader, now) is { Count: > 0 } due
+            ? leader.RenewAsync(due)
+            : leader.Send(wanted, locks.FetchWaitAt(leader));
 
     private void Start(Task<ShareResult> request) => cluster.Scheduler.Start("share request", async () =>
         {
@@ -297,7 +291,7 @@ internal sealed class ShareFetcher(
         (TopicIdPartition Partition, ErrorCode Reason)[] refusals = [.. RefusalsIn(result)];
         if (result.Renewed is { } renewed)
         {
-            ReadRenewed(result, renewed, refusals);
+            isFailed |= !ReadRenewed(result, renewed, refusals);
             refusals = [];
         }
 
@@ -323,25 +317,28 @@ internal sealed class ShareFetcher(
             ReadFetched(result, fetched);
     }
 
-    private void ReadRenewed(
+    // Returns false if a renewal has to be repeated.
+    private bool ReadRenewed(
         ShareResult result,
         IReadOnlyList<AcquiredPartition> renewed,
         (TopicIdPartition Partition, ErrorCode Reason)[] refusals
     )
     {
+        bool isSettled = true;
         foreach (AcquiredPartition partition in renewed)
         {
             ErrorCode reason = refusals.FirstOrDefault(each => each.Partition == partition.Id).Reason;
             if (reason == ErrorCode.None)
-                partition.LockedUntil = LockedUntil(result.SentAt);
+                partition.LockedUntil = locks.EndOf(result.SentAt);
+            else if (IsRepeatable(result, reason))
+                isSettled = false;
             else
                 // The group may not allow renewals. The records are handed out until their lock ends.
-                partition.IsRenewalRefused = !reason.IsRetriable();
+                partition.RenewalRefusal = reason;
         }
-    }
 
-    private long LockedUntil(long since) =>
-        lockDuration is { } duration ? since + (long)(duration.TotalSeconds * cluster.Scheduler.Time.TimestampFrequency) : long.MaxValue;
+        return isSettled;
+    }
 
     private void ReadFailure(ShareResult result)
     {
@@ -387,8 +384,8 @@ internal sealed class ShareFetcher(
     private void ReadFetched(ShareResult result, ShareFetchResponse response)
     {
         if (response.AcquisitionLockTimeoutMs > 0)
-            lockDuration = TimeSpan.FromMilliseconds(response.AcquisitionLockTimeoutMs);
-        long lockedUntil = LockedUntil(result.ReceivedAt);
+            locks.Duration = TimeSpan.FromMilliseconds(response.AcquisitionLockTimeoutMs);
+        long lockedUntil = locks.EndOf(result.ReceivedAt);
         foreach (ShareFetchResponse.ShareFetchableTopicResponse topic in response.Responses)
         {
             foreach (ShareFetchResponse.PartitionData data in topic.Partitions)
@@ -400,7 +397,7 @@ internal sealed class ShareFetcher(
                     continue;
                 var acquired = new AcquiredPartition(id, NameOf(id), result.Leader, lockedUntil);
                 failure = new AcquiredRecordReader(acquired, data).Read(options.CheckCrcs) ?? failure;
-                buffered.Enqueue(acquired);
+                locks.Add(acquired);
             }
         }
     }

@@ -27,6 +27,7 @@ internal sealed class ShareLeader(
     private readonly Backoff backoff = cluster.Retries.NewBackoff();
     private PendingAcknowledgements pending = new();
     private long? acknowledgedAt;
+    private bool hasJustRenewed;
 
     /// <summary>Gets or sets the address of the leader.</summary>
     public BrokerEndpoint Broker { get; set; } = broker;
@@ -55,6 +56,9 @@ internal sealed class ShareLeader(
     /// <summary>Gets whether the leader can renew locks. Known after the first fetch.</summary>
     public bool CanRenew { get; private set; }
 
+    /// <summary>Gets whether the next request may be a renewal. Acknowledgements do not wait for two of them.</summary>
+    public bool MayRenew => CanRenew && (pending.IsEmpty || !hasJustRenewed);
+
     /// <summary>Gets when the next request may be sent after a failure, as a timestamp of the clock.</summary>
     public long NotBefore { get; private set; }
 
@@ -72,39 +76,40 @@ internal sealed class ShareLeader(
 
     /// <summary>Sends the next request.</summary>
     /// <param name="wanted">The partitions to fetch; null to send acknowledgements only.</param>
+    /// <param name="wait">How long the leader may wait for records.</param>
     /// <returns>The result; null if there is nothing to send.</returns>
-    public Task<ShareResult>? Send(IReadOnlySet<TopicIdPartition>? wanted)
+    public Task<ShareResult>? Send(IReadOnlySet<TopicIdPartition>? wanted, TimeSpan wait)
     {
         Invariant.That(!IsBusy);
         // A fetch cannot renew locks without giving up its records, nor acknowledge those of partitions that it does not fetch.
         bool isAlone = wanted is null || pending.HasRenewals || !pending.Partitions.All(wanted.Contains);
         if (!pending.IsEmpty && isAlone)
             return Acknowledge(Take(), isLast: false);
-        return wanted is { Count: > 0 } ? Fetch(wanted) : null;
+        return wanted is { Count: > 0 } ? Fetch(wanted, wait) : null;
     }
 
     /// <summary>Sends the acknowledgements and ends the session, so that the leader releases all other records.</summary>
     public Task<ShareResult> EndSession() => Acknowledge(Take(), isLast: true);
 
     /// <summary>
-    /// Renews the locks of records that the caller has not got yet. The request has no other acknowledgements, because a leader refuses all
+    /// Renews the locks of records that are not acknowledged yet. The request has no other acknowledgements, because a leader refuses all
     /// of a partition together.
     /// </summary>
-    public async Task<ShareResult> RenewAsync(IReadOnlyList<AcquiredPartition> waiting)
+    public async Task<ShareResult> RenewAsync(IReadOnlyList<AcquiredPartition> due)
     {
         Invariant.That(!IsBusy && CanRenew);
-        IsBusy = true;
+        IsBusy = hasJustRenewed = true;
         long now = cluster.Scheduler.Time.GetTimestamp();
         var renewals = new PendingAcknowledgements();
-        foreach (AcquiredPartition partition in waiting)
+        foreach (AcquiredPartition partition in due)
         {
-            foreach (SharedRecord record in partition.Records)
-                renewals.Add(partition.Id, record.Offset, (sbyte)Acknowledgement.Renew, now);
+            foreach (long offset in partition.Kept)
+                renewals.Add(partition.Id, offset, (sbyte)Acknowledgement.Renew, now);
         }
 
         return await Acknowledge(renewals, isLast: false) with
         {
-            Renewed = waiting,
+            Renewed = due,
             SentAt = now,
         };
     }
@@ -141,11 +146,11 @@ internal sealed class ShareLeader(
         return unsent;
     }
 
-    private Task<ShareResult> Fetch(IReadOnlySet<TopicIdPartition> wanted)
+    private Task<ShareResult> Fetch(IReadOnlySet<TopicIdPartition> wanted, TimeSpan wait)
     {
         var request = new ShareFetchRequest
         {
-            MaxWaitMs = (int)options.FetchWaitMax.TotalMilliseconds,
+            MaxWaitMs = (int)wait.TotalMilliseconds,
             MinBytes = options.FetchBytesMin,
             MaxBytes = options.FetchBytesMax,
             MaxRecords = options.PollRecordsMax,
@@ -159,7 +164,7 @@ internal sealed class ShareLeader(
         return RunAsync(sent, async connection =>
         {
             CanRenew = connection.VersionOf(ApiKey.ShareAcknowledge) >= FirstVersionWithRenewals;
-            ShareFetchResponse response = await connection.SendAsync(request, cluster.Options.RequestTimeout + options.FetchWaitMax);
+            ShareFetchResponse response = await connection.SendAsync(request, cluster.Options.RequestTimeout + wait);
             return new ShareResult(this, sent) { Error = (ErrorCode)response.ErrorCode, Fetched = response };
         });
     }
@@ -190,6 +195,7 @@ internal sealed class ShareLeader(
         PendingAcknowledgements sent = pending;
         pending = new PendingAcknowledgements();
         IsBusy = true;
+        hasJustRenewed = false;
         IsAcknowledging = !sent.IsEmpty;
         if (IsAcknowledging)
             acknowledgedAt = cluster.Scheduler.Time.GetTimestamp();

@@ -1,3 +1,4 @@
+using Moldau.Client.Telemetry;
 using Moldau.Protocol;
 using Moldau.Protocol.Batches;
 
@@ -49,4 +50,7 @@ public readonly struct SharedRecord
 
     /// <summary>Gets the delivery that contained the record.</summary>
     internal AcquiredPartition Source { get; }
+
+    /// <summary>Gets what metrics and traces need.</summary>
+    internal TracedRecord Traced => new(Partition, Offset, Headers);
 }

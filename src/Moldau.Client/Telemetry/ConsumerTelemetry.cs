@@ -3,7 +3,6 @@ using System.Diagnostics.Metrics;
 using System.Globalization;
 using Moldau.Client.Consuming;
 using Moldau.Protocol;
-using Moldau.Protocol.Batches;
 
 namespace Moldau.Client.Telemetry;
 
@@ -39,8 +38,20 @@ internal sealed class ConsumerTelemetry(TimeProvider time, string? group)
     private bool isWholeTopic;
     private string? error;
 
-    /// <summary>Gets whether there is a listener for the processing of records.</summary>
-    public static bool IsListening => Processing.Enabled || ClientTelemetry.Source.HasListeners();
+    private static bool IsListening => Processing.Enabled || ClientTelemetry.Source.HasListeners();
+
+    /// <summary>Begins the processing of records that are handled together, on any thread.</summary>
+    public static RecordProcessing Begin<T>(TimeProvider time, string? group, IReadOnlyList<T> records, Func<T, TracedRecord> traced)
+    {
+        if (records.Count == 0 || !(IsListening || (records.Count == 1 && TraceContext.IsIn(traced(records[0]).Headers))))
+            return default;
+        var processing = new ConsumerTelemetry(time, group);
+        if (records.Count == 1)
+            processing.Begin(traced(records[0]));
+        else
+            processing.BeginBatch([.. records.Select(traced)]);
+        return new RecordProcessing(processing);
+    }
 
     /// <summary>Counts the records of a poll.</summary>
     public void Count(List<ConsumedRecord> records)
@@ -78,63 +89,30 @@ internal sealed class ConsumerTelemetry(TimeProvider time, string? group)
         }
     }
 
-    /// <summary>Starts the activity of a record that the caller is about to process.</summary>
-    public void Begin(in ConsumedRecord record) => Begin(record.Partition, record.Offset, record.Headers);
-
-    /// <inheritdoc cref="Begin(in ConsumedRecord)"/>
-    public void Begin(TopicPartition of, long offset, RecordHeaders headers)
+    /// <summary>
+    /// Starts the activity of a record that the caller is about to process. If no listener samples it, the trace context of the record still
+    /// becomes the current one, so that the caller passes it on.
+    /// </summary>
+    public void Begin(in TracedRecord record)
     {
-        if (!IsListening)
+        TraceContext origin = TraceContext.Read(record.Headers);
+        if (origin.IsEmpty && !IsListening)
             return;
-        partition = of;
+        partition = record.Partition;
         start = time.GetTimestamp();
+        string name = $"{Process} {partition.Topic}";
         try
         {
-            activity = ClientTelemetry.Source.StartActivity(
-                ActivityKind.Consumer,
-                OriginOf(headers),
-                Tags(partition, Process),
-                name: $"{Process} {partition.Topic}"
-            );
-            activity?.SetTag("messaging.kafka.offset", offset);
+            activity = ClientTelemetry.Source.CreateActivity(name, ActivityKind.Consumer, origin.Parent, Tags(partition, Process));
+            activity ??= origin.IsEmpty ? null : origin.ToCarrier(name);
+            if (activity is null)
+                return;
+            origin.AddBaggageTo(activity);
+            activity.SetTag(MessagingTags.Offset, record.Offset).Start();
         }
         catch (Exception)
         {
-            // The record has no activity.
-        }
-    }
-
-    /// <summary>Starts the activity of several records that are processed together. It is linked to their producers.</summary>
-    public void Begin(IReadOnlyList<ConsumedRecord> records)
-    {
-        if (records.Count == 1)
-        {
-            Begin(records[0]);
-            return;
-        }
-
-        partition = records[0].Partition;
-        isWholeTopic = !records.All(record => record.Partition == partition);
-        start = time.GetTimestamp();
-        try
-        {
-            activity = ClientTelemetry.Source.StartActivity(
-                ActivityKind.Consumer,
-                default,
-                Tags(partition, Process),
-                [
-                    .. records
-                        .Select(static record => OriginOf(record.Headers))
-                        .Where(static origin => origin != default)
-                        .Select(static origin => new ActivityLink(origin)),
-                ],
-                name: $"{Process} {partition.Topic}"
-            );
-            activity?.SetTag("messaging.batch.message_count", records.Count);
-        }
-        catch (Exception)
-        {
-            // The records have no activity.
+            // The record is processed all the same.
         }
     }
 
@@ -156,7 +134,10 @@ internal sealed class ConsumerTelemetry(TimeProvider time, string? group)
         {
             // Ends the activity also if a listener of the metric throws.
             using (ended)
-                Processing.Record(time.GetElapsedTime(began).TotalSeconds, Tags(partition, Process));
+            {
+                if (Processing.Enabled)
+                    Processing.Record(time.GetElapsedTime(began).TotalSeconds, Tags(partition, Process));
+            }
         }
         catch (Exception)
         {
@@ -164,23 +145,33 @@ internal sealed class ConsumerTelemetry(TimeProvider time, string? group)
         }
     }
 
-    // Reads the producer's trace context from the W3C headers of the record.
-    private static ActivityContext OriginOf(RecordHeaders headers)
+    // The activity of several records is linked to their producers.
+    private void BeginBatch(TracedRecord[] records)
     {
-        string? parent = null,
-            state = null;
-        foreach (RecordHeader header in headers)
+        partition = records[0].Partition;
+        isWholeTopic = !records.All(record => record.Partition == partition);
+        start = time.GetTimestamp();
+        try
         {
-            if (header.Key.Span.SequenceEqual("traceparent"u8))
-                parent = TextOf(header);
-            else if (header.Key.Span.SequenceEqual("tracestate"u8))
-                state = TextOf(header);
+            activity = ClientTelemetry.Source.StartActivity(
+                ActivityKind.Consumer,
+                default,
+                Tags(partition, Process),
+                [
+                    .. records
+                        .Select(static record => TraceContext.Read(record.Headers).Parent)
+                        .Where(static origin => origin != default)
+                        .Select(static origin => new ActivityLink(origin)),
+                ],
+                name: $"{Process} {partition.Topic}"
+            );
+            activity?.SetTag("messaging.batch.message_count", records.Length);
         }
-
-        return ActivityContext.TryParse(parent, state, isRemote: true, out ActivityContext origin) ? origin : default;
+        catch (Exception)
+        {
+            // The records have no activity.
+        }
     }
-
-    private static string TextOf(in RecordHeader header) => System.Text.Encoding.UTF8.GetString(header.Value.Span);
 
     private TagList Tags(TopicPartition of, string operation)
     {

@@ -1,18 +1,16 @@
-using Moldau.Client.Consuming;
-
 namespace Moldau.Client.Telemetry;
 
 /// <summary>
 /// Measures and traces the loop body of the caller. Its activity begins when the loop reads <see cref="IAsyncEnumerator{T}.Current"/>, which
 /// is a synchronous call of the caller: an activity that begins in an async method, such as an iterator, is not the current one of its caller.
 /// </summary>
-internal sealed class ProcessedRecords<T>(IAsyncEnumerable<T> records, ConsumerTelemetry telemetry, Func<T, ConsumedRecord> sourceOf)
+internal sealed class ProcessedRecords<T>(IAsyncEnumerable<T> records, ConsumerTelemetry telemetry, Func<T, TracedRecord> traced)
     : IAsyncEnumerable<T>
 {
     public IAsyncEnumerator<T> GetAsyncEnumerator(CancellationToken cancellationToken = default) =>
-        new Enumerator(records.GetAsyncEnumerator(cancellationToken), telemetry, sourceOf);
+        new Enumerator(records.GetAsyncEnumerator(cancellationToken), telemetry, traced);
 
-    private sealed class Enumerator(IAsyncEnumerator<T> records, ConsumerTelemetry telemetry, Func<T, ConsumedRecord> sourceOf)
+    private sealed class Enumerator(IAsyncEnumerator<T> records, ConsumerTelemetry telemetry, Func<T, TracedRecord> traced)
         : IAsyncEnumerator<T>
     {
         private bool hasBegun = true;
@@ -23,7 +21,7 @@ internal sealed class ProcessedRecords<T>(IAsyncEnumerable<T> records, ConsumerT
             {
                 T current = records.Current;
                 if (!hasBegun)
-                    telemetry.Begin(sourceOf(current));
+                    telemetry.Begin(traced(current));
                 hasBegun = true;
                 return current;
             }

@@ -1,10 +1,8 @@
 using System.Diagnostics;
 using System.Diagnostics.Metrics;
 using System.Globalization;
-using System.Text;
 using Moldau.Client.Producing;
 using Moldau.Protocol;
-using Moldau.Protocol.Batches;
 
 namespace Moldau.Client.Telemetry;
 
@@ -19,22 +17,25 @@ internal static class ProducerTelemetry
         "Number of messages that the producer tried to send, delivered or not."
     );
 
-    private static readonly DistributedContextPropagator Propagator = DistributedContextPropagator.CreateW3CPropagator();
-
     /// <summary>Gets whether there is a listener for the metrics.</summary>
     public static bool IsMeasured => Sent.Enabled || ClientTelemetry.OperationDuration.Enabled;
 
-    /// <summary>Starts the activity of a record as a child of the caller's activity.</summary>
-    /// <param name="record">The record, to whose headers the trace context is added.</param>
+    /// <summary>
+    /// Starts the activity of a record as a child of the caller's activity. Without one, a record that is passed on continues the trace in
+    /// its headers.
+    /// </summary>
+    /// <param name="record">The record, which gets a copy of its headers with the trace context.</param>
     /// <param name="addsHeaders">Whether to add the trace context.</param>
-    /// <returns>The activity; null without a listener.</returns>
+    /// <returns>The activity; null if no listener wants it. The headers have the context of the caller then.</returns>
     public static Activity? Start(ref ProducerRecord record, bool addsHeaders)
     {
         Activity? caller = Activity.Current;
+        TraceContext passed = caller is null && addsHeaders ? TraceContext.Read(record.Headers.Span) : default;
         Activity? activity = null;
         try
         {
-            activity = ClientTelemetry.Source.StartActivity($"{Send} {record.Topic}", ActivityKind.Producer);
+            if (ClientTelemetry.Source.HasListeners())
+                activity = ClientTelemetry.Source.StartActivity($"{Send} {record.Topic}", ActivityKind.Producer, passed.Parent);
         }
         catch (Exception)
         {
@@ -43,20 +44,18 @@ internal static class ProducerTelemetry
 
         // The record is sent after the call has returned. Activities that the caller starts in the meantime are not children of this one.
         Activity.Current = caller;
-        if (activity is null)
-            return null;
-        activity
-            .SetTag(MessagingTags.System, MessagingTags.Kafka)
-            .SetTag(MessagingTags.Operation, Send)
-            .SetTag(MessagingTags.OperationType, Send)
-            .SetTag(MessagingTags.Destination, record.Topic);
-        if (!addsHeaders)
-            return activity;
-        List<RecordHeader> headers = [.. record.Headers.Span];
-        Propagator.Inject(activity, headers, static (carrier, name, value) =>
-            ((List<RecordHeader>)carrier!).Add(new RecordHeader(name, Encoding.UTF8.GetBytes(value)))
-        );
-        record = record with { Headers = headers.ToArray() };
+        if (activity is not null)
+        {
+            activity
+                .SetTag(MessagingTags.System, MessagingTags.Kafka)
+                .SetTag(MessagingTags.Operation, Send)
+                .SetTag(MessagingTags.OperationType, Send)
+                .SetTag(MessagingTags.Destination, record.Topic);
+            passed.AddBaggageTo(activity);
+        }
+
+        if (addsHeaders && (activity ?? caller) is { IdFormat: ActivityIdFormat.W3C } sender)
+            record = record with { Headers = TraceContext.Replace(record.Headers.Span, sender) };
         return activity;
     }
 

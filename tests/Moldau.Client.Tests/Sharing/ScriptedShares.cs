@@ -15,8 +15,8 @@ internal sealed class ScriptedShares(ScriptedCluster cluster, TimeProvider time)
     private readonly Dictionary<(Uuid Topic, int Partition, long Offset), Delivery> deliveries = [];
     private string[] subscribed = [];
 
-    /// <summary>Gets how long a record is locked.</summary>
-    public TimeSpan LockDuration { get; } = TimeSpan.FromSeconds(30);
+    /// <summary>Gets or sets how long a record is locked.</summary>
+    public TimeSpan LockDuration { get; set; } = TimeSpan.FromSeconds(30);
 
     /// <summary>Gets the errors of the next acknowledgements, one for each partition in a request.</summary>
     public Queue<ErrorCode> AcknowledgementErrors { get; } = [];

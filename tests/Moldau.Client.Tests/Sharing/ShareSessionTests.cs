@@ -1,7 +1,7 @@
 using Moldau.Client.Sharing;
 using Moldau.Client.Tests.Scripted;
 using Moldau.Protocol;
-using Moldau.Simulation;
+using static Moldau.Client.Tests.Sharing.SharePlay;
 
 namespace Moldau.Client.Tests.Sharing;
 
@@ -74,14 +74,15 @@ public sealed class ShareSessionTests
             async (cluster, shares, wait, client) =>
             {
                 cluster.Topics["a"].Partitions[0].Append(3);
-                await using ShareConsumer consumer = Member(client, Options with { AcknowledgementMode = AcknowledgementMode.Implicit });
+                ShareConsumerOptions options = Options with { AcknowledgementMode = AcknowledgementMode.Implicit };
+                await using ShareConsumer consumer = Member(client, options);
                 List<(long Offset, int Deliveries)> handled = [];
                 await foreach (SharedRecord record in consumer.ReadAsync())
                 {
                     handled.Add((record.Offset, record.DeliveryCount));
                     if (record.DeliveryCount == 2)
                         break;
-                    await wait(record.Offset == 2 ? 2 * shares.LockDuration : Second / 10);
+                    await wait(record.Offset == 2 ? options.PollIntervalMax + (2 * shares.LockDuration) : Second / 10);
                 }
 
                 // The lock of the last record has ended while its handler ran.
@@ -133,7 +134,7 @@ public sealed class ShareSessionTests
                 await using ShareConsumer consumer = Member(client, Options with { PollRecordsMax = 1 });
                 Assert.Single(await consumer.PollAsync(10 * Second));
                 await wait(Options.PollIntervalMax - Second);
-                Assert.Equal(1, shares.Locked);
+                Assert.Equal(2, shares.Locked);
                 await wait(2 * shares.LockDuration);
                 Assert.Equal(0, shares.Locked);
             }
@@ -207,28 +208,4 @@ public sealed class ShareSessionTests
                 Assert.Equal([(0, 0, 1)], shares.Acknowledged);
             }
         );
-
-    private static ShareConsumer Member(KafkaClient client, ShareConsumerOptions options)
-    {
-        var consumer = new ShareConsumer(client, options);
-        consumer.Subscribe(["a"]);
-        return consumer;
-    }
-
-    private static void Run(Func<ScriptedCluster, ScriptedShares, Func<TimeSpan, Task>, KafkaClient, Task> scenario)
-    {
-        using SimulatedWorld world = new(1);
-        var cluster = new ScriptedCluster(world, brokers: 2);
-        cluster.Add("a", partitions: 2);
-        var shares = new ScriptedShares(cluster, world.Driver.Scheduler.Time);
-        cluster.Special = shares.Answer;
-        world.Run(
-            async () =>
-            {
-                await using KafkaClient client = cluster.Client(world);
-                await scenario(cluster, shares, time => world.Driver.Scheduler.Delay(time), client);
-            },
-            TimeSpan.FromHours(1)
-        );
-    }
 }

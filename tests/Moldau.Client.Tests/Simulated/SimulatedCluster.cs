@@ -96,6 +96,9 @@ internal sealed class SimulatedCluster
             ["transaction.state.log.replication.factor"] = "1",
             ["transaction.state.log.min.isr"] = "1",
             ["transaction.state.log.num.partitions"] = "2",
+            ["share.coordinator.state.topic.replication.factor"] = "1",
+            ["share.coordinator.state.topic.min.isr"] = "1",
+            ["share.coordinator.state.topic.num.partitions"] = "1",
             ["offsets.topic.num.partitions"] = "1",
             ["group.initial.rebalance.delay.ms"] = "0",
         };

@@ -1,0 +1,87 @@
+using System.Net.Sockets;
+using Moldau.Protocol;
+using Moldau.Protocol.Batches;
+
+namespace Moldau.Client.Serialization;
+
+/// <summary>Reads the keys and values of records for a typed consumer, and names the record in failures. Thread-safe.</summary>
+/// <param name="keys">The deserializer of keys.</param>
+/// <param name="values">The deserializer of values.</param>
+/// <param name="advice">Returns what the caller can do about the record at an offset.</param>
+internal sealed class RecordDeserializer<TKey, TValue>(IDeserializer<TKey> keys, IDeserializer<TValue> values, Func<long, string> advice)
+{
+    /// <summary>Fetches what the deserializers need for a record, such as its schema.</summary>
+    /// <exception cref="SerializationException">The record is the cause, for example with the id of a schema that does not exist.</exception>
+    public async ValueTask PrepareAsync(
+        TopicPartition partition,
+        long offset,
+        NullableBytes key,
+        NullableBytes value,
+        CancellationToken cancellation
+    )
+    {
+        RecordPart part = RecordPart.Key;
+        try
+        {
+            if (key.HasValue)
+                await keys.PrepareAsync(key.Memory, new SerializationContext(partition.Topic, part), cancellation);
+            part = RecordPart.Value;
+            if (value.HasValue)
+                await values.PrepareAsync(value.Memory, new SerializationContext(partition.Topic, part), cancellation);
+        }
+        // Callers skip a record after a SerializationException. That must not happen to every record while a service is away.
+        catch (Exception e)
+            when (e is not (OperationCanceledException or HttpRequestException or IOException or SocketException or TimeoutException))
+        {
+            KafkaException? outage = (e as KafkaException)?.AsFailureOfService($"{partition}, offset {offset}");
+            if (outage == e)
+                throw;
+            throw outage
+                ?? (
+                    part == RecordPart.Key
+                        ? Unreadable<TKey>(partition, offset, key, part, e)
+                        : Unreadable<TValue>(partition, offset, value, part, e)
+                );
+        }
+    }
+
+    /// <summary>Reads the key of a prepared record.</summary>
+    /// <exception cref="SerializationException">The key cannot be read.</exception>
+    public TKey? ReadKey(TopicPartition partition, long offset, NullableBytes key) => Read(keys, partition, offset, key, RecordPart.Key);
+
+    /// <summary>Reads the value of a prepared record.</summary>
+    /// <exception cref="SerializationException">The value cannot be read.</exception>
+    public TValue? ReadValue(TopicPartition partition, long offset, NullableBytes value) =>
+        Read(values, partition, offset, value, RecordPart.Value);
+
+    private T? Read<T>(IDeserializer<T> deserializer, TopicPartition partition, long offset, NullableBytes data, RecordPart part)
+    {
+        if (!data.HasValue)
+            return default;
+        try
+        {
+            return deserializer.Deserialize(data.Memory, new SerializationContext(partition.Topic, part));
+        }
+        catch (Exception e)
+        {
+            throw Unreadable<T>(partition, offset, data, part, e);
+        }
+    }
+
+    private SerializationException Unreadable<T>(
+        TopicPartition partition,
+        long offset,
+        NullableBytes data,
+        RecordPart part,
+        Exception cause
+    ) =>
+        SerializationException.ForReading(
+            new SerializationContext(partition.Topic, part),
+            partition,
+            offset,
+            data,
+            typeof(T),
+            cause,
+            advice(offset)
+        );
+}
