@@ -16,6 +16,7 @@ public sealed class SchemaRegistryClient : IDisposable
 {
     private readonly RegistryHttp http;
     private readonly RequestCache<(string Subject, string Text), int> ids = new();
+    private readonly RequestCache<(string Subject, string Text), int> versions = new();
     private readonly RequestCache<SchemaIdentifier, RegisteredSchema> schemas = new();
     private readonly RequestCache<string, RegisteredSchema> latest = new();
 
@@ -41,7 +42,12 @@ public sealed class SchemaRegistryClient : IDisposable
         ParsedSchema schema,
         IReadOnlyList<SchemaReference>? references = null,
         CancellationToken cancellation = default
-    ) => ids.GetAsync((subject, schema.Text), () => SendAsync($"subjects/{Escape(subject)}/versions", schema, references), cancellation);
+    ) =>
+        ids.GetAsync(
+            (subject, schema.Text),
+            () => SendAsync($"subjects/{Escape(subject)}/versions", "id", schema, references),
+            cancellation
+        );
 
     /// <summary>Returns the id of a schema that the subject has.</summary>
     /// <exception cref="SchemaRegistryException">The subject does not have it, or the registry does not answer.</exception>
@@ -50,7 +56,7 @@ public sealed class SchemaRegistryClient : IDisposable
         ParsedSchema schema,
         IReadOnlyList<SchemaReference>? references = null,
         CancellationToken cancellation = default
-    ) => ids.GetAsync((subject, schema.Text), () => SendAsync($"subjects/{Escape(subject)}", schema, references), cancellation);
+    ) => ids.GetAsync((subject, schema.Text), () => SendAsync($"subjects/{Escape(subject)}", "id", schema, references), cancellation);
 
     /// <summary>Returns the schema with an id.</summary>
     /// <exception cref="SchemaRegistryException">There is none, or the registry does not answer.</exception>
@@ -81,17 +87,29 @@ public sealed class SchemaRegistryClient : IDisposable
     )
     {
         await RegisterAsync(name, schema, references, cancellation);
-        Task<int> version = http.SendAsync(
-            HttpMethod.Post,
-            $"subjects/{Escape(name)}",
-            static response => response.GetProperty("version").GetInt32(),
-            Write(schema, references)
-        );
-        return new SchemaReference(name, name, await version.WaitAsync(cancellation));
+        return await FindReferenceAsync(name, schema, references, cancellation);
     }
 
     /// <summary>Closes the connections.</summary>
     public void Dispose() => http.Dispose();
+
+    /// <summary>Returns the reference to a schema that others use, and that is registered under its name.</summary>
+    /// <exception cref="SchemaRegistryException">The subject does not have it, or the registry does not answer.</exception>
+    internal async Task<SchemaReference> FindReferenceAsync(
+        string name,
+        ParsedSchema schema,
+        IReadOnlyList<SchemaReference>? references,
+        CancellationToken cancellation
+    ) =>
+        new(
+            name,
+            name,
+            await versions.GetAsync(
+                (name, schema.Text),
+                () => SendAsync($"subjects/{Escape(name)}", "version", schema, references),
+                cancellation
+            )
+        );
 
     /// <summary>Returns a schema if it was asked for before.</summary>
     internal bool TryGet(SchemaIdentifier id, out RegisteredSchema schema) => schemas.TryGet(id, out schema);
@@ -101,11 +119,11 @@ public sealed class SchemaRegistryClient : IDisposable
 
     private static string Escape(string subject) => Uri.EscapeDataString(subject);
 
-    private Task<int> SendAsync(string path, ParsedSchema schema, IReadOnlyList<SchemaReference>? references) =>
+    private Task<int> SendAsync(string path, string result, ParsedSchema schema, IReadOnlyList<SchemaReference>? references) =>
         http.SendAsync(
             HttpMethod.Post,
             path + (Options.Normalize ? "?normalize=true" : ""),
-            static response => response.GetProperty("id").GetInt32(),
+            response => response.GetProperty(result).GetInt32(),
             Write(schema, references)
         );
 

@@ -20,4 +20,8 @@ public sealed class SchemaRegistryException : KafkaException
 
     /// <inheritdoc/>
     public override bool IsRetriable => Status is null or 408 or 429 or >= 500;
+
+    // Only an id that the registry does not know is the fault of a record (40403). A refused login or a wrong address is not.
+    internal override KafkaException? AsFailureOfService(string place) =>
+        Status == 404 && RegistryCode > Status ? null : new SchemaRegistryException(Status, RegistryCode, $"{place}: {Message}", this);
 }

@@ -53,6 +53,13 @@ public static class SchemaSerdes
     public static ISerde<T> Protobuf<T>(this SchemaRegistryClient registry)
         where T : IMessage<T>, new() => new ProtobufSerde<T>(registry);
 
+    /// <summary>
+    /// Returns a serializer for a topic with several types, which are added with <see cref="OneOfSerde{T}.With"/>. To register them, set
+    /// <see cref="SchemaRegistryOptions.Naming"/> to <see cref="SubjectNaming.Record"/> or <see cref="SubjectNaming.TopicRecord"/>.
+    /// </summary>
+    /// <typeparam name="T">What the types have in common: a base class, an interface or <see cref="object"/>.</typeparam>
+    public static OneOfSerde<T> OneOf<T>(this SchemaRegistryClient registry) => new(registry);
+
     private static string Describe(JsonTypeInfo type)
     {
         JsonSchemaExporterOptions options = new()

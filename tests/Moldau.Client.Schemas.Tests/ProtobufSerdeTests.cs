@@ -3,6 +3,7 @@ using Moldau.Client.Consuming;
 using Moldau.Client.Serialization;
 using Moldau.Protocol;
 using Moldau.Protocol.Batches;
+using Moldau.Schemas;
 using Moldau.Schemas.Protobuf;
 using Moldau.Schemas.Tests.Protobuf.Protos;
 
@@ -33,6 +34,43 @@ public sealed class ProtobufSerdeTests : IDisposable
         Assert.Equal([0, 0, 0, 0, 2, 4, 0, 0, 16, 1], line);
         RegisteredSchema schema = await registry.GetAsync(2, TestContext.Current.CancellationToken);
         Assert.Contains("\"count\":1", new ProtoDecoder((ParsedProtoSchema)schema.Schema).DecodeToJson(line.AsSpan(5)));
+    }
+
+    [Theory, InlineData(false), InlineData(true)]
+    public async Task Messages_with_imports_are_found_without_registering_anything(bool normalizes)
+    {
+        SchemaRegistryOptions options = registry.Options with { Normalize = normalizes };
+        using SchemaRegistryClient registering = new(options),
+            finding = new(options with { AutoRegister = false });
+        Order order = new() { Address = new Address { City = "Brno" } };
+        SchemaRegistryException missing = await Assert.ThrowsAsync<SchemaRegistryException>(() =>
+            finding.Protobuf<Order>().WriteAsync(order)
+        );
+        Assert.Contains("address.proto", missing.Message, StringComparison.Ordinal);
+        Assert.Equal("[]", server.Send("GET", "/subjects"));
+        byte[] data = await registering.Protobuf<Order>().WriteAsync(order);
+        server.Requests.Clear();
+        Assert.Equal(data, await finding.Protobuf<Order>().WriteAsync(order));
+        Assert.DoesNotContain(server.Requests, static request => request.Contains("/versions", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task Messages_are_found_whose_files_were_registered_as_text_in_their_normal_form()
+    {
+        CancellationToken cancellation = TestContext.Current.CancellationToken;
+        string address = await File.ReadAllTextAsync(Path.Combine(AppContext.BaseDirectory, "Protos", "address.proto"), cancellation),
+            order = await File.ReadAllTextAsync(Path.Combine(AppContext.BaseDirectory, "Protos", "order.proto"), cancellation);
+        using SchemaRegistryClient finding = new(registry.Options with { AutoRegister = false, Normalize = true }),
+            registering = new(finding.Options);
+        SchemaReference import = await registering.RegisterReferenceAsync(
+            "address.proto",
+            ParsedSchema.Parse(SchemaType.Protobuf, address),
+            null,
+            cancellation
+        );
+        ParsedSchema schema = ParsedSchema.Parse(SchemaType.Protobuf, order, [new ReferencedSchema(import.Name, address)]);
+        int id = await registering.RegisterAsync("orders-value", schema, [import], cancellation);
+        Assert.Equal([0, 0, 0, 0, (byte)id, 0], await finding.Protobuf<Order>().WriteAsync(new Order()));
     }
 
     [Fact]

@@ -61,6 +61,23 @@ public sealed class TopicTests : IDisposable
         Assert.Equal(["Brno", "Vienna"], cities.Order());
     }
 
+    [Theory, InlineData(null), InlineData(401), InlineData(503)]
+    public async Task A_record_whose_schema_is_missing_is_named_and_told_from_a_failure_of_the_registry(int? status)
+    {
+        await using KafkaClient client = KafkaClient.Create(new Uri(server.Address).Authority);
+        using SchemaRegistryClient impatient = new(registry.Options with { Retries = 0 });
+        await using Consumer<string, AvroRecord> consumer = new(client, new ConsumerOptions(), SerdeSet.Default.With(impatient.Avro()));
+        if (status is { } failure)
+            server.Failures.Enqueue(failure);
+        ConsumedRecord record = new(new Protocol.TopicPartition("shops", 2), 17, NullableBytes.Null, new byte[] { 0, 0, 0, 0, 99, 0 });
+        KafkaException failed = await Assert.ThrowsAnyAsync<KafkaException>(async () =>
+            await consumer.DeserializeAsync(record, Cancellation)
+        );
+        Assert.StartsWith("shops-2, offset 17:", failed.Message, StringComparison.Ordinal);
+        Assert.IsType(status is null ? typeof(SerializationException) : typeof(SchemaRegistryException), failed);
+        Assert.Equal(status == 503, failed.IsRetriable);
+    }
+
     public void Dispose()
     {
         registry.Dispose();

@@ -33,6 +33,7 @@ public sealed class DependencyRuleTests
         ["Moldau.Client"] = ["Moldau.Protocol", "Moldau.Runtime", "Moldau.Security"],
         ["Moldau.Client.Hosting"] = ["Moldau.Client"],
         ["Moldau.Client.Schemas"] = ["Moldau.Client", "Moldau.Schemas"],
+        ["Moldau.Client.ApacheAvro"] = ["Moldau.Client.Schemas"],
         ["Moldau.Broker"] =
         [
             "Moldau.Protocol",

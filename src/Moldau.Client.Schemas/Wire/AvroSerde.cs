@@ -20,6 +20,11 @@ internal sealed class AvroSerde<T>(
     private readonly ConditionalWeakTable<AvroRecordSchema, ParsedSchema> schemas = [];
     private readonly ConditionalWeakTable<ParsedSchema, AvroDecoder> decoders = [];
 
+    public override SchemaType Language => SchemaType.Avro;
+
+    public override IReadOnlyList<string> Names { get; } =
+        reader is null ? [] : [reader.FullName, .. reader.Aliases.Select(static alias => alias.FullName)];
+
     protected override bool NeedsWriterSchema => true;
 
     protected override ParsedSchema SchemaOf(T value) =>

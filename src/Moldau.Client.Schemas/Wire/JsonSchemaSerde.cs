@@ -12,6 +12,10 @@ internal sealed class JsonSchemaSerde<T>(SchemaRegistryClient registry, JsonType
 {
     private readonly ISerde<T> json = Serdes.Json(type);
 
+    public override SchemaType Language => SchemaType.Json;
+
+    public override IReadOnlyList<string> Names => schema.Name is { } title ? [title] : [];
+
     protected override bool NeedsWriterSchema => false;
 
     protected override ParsedSchema SchemaOf(T value) => schema;

@@ -11,18 +11,22 @@ namespace Moldau.Client.Schemas.Wire;
 internal sealed class ProtobufSerde<T>(SchemaRegistryClient registry) : RegistrySerde<T>(registry)
     where T : IMessage<T>, new()
 {
-    private readonly SchemaRegistryClient registry = registry;
     private readonly MessageParser<T> parser = new(static () => new T());
     private readonly MessageDescriptor descriptor = new T().Descriptor;
     private readonly ParsedSchema schema = SchemaOf(new T().Descriptor.File);
     private readonly ConcurrentDictionary<ParsedSchema, byte[]> places = new();
 
+    public override SchemaType Language => SchemaType.Protobuf;
+
+    // The name of the schema is that of the first message in the file.
+    public override IReadOnlyList<string> Names => [descriptor.FullName];
+
     protected override bool NeedsWriterSchema => false;
 
     protected override ParsedSchema SchemaOf(T value) => schema;
 
-    protected override async Task<IReadOnlyList<SchemaReference>> RegisterReferencesAsync(CancellationToken cancellation) =>
-        await RegisterAsync(descriptor.File, cancellation);
+    protected override async Task<IReadOnlyList<SchemaReference>> FindReferencesAsync(CancellationToken cancellation) =>
+        await ReferencesOfAsync(descriptor.File, cancellation);
 
     protected override void Write(T value, ParsedSchema schema, IBufferWriter<byte> target)
     {
@@ -54,13 +58,17 @@ internal sealed class ProtobufSerde<T>(SchemaRegistryClient registry) : Registry
         || file.Name.StartsWith("google/type/", StringComparison.Ordinal)
         || file.Name.StartsWith("confluent/", StringComparison.Ordinal);
 
-    private async Task<List<SchemaReference>> RegisterAsync(FileDescriptor file, CancellationToken cancellation)
+    private async Task<List<SchemaReference>> ReferencesOfAsync(FileDescriptor file, CancellationToken cancellation)
     {
         List<SchemaReference> references = [];
         foreach (FileDescriptor import in file.Dependencies.Where(static import => !IsKnown(import)))
         {
-            List<SchemaReference> inner = await RegisterAsync(import, cancellation);
-            references.Add(await registry.RegisterReferenceAsync(import.Name, SchemaOf(import), inner, cancellation));
+            List<SchemaReference> inner = await ReferencesOfAsync(import, cancellation);
+            references.Add(
+                Registry.Options.AutoRegister
+                    ? await Registry.RegisterReferenceAsync(import.Name, SchemaOf(import), inner, cancellation)
+                    : await Registry.FindReferenceAsync(import.Name, SchemaOf(import), inner, cancellation)
+            );
         }
 
         return references;

@@ -30,33 +30,23 @@ internal abstract class RegistrySerde<T>(SchemaRegistryClient registry) : ISerde
         Write(value, schema.Schema, target);
     }
 
-    public ValueTask PrepareAsync(ReadOnlyMemory<byte> data, SerializationContext context, CancellationToken cancellation)
-    {
-        if (!NeedsWriterSchema)
-            return ValueTask.CompletedTask;
-        SchemaIdentifier id;
-        try
-        {
-            id = Split(ref data, out _);
-        }
-        catch (FormatException)
-        {
-            // Deserialize throws it with the place of the record.
-            return ValueTask.CompletedTask;
-        }
-
-        return registry.TryGet(id, out _) ? ValueTask.CompletedTask : new ValueTask(registry.GetAsync(id, cancellation));
-    }
+    public ValueTask PrepareAsync(ReadOnlyMemory<byte> data, SerializationContext context, CancellationToken cancellation) =>
+        NeedsWriterSchema ? SchemaData.FetchSchemaAsync(registry, data, cancellation) : ValueTask.CompletedTask;
 
     public T Deserialize(ReadOnlyMemory<byte> data, SerializationContext context)
     {
-        SchemaIdentifier id = Split(ref data, out ReadOnlyMemory<byte> afterId);
-        if (!NeedsWriterSchema)
-            return Read(null, afterId, data);
-        return registry.TryGet(id, out RegisteredSchema schema)
-            ? Read(schema, afterId, data)
-            : throw new InvalidOperationException("the schema is unknown: call PrepareAsync before Deserialize");
+        SchemaData split = SchemaData.Of(data);
+        return Read(NeedsWriterSchema ? split.SchemaIn(registry) : null, split.AfterId, split.Data);
     }
+
+    /// <summary>Gets the registry of the schemas.</summary>
+    public SchemaRegistryClient Registry => registry;
+
+    /// <summary>Gets the language of the schemas.</summary>
+    public abstract SchemaType Language { get; }
+
+    /// <summary>Gets the full name of the type in its schema, then its aliases; none if it has no name, or values have any schema.</summary>
+    public abstract IReadOnlyList<string> Names { get; }
 
     /// <summary>Gets whether values can only be read with the schema with which they were written.</summary>
     protected abstract bool NeedsWriterSchema { get; }
@@ -64,8 +54,8 @@ internal abstract class RegistrySerde<T>(SchemaRegistryClient registry) : ISerde
     /// <summary>Returns the schema of a value. The same schema is the same object.</summary>
     protected abstract ParsedSchema SchemaOf(T value);
 
-    /// <summary>Registers the schemas that a schema uses, and returns the references to them.</summary>
-    protected virtual Task<IReadOnlyList<SchemaReference>> RegisterReferencesAsync(CancellationToken cancellation) =>
+    /// <summary>Returns the references to the schemas that a schema uses. Registers them, or looks them up, as the options say.</summary>
+    protected virtual Task<IReadOnlyList<SchemaReference>> FindReferencesAsync(CancellationToken cancellation) =>
         Task.FromResult<IReadOnlyList<SchemaReference>>([]);
 
     /// <summary>Writes a value with a schema: its own one, or the latest version of the subject.</summary>
@@ -77,33 +67,22 @@ internal abstract class RegistrySerde<T>(SchemaRegistryClient registry) : ISerde
     /// <param name="data">The data.</param>
     protected abstract T Read(RegisteredSchema? schema, ReadOnlyMemory<byte> afterId, ReadOnlyMemory<byte> data);
 
-    private static SchemaIdentifier Split(ref ReadOnlyMemory<byte> data, out ReadOnlyMemory<byte> afterId)
-    {
-        if (SchemaIdHeaders.TryFind(data, out byte[] header))
-        {
-            afterId = header;
-            return SchemaIdentifier.Read(ref afterId);
-        }
-
-        SchemaIdentifier id = SchemaIdentifier.Read(ref data);
-        afterId = data;
-        return id;
-    }
-
     private async Task PrepareAsync(ParsedSchema schema, SerializationContext context, CancellationToken cancellation)
     {
         SchemaRegistryOptions options = registry.Options;
-        string subject = options.Naming.SubjectOf(context, schema.Name);
+        string subject = options.Naming.SubjectOf(context, Names.Count > 0 ? Names[0] : schema.Name);
         RegisteredSchema found;
         if (options.UseLatestVersion)
             found = await registry.GetLatestAsync(subject, cancellation);
-        else if (options.AutoRegister)
-        {
-            IReadOnlyList<SchemaReference> references = await RegisterReferencesAsync(cancellation);
-            found = new RegisteredSchema(await registry.RegisterAsync(subject, schema, references, cancellation), schema, references);
-        }
         else
-            found = new RegisteredSchema(await registry.FindIdAsync(subject, schema, cancellation: cancellation), schema, []);
+        {
+            IReadOnlyList<SchemaReference> references = await FindReferencesAsync(cancellation);
+            int id = options.AutoRegister
+                ? await registry.RegisterAsync(subject, schema, references, cancellation)
+                : await registry.FindIdAsync(subject, schema, references, cancellation);
+            found = new RegisteredSchema(id, schema, references);
+        }
+
         if (written.Count >= Limits.CachedSchemas)
             written.Clear();
         written[(context, schema)] = found;
