@@ -120,6 +120,41 @@ public sealed class ConsoleActionTests(MoldauCli cli) : IAsyncLifetime
         );
     }
 
+    [Theory]
+    [InlineData("42", "\n__dlq.errors.omitted: value (1572864 bytes)", "value (1572864 bytes)")]
+    [InlineData("", "", "key, value")]
+    public async Task A_dead_letter_that_lacks_its_value_is_not_sent_back(string key, string header, string lacking)
+    {
+        string topic = MoldauCli.NewName("orders"),
+            letters = MoldauCli.NewName("letters");
+        (await cli.RunAsync("topic", "create", topic, letters)).Succeeded();
+        string page = await DoneAsync(
+            "write-record",
+            ("topic", letters),
+            ("key", key),
+            ("value", ""),
+            ("empty", "on"),
+            ("headers", $"__dlq.errors.topic: {topic}\n__dlq.errors.partition: 0\n__dlq.errors.offset: 7{header}")
+        );
+        string refusal = $"it lacks: {lacking}. The original is record 7 of {topic}-0";
+        Assert.Contains(refusal, page, StringComparison.Ordinal);
+        Assert.DoesNotContain("copy-record", page, StringComparison.Ordinal);
+        foreach (string target in new[] { topic, letters })
+        {
+            (HttpStatusCode status, string refused) = await browser.ActAsync(
+                "copy-record",
+                ("topic", letters),
+                ("partition", "0"),
+                ("offset", "0"),
+                ("target", target)
+            );
+            Assert.Equal(HttpStatusCode.Conflict, status);
+            Assert.Contains(refusal, refused, StringComparison.Ordinal);
+        }
+
+        Assert.Empty((await cli.RunAsync("consume", topic, "--from", "beginning", "--exit-at-end", "--json")).Succeeded().Output);
+    }
+
     [Fact]
     public async Task The_offsets_of_a_group_are_shown_before_they_are_moved()
     {

@@ -45,6 +45,8 @@ internal static class RecordActions
     public static async Task<string> CopyAsync(PageRequest form)
     {
         (_, ConsumedRecord record) = await RecordPage.FindAsync(form);
+        if (DeadLetter.RefusalOf(record) is { } refusal)
+            throw new PageException(409, refusal);
         string target = form.Required("target");
         IEnumerable<RecordHeader> headers = record.Headers.ToArray();
         if (DeadLetter.Of(record)?.Topic == target)

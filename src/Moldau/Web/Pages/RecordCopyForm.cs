@@ -10,6 +10,12 @@ internal static class RecordCopyForm
     /// <summary>Writes the form.</summary>
     public static void Write(Html html, in ConsumedRecord record)
     {
+        if (DeadLetter.RefusalOf(record) is { } refusal)
+        {
+            html.Write($"<h2>Send it back</h2><p class=\"bad\">{refusal}</p>");
+            return;
+        }
+
         string? origin = DeadLetter.Of(record)?.Topic;
         html.Write($"<h2>{(origin is null ? "Write it once more" : "Send it back")}</h2>");
         html.BeginForm("copy-record");
