@@ -5,6 +5,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
+using Moldau.Client.Consuming;
 using Moldau.Client.Hosting.Workers;
 using Moldau.Client.Producing;
 using Moldau.Client.Serialization;
@@ -124,13 +125,26 @@ public sealed class KafkaBuilder
         string group,
         Action<WorkerBuilder>? configure = null
     )
-        where THandler : class, IRecordHandler<TKey, TValue>
-    {
-        Services.TryAddScoped<THandler>();
-        return AddService<TKey, TValue, THandler>(topic, group, batchMax: null, configure, static (services, records, cancellation) =>
-            services.GetRequiredService<THandler>().HandleAsync(records[0], cancellation)
-        );
-    }
+        where THandler : class, IRecordHandler<TKey, TValue> =>
+        AddService<TKey, TValue, THandler>(SettingsOf(topic, group, isShared: false, configure), CallAsync<TKey, TValue, THandler>);
+
+    /// <summary>
+    /// Adds a worker that reads a topic as a member of a share group (KIP-932), in no order. A record is accepted when its handler has
+    /// succeeded, released for another delivery when it has failed in all retries, and rejected if retries cannot help.
+    /// </summary>
+    /// <typeparam name="TKey">The type of the keys.</typeparam>
+    /// <typeparam name="TValue">The type of the values.</typeparam>
+    /// <typeparam name="THandler">The handler. Unless the application has registered it, each record gets a new one.</typeparam>
+    /// <param name="topic">The topic.</param>
+    /// <param name="group">The name of the share group, whose settings say where it begins and where its dead letters go.</param>
+    /// <param name="configure">Configures the worker.</param>
+    public KafkaBuilder AddShareWorker<
+        TKey,
+        TValue,
+        [DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)] THandler
+    >(string topic, string group, Action<WorkerBuilder>? configure = null)
+        where THandler : class, IRecordHandler<TKey, TValue> =>
+        AddService<TKey, TValue, THandler>(SettingsOf(topic, group, isShared: true, configure), CallAsync<TKey, TValue, THandler>);
 
     /// <summary>
     /// Adds a worker as <see cref="AddWorker"/> does, whose handler gets the records in batches. A batch has the records that are there, and
@@ -151,29 +165,42 @@ public sealed class KafkaBuilder
         where THandler : class, IBatchHandler<TKey, TValue>
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(batchMax, 1);
-        Services.TryAddScoped<THandler>();
-        return AddService<TKey, TValue, THandler>(topic, group, batchMax, configure, static (services, records, cancellation) =>
-            services.GetRequiredService<THandler>().HandleAsync(records, cancellation)
+        WorkerSettings settings = SettingsOf(topic, group, isShared: false, configure) with { BatchMax = batchMax, HandsOutLists = true };
+        return AddService<TKey, TValue, THandler>(settings, static (services, records, cancellation) =>
+            ((THandler)HandlerServices.Create(typeof(THandler), services)).HandleAsync(records, cancellation)
         );
     }
 
-    // Without a maximum, the handler gets one record after the other instead of batches.
-    private KafkaBuilder AddService<TKey, TValue, THandler>(
-        string topic,
-        string group,
-        int? batchMax,
-        Action<WorkerBuilder>? configure,
-        RecordCall<TKey, TValue> call
+    private static Task CallAsync<TKey, TValue, THandler>(
+        IServiceProvider services,
+        IReadOnlyList<ConsumedRecord<TKey, TValue>> records,
+        CancellationToken cancellation
     )
+        where THandler : class, IRecordHandler<TKey, TValue> =>
+        ((THandler)HandlerServices.Create(typeof(THandler), services)).HandleAsync(records[0], cancellation);
+
+    private static WorkerSettings SettingsOf(string topic, string group, bool isShared, Action<WorkerBuilder>? configure)
     {
         ArgumentException.ThrowIfNullOrEmpty(topic);
         ArgumentException.ThrowIfNullOrEmpty(group);
-        var builder = new WorkerBuilder(topic, group);
+        var builder = new WorkerBuilder(topic, group, isShared);
         configure?.Invoke(builder);
-        WorkerSettings settings = builder.Settings with { BatchMax = batchMax ?? 1, HandsOutLists = batchMax is not null };
+        return builder.Settings;
+    }
+
+    private KafkaBuilder AddService<TKey, TValue, [DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)] THandler>(
+        WorkerSettings settings,
+        RecordCall<TKey, TValue> call
+    )
+        where THandler : class
+    {
+        var worker = new WorkerRegistration(Name, settings);
+        if (!settings.IsShared)
+            Services.AddSingleton(worker).TryAddSingleton(static services => new WorkerInstanceIds(services));
+        Services.TryAddScoped<THandler>();
         // AddHostedService ignores a second worker with the same types.
         Services.AddSingleton<IHostedService>(services => new WorkerService<TKey, TValue>(
-            settings,
+            settings.IsShared ? settings : services.GetRequiredService<WorkerInstanceIds>().SettingsOf(worker),
             services.GetRequiredKeyedService<KafkaSource>(Name),
             HandlerServices.For(typeof(THandler), Services, services),
             call,

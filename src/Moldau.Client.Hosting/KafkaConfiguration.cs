@@ -31,6 +31,28 @@ internal static class KafkaConfiguration
         return new KafkaProperties(values);
     }
 
+    /// <summary>
+    /// Returns the paths of the settings below <c>Kafka</c> that <see cref="Read"/> does not look at: those in a section that is named like no
+    /// client, and those in a section within that of this client.
+    /// </summary>
+    /// <param name="configuration">The configuration.</param>
+    /// <param name="name">The name of this client.</param>
+    /// <param name="clients">The names of all clients of the application.</param>
+    public static IEnumerable<string> UnreadPaths(IConfiguration configuration, string name, IEnumerable<string> clients)
+    {
+        IConfigurationSection all = configuration.GetSection("Kafka");
+        HashSet<string> read = new(clients.Append(name).Select(client => all.GetSection(client).Path), StringComparer.OrdinalIgnoreCase);
+        string[] others = [.. read.Where(path => !path.Equals(all.GetSection(name).Path, StringComparison.OrdinalIgnoreCase))];
+        read.Add(all.Path);
+        return all.AsEnumerable()
+            .Where(setting =>
+                setting.Value is not null && ConfigurationPath.GetParentPath(setting.Key) is { } section && !read.Contains(section)
+            )
+            .Select(static setting => setting.Key)
+            .Where(path => !others.Any(other => path.StartsWith($"{other}:", StringComparison.OrdinalIgnoreCase)))
+            .Order(StringComparer.OrdinalIgnoreCase);
+    }
+
     // The string is a list of brokers, or properties in the usual form: bootstrap.servers=...;security.protocol=SASL_SSL;...
     private static IEnumerable<(string Name, string Value)> ReadConnection(string? text, string name)
     {

@@ -37,6 +37,7 @@ public static class KafkaHostingExtensions
                 nameof(name)
             );
         var registration = new KafkaRegistration(name);
+        services.AddSingleton(registration);
         services.AddKeyedSingleton(name, (provider, _) =>
             new KafkaSource(
                 registration,
@@ -55,7 +56,7 @@ public static class KafkaHostingExtensions
             .Add(
                 new HealthCheckRegistration(
                     name,
-                    provider => new KafkaHealthCheck(provider.GetRequiredKeyedService<KafkaClient>(name)),
+                    provider => new KafkaHealthCheck(provider.GetRequiredKeyedService<KafkaSource>(name)),
                     failureStatus: null,
                     tags: null,
                     KafkaHealthCheck.Timeout

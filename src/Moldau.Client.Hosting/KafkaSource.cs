@@ -1,10 +1,14 @@
+using System.Collections.Concurrent;
 using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Moldau.Client.Consuming;
 using Moldau.Client.Groups;
 using Moldau.Client.Hosting.Workers;
 using Moldau.Client.Producing;
 using Moldau.Client.Serialization;
+using Moldau.Client.Sharing;
+using Moldau.Protocol.Compression;
 
 namespace Moldau.Client.Hosting;
 
@@ -13,36 +17,96 @@ namespace Moldau.Client.Hosting;
 /// </summary>
 internal sealed class KafkaSource : IAsyncDisposable
 {
+    /// <summary>The compression of failed records that are too large otherwise. It finds repetitions that are too far apart for gzip.</summary>
+    public const CompressionType LargeRecordCompression = CompressionType.Zstd;
+
+    /// <summary>More than a consumer decompresses for one batch.</summary>
+    private const int LargeRecordBytes = 256 * 1024 * 1024;
+
+    /// <summary>Records that a worker of a share group acquires at once, unless it has more handlers.</summary>
+    private const int SharedRecordsPerPoll = 10;
+
+    // Properties of consumers that are settings of the group in a share group, or do not exist there.
+    private static readonly string[] NotForShareGroups =
+    [
+        "auto.offset.reset",
+        "isolation.level",
+        "group.instance.id",
+        "session.timeout.ms",
+        "heartbeat.interval.ms",
+    ];
+
     private readonly KafkaRegistration registration;
+    private readonly ILogger logger;
+    private readonly TimeProvider? ownClock;
     private readonly KafkaProperties properties;
     private readonly Lazy<KafkaClient> client;
     private readonly Lazy<ProducerOptions> producerOptions;
     private readonly Lazy<Producer> producer;
     private readonly Lazy<Producer> safeProducer;
+    private readonly Lazy<Producer> compressingProducer;
 
     public KafkaSource(KafkaRegistration registration, IConfiguration configuration, ILoggerFactory loggers, IServiceProvider services)
     {
         this.registration = registration;
         properties = KafkaConfiguration.Read(configuration, registration.Name);
-        if (properties.UnknownNames is { Count: > 0 } unknown)
-            loggers.CreateLogger(typeof(KafkaSource).Namespace!).PropertiesIgnored(registration.Name, string.Join(", ", unknown));
+        logger = loggers.CreateLogger(typeof(KafkaSource).Namespace!);
+        IEnumerable<string> clients = services.GetServices<KafkaRegistration>().Select(static each => each.Name);
+        string[] unknown = [.. properties.UnknownNames, .. KafkaConfiguration.UnreadPaths(configuration, registration.Name, clients)];
+        if (unknown.Length > 0)
+            logger.PropertiesIgnored(registration.Name, string.Join(", ", unknown));
+#pragma warning disable RS0030 // Frameworks register the system's clock by themselves, which must not replace that of a simulated client.
+        ownClock = services.GetService<TimeProvider>() is { } registered && registered != TimeProvider.System ? registered : null;
+#pragma warning restore RS0030
         client = new(() => registration.CreateClient(OptionsWith(services, loggers)));
         producerOptions = new(() => registration.ChangeProducer(properties.ApplyTo(new ProducerOptions { TraceHeaders = true })));
         producer = new(() => new Producer(Client, producerOptions.Value));
-        safeProducer = new(() => new Producer(Client, producerOptions.Value with { Acks = Acks.All, TransactionalId = null }));
+        safeProducer = new(() => new Producer(Client, SafeOptions));
+        compressingProducer = new(() =>
+            new Producer(
+                Client,
+                SafeOptions with
+                {
+                    Compression = LargeRecordCompression,
+                    CompressionLevel = null,
+                    RequestBytesMax = LargeRecordBytes,
+                    BufferBytes = LargeRecordBytes,
+                }
+            )
+        );
     }
 
     public KafkaClient Client => client.Value;
 
     public Producer Producer => producer.Value;
 
+    /// <summary>Gets the options of <see cref="Producer"/>.</summary>
+    public ProducerOptions ProducerOptions => producerOptions.Value;
+
     /// <summary>
-    /// Gets a producer for records that a worker must not lose, because it commits them next. This is the producer of the application, unless
-    /// that one does not wait for all replicas, or sends records in transactions only.
+    /// Gets a producer for records that a worker must not lose, because it commits them next. It waits for all replicas, uses no transactions,
+    /// and leaves the trace context of the records as it is.
     /// </summary>
-    public Producer SafeProducer => producerOptions.Value is { Acks: Acks.All, TransactionalId: null } ? Producer : safeProducer.Value;
+    public Producer SafeProducer => safeProducer.Value;
+
+    /// <summary>Gets a producer like <see cref="SafeProducer"/> that compresses, and takes records of any size.</summary>
+    public Producer CompressingProducer => compressingProducer.Value;
+
+    /// <summary>
+    /// Gets the clock of retries, pauses and time limits: the application's <see cref="TimeProvider"/>. The client keeps its own clock, so that
+    /// heartbeats and timeouts go on while a test holds this one.
+    /// </summary>
+    public TimeProvider Clock => ownClock ?? Client.Scheduler.Time;
+
+    /// <summary>Gets the workers of the client, for its health check.</summary>
+    public ConcurrentQueue<WorkerWatch> Workers { get; } = new();
 
     public SerdeSet Serdes => registration.Serdes;
+
+    private ProducerOptions SafeOptions => ProducerOptions with { Acks = Acks.All, TransactionalId = null, TraceHeaders = false };
+
+    private IEnumerable<Producer> CreatedProducers =>
+        new[] { producer, safeProducer, compressingProducer }.Where(static each => each.IsValueCreated).Select(static each => each.Value);
 
     /// <summary>Returns the options of a worker's consumer.</summary>
     public ConsumerOptions ConsumerOptionsOf(WorkerSettings worker) =>
@@ -64,14 +128,37 @@ internal sealed class KafkaSource : IAsyncDisposable
             }
         );
 
+    /// <summary>Returns the options of the consumer of a worker in a share group, and warns of properties that do not apply to it.</summary>
+    /// <exception cref="InvalidOperationException">The application has chosen implicit acknowledgements.</exception>
+    public ShareConsumerOptions ShareOptionsOf(WorkerSettings worker)
+    {
+        if (NotForShareGroups.Where(name => properties[name] is not null).ToArray() is { Length: > 0 } ignored)
+            logger.PropertiesNotShared(worker.Group, string.Join(", ", ignored));
+        var defaults = new ShareConsumerOptions
+        {
+            GroupId = worker.Group,
+            PollRecordsMax = Math.Max(SharedRecordsPerPoll, worker.Handlers),
+        };
+        ShareConsumerOptions options = worker.ChangeShareConsumer(
+            properties.ApplyTo(defaults) with
+            {
+                GroupId = worker.Group,
+                AcknowledgementMode = AcknowledgementMode.Explicit,
+            }
+        );
+        return options.AcknowledgementMode == AcknowledgementMode.Explicit
+            ? options
+            : throw new InvalidOperationException(
+                $"the worker of share group '{worker.Group}' acknowledges each record when its handler has ended: leave AcknowledgementMode at Explicit"
+            );
+    }
+
     /// <summary>Delivers the records in the buffer of the producer and closes the connections.</summary>
     /// <param name="cancellation">Fails the remaining records.</param>
     public async Task CloseAsync(CancellationToken cancellation)
     {
-        if (producer.IsValueCreated)
-            await producer.Value.CloseAsync(cancellation);
-        if (safeProducer.IsValueCreated)
-            await safeProducer.Value.CloseAsync(cancellation);
+        foreach (Producer created in CreatedProducers)
+            await created.CloseAsync(cancellation);
         if (client.IsValueCreated)
             await client.Value.DisposeAsync();
     }
@@ -79,10 +166,8 @@ internal sealed class KafkaSource : IAsyncDisposable
     /// <summary>Closes what <see cref="CloseAsync"/> has not closed, because the host was never started.</summary>
     public async ValueTask DisposeAsync()
     {
-        if (producer.IsValueCreated)
-            await producer.Value.DisposeAsync();
-        if (safeProducer.IsValueCreated)
-            await safeProducer.Value.DisposeAsync();
+        foreach (Producer created in CreatedProducers)
+            await created.DisposeAsync();
         if (client.IsValueCreated)
             await client.Value.DisposeAsync();
     }

@@ -9,7 +9,7 @@ internal static partial class LogMessages
     [LoggerMessage(
         300,
         LogLevel.Warning,
-        "{Partition}, offset {Offset}: the handler has failed, failure {Failures}; retries: {Retries}, after {Delay} each"
+        "{Partition}, offset {Offset}: the handler has failed, failure {Failures}; retries: {Retries}, the next one after {Delay}"
     )]
     public static partial void RecordFailed(
         this ILogger logger,
@@ -64,6 +64,93 @@ internal static partial class LogMessages
 
     [LoggerMessage(307, LogLevel.Debug, "Group '{Group}' revokes {Partitions}; the worker commits {Offsets}")]
     public static partial void PartitionsRevoked(this ILogger logger, string group, string partitions, string offsets);
+
+    [LoggerMessage(
+        310,
+        LogLevel.Warning,
+        "The worker of group '{Group}' is paused at {Partition}, offset {Offset}, and tries again after {Interval}: {Reason}"
+    )]
+    public static partial void WorkerPaused(
+        this ILogger logger,
+        Exception failure,
+        string group,
+        TopicPartition partition,
+        long offset,
+        TimeSpan interval,
+        string reason
+    );
+
+    [LoggerMessage(311, LogLevel.Information, "The worker of group '{Group}' for topic '{Topic}' continues after a pause of {Time}")]
+    public static partial void WorkerResumed(this ILogger logger, string group, string topic, TimeSpan time);
+
+    [LoggerMessage(
+        312,
+        LogLevel.Warning,
+        "{Partition}, offset {Offset}: the worker of group '{Group}' has been handling the record for {Seconds} s. TimeLimit cancels slow handlers; WarnAfter allows more time"
+    )]
+    public static partial void HandlerHangs(this ILogger logger, TopicPartition partition, long offset, string group, long seconds);
+
+    [LoggerMessage(
+        313,
+        LogLevel.Error,
+        "{Partition}, offset {Offset}: the handler of group '{Group}' has been running for {Seconds} s, although its token was cancelled after {Limit} (TimeLimit). The worker waits for it; pass the token to the calls of the handler"
+    )]
+    public static partial void HandlerIgnoresLimit(
+        this ILogger logger,
+        TopicPartition partition,
+        long offset,
+        string group,
+        long seconds,
+        TimeSpan limit
+    );
+
+    [LoggerMessage(
+        314,
+        LogLevel.Error,
+        "{Partition}, offset {Offset}: the record is too large for topic '{Topic}', also when compressed; its dead letter lacks {Omitted} and cannot be sent back. Raise max.message.bytes of the topic and max.request.size of the client"
+    )]
+    public static partial void DeadLetterIncomplete(
+        this ILogger logger,
+        TopicPartition partition,
+        long offset,
+        string topic,
+        string omitted
+    );
+
+    [LoggerMessage(
+        315,
+        LogLevel.Warning,
+        "{Partition}, offset {Offset}: the record is too large for retry topic '{Topic}', also when compressed, and skips it. Raise max.message.bytes of the topic and max.request.size of the client"
+    )]
+    public static partial void RetryTooLarge(this ILogger logger, TopicPartition partition, long offset, string topic);
+
+    [LoggerMessage(
+        316,
+        LogLevel.Warning,
+        "{Partition}, offset {Offset}: the record has failed in delivery {Delivery} and is released; share group '{Group}' delivers it again, up to its share.delivery.count.limit"
+    )]
+    public static partial void RecordReleased(
+        this ILogger logger,
+        Exception failure,
+        TopicPartition partition,
+        long offset,
+        int delivery,
+        string group
+    );
+
+    [LoggerMessage(
+        317,
+        LogLevel.Error,
+        "{Partition}, offset {Offset}: the record is rejected; share group '{Group}' does not deliver it again"
+    )]
+    public static partial void RecordRejected(this ILogger logger, Exception failure, TopicPartition partition, long offset, string group);
+
+    [LoggerMessage(
+        318,
+        LogLevel.Warning,
+        "Share group '{Group}': properties without effect on its worker: {Names}. A share group has settings of its own, such as share.auto.offset.reset"
+    )]
+    public static partial void PropertiesNotShared(this ILogger logger, string group, string names);
 
     [LoggerMessage(306, LogLevel.Warning, "Client '{Client}': properties without effect: {Names}")]
     public static partial void PropertiesIgnored(this ILogger logger, string client, string names);

@@ -1,5 +1,6 @@
 using Moldau.Client.Consuming;
 using Moldau.Client.Hosting.Workers;
+using Moldau.Client.Sharing;
 
 namespace Moldau.Client.Hosting;
 
@@ -7,15 +8,16 @@ namespace Moldau.Client.Hosting;
 public sealed class WorkerBuilder
 {
     /// <summary>Stands for no limit. Timers take 49 days at most.</summary>
-    private static readonly TimeSpan LongestDrain = TimeSpan.FromDays(24);
+    private static readonly TimeSpan LongestTime = TimeSpan.FromDays(24);
 
-    internal WorkerBuilder(string topic, string group) => Settings = new WorkerSettings(topic, group);
+    internal WorkerBuilder(string topic, string group, bool isShared = false) =>
+        Settings = new WorkerSettings(topic, group) { IsShared = isShared };
 
     internal WorkerSettings Settings { get; private set; }
 
     /// <summary>
     /// Handles up to this number of records, or batches, at the same time. Records of a partition with the same key are handled one after the
-    /// other in their order. Default 1.
+    /// other in their order, except in a share group. Default 1.
     /// </summary>
     public WorkerBuilder InParallel(int handlers)
     {
@@ -33,7 +35,75 @@ public sealed class WorkerBuilder
     {
         ArgumentOutOfRangeException.ThrowIfNegative(times);
         ArgumentOutOfRangeException.ThrowIfLessThan(after, TimeSpan.Zero);
-        return With(Settings with { Retries = times, RetryDelay = after });
+        return With(Settings with { Retries = times, RetryDelay = after, RetryDelayMax = null });
+    }
+
+    /// <summary>
+    /// Handles a record again as <see cref="Retry(int, TimeSpan)"/> does, after times that double with each retry. They vary by 20%, so that
+    /// records which have failed together do not come again together.
+    /// </summary>
+    /// <param name="times">How often. 0 for no retries.</param>
+    /// <param name="after">The time before the first retry.</param>
+    /// <param name="upTo">The longest time before a retry.</param>
+    public WorkerBuilder Retry(int times, TimeSpan after, TimeSpan upTo)
+    {
+        ArgumentOutOfRangeException.ThrowIfNegative(times);
+        ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(after, TimeSpan.Zero);
+        ArgumentOutOfRangeException.ThrowIfLessThan(upTo, after);
+        return With(Settings with { Retries = times, RetryDelay = after, RetryDelayMax = Bounded(upTo) });
+    }
+
+    /// <summary>
+    /// Names exceptions for which another attempt cannot help. Their record skips all retries and retry topics: it becomes a dead letter at
+    /// once, or is rejected in a share group.
+    /// </summary>
+    /// <typeparam name="TException"><inheritdoc cref="PauseOn" path="/typeparam"/></typeparam>
+    /// <param name="when">Selects among the exceptions of the type; null for all of them.</param>
+    public WorkerBuilder SkipRetriesOn<TException>(Func<TException, bool>? when = null)
+        where TException : Exception => WithRule(when, FailureKind.Permanent);
+
+    /// <summary>
+    /// Names exceptions that mean that a dependency has failed, and not the record. The worker pauses, and tries one record at intervals that
+    /// grow from 1 s to 30 s until it succeeds. No record uses up its retries meanwhile. Retriable errors of the client and of a schema
+    /// registry always pause the worker.
+    /// </summary>
+    /// <typeparam name="TException">
+    /// The type of the exceptions, or a base type. Inner exceptions count too. If several named types match, the most derived one applies.
+    /// </typeparam>
+    /// <param name="when">Selects among the exceptions of the type; null for all of them.</param>
+    public WorkerBuilder PauseOn<TException>(Func<TException, bool>? when = null)
+        where TException : Exception => WithRule(when, FailureKind.Outage);
+
+    /// <summary>
+    /// Adds a circuit breaker: the worker pauses as with <see cref="PauseOn"/> when more than half of its last records have failed in their
+    /// first attempt, with any exception. It tries one record after the other, and continues when one succeeds.
+    /// </summary>
+    /// <param name="records">How many of the last records count, at least 2.</param>
+    public WorkerBuilder PauseWhenMostFail(int records = 20)
+    {
+        ArgumentOutOfRangeException.ThrowIfLessThan(records, 2);
+        return With(Settings with { BreakerRecords = records });
+    }
+
+    /// <summary>
+    /// Cancels the token of a handler after this time. The attempt then fails with a <see cref="TimeoutException"/>. The worker waits for a
+    /// handler that ignores its token, to keep the order of the key, and is unhealthy meanwhile. Default: no limit
+    /// (<see cref="Timeout.InfiniteTimeSpan"/>).
+    /// </summary>
+    public WorkerBuilder TimeLimit(TimeSpan time)
+    {
+        ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(Bounded(time), TimeSpan.Zero, nameof(time));
+        return With(Settings with { TimeLimit = time == Timeout.InfiniteTimeSpan ? null : Bounded(time) });
+    }
+
+    /// <summary>
+    /// Reports a handler that takes longer than this time in the log, the health check and the metrics. Default 30 s, or the
+    /// <see cref="TimeLimit"/> if that is longer. <see cref="Timeout.InfiniteTimeSpan"/> for handlers that may take any time.
+    /// </summary>
+    public WorkerBuilder WarnAfter(TimeSpan time)
+    {
+        ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(Bounded(time), TimeSpan.Zero, nameof(time));
+        return With(Settings with { WarnAfter = Bounded(time) });
     }
 
     /// <summary>
@@ -42,8 +112,10 @@ public sealed class WorkerBuilder
     /// </summary>
     /// <param name="topic">The topic, for this worker only. Create it with the partitions of the original topic.</param>
     /// <param name="after">The time until the record is handled again. Each topic has one, so that records do not overtake each other.</param>
+    /// <exception cref="InvalidOperationException">The group is a share group.</exception>
     public WorkerBuilder RetryTopic(string topic, TimeSpan after)
     {
+        RefuseIfShared("has no retry topics: the group delivers a released record again, up to its share.delivery.count.limit");
         ArgumentException.ThrowIfNullOrEmpty(topic);
         ArgumentOutOfRangeException.ThrowIfLessThan(after, TimeSpan.Zero);
         if (Reads(topic))
@@ -57,8 +129,10 @@ public sealed class WorkerBuilder
     /// Writes a record that has failed in all retries to another topic, with its key, value and headers, and further headers that name its
     /// origin and the reason. Without such a topic the worker stops at the record, and by default the host with it.
     /// </summary>
+    /// <exception cref="InvalidOperationException">The group is a share group.</exception>
     public WorkerBuilder DeadLetters(string topic)
     {
+        RefuseIfShared("writes no dead letters: the brokers do, if the group has the setting errors.deadletterqueue.topic.name");
         ArgumentException.ThrowIfNullOrEmpty(topic);
         if (Reads(topic))
             throw new ArgumentException(
@@ -74,20 +148,48 @@ public sealed class WorkerBuilder
     /// </summary>
     public WorkerBuilder DrainWithin(TimeSpan time)
     {
-        if (time == Timeout.InfiniteTimeSpan || time > LongestDrain)
-            time = LongestDrain;
-        ArgumentOutOfRangeException.ThrowIfLessThan(time, TimeSpan.Zero);
-        return With(Settings with { DrainTime = time });
+        ArgumentOutOfRangeException.ThrowIfLessThan(Bounded(time), TimeSpan.Zero, nameof(time));
+        return With(Settings with { DrainTime = Bounded(time) });
     }
 
     /// <summary>
     /// Changes the options of the consumer. A worker always commits by itself, every <see cref="ConsumerOptions.AutoCommitInterval"/>
     /// (default 1 s), and begins at the start of a topic that its group has not read before.
+    /// <see cref="ConsumerOptions.OffsetReset"/> changes that for its topic, but not for its retry topics.
     /// </summary>
+    /// <exception cref="InvalidOperationException">The group is a share group.</exception>
     public WorkerBuilder Consumer(Func<ConsumerOptions, ConsumerOptions> change)
     {
+        RefuseIfShared("has no ConsumerOptions: call ShareConsumer instead of Consumer");
         Func<ConsumerOptions, ConsumerOptions> before = Settings.ChangeConsumer;
         return With(Settings with { ChangeConsumer = options => change(before(options)) });
+    }
+
+    /// <summary>Changes the options of the consumer in a share group, see <see cref="KafkaBuilder.AddShareWorker"/>.</summary>
+    /// <exception cref="InvalidOperationException">The group is a consumer group.</exception>
+    public WorkerBuilder ShareConsumer(Func<ShareConsumerOptions, ShareConsumerOptions> change)
+    {
+        if (!Settings.IsShared)
+            throw new InvalidOperationException(
+                $"group '{Settings.Group}' is a consumer group: call Consumer instead of ShareConsumer, or add the worker with AddShareWorker"
+            );
+        Func<ShareConsumerOptions, ShareConsumerOptions> before = Settings.ChangeShareConsumer;
+        return With(Settings with { ChangeShareConsumer = options => change(before(options)) });
+    }
+
+    private static TimeSpan Bounded(TimeSpan time) => time == Timeout.InfiniteTimeSpan || time > LongestTime ? LongestTime : time;
+
+    private void RefuseIfShared(string reason)
+    {
+        if (Settings.IsShared)
+            throw new InvalidOperationException($"the worker of share group '{Settings.Group}' {reason}");
+    }
+
+    private WorkerBuilder WithRule<TException>(Func<TException, bool>? when, FailureKind kind)
+        where TException : Exception
+    {
+        var rule = new NamedFailure(typeof(TException), when is null ? null : failure => when((TException)failure), kind);
+        return With(Settings with { Rules = Settings.Rules.With(rule) });
     }
 
     private bool Reads(string topic) => topic == Settings.Topic || Settings.RetryTopics.Any(stage => stage.Topic == topic);

@@ -10,7 +10,7 @@ public sealed class WorkerStoppedException : Exception
 {
     internal WorkerStoppedException(string group, TopicPartition partition, long offset, Exception inner)
         : base(
-            $"the worker of group '{group}' stops at {partition}, offset {offset}, {(inner is CorruptRecordsException ? "which cannot be read" : "whose handler has failed in all retries")}: {inner.Message}. To go on without such records, set a topic for them with DeadLetters",
+            $"the worker of group '{group}' stops at {partition}, offset {offset}, {(inner is CorruptRecordsException ? "which cannot be read" : "whose handler has failed and is not retried any more")}: {inner.Message}. To go on without such records, set a topic for them with DeadLetters",
             inner
         )
     {

@@ -8,6 +8,7 @@ using Moldau.Protocol.Batches;
 
 namespace Moldau.Client.Tests;
 
+[Collection(nameof(Listeners))]
 public sealed class ConsumerTelemetryTests
 {
     [Fact]

@@ -1,5 +1,5 @@
-using System.Globalization;
-using System.Text;
+using System.Diagnostics;
+using Microsoft.Extensions.Logging;
 using Moldau.Client.Consuming;
 using Moldau.Client.Producing;
 using Moldau.Protocol;
@@ -8,40 +8,51 @@ using Moldau.Protocol.Batches;
 namespace Moldau.Client.Hosting.Workers;
 
 /// <summary>
-/// Writes records that a worker gives up to its next retry topic, or to the topic for dead letters. Their headers are those of the dead
-/// letters of share groups (KIP-1191), so that tools need to know one format only.
+/// Writes records that a worker gives up to its next retry topic, or to the topic for dead letters. A record can be too large there, because
+/// of the added headers, another limit, or because it was compressed. Then it is compressed. If that does not help, a retry topic is left out,
+/// and a dead letter lacks parts and says so.
 /// </summary>
-internal sealed class FailedRecords(Producer producer, WorkerSettings settings)
+internal sealed class FailedRecords(KafkaSource source, WorkerSettings settings, ILogger logger)
 {
-    /// <summary>The length of the reason. Longer ones, such as a page of HTML, could make the record too large for the topic.</summary>
-    private const int ReasonCharacters = 1000;
-
-    private const string Prefix = "__dlq.errors.";
-
-    // A record from a retry topic has these headers already. They name its first origin.
-    private static readonly string[] Origin = ["topic", "partition", "offset", "timestamp"];
-
     /// <summary>Writes a record, and waits until it is in the log.</summary>
+    /// <param name="item">The record.</param>
+    /// <param name="failure">Its last exception.</param>
+    /// <param name="isPermanent">Whether to leave out the retry topics.</param>
+    /// <param name="cancellation">Stops waiting.</param>
     /// <returns>The topic; null if there is none for it.</returns>
     /// <exception cref="KafkaException">The record cannot be written.</exception>
-    public async Task<string?> WriteAsync(ConsumedRecord record, Exception failure, int attempts, CancellationToken cancellation)
+    public async Task<string?> WriteAsync(
+        WorkItem<ConsumedRecord> item,
+        Exception failure,
+        bool isPermanent,
+        CancellationToken cancellation
+    )
     {
-        (List<RecordHeader> original, List<RecordHeader> added) = HeadersOf(record, failure, attempts);
-        RecordHeader[] all = [.. original, .. added];
-        if (settings.NextStage(record.Partition.Topic)?.Topic is { } later)
+        using Activity? settling = RecordTrace.StartSettling(item);
+        ConsumedRecord record = item.Record;
+        (List<RecordHeader> own, List<RecordHeader> added) = FailureHeaders.Of(record, settings, failure, item.Failures);
+        own.AddRange(RecordTrace.HeadersOf(item, mayAdd: source.ProducerOptions.TraceHeaders));
+        for (
+            RetryStage? stage = isPermanent ? null : settings.NextStage(record.Partition.Topic);
+            stage is not null;
+            stage = settings.NextStage(stage.Topic)
+        )
         {
-            if (await TryWriteAsync(new ProducerRecord(later, record.Key, record.Value) { Headers = all }, cancellation))
-                return later;
+            RecordHeader[] time = source.Clock == source.Client.Scheduler.Time ? [] : [FailureHeaders.FailedAt(source.Clock.GetUtcNow())];
+            if (await TryWriteAsync(stage.Topic, record.Key, record.Value, [.. own, .. added, .. time], cancellation))
+                return stage.Topic;
+            logger.RetryTooLarge(record.Partition, record.Offset, stage.Topic);
         }
 
         if (settings.DeadLetterTopic is not { } topic)
             return null;
-        // With the added headers, or another limit, a record can be too large. What remains says where the whole record is.
-        if (
-            !await TryWriteAsync(new ProducerRecord(topic, record.Key, record.Value) { Headers = all }, cancellation)
-            && !await TryWriteAsync(new ProducerRecord(topic, record.Key, default) { Headers = all }, cancellation)
-        )
-            await producer.ProduceAsync(new ProducerRecord(topic, default) { Headers = added.ToArray() }, cancellation);
+        if (!await TryWriteAsync(topic, record.Key, record.Value, [.. own, .. added], cancellation))
+            logger.DeadLetterIncomplete(
+                record.Partition,
+                record.Offset,
+                topic,
+                await WritePartAsync(topic, record, own, added, cancellation)
+            );
         return topic;
     }
 
@@ -52,18 +63,14 @@ internal sealed class FailedRecords(Producer producer, WorkerSettings settings)
     {
         if (settings.DeadLetterTopic is not { } topic)
             return false;
-        List<RecordHeader> headers = [];
-        Add(headers, "topic", damage.Partition.Topic);
-        Add(headers, "partition", damage.Partition.Partition.ToString(CultureInfo.InvariantCulture));
-        Add(headers, "offset", damage.Offset.ToString(CultureInfo.InvariantCulture));
-        Add(headers, "group", settings.Group);
-        Add(headers, "message", ReasonOf(damage));
-        await producer.ProduceAsync(new ProducerRecord(topic, default) { Headers = headers.ToArray() }, cancellation);
+        var letter = new ProducerRecord(topic, default) { Headers = FailureHeaders.Of(damage, settings.Group) };
+        await source.SafeProducer.ProduceAsync(letter, cancellation);
         return true;
     }
 
-    // Returns false if the record is too large.
-    private async Task<bool> TryWriteAsync(ProducerRecord record, CancellationToken cancellation)
+    private static string? SizeOf(string part, NullableBytes bytes) => bytes.HasValue ? $"{part} ({bytes.Length} bytes)" : null;
+
+    private static async Task<bool> TrySendAsync(Producer producer, ProducerRecord record, CancellationToken cancellation)
     {
         try
         {
@@ -76,44 +83,47 @@ internal sealed class FailedRecords(Producer producer, WorkerSettings settings)
         }
     }
 
-    private (List<RecordHeader> Original, List<RecordHeader> Added) HeadersOf(in ConsumedRecord record, Exception failure, int attempts)
+    // Writes a dead letter without the value, and if necessary without the key and the record's own headers. Returns what it lacks.
+    private async Task<string> WritePartAsync(
+        string topic,
+        ConsumedRecord record,
+        List<RecordHeader> own,
+        List<RecordHeader> added,
+        CancellationToken cancellation
+    )
     {
-        List<RecordHeader> headers = [],
-            added = [];
-        Dictionary<string, string> earlier = [];
-        string topic = record.Partition.Topic;
-        bool isRetried = settings.RetryTopics.Any(stage => stage.Topic == topic);
-        foreach (RecordHeader header in record.Headers)
-        {
-            string name = header.KeyText;
-            if (isRetried && name.StartsWith(Prefix, StringComparison.Ordinal))
-                earlier[name[Prefix.Length..]] = Encoding.UTF8.GetString(header.Value.Span);
-            else
-                headers.Add(header);
-        }
-
-        int before = int.TryParse(earlier.GetValueOrDefault("delivery.count"), CultureInfo.InvariantCulture, out int count) ? count : 0;
-        string[] origin =
-        [
-            topic,
-            record.Partition.Partition.ToString(CultureInfo.InvariantCulture),
-            record.Offset.ToString(CultureInfo.InvariantCulture),
-            record.TimestampMs.ToString(CultureInfo.InvariantCulture),
-        ];
-        for (int i = 0; i < Origin.Length; i++)
-            Add(added, Origin[i], earlier.GetValueOrDefault(Origin[i]) ?? origin[i]);
-        Add(added, "group", settings.Group);
-        Add(added, "delivery.count", (before + attempts).ToString(CultureInfo.InvariantCulture));
-        Add(added, "message", ReasonOf(failure));
-        return (headers, added);
+        string? value = SizeOf("value", record.Value);
+        if (
+            value is not null
+            && await TryWriteAsync(topic, record.Key, default, [.. own, .. added, FailureHeaders.Omitted(value)], cancellation)
+        )
+            return value;
+        string? headers = own.Count > 0 ? $"headers ({own.Sum(static header => header.Key.Length + header.Value.Length)} bytes)" : null;
+        string all = string.Join(", ", new[] { SizeOf("key", record.Key), value, headers }.OfType<string>());
+        RecordHeader[] remaining = [.. added, FailureHeaders.Omitted(all)];
+        await source.SafeProducer.ProduceAsync(new ProducerRecord(topic, default) { Headers = remaining }, cancellation);
+        return all;
     }
 
-    private static string ReasonOf(Exception failure)
+    // Returns false if the record is too large, also when it is compressed.
+    private async Task<bool> TryWriteAsync(
+        string topic,
+        NullableBytes key,
+        NullableBytes value,
+        RecordHeader[] headers,
+        CancellationToken cancellation
+    )
     {
-        string reason = $"{failure.GetType()}: {failure.Message}";
-        return reason.Length > ReasonCharacters ? reason[..ReasonCharacters] : reason;
+        var record = new ProducerRecord(topic, key, value) { Headers = headers };
+        return await TrySendAsync(source.SafeProducer, record, cancellation)
+            || (FitsCompressed(record) && await TrySendAsync(source.CompressingProducer, record, cancellation));
     }
 
-    private static void Add(List<RecordHeader> headers, string name, string value) =>
-        headers.Add(new RecordHeader(Prefix + name, Encoding.UTF8.GetBytes(value)));
+    // A producer applies max.request.size before compression, so that the compressing one has no such limit of its own.
+    private bool FitsCompressed(in ProducerRecord record)
+    {
+        using var batch = new RecordBatchBuilder(new RecordBatchOptions { Compression = KafkaSource.LargeRecordCompression });
+        batch.Append(0, record.Key, record.Value, record.Headers.Span);
+        return batch.Build().Length <= source.ProducerOptions.RequestBytesMax;
+    }
 }

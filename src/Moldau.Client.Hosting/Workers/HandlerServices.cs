@@ -11,6 +11,23 @@ internal sealed record HandlerServices(IServiceScopeFactory Scopes, IServiceProv
 {
     private const string OwnContainer = "Microsoft.Extensions.DependencyInjection";
 
+    /// <summary>Gets the type of the handler; null if the services have none.</summary>
+    public Type? Handler { get; private init; }
+
+    /// <summary>Returns a handler.</summary>
+    /// <exception cref="HandlerCreationException">It cannot be created.</exception>
+    public static object Create(Type handler, IServiceProvider services)
+    {
+        try
+        {
+            return services.GetRequiredService(handler);
+        }
+        catch (Exception e)
+        {
+            throw new HandlerCreationException(handler, e);
+        }
+    }
+
     /// <summary>Returns the services for a type of handler.</summary>
     /// <param name="handler">The type.</param>
     /// <param name="registered">What the application has registered.</param>
@@ -22,6 +39,25 @@ internal sealed record HandlerServices(IServiceScopeFactory Scopes, IServiceProv
             services.GetType().Assembly.GetName().Name == OwnContainer
             && registered.LastOrDefault(each => each.ServiceType == handler && !each.IsKeyedService)
                 is { Lifetime: ServiceLifetime.Singleton };
-        return new HandlerServices(services.GetRequiredService<IServiceScopeFactory>(), isSingleton ? services : null);
+        return new HandlerServices(services.GetRequiredService<IServiceScopeFactory>(), isSingleton ? services : null)
+        {
+            Handler = handler,
+        };
+    }
+
+    /// <summary>
+    /// Creates the handler once. Unlike a look at its constructor, that covers factories, keyed services and the dependencies of dependencies.
+    /// </summary>
+    /// <exception cref="HandlerCreationException">It cannot be created.</exception>
+    public async Task CheckAsync()
+    {
+        if (Handler is null)
+            return;
+        await using AsyncServiceScope scope = Scopes.CreateAsyncScope();
+        Create(Handler, scope.ServiceProvider);
     }
 }
+
+/// <summary>The exception for a handler that the services of the application cannot create, which no record is the reason for.</summary>
+internal sealed class HandlerCreationException(Type handler, Exception inner)
+    : Exception($"the handler {handler} cannot be created: {inner.Message}", inner);

@@ -6,13 +6,14 @@ using Moldau.Protocol;
 namespace Moldau.Client.Hosting.Workers;
 
 /// <summary>
-/// Ends the work on partitions that move to another worker: waits for their records, and commits them, before the other one begins.
+/// Ends the work on partitions that move to another worker: waits for their records, and commits them, before the other one begins. The
+/// worker goes on polling the other partitions meanwhile.
 /// </summary>
 /// <param name="settings">The settings of the worker.</param>
 /// <param name="dispatcher">The records of the worker.</param>
 /// <param name="consumer">The consumer, whose polls call the listener.</param>
 /// <param name="logger">The logger.</param>
-/// <param name="time">The clock.</param>
+/// <param name="time">The client's clock, because the group and the host wait in real time.</param>
 /// <param name="hurry">Is cancelled when the host does not wait any longer.</param>
 internal sealed class RebalanceDrain(
     WorkerSettings settings,
@@ -21,10 +22,12 @@ internal sealed class RebalanceDrain(
     ILogger logger,
     TimeProvider time,
     CancellationToken hurry
-) : IRebalanceListener
+) : IDrainingListener
 {
     /// <summary>How long to wait for handlers after their cancellation, which most of them notice at once.</summary>
     private static readonly TimeSpan CancelledTime = TimeSpan.FromSeconds(2);
+
+    private Drain? current;
 
     public ValueTask AssignedAsync(IReadOnlyList<TopicPartition> partitions, CancellationToken cancellation)
     {
@@ -32,10 +35,19 @@ internal sealed class RebalanceDrain(
         return ValueTask.CompletedTask;
     }
 
+    public bool TryDrain(IReadOnlyList<TopicPartition> partitions)
+    {
+        if (current is null || current.Partitions != partitions)
+            _ = DrainAsync(current = new Drain(partitions));
+        return current.HasEnded;
+    }
+
     public async ValueTask RevokedAsync(IReadOnlyList<TopicPartition> partitions, CancellationToken cancellation)
     {
-        IReadOnlyList<WorkPartition<ConsumedRecord>> removed = dispatcher.Remove(partitions, finishesStarted: true);
-        await EndAsync(removed, cancellation);
+        IReadOnlyList<WorkPartition<ConsumedRecord>> removed = dispatcher.Close(partitions, removes: true);
+        // A consumer that closes gives up all partitions without a drain before.
+        if (current?.Partitions != partitions)
+            await EndAsync(removed, cancellation);
         List<CommittedOffset> offsets = dispatcher.Uncommitted(removed, consumer.Position);
         logger.PartitionsRevoked(settings.Group, string.Join(", ", partitions), string.Join(", ", offsets.Select(Name)));
         if (offsets.Count == 0)
@@ -54,12 +66,25 @@ internal sealed class RebalanceDrain(
     {
         // Another worker may have begun already. This one waits only so that it does not handle a record twice at the same time, if it gets
         // the partition again.
-        IReadOnlyList<WorkPartition<ConsumedRecord>> removed = dispatcher.Remove(partitions, finishesStarted: false);
+        IReadOnlyList<WorkPartition<ConsumedRecord>> removed = dispatcher.Close(partitions, removes: true);
         dispatcher.Cancel(removed);
         await EndAsync(removed, cancellation);
     }
 
     private static string Name(CommittedOffset offset) => $"{offset.Partition}: {offset.Offset}";
+
+    private async Task DrainAsync(Drain drain)
+    {
+        try
+        {
+            await EndAsync(dispatcher.Close(drain.Partitions, removes: false), CancellationToken.None);
+        }
+        finally
+        {
+            drain.HasEnded = true;
+            consumer.Wake();
+        }
+    }
 
     private async Task EndAsync(IReadOnlyList<WorkPartition<ConsumedRecord>> removed, CancellationToken cancellation)
     {
@@ -88,6 +113,19 @@ internal sealed class RebalanceDrain(
         catch (OperationCanceledException)
         {
             return false;
+        }
+    }
+
+    private sealed class Drain(IReadOnlyList<TopicPartition> partitions)
+    {
+        private volatile bool hasEnded;
+
+        public IReadOnlyList<TopicPartition> Partitions => partitions;
+
+        public bool HasEnded
+        {
+            get => hasEnded;
+            set => hasEnded = value;
         }
     }
 }

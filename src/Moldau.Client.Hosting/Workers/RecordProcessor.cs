@@ -1,59 +1,45 @@
-using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Moldau.Client.Consuming;
 using Moldau.Client.Serialization;
-using Moldau.Client.Telemetry;
+using Moldau.Client.Waiting;
+using Moldau.Protocol.Transport;
 
 namespace Moldau.Client.Hosting.Workers;
 
-/// <summary>Calls the handler of a worker, and decides what happens with records that have failed. Each handler loop calls it.</summary>
+/// <summary>Handles records, and decides what happens with those that have failed. Each handler loop calls it.</summary>
 /// <typeparam name="TKey">The type of the keys.</typeparam>
 /// <typeparam name="TValue">The type of the values.</typeparam>
 internal sealed class RecordProcessor<TKey, TValue>(
     WorkerSettings settings,
     WorkDispatcher dispatcher,
-    Consumer<TKey, TValue> consumer,
-    FailedRecords failed,
-    HandlerServices services,
-    RecordCall<TKey, TValue> call,
+    IWorkerGroup<TKey, TValue> group,
+    HandlerCaller<TKey, TValue> caller,
+    IScheduler scheduler,
     ILogger logger
 )
 {
+    private readonly Backoff? growing = settings.RetryDelayMax is { } longest ? new(scheduler, settings.RetryDelay, longest) : null;
+
     /// <summary>Handles the records of a slot, until each of them is done or returned to the queue.</summary>
     /// <param name="slot">The slot, whose <see cref="WorkSlot.HasSucceeded"/> is set if nothing is left to do.</param>
     /// <param name="records">An empty list, which the handler gets with the records.</param>
     /// <exception cref="WorkerStoppedException">A record has failed, and there is no topic for it.</exception>
-    /// <exception cref="KafkaException">A failed record cannot be written to its topic.</exception>
+    /// <exception cref="KafkaException">The topic for a failed record refuses it.</exception>
     public async Task ProcessAsync(WorkSlot slot, List<ConsumedRecord<TKey, TValue>> records)
     {
         try
         {
-            foreach (WorkItem<ConsumedRecord> item in slot.Items)
-            {
-                try
-                {
-                    ValueTask<ConsumedRecord<TKey, TValue>> reading = consumer.DeserializeAsync(item.Record, slot.Cancellation);
-                    records.Add(reading.IsCompletedSuccessfully ? reading.Result : await reading);
-                }
-                catch (SerializationException e)
-                {
-                    // Another attempt would fail in the same way.
-                    await GiveUpAsync(item, e, slot.Cancellation);
-                }
-            }
-
-            if (records.Count > 0)
-                await CallAsync(records, slot.Cancellation);
-            slot.HasSucceeded = true;
+            await HandleAsync(slot, records);
         }
         catch (Exception) when (slot.Cancellation.IsCancellationRequested)
         {
             // The handler was interrupted. The records are handled again, by this worker or by another one.
             ReturnOpen(slot);
         }
-        catch (Exception e) when (e is not WorkerStoppedException)
+        catch (KafkaException e) when (e.IsRetriable)
         {
-            await HandleFailureAsync(slot, e);
+            // A failed record cannot be written at the moment. It is handled again, because the outage may have been its reason too.
+            dispatcher.Pause(slot, e);
         }
     }
 
@@ -67,77 +53,95 @@ internal sealed class RecordProcessor<TKey, TValue>(
         }
     }
 
-    private async Task CallAsync(List<ConsumedRecord<TKey, TValue>> records, CancellationToken cancellation)
+    private async Task HandleAsync(WorkSlot slot, List<ConsumedRecord<TKey, TValue>> records)
     {
-        using RecordProcessing processing = consumer.BeginProcessing(records);
+        foreach (WorkItem<ConsumedRecord> item in slot.Items)
+        {
+            try
+            {
+                records.Add(await group.Reader.DeserializeAsync(item.Record, slot.Cancellation));
+            }
+            catch (Exception e) when (!slot.Cancellation.IsCancellationRequested)
+            {
+                if (!await TrySkipUnreadableAsync(slot, item, e))
+                    return;
+            }
+        }
+
         try
         {
-            if (services.Singletons is { } singletons)
-            {
-                await call(singletons, records, cancellation);
-                return;
-            }
-
-            await using AsyncServiceScope scope = services.Scopes.CreateAsyncScope();
-            await call(scope.ServiceProvider, records, cancellation);
+            if (records.Count > 0)
+                await caller.CallAsync(slot, records);
         }
-        catch (Exception e)
+        catch (Exception e) when (!slot.Cancellation.IsCancellationRequested)
         {
-            processing.Fail(e);
-            throw;
-        }
-    }
-
-    private async Task HandleFailureAsync(WorkSlot slot, Exception failure)
-    {
-        WorkItem<ConsumedRecord>[] open = [.. slot.Items.Where(static item => !item.IsDone)];
-        if (open.Length > 1)
-        {
-            logger.BatchFailed(failure, open.Length, open[0].Partition.Name, open[0].Offset);
-            // One of the records may be the reason: each of them gets a batch and all retries of its own.
-            foreach (WorkItem<ConsumedRecord> item in open)
-            {
-                item.IsAlone = true;
-                dispatcher.Return(item, TimeSpan.Zero);
-            }
-
+            await HandleFailureAsync(slot, e, settings.Rules.KindOf(e));
             return;
         }
 
-        foreach (WorkItem<ConsumedRecord> item in open)
-        {
-            item.Failures++;
-            if (item.Failures <= settings.Retries)
-            {
-                logger.RecordFailed(failure, item.Partition.Name, item.Offset, item.Failures, settings.Retries, settings.RetryDelay);
-                dispatcher.Return(item, settings.RetryDelay);
-                continue;
-            }
+        group.Accept(slot);
+        slot.HasSucceeded = true;
+    }
 
-            try
-            {
-                await GiveUpAsync(item, failure, slot.Cancellation);
-            }
-            catch (OperationCanceledException) when (slot.Cancellation.IsCancellationRequested)
-            {
-                dispatcher.Return(item, TimeSpan.Zero);
-            }
+    // Returns whether the other records of the slot go on.
+    private async Task<bool> TrySkipUnreadableAsync(WorkSlot slot, WorkItem<ConsumedRecord> item, Exception failure)
+    {
+        FailureKind kind = settings.Rules.KindOf(failure);
+        // A bad record causes a SerializationException. Other errors of the client are those of a registry, which refuses the login for example.
+        if (kind == FailureKind.Retriable && failure is KafkaException and not SerializationException)
+            kind = FailureKind.Outage;
+        if (kind == FailureKind.Outage || failure is not SerializationException)
+        {
+            await HandleFailureAsync(slot, failure, kind);
+            return false;
+        }
+
+        if (dispatcher.TryBreak(slot, item, failure))
+            return false;
+        await GiveUpAsync(slot, item, failure, isPermanent: true);
+        return true;
+    }
+
+    private async Task HandleFailureAsync(WorkSlot slot, Exception failure, FailureKind kind)
+    {
+        WorkItem<ConsumedRecord>[] open = [.. slot.Items.Where(static item => !item.IsDone)];
+        if (kind == FailureKind.Outage)
+            dispatcher.Pause(slot, failure);
+        else if (open is not [var item])
+            Split(open, failure);
+        else if (dispatcher.TryBreak(slot, item, failure))
+            return;
+        else if (kind == FailureKind.Retriable && item.Failures < settings.Retries)
+            Retry(item, failure);
+        else
+            await GiveUpAsync(slot, item, failure, isPermanent: kind == FailureKind.Permanent);
+    }
+
+    // One of the records may be the reason: each of them gets a batch and all retries of its own.
+    private void Split(WorkItem<ConsumedRecord>[] batch, Exception failure)
+    {
+        logger.BatchFailed(failure, batch.Length, batch[0].Partition.Name, batch[0].Offset);
+        foreach (WorkItem<ConsumedRecord> item in batch)
+        {
+            item.IsAlone = true;
+            dispatcher.Return(item, TimeSpan.Zero);
         }
     }
 
-    private async Task GiveUpAsync(WorkItem<ConsumedRecord> item, Exception failure, CancellationToken cancellation)
+    private void Retry(WorkItem<ConsumedRecord> item, Exception failure)
     {
-        int attempts = Math.Max(1, item.Failures);
-        if (await failed.WriteAsync(item.Record, failure, attempts, cancellation) is not { } topic)
-            throw new WorkerStoppedException(settings.Group, item.Partition.Name, item.Offset, failure);
-        logger.RecordGivenUp(failure, item.Partition.Name, item.Offset, topic);
+        TimeSpan delay = growing?.After(item.Failures) ?? settings.RetryDelay;
+        if (settings.RetryDelayMax is { } longest && delay > longest)
+            delay = longest;
+        item.Failures++;
+        logger.RecordFailed(failure, item.Partition.Name, item.Offset, item.Failures, settings.Retries, delay);
+        dispatcher.Return(item, delay);
+    }
+
+    private async Task GiveUpAsync(WorkSlot slot, WorkItem<ConsumedRecord> item, Exception failure, bool isPermanent)
+    {
+        item.Failures++;
+        await group.GiveUpAsync(item, failure, isPermanent, slot.Cancellation);
         dispatcher.Finish(item);
     }
 }
-
-/// <summary>Calls the handler of the application.</summary>
-internal delegate Task RecordCall<TKey, TValue>(
-    IServiceProvider services,
-    IReadOnlyList<ConsumedRecord<TKey, TValue>> records,
-    CancellationToken cancellation
-);

@@ -1,5 +1,6 @@
 using Moldau.Client.Admin;
 using Moldau.Client.Consuming;
+using Moldau.Client.Sharing;
 using Moldau.Protocol;
 
 namespace Moldau.Client.Hosting.Workers;
@@ -9,9 +10,10 @@ namespace Moldau.Client.Hosting.Workers;
 /// records, and each handler has a <see cref="WorkSlot"/>.
 /// </summary>
 /// <param name="settings">The settings of the worker.</param>
-/// <param name="time">The clock.</param>
+/// <param name="time">The worker's clock.</param>
+/// <param name="pause">Whether the worker pauses.</param>
 /// <param name="wakePoll">Ends the current poll, because there is room for records or a record waits for its time.</param>
-internal sealed class WorkDispatcher(WorkerSettings settings, TimeProvider time, Action wakePoll)
+internal sealed class WorkDispatcher(WorkerSettings settings, TimeProvider time, WorkPause pause, Action wakePoll)
 {
     /// <summary>A timer takes 49 days at most, and a record may have to wait longer.</summary>
     private const long LongestWaitMs = 24 * 60 * 60 * 1000;
@@ -23,6 +25,16 @@ internal sealed class WorkDispatcher(WorkerSettings settings, TimeProvider time,
     private readonly List<TaskCompletionSource> drains = [];
     private bool isStopping;
     private bool isOver;
+
+    /// <summary>Gets whether a handler is free and has no record to start, so that a member of a share group should acquire some.</summary>
+    public bool NeedsRecords
+    {
+        get
+        {
+            lock (gate)
+                return !isStopping && queue.Running < settings.Handlers && !queue.MayStart(NowMs) && queue.Delayed < settings.OpenMax;
+        }
+    }
 
     /// <summary>Adds a slot for a handler.</summary>
     public WorkSlot AddSlot()
@@ -42,10 +54,11 @@ internal sealed class WorkDispatcher(WorkerSettings settings, TimeProvider time,
         lock (gate)
         {
             hasRoom = FinishSucceeded(slot);
+            pause.EndProbe(queue, slot);
             hasNext = TryStart(slot, out waiting);
         }
 
-        if (hasRoom)
+        if (hasRoom || (settings.IsShared && waiting is not null))
             wakePoll();
         return waiting is null ? Task.FromResult(hasNext) : WaitAsync(slot, waiting);
     }
@@ -77,6 +90,38 @@ internal sealed class WorkDispatcher(WorkerSettings settings, TimeProvider time,
         wakePoll();
     }
 
+    /// <summary>Pauses the worker because a dependency has failed, and returns the records of a slot that are not done.</summary>
+    public void Pause(WorkSlot slot, Exception failure)
+    {
+        lock (gate)
+        {
+            pause.Postpone(queue, slot, failure, takesAnother: false);
+            NotifyEnded();
+        }
+
+        wakePoll();
+    }
+
+    /// <summary>Counts the failure of a record. If the breaker is open then, does what <see cref="Pause"/> does and returns true.</summary>
+    public bool TryBreak(WorkSlot slot, WorkItem<ConsumedRecord> failed, Exception failure)
+    {
+        if (pause.Breaker is not { } breaker)
+            return false;
+        lock (gate)
+        {
+            if (failed.Failures == 0)
+                breaker.Count(hasFailed: true);
+            if (!breaker.IsOpen)
+                return false;
+            // The record itself may be the reason, so that the next probe takes another one.
+            pause.Postpone(queue, slot, failure, takesAnother: slot == pause.Probe);
+            NotifyEnded();
+        }
+
+        wakePoll();
+        return true;
+    }
+
     /// <summary>Begins with partitions that were assigned to the worker.</summary>
     public void Assign(IEnumerable<TopicPartition> partitions)
     {
@@ -89,40 +134,50 @@ internal sealed class WorkDispatcher(WorkerSettings settings, TimeProvider time,
         }
     }
 
-    /// <summary>Ends with partitions. Returns their state.</summary>
+    /// <summary>Starts no further records of partitions, except those before one that has started. Returns their state.</summary>
     /// <param name="partitions">The partitions.</param>
-    /// <param name="finishesStarted"><inheritdoc cref="WorkPartition{T}.Close" path="/param[@name='finishesStarted']"/></param>
-    public IReadOnlyList<WorkPartition<ConsumedRecord>> Remove(IEnumerable<TopicPartition> partitions, bool finishesStarted)
+    /// <param name="removes">Whether they are not assigned any more.</param>
+    public IReadOnlyList<WorkPartition<ConsumedRecord>> Close(IEnumerable<TopicPartition> partitions, bool removes)
     {
-        List<WorkPartition<ConsumedRecord>> removed = [];
+        List<WorkPartition<ConsumedRecord>> closed = [];
         lock (gate)
         {
             foreach (TopicPartition name in partitions)
             {
                 if (!queue.TryGet(name, out WorkPartition<ConsumedRecord>? partition))
                     continue;
-                queue.Remove(name, finishesStarted);
-                removed.Add(partition);
+                if (removes)
+                    queue.Remove(name, finishesStarted: true);
+                else
+                    queue.Close(partition, finishesStarted: true);
+                closed.Add(partition);
             }
         }
 
-        return removed;
+        return closed;
     }
 
-    /// <summary>Waits until no record of removed partitions is in work, and none may start any more.</summary>
-    public async Task WaitForEndAsync(IReadOnlyList<WorkPartition<ConsumedRecord>> removed, CancellationToken cancellation)
+    /// <summary>Waits until no record of closed partitions is in work, and none may start any more.</summary>
+    public async Task WaitForEndAsync(IReadOnlyList<WorkPartition<ConsumedRecord>> closed, CancellationToken cancellation)
     {
         while (true)
         {
+            // A probe probably waits for the dependency that has failed.
+            Cancel(slot => slot == pause.Probe && slot.Items.Exists(item => closed.Contains(item.Partition)));
             var next = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
             lock (gate)
             {
-                if (removed.All(partition => partition.IsEnded || (isOver && partition.Running == 0)))
+                if (closed.All(partition => partition.IsEnded || ((isOver || pause.IsActive) && partition.Running == 0)))
+                {
+                    // Their next owner handles the records that a pause has left.
+                    Abandon(closed);
                     return;
+                }
+
                 drains.Add(next);
             }
 
-            // The loop that polls waits here, and cannot wake a handler when a record is due.
+            // The loop that polls may wait here, and cannot wake a handler when a record is due.
             using ITimer? due = TimeToNext() is { } wait
                 ? time.CreateTimer(static waiting => ((TaskCompletionSource)waiting!).TrySetResult(), next, wait, Timeout.InfiniteTimeSpan)
                 : null;
@@ -135,26 +190,30 @@ internal sealed class WorkDispatcher(WorkerSettings settings, TimeProvider time,
         }
     }
 
-    /// <summary>Cancels the handlers of removed partitions, and starts none of their records any more.</summary>
-    public void Cancel(IReadOnlyList<WorkPartition<ConsumedRecord>> removed)
+    /// <summary>Cancels the handlers of closed partitions, and starts none of their records any more.</summary>
+    public void Cancel(IReadOnlyList<WorkPartition<ConsumedRecord>> closed)
+    {
+        lock (gate)
+            Abandon(closed);
+        Cancel(slot => slot.Items.Exists(item => closed.Contains(item.Partition) && !item.IsDone));
+    }
+
+    /// <summary>Adds records that a member of a share group has acquired.</summary>
+    public void AddShared(IReadOnlyList<SharedRecord> records)
     {
         lock (gate)
         {
-            foreach (WorkPartition<ConsumedRecord> partition in removed)
-                queue.Close(partition, finishesStarted: false);
-            // The worker may have waited for these records only.
-            if (isStopping)
-                WakeAll();
+            foreach (SharedRecord record in records)
+                queue.AddUnordered(record.Partition, record.Offset, record.ForHandler, record);
+            WakeNext();
         }
-
-        Cancel(slot => slot.Items.Exists(item => removed.Contains(item.Partition) && !item.IsDone));
     }
 
     /// <summary>Adds polled records, and returns the partitions to pause and to resume.</summary>
     public (List<TopicPartition> Pause, List<TopicPartition> Resume) Add(IReadOnlyList<ConsumedRecord> records)
     {
-        List<TopicPartition> pause = [],
-            resume = [];
+        List<TopicPartition> full = [],
+            free = [];
         lock (gate)
         {
             foreach (ConsumedRecord record in records)
@@ -172,16 +231,16 @@ internal sealed class WorkDispatcher(WorkerSettings settings, TimeProvider time,
             {
                 bool isFull = isStopping || IsFull(partition);
                 if (isFull != partition.IsPaused)
-                    (isFull ? pause : resume).Add(partition.Name);
+                    (isFull ? full : free).Add(partition.Name);
                 partition.IsPaused = isFull;
                 partition.IsContinuing = false;
             }
         }
 
-        return (pause, resume);
+        return (full, free);
     }
 
-    /// <summary>Returns the time until the next record is due that waits for its time; null if there is none.</summary>
+    /// <summary>Returns the time until the next probe, or the next record that waits for its time, is due; null if there is none.</summary>
     public TimeSpan? TimeToNext()
     {
         lock (gate)
@@ -191,8 +250,33 @@ internal sealed class WorkDispatcher(WorkerSettings settings, TimeProvider time,
             // A record that is due already waits for a handler, and not for the loop that polls.
             queue.ReleaseDue(nowMs);
             WakeNext();
-            return queue.NextDueMs() is { } dueMs ? TimeSpan.FromMilliseconds(Math.Min(dueMs - nowMs, LongestWaitMs)) : null;
+            long? next = pause.IsActive && pause.ProbeAtMs > nowMs ? pause.ProbeAtMs : queue.NextDueMs();
+            return next is { } dueMs ? TimeSpan.FromMilliseconds(Math.Min(dueMs - nowMs, LongestWaitMs)) : null;
         }
+    }
+
+    /// <summary>Returns the offset of the first polled record of a partition that is not done; null if there is none.</summary>
+    public long? FirstOpen(TopicPartition name)
+    {
+        lock (gate)
+            return queue.TryGet(name, out WorkPartition<ConsumedRecord>? partition) ? partition.FirstOpen : null;
+    }
+
+    /// <summary>Returns the calls of handlers that are in progress.</summary>
+    public HandlerCall[] Calls()
+    {
+        lock (gate)
+            return
+            [
+                .. slots
+                    .Where(static slot => slot.Items.Count > 0)
+                    .Select(static slot => new HandlerCall(
+                        slot.Items[0].Partition.Name,
+                        slot.Items[0].Offset,
+                        slot.StartedAt,
+                        slot.LimitStartedAt
+                    )),
+            ];
     }
 
     /// <summary>Returns the offsets that have changed since the last commit, of the assigned partitions or of removed ones.</summary>
@@ -208,16 +292,8 @@ internal sealed class WorkDispatcher(WorkerSettings settings, TimeProvider time,
         {
             foreach (WorkPartition<ConsumedRecord> partition in removed ?? queue.Partitions)
             {
-                if (positionOf(partition.Name) is not { } position)
-                    continue;
-                (long offset, int epoch) = partition.Finished ?? (-1, -1);
-                // The position is also after offsets without records, such as the markers of transactions. A partition without any record gets
-                // an offset too, so that the group continues there and not where auto.offset.reset says. A lower position is that in a log
-                // which was truncated or created again.
-                if (partition.OpenCount == 0 ? position != offset : position < offset)
-                    (offset, epoch) = (position, -1);
-                if (offset >= 0 && offset != partition.Committed)
-                    offsets.Add(new CommittedOffset(partition.Name, offset, epoch));
+                if (positionOf(partition.Name) is { } position && partition.Uncommitted(position) is { } offset)
+                    offsets.Add(offset);
             }
         }
 
@@ -249,6 +325,7 @@ internal sealed class WorkDispatcher(WorkerSettings settings, TimeProvider time,
             WakeAll();
         }
 
+        Cancel(slot => slot == pause.Probe);
         wakePoll();
     }
 
@@ -267,6 +344,8 @@ internal sealed class WorkDispatcher(WorkerSettings settings, TimeProvider time,
         bool hasRoom = false;
         foreach (WorkItem<ConsumedRecord> item in slot.Items)
         {
+            if (!item.IsDone && item.Failures == 0)
+                pause.Breaker?.Count(hasFailed: false);
             if (!item.IsDone)
                 queue.Finish(item);
             hasRoom |= HasNewRoom(item.Partition);
@@ -282,14 +361,15 @@ internal sealed class WorkDispatcher(WorkerSettings settings, TimeProvider time,
     {
         waiting = null;
         slot.Clear();
-        if (isOver || (isStopping && queue.IsIdle))
+        if (isOver || (isStopping && (queue.IsIdle || pause.IsActive)))
         {
             WakeAll();
             return false;
         }
 
-        if (queue.TryStart(NowForStart, settings.BatchMax, slot.Items))
+        if (pause.IsActive ? pause.TryStartProbe(queue, slot, NowMs) : queue.TryStart(NowForStart, settings.BatchMax, slot.Items))
         {
+            slot.StartedAt = time.GetTimestamp();
             WakeNext();
             return true;
         }
@@ -297,6 +377,15 @@ internal sealed class WorkDispatcher(WorkerSettings settings, TimeProvider time,
         waiting = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         idle.Enqueue(waiting);
         return false;
+    }
+
+    private void Abandon(IReadOnlyList<WorkPartition<ConsumedRecord>> closed)
+    {
+        foreach (WorkPartition<ConsumedRecord> partition in closed)
+            queue.Close(partition, finishesStarted: false);
+        // The worker may have waited for these records only.
+        if (isStopping)
+            WakeAll();
     }
 
     private async Task<bool> WaitAsync(WorkSlot slot, TaskCompletionSource? waiting)
@@ -346,7 +435,7 @@ internal sealed class WorkDispatcher(WorkerSettings settings, TimeProvider time,
     // Each handler that finds a record wakes the next one, so that no more are woken than there are records.
     private void WakeNext()
     {
-        if (idle.Count > 0 && queue.MayStart(NowMs))
+        if (idle.Count > 0 && (pause.IsActive ? pause.MayProbe(NowMs) : queue.MayStart(NowMs)))
             idle.Dequeue().SetResult();
     }
 

@@ -43,6 +43,12 @@ internal sealed class WorkItem<T>
     /// <summary>Gets or sets how often the handler has failed.</summary>
     public int Failures { get; set; }
 
+    /// <summary>Gets or sets the trace context of the first attempt, for a record that has none of its own and has failed.</summary>
+    public string? TraceParent { get; set; }
+
+    /// <summary>Gets or sets what a share group acknowledges the record with; null in a consumer group.</summary>
+    public object? Delivery { get; set; }
+
     /// <summary>Gets or sets whether the record starts without others, because a batch with it has failed.</summary>
     public bool IsAlone { get; set; }
 

@@ -1,3 +1,4 @@
+using Moldau.Client.Admin;
 using Moldau.Protocol;
 using Moldau.Protocol.Batches;
 
@@ -21,6 +22,9 @@ internal sealed class WorkPartition<T>(TopicPartition name)
 
     /// <summary>Gets the number of records from the first one that is not done.</summary>
     public int OpenCount => open.Count;
+
+    /// <summary>Gets the offset of the first record that is not done; null if all are done.</summary>
+    public long? FirstOpen => open.TryPeek(out WorkItem<T>? first) ? first.Offset : null;
 
     /// <summary>Gets the size of these records.</summary>
     public long OpenBytes { get; private set; }
@@ -52,6 +56,19 @@ internal sealed class WorkPartition<T>(TopicPartition name)
     /// done: without them, the next owner of the partition would repeat those that are done.
     /// </param>
     public void Close(bool finishesStarted) => Limit = finishesStarted ? Math.Min(Limit, lastStarted) : -1;
+
+    /// <summary>Returns the offset to commit; null if it has not changed since the last commit.</summary>
+    /// <param name="position">The offset of the next record that the consumer will return.</param>
+    public CommittedOffset? Uncommitted(long position)
+    {
+        (long offset, int epoch) = Finished ?? (-1, -1);
+        // The position is also after offsets without records, such as the markers of transactions. A partition without any record gets an
+        // offset too, so that the group continues there and not where auto.offset.reset says. A lower position is that in a log which was
+        // truncated or created again.
+        if (OpenCount == 0 ? position != offset : position < offset)
+            (offset, epoch) = (position, -1);
+        return offset >= 0 && offset != Committed ? new CommittedOffset(name, offset, epoch) : null;
+    }
 
     /// <summary>Adds a record after all others.</summary>
     public void Add(WorkItem<T> item)

@@ -12,6 +12,9 @@ namespace Moldau.Client.Hosting.Workers;
 /// <typeparam name="T">The type of the records.</typeparam>
 internal sealed class WorkQueue<T>
 {
+    /// <summary>The due time of a record that waits until <see cref="Unpark"/>.</summary>
+    public const long Parked = long.MaxValue;
+
     /// <summary>Items that are kept for further records.</summary>
     private const int IdleItems = 2000;
 
@@ -40,6 +43,9 @@ internal sealed class WorkQueue<T>
 
     /// <summary>Gets whether no record is in work, and none waits.</summary>
     public bool IsIdle => Running == 0 && ready.Count == 0 && delayed.Count == 0 && polled.Count == 0;
+
+    /// <summary>Gets how many records wait for their time.</summary>
+    public int Delayed => delayed.Count;
 
     /// <summary>Begins with a partition that was assigned to the worker.</summary>
     public void Assign(TopicPartition name)
@@ -122,16 +128,31 @@ internal sealed class WorkQueue<T>
         Join(item);
     }
 
+    /// <summary>Adds a record of a share group, which has no order among the others and is not committed.</summary>
+    public void AddUnordered(TopicPartition name, long offset, T record, object delivery)
+    {
+        var item = new WorkItem<T>
+        {
+            Partition = new WorkPartition<T>(name),
+            Number = added++,
+            Offset = offset,
+            Record = record,
+            Delivery = delivery,
+        };
+        item.Partition.Add(item);
+        polled.Enqueue(item);
+    }
+
     /// <summary>Uses items for other records if they are done. The caller has no reference to them any more.</summary>
     public void Reuse(List<WorkItem<T>> items)
     {
         foreach (WorkItem<T> item in items)
         {
             // Earlier records with the key refer to it until all of them are done.
-            if (!item.IsDone || item.IsOpen || item.Lane!.First is not null || idle.Count >= IdleItems)
+            if (!item.IsDone || item.IsOpen || item.Lane!.First is not null || item.Delivery is not null || idle.Count >= IdleItems)
                 continue;
             (item.Record, item.Key) = (default!, default);
-            (item.Lane, item.NextOfKey) = (null, null);
+            (item.Lane, item.NextOfKey, item.TraceParent) = (null, null, null);
             (item.Batch, item.Failures) = (0, 0);
             item.IsAlone = item.IsDone = item.IsReplaced = false;
             idle.Push(item);
@@ -151,6 +172,19 @@ internal sealed class WorkQueue<T>
         {
             delayed.Dequeue();
             ready.Enqueue(due, due.Number);
+        }
+    }
+
+    /// <summary>Ends the wait of the records that were returned as <see cref="Parked"/>.</summary>
+    public void Unpark()
+    {
+        WorkItem<T>[] waiting = [.. delayed.UnorderedItems.Select(static each => each.Element)];
+        delayed.Clear();
+        foreach (WorkItem<T> item in waiting)
+        {
+            if (item.DueMs == Parked)
+                item.DueMs = 0;
+            Schedule(item);
         }
     }
 

@@ -1,34 +1,30 @@
+using System.Diagnostics;
 using System.Runtime.ExceptionServices;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
-using Moldau.Client.Admin;
 using Moldau.Client.Consuming;
-using Moldau.Protocol;
 
 namespace Moldau.Client.Hosting.Workers;
 
 /// <summary>
-/// Runs a worker: one loop polls records, commits those that are done and takes part in rebalances, while others handle the records. The
-/// loop polls also while all handlers are busy, so that a slow record does not cost the worker its partitions.
+/// Runs a worker: one loop polls its <see cref="IWorkerGroup{TKey, TValue}"/>, while others handle the records. The loop
+/// polls also while all handlers are busy, so that a slow record does not cost the worker its partitions.
 /// </summary>
 /// <typeparam name="TKey">The type of the keys.</typeparam>
 /// <typeparam name="TValue">The type of the values.</typeparam>
 internal sealed class WorkerService<TKey, TValue> : BackgroundService, IHostedLifecycleService
 {
-    /// <summary>The shortest time of a poll without records, if offsets are committed more often.</summary>
-    private static readonly TimeSpan ShortestPoll = TimeSpan.FromMilliseconds(100);
-
     private static readonly TimeSpan PauseAfterFailure = TimeSpan.FromSeconds(1);
 
     private readonly WorkerSettings settings;
     private readonly KafkaClient client;
     private readonly ILogger logger;
-    private readonly TimeProvider time;
-    private readonly TimeSpan commitInterval;
-    private readonly Consumer<TKey, TValue> consumer;
+    private readonly TimeProvider clock;
+    private readonly HandlerServices services;
     private readonly WorkDispatcher dispatcher;
+    private readonly IWorkerGroup<TKey, TValue> group;
     private readonly RecordProcessor<TKey, TValue> processor;
-    private readonly DamagedRecords damaged;
+    private readonly WorkerWatch watch;
     private readonly CancellationTokenSource hurry;
 
     // Completes also when handlers are cancelled, because they may ignore that.
@@ -51,22 +47,41 @@ internal sealed class WorkerService<TKey, TValue> : BackgroundService, IHostedLi
         ILogger logger
     )
     {
-        this.logger = logger;
-        client = source.Client;
-        time = client.Scheduler.Time;
-        hurry = new CancellationTokenSource(Timeout.InfiniteTimeSpan, time);
-        ConsumerOptions options = source.ConsumerOptionsOf(settings);
-        commitInterval = options.AutoCommitInterval;
-        this.settings = settings = settings with { OpenBytesMax = options.FetchBytesMax };
-        consumer = new Consumer<TKey, TValue>(client, options with { AutoCommit = false }, source.Serdes);
-        dispatcher = new WorkDispatcher(settings, time, consumer.Untyped.Wake);
-        var failed = new FailedRecords(source.SafeProducer, settings);
-        damaged = new DamagedRecords(settings, failed, consumer.Untyped, logger, time);
-        processor = new RecordProcessor<TKey, TValue>(settings, dispatcher, consumer, failed, services, call, logger);
+        (this.logger, this.services) = (logger, services);
+        (client, clock) = (source.Client, source.Clock);
+        // The host waits in real time, whichever clock the application has.
+        hurry = new CancellationTokenSource(Timeout.InfiniteTimeSpan, client.Scheduler.Time);
+        ConsumerOptions? options = settings.IsShared ? null : source.ConsumerOptionsOf(settings);
+        this.settings = settings = options is null ? settings : settings with { OpenBytesMax = options.FetchBytesMax };
+        var pause = new WorkPause(settings, client.Scheduler, clock, logger);
+        dispatcher = new WorkDispatcher(settings, clock, pause, Wake);
+        group = options is null
+            ? new ShareGroupWork<TKey, TValue>(settings, source, dispatcher, logger)
+            : new ConsumerGroupWork<TKey, TValue>(settings, options, source, dispatcher, logger);
+        var caller = new HandlerCaller<TKey, TValue>(settings, group.Reader, services, call, clock);
+        processor = new RecordProcessor<TKey, TValue>(settings, dispatcher, group, caller, client.Scheduler, logger);
+        watch = new WorkerWatch(settings, dispatcher, pause, clock, logger);
+        source.Workers.Enqueue(watch);
     }
 
-    /// <inheritdoc/>
-    public Task StartingAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+    /// <summary>Checks that the handler can be created, before the host starts any service.</summary>
+    /// <exception cref="InvalidOperationException">It cannot, for another reason than an outage.</exception>
+    public async Task StartingAsync(CancellationToken cancellationToken)
+    {
+        try
+        {
+            await services.CheckAsync();
+        }
+        catch (HandlerCreationException e)
+        {
+            // The worker pauses at its first record if the outage lasts.
+            if (settings.Rules.KindOf(e.InnerException!) != FailureKind.Outage)
+                throw new InvalidOperationException(
+                    $"the worker of group '{settings.Group}' for topic '{settings.Topic}' does not start: {e.Message}",
+                    e.InnerException
+                );
+        }
+    }
 
     /// <inheritdoc/>
     public Task StartedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
@@ -93,15 +108,26 @@ internal sealed class WorkerService<TKey, TValue> : BackgroundService, IHostedLi
     }
 
     /// <inheritdoc/>
-    protected override Task ExecuteAsync(CancellationToken stoppingToken) => RunAsync(stoppingToken);
+    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    {
+        try
+        {
+            await RunAsync(stoppingToken);
+        }
+        catch (Exception)
+        {
+            // The host only logs the exception and stops, and a supervisor would take the exit code 0 for a regular end.
+            if (Environment.ExitCode == 0)
+                Environment.ExitCode = 1;
+            throw;
+        }
+    }
 
     /// <summary>Runs the worker until it stops or fails. In a simulation, the caller's scheduler runs all of it.</summary>
     internal async Task RunAsync(CancellationToken stoppingToken)
     {
-        consumer.Subscribe(
-            [settings.Topic, .. settings.RetryTopics.Select(static stage => stage.Topic)],
-            new RebalanceDrain(settings, dispatcher, consumer.Untyped, logger, time, hurry.Token)
-        );
+        group.Subscribe(hurry.Token);
+        using IDisposable watching = watch.Start(client.Scheduler);
         hurry.Token.UnsafeRegister(static worker => ((WorkerService<TKey, TValue>)worker!).CancelHandlers(), this);
         await using CancellationTokenRegistration stopping = stoppingToken.UnsafeRegister(
             static worker => ((WorkerService<TKey, TValue>)worker!).BeginStop(),
@@ -125,18 +151,20 @@ internal sealed class WorkerService<TKey, TValue> : BackgroundService, IHostedLi
             await handlersEnded.Task;
         }
 
-        // Calls the rebalance listener, which waits for handlers that are still busy, and commits what is done.
-        await consumer.CloseAsync(CancellationToken.None);
+        await group.CloseAsync();
         if (failure is not null)
             ExceptionDispatchInfo.Throw(failure);
     }
+
+    private void Wake() => group.Wake();
 
     private void BeginStop()
     {
         // Only the first call sets the time: the host stops the worker a second time, and it may fail in between.
         if (Interlocked.Exchange(ref isStopping, 1) == 0)
             hurry.CancelAfter(settings.DrainTime);
-        dispatcher.Stop();
+        // A share group has no commit for which earlier records have to end.
+        dispatcher.Stop(now: settings.IsShared);
     }
 
     private void CancelHandlers()
@@ -147,7 +175,8 @@ internal sealed class WorkerService<TKey, TValue> : BackgroundService, IHostedLi
 
     private void Fail(Exception e)
     {
-        Interlocked.CompareExchange(ref failure, e, null);
+        if (Interlocked.CompareExchange(ref failure, e, null) is null)
+            watch.Fail(e);
         BeginStop();
         // The record that has failed keeps the later ones from being committed, so that there is no use in ending earlier ones.
         dispatcher.Stop(now: true);
@@ -155,6 +184,8 @@ internal sealed class WorkerService<TKey, TValue> : BackgroundService, IHostedLi
 
     private async Task HandleAsync()
     {
+        // Records do not belong to the trace in which the host was started.
+        Activity.Current = null;
         WorkSlot slot = dispatcher.AddSlot();
         List<ConsumedRecord<TKey, TValue>> records = [];
         while (await dispatcher.NextAsync(slot))
@@ -179,75 +210,31 @@ internal sealed class WorkerService<TKey, TValue> : BackgroundService, IHostedLi
         if (Interlocked.Decrement(ref handlers) > 0)
             return;
         handlersEnded.TrySetResult();
-        consumer.Untyped.Wake();
+        group.Wake();
     }
 
     // Polls until all handlers have ended, so that the worker takes part in rebalances while it stops.
     private async Task PollAsync()
     {
-        long committed = time.GetTimestamp();
+        using ITimer due = clock.CreateTimer(
+            static worker => ((WorkerService<TKey, TValue>)worker!).Wake(),
+            this,
+            Timeout.InfiniteTimeSpan,
+            Timeout.InfiniteTimeSpan
+        );
         while (Volatile.Read(ref handlers) > 0)
         {
-            await PollOnceAsync();
-            if (time.GetElapsedTime(committed) < commitInterval)
-                continue;
-            await CommitAsync();
-            committed = time.GetTimestamp();
+            if (dispatcher.TimeToNext() is { } next)
+                due.Change(next, Timeout.InfiniteTimeSpan);
+            try
+            {
+                await group.PollAsync(hurry.Token);
+            }
+            catch (KafkaException e) when (e.IsRetriable)
+            {
+                logger.PollFailed(settings.Group, e.Message);
+                await client.Scheduler.Delay(PauseAfterFailure, hurry.Token);
+            }
         }
     }
-
-    private async Task PollOnceAsync()
-    {
-        TimeSpan wait = commitInterval > ShortestPoll ? commitInterval : ShortestPoll;
-        if (dispatcher.TimeToNext() is { } next && next < wait)
-            wait = next;
-        IReadOnlyList<ConsumedRecord> records = [];
-        try
-        {
-            records = await consumer.Untyped.PollAsync(wait, hurry.Token);
-        }
-        catch (CorruptRecordsException e)
-        {
-            await damaged.HandleAsync(e, hurry.Token);
-        }
-        catch (KafkaException e) when (e.IsRetriable)
-        {
-            logger.PollFailed(settings.Group, e.Message);
-            await client.Scheduler.Delay(PauseAfterFailure, hurry.Token);
-        }
-
-        (List<TopicPartition> pause, List<TopicPartition> resume) = dispatcher.Add(records);
-        foreach (TopicPartition partition in pause)
-            consumer.Untyped.Pause(partition);
-        foreach (TopicPartition partition in resume)
-            consumer.Untyped.Resume(partition);
-    }
-
-    private async Task CommitAsync()
-    {
-        HashSet<TopicPartition> assigned = [.. consumer.Untyped.Assignment];
-        List<CommittedOffset> offsets = dispatcher.Uncommitted(null, partition =>
-            assigned.Contains(partition) ? consumer.Untyped.Position(partition) : null
-        );
-        if (offsets.Count == 0)
-            return;
-        try
-        {
-            await consumer.Untyped.CommitAsync(offsets, hurry.Token);
-            dispatcher.Committed(offsets);
-        }
-        catch (KafkaException e) when (e.IsRetriable || IsRebalance(e.Code))
-        {
-            logger.CommitFailed(settings.Group, e.Message);
-        }
-    }
-
-    // The next poll learns which partitions the worker has lost.
-    private static bool IsRebalance(ErrorCode code) =>
-        code
-            is ErrorCode.RebalanceInProgress
-                or ErrorCode.IllegalGeneration
-                or ErrorCode.UnknownMemberId
-                or ErrorCode.StaleMemberEpoch
-                or ErrorCode.FencedMemberEpoch;
 }

@@ -1,10 +1,14 @@
 using Moldau.Client.Consuming;
+using Moldau.Client.Sharing;
 
 namespace Moldau.Client.Hosting.Workers;
 
 /// <summary>Represents the settings of a worker. <see cref="WorkerBuilder"/> documents them.</summary>
 internal sealed record WorkerSettings(string Topic, string Group)
 {
+    /// <summary>Gets whether the group is a share group.</summary>
+    public bool IsShared { get; init; }
+
     public int Handlers { get; init; } = 1;
 
     public int BatchMax { get; init; } = 1;
@@ -16,6 +20,18 @@ internal sealed record WorkerSettings(string Topic, string Group)
 
     public TimeSpan RetryDelay { get; init; } = TimeSpan.FromSeconds(1);
 
+    /// <summary>Gets the time up to which <see cref="RetryDelay"/> doubles; null if it stays the same.</summary>
+    public TimeSpan? RetryDelayMax { get; init; }
+
+    public FailureRules Rules { get; init; } = FailureRules.None;
+
+    public TimeSpan? TimeLimit { get; init; }
+
+    public TimeSpan? WarnAfter { get; init; }
+
+    /// <summary>Gets the number of records of which more than half have to fail so that the worker pauses; null for no breaker.</summary>
+    public int? BreakerRecords { get; init; }
+
     public IReadOnlyList<RetryStage> RetryTopics { get; init; } = [];
 
     public string? DeadLetterTopic { get; init; }
@@ -23,6 +39,8 @@ internal sealed record WorkerSettings(string Topic, string Group)
     public TimeSpan DrainTime { get; init; } = TimeSpan.FromSeconds(20);
 
     public Func<ConsumerOptions, ConsumerOptions> ChangeConsumer { get; init; } = static options => options;
+
+    public Func<ShareConsumerOptions, ShareConsumerOptions> ChangeShareConsumer { get; init; } = static options => options;
 
     /// <summary>Gets how many records of a partition are in memory, from the first one that is not done, before no more are polled.</summary>
     public int OpenMax => Math.Max(1000, 2 * Handlers * BatchMax);
@@ -47,7 +65,7 @@ internal sealed record WorkerSettings(string Topic, string Group)
             return 0;
         string topic = record.Partition.Topic;
         return RetryTopics.FirstOrDefault(stage => stage.Topic == topic) is { } stage
-            ? record.TimestampMs + (long)stage.Delay.TotalMilliseconds
+            ? FailureHeaders.FailedAtMs(record) + (long)stage.Delay.TotalMilliseconds
             : 0;
     }
 }

@@ -3,7 +3,7 @@ using Moldau.Protocol;
 
 namespace Moldau.Client.Consuming;
 
-/// <summary>Represents the state of a partition that a consumer reads. Used by the consumer's caller only.</summary>
+/// <summary>Represents the state of a partition that a consumer reads. Changed by the consumer's caller only, except for the lag.</summary>
 internal sealed class AssignedPartition(TopicPartition partition, Uuid topicId = default)
 {
     public TopicPartition Partition => partition;
@@ -103,6 +103,12 @@ internal sealed class AssignedPartition(TopicPartition partition, Uuid topicId =
 
     /// <summary>Gets or sets the high watermark; -1 before the first fetch.</summary>
     public long HighWatermark { get; set; } = -1;
+
+    /// <summary>Gets or sets whether a fetch has ended since <see cref="Telemetry.ConsumerLag"/> has reset this property.</summary>
+    public bool WasFetched { get; set; }
+
+    /// <summary>Gets or sets the high watermark that <see cref="Telemetry.ConsumerLag"/> has looked up; -1 if there is none.</summary>
+    public long ListedEnd { get; set; } = -1;
 
     /// <summary>Gets or sets the last stable offset; -1 before the first fetch.</summary>
     public long LastStableOffset { get; set; } = -1;

@@ -44,12 +44,12 @@ internal sealed class AssignmentChanges(ConsumerAssignment assigned, OffsetCommi
     }
 
     /// <summary>Carries out the pending steps.</summary>
-    /// <returns>False if a revocation waits for its commit. The end of the commit wakes the consumer.</returns>
+    /// <returns>False if a revocation waits for its commit or an <see cref="IDrainingListener"/>, whose end wakes the consumer.</returns>
     public async Task<bool> ApplyAsync(CancellationToken cancellation)
     {
         while (pending.TryPeek(out Change? change))
         {
-            if (change.Kind == Kind.Revoked && !IsCommitted(change))
+            if (change.Kind == Kind.Revoked && !(IsCommitted(change) && IsDrained(change)))
                 return false;
             bool isComplete = true;
             try
@@ -114,6 +114,8 @@ internal sealed class AssignmentChanges(ConsumerAssignment assigned, OffsetCommi
 
         return !change.Commit.IsRunning;
     }
+
+    private bool IsDrained(Change change) => Listener is not IDrainingListener draining || draining.TryDrain(change.Partitions);
 
     private async Task RunAsync(Change change, CancellationToken cancellation)
     {

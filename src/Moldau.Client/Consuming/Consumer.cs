@@ -42,6 +42,7 @@ public sealed class Consumer : IConsumer, IAsyncDisposable
     private readonly ConsumerSubscription subscription;
     private readonly RecordPoll poll;
     private readonly ConsumerTelemetry telemetry;
+    private readonly ConsumerLag lag;
     private readonly CallGuard calls = new();
     private readonly int owner;
     private PolledRecords? loopRecords;
@@ -77,6 +78,7 @@ public sealed class Consumer : IConsumer, IAsyncDisposable
             meter,
             work
         );
+        lag = new ConsumerLag(cluster, this.options, assigned);
         cluster.Metrics.Add(owner, meter);
     }
 
@@ -389,6 +391,7 @@ public sealed class Consumer : IConsumer, IAsyncDisposable
             if (over.IsCancellationRequested && group is not null)
                 cluster.Logger.CloseTimedOut(options.GroupId!, options.CloseTimeout);
             metadata.Stop();
+            lag.Stop();
             group?.Dispose();
             cluster.Metrics.Remove(owner);
             await cluster.Links.CloseAsync(owner, either.Token);
@@ -528,6 +531,7 @@ public sealed class Consumer : IConsumer, IAsyncDisposable
         ObjectDisposedException.ThrowIf(closed, this);
         cancellation.ThrowIfCancellationRequested();
         unfinished = null;
+        lag.StartIfMeasured();
         return poll.NextAsync(records, timeout, finishesAll: loopRecords is null, cancellation);
     }
 

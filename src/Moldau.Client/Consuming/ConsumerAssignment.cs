@@ -5,11 +5,16 @@ using Moldau.Protocol;
 
 namespace Moldau.Client.Consuming;
 
-/// <summary>Holds the partitions that a consumer reads. Used by the consumer's caller only, except for <see cref="Settle"/>.</summary>
+/// <summary>
+/// Holds the partitions that a consumer reads. Used by the consumer's caller only, except for <see cref="Settle"/> and <see cref="Copy"/>.
+/// </summary>
 internal sealed class ConsumerAssignment
 {
     private readonly Dictionary<TopicPartition, AssignedPartition> byName = [];
     private readonly ConcurrentQueue<CommittedOffset[]> settled = new();
+
+    // Guards changes of byName against Copy.
+    private readonly Lock gate = new();
     private ClusterSnapshot? lastSnapshot;
 
     public IReadOnlyCollection<AssignedPartition> All
@@ -69,9 +74,17 @@ internal sealed class ConsumerAssignment
 
     public bool Has(TopicPartition partition) => byName.ContainsKey(partition);
 
+    /// <summary>Returns the partitions. Thread-safe.</summary>
+    public AssignedPartition[] Copy()
+    {
+        lock (gate)
+            return [.. byName.Values];
+    }
+
     public void Add(TopicPartition partition)
     {
         ApplySettled();
+        using Lock.Scope changing = gate.EnterScope();
         if (byName.TryAdd(partition, new AssignedPartition(partition)))
             lastSnapshot = null;
     }
@@ -79,6 +92,7 @@ internal sealed class ConsumerAssignment
     public void Remove(TopicPartition partition)
     {
         ApplySettled();
+        using Lock.Scope changing = gate.EnterScope();
         if (!byName.Remove(partition, out AssignedPartition? removed))
             return;
         removed.Retire();
@@ -155,7 +169,7 @@ internal sealed class ConsumerAssignment
     /// not seen any of its records; with <see cref="OffsetReset.None"/> the caller has to seek.
     /// </summary>
     /// <returns>The previous state of the partitions whose topic was created again.</returns>
-    public IReadOnlyList<AssignedPartition> UpdateTopicIds(ClusterSnapshot known, OffsetReset reset)
+    public IReadOnlyList<AssignedPartition> UpdateTopicIds(ClusterSnapshot known, ConsumerOptions options)
     {
         if (known == lastSnapshot)
             return [];
@@ -188,9 +202,10 @@ internal sealed class ConsumerAssignment
                 IsPaused = old.IsPaused,
                 IsBeingRevoked = old.IsBeingRevoked,
             };
-            if (reset != OffsetReset.None)
+            if (options.OffsetResetOf(old.Partition) != OffsetReset.None)
                 renewed.Reset(OffsetSpec.Earliest);
-            byName[old.Partition] = renewed;
+            lock (gate)
+                byName[old.Partition] = renewed;
         }
 
         return replaced;

@@ -1,6 +1,7 @@
 using Moldau.Client.Admin;
 using Moldau.Client.Groups;
 using Moldau.Client.Waiting;
+using Moldau.Protocol;
 
 namespace Moldau.Client.Consuming;
 
@@ -178,13 +179,27 @@ public sealed record ConsumerOptions
     /// </summary>
     internal Func<ReadOnlyMemory<byte>, bool>? SkipsBatch { get; init; }
 
+    /// <summary>Gets the topics that are read from their start, whatever <see cref="OffsetReset"/> says. Default none.</summary>
+    internal IReadOnlyList<string> TopicsFromStart { get; init; } = [];
+
+    /// <summary>
+    /// Gets a function that returns the offset of the first polled record of a partition that the caller still works on, or null. The lag
+    /// counts from there. Called on any thread. Default none.
+    /// </summary>
+    internal Func<TopicPartition, long?>? FirstInWork { get; init; }
+
+    /// <summary>Returns the <see cref="OffsetReset"/> that applies to a partition.</summary>
+    internal OffsetReset OffsetResetOf(TopicPartition partition) =>
+        TopicsFromStart.Contains(partition.Topic) ? OffsetReset.Earliest : OffsetReset;
+
     /// <summary>Returns where to start without a valid committed offset. Not for <see cref="OffsetReset.None"/>.</summary>
-    internal OffsetSpec ResetSpec(TimeProvider time)
+    internal OffsetSpec ResetSpec(TopicPartition partition, TimeProvider time)
     {
-        if (OffsetReset == OffsetReset.Latest)
+        OffsetReset reset = OffsetResetOf(partition);
+        if (reset == OffsetReset.Latest)
             return OffsetSpec.Latest;
         DateTimeOffset now = time.GetUtcNow();
-        return OffsetReset == OffsetReset.Earliest || OffsetResetAge >= now - DateTimeOffset.UnixEpoch
+        return reset == OffsetReset.Earliest || OffsetResetAge >= now - DateTimeOffset.UnixEpoch
             ? OffsetSpec.Earliest
             : OffsetSpec.At(now - OffsetResetAge);
     }

@@ -14,7 +14,7 @@ internal sealed class FetchResultReader(Cluster cluster, ConsumerOptions options
     public void Read(FetchResult result, Func<AssignedPartition, bool> isAssigned, Queue<FetchedPartition> buffered, PollFailures failures)
     {
         foreach ((AssignedPartition partition, _) in result.Requested.Values)
-            partition.IsFetching = false;
+            (partition.IsFetching, partition.WasFetched) = (false, true);
         HashSet<AssignedPartition> filled = [];
         if (result.Response is null)
             HandleFailure(result, failures);
@@ -166,7 +166,7 @@ internal sealed class FetchResultReader(Cluster cluster, ConsumerOptions options
             return;
         }
 
-        if (options.OffsetReset == OffsetReset.None)
+        if (options.OffsetResetOf(partition.Partition) == OffsetReset.None)
         {
             string cut =
                 $"{partition.Partition}: the log was truncated to offset {end}, before the position {partition.Position}, and auto.offset.reset is none";
@@ -225,7 +225,7 @@ internal sealed class FetchResultReader(Cluster cluster, ConsumerOptions options
 
     private void Reset(AssignedPartition partition, PollFailures failures)
     {
-        if (options.OffsetReset == OffsetReset.None)
+        if (options.OffsetResetOf(partition.Partition) == OffsetReset.None)
         {
             string gone = $"{partition.Partition}: offset {partition.Position} is not in the log, and auto.offset.reset is none";
             failures.Add(partition, new OffsetOutOfRangeException(partition.Partition, partition.Position, gone));
@@ -236,14 +236,14 @@ internal sealed class FetchResultReader(Cluster cluster, ConsumerOptions options
         cluster.Logger.PositionReset(
             partition.Partition,
             partition.Position,
-            options.OffsetReset switch
+            options.OffsetResetOf(partition.Partition) switch
             {
                 OffsetReset.Earliest => "start",
                 OffsetReset.ByDuration => $"records of the last {options.OffsetResetAge}",
                 _ => "end",
             }
         );
-        partition.Reset(options.ResetSpec(cluster.Scheduler.Time));
+        partition.Reset(options.ResetSpec(partition.Partition, cluster.Scheduler.Time));
         // The current poll has already started its position look-ups.
         metadata.WakeIn(TimeSpan.Zero);
     }

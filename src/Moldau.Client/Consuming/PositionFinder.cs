@@ -117,7 +117,7 @@ internal sealed class PositionFinder(Cluster cluster, ConsumerOptions options, C
 
     private KafkaException? ResetToDefault(AssignedPartition partition)
     {
-        if (options.OffsetReset == OffsetReset.None)
+        if (options.OffsetResetOf(partition.Partition) == OffsetReset.None)
         {
             metadata.BackOff(partition);
             return new OffsetOutOfRangeException(
@@ -127,7 +127,7 @@ internal sealed class PositionFinder(Cluster cluster, ConsumerOptions options, C
             );
         }
 
-        partition.Reset(options.ResetSpec(cluster.Scheduler.Time), beginsGroup: options.GroupId is not null);
+        partition.Reset(options.ResetSpec(partition.Partition, cluster.Scheduler.Time), beginsGroup: options.GroupId is not null);
         return null;
     }
 

@@ -23,11 +23,8 @@ internal sealed class RecordPoll(
     Signal work
 )
 {
-    private static readonly TimeSpan LagInterval = TimeSpan.FromSeconds(1);
-
     private readonly PositionFinder positions = new(cluster, options, metadata);
     private volatile bool isWoken;
-    private long? lagRecordedAt;
 
     private TimeSpan PollCheck =>
         options.HeartbeatInterval < options.PollIntervalMax / 2 ? options.HeartbeatInterval : options.PollIntervalMax / 2;
@@ -58,7 +55,7 @@ internal sealed class RecordPoll(
             fetcher.Send(assigned.All);
             // Before the fetch responses are read: records of a deleted topic must not be returned as those of the new topic with that
             // name.
-            foreach (AssignedPartition old in assigned.UpdateTopicIds(cluster.Snapshot, options.OffsetReset))
+            foreach (AssignedPartition old in assigned.UpdateTopicIds(cluster.Snapshot, options))
                 HandleRecreated(old);
             records.Clear();
             fetcher.Collect(assigned.Has, records);
@@ -94,7 +91,7 @@ internal sealed class RecordPoll(
         work.Set();
         if (old.Position < 0)
             return;
-        if (options.OffsetReset == OffsetReset.None)
+        if (options.OffsetResetOf(old.Partition) == OffsetReset.None)
         {
             string reason =
                 $"{old.Partition}: the topic was deleted and created again, so that the position {old.Position} is invalid, and auto.offset.reset is none";
@@ -122,7 +119,6 @@ internal sealed class RecordPoll(
             return false;
         group?.MarkRead();
         telemetry.Count(records);
-        RecordLag();
         foreach (IConsumerInterceptor interceptor in options.Interceptors)
         {
             try
@@ -136,14 +132,5 @@ internal sealed class RecordPoll(
         }
 
         return true;
-    }
-
-    private void RecordLag()
-    {
-        TimeProvider time = cluster.Scheduler.Time;
-        if (lagRecordedAt is { } last && time.GetElapsedTime(last) < LagInterval)
-            return;
-        lagRecordedAt = time.GetTimestamp();
-        ClientGauges.RecordLag(assigned.All, options.GroupId);
     }
 }

@@ -42,6 +42,7 @@ public sealed class ShareConsumer : IAsyncDisposable
     private readonly ConsumerTelemetry telemetry;
     private readonly CallGuard calls = new();
     private readonly HashSet<AcquiredPartition> delivered = [];
+    private volatile bool isWoken;
     private bool isSubscribed;
     private bool closed;
 
@@ -159,6 +160,31 @@ public sealed class ShareConsumer : IAsyncDisposable
             throw new InvalidOperationException($"{record.Partition} offset {record.Offset} was acknowledged already");
     }
 
+    /// <summary>Acknowledges a record, as <see cref="Acknowledge"/> does. Thread-safe, also during another call.</summary>
+    internal void AcknowledgeConcurrently(in SharedRecord record, Acknowledgement acknowledgement) =>
+        fetcher.TryAcknowledge(record, acknowledgement);
+
+    /// <summary>Ends the current <see cref="PollAsync"/> or <see cref="IdleAsync"/>, or the next one if there is none. Thread-safe.</summary>
+    internal void Wake()
+    {
+        isWoken = true;
+        work.Set();
+    }
+
+    /// <summary>Waits up to a time without acquiring records. Counts as a poll, so that the consumer keeps its membership and locks.</summary>
+    /// <exception cref="KafkaException">The group refuses the consumer.</exception>
+    internal async Task IdleAsync(TimeSpan timeout, CancellationToken cancellation)
+    {
+        using CallGuard.Scope call = calls.Enter();
+        using CancellationTokenRegistration registration = WakeAt(cancellation);
+        membership.Advance();
+        fetcher.SendDue();
+        if (!isWoken)
+            await work.WaitAsync(timeout);
+        isWoken = false;
+        cancellation.ThrowIfCancellationRequested();
+    }
+
     /// <summary>
     /// Sends all acknowledgements and waits for the responses. With <see cref="AcknowledgementMode.Implicit"/> this accepts all records of
     /// the last poll, and the current record of a loop.
@@ -266,8 +292,12 @@ public sealed class ShareConsumer : IAsyncDisposable
             metadata.RefreshIfDue();
             fetcher.Send(membership.Assigned);
             cancellation.ThrowIfCancellationRequested();
-            if (deadline.IsExpired)
+            if (deadline.IsExpired || isWoken)
+            {
+                isWoken = false;
                 return false;
+            }
+
             // Also reports regularly that the caller polls.
             await work.WaitAsync(deadline.AtMost(PollCheckMax < options.PollIntervalMax / 2 ? PollCheckMax : options.PollIntervalMax / 2));
         }

@@ -1,3 +1,4 @@
+using Moldau.Client.Consuming;
 using Moldau.Client.Telemetry;
 using Moldau.Protocol;
 using Moldau.Protocol.Batches;
@@ -47,6 +48,9 @@ public readonly struct SharedRecord
 
     /// <summary>Gets the headers.</summary>
     public RecordHeaders Headers => record.Headers;
+
+    /// <summary>Gets the record in the form that the handlers of workers get. No bytes are copied.</summary>
+    internal ConsumedRecord ForHandler => new(new AssignedPartition(Partition), 0, record, TimestampType, LeaderEpoch);
 
     /// <summary>Gets the delivery that contained the record.</summary>
     internal AcquiredPartition Source { get; }

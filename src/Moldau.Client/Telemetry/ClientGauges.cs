@@ -1,20 +1,12 @@
-using System.Diagnostics;
 using System.Diagnostics.Metrics;
-using Moldau.Client.Consuming;
 using Moldau.Client.Waiting;
 
 namespace Moldau.Client.Telemetry;
 
-/// <summary>Records the state of all clients of the process: connections, buffers, lag and rebalances. Thread-safe.</summary>
+/// <summary>Records the state of all clients of the process: connections, buffers and rebalances. Thread-safe.</summary>
 internal static class ClientGauges
 {
     private static readonly HashSet<Permits> Buffers = [];
-
-    private static readonly Gauge<long> Lag = ClientTelemetry.Meter.CreateGauge<long>(
-        "kafka.consumer.lag",
-        "{message}",
-        "Number of messages between the position of the consumer and the end of the partition."
-    );
 
     private static readonly Counter<long> Rebalances = ClientTelemetry.Meter.CreateCounter<long>(
         "kafka.consumer.rebalances",
@@ -67,33 +59,6 @@ internal static class ClientGauges
         catch (Exception)
         {
             // A listener of the application has thrown. The assignment does not depend on it.
-        }
-    }
-
-    /// <summary>Records the lag of partitions, as of their last fetch.</summary>
-    public static void RecordLag(IReadOnlyCollection<AssignedPartition> partitions, string? group)
-    {
-        if (!Lag.Enabled)
-            return;
-        try
-        {
-            foreach (AssignedPartition partition in partitions)
-            {
-                if (partition.Position < 0 || partition.HighWatermark < 0)
-                    continue;
-                var tags = new TagList
-                {
-                    { MessagingTags.Destination, partition.Partition.Topic },
-                    { MessagingTags.Partition, partition.Partition.Partition.ToString(System.Globalization.CultureInfo.InvariantCulture) },
-                };
-                if (group is not null)
-                    tags.Add(MessagingTags.Group, group);
-                Lag.Record(Math.Max(0, partition.HighWatermark - partition.Position), tags);
-            }
-        }
-        catch (Exception)
-        {
-            // A listener of the application has thrown. The poll does not depend on it.
         }
     }
 

@@ -16,7 +16,8 @@ internal sealed class Backoff(IScheduler scheduler, TimeSpan first, TimeSpan lon
     /// <summary>Starts again with the shortest pause, after a success.</summary>
     public void Reset() => failures = 0;
 
-    private TimeSpan After(int earlier)
+    /// <summary>Returns the pause that follows a number of earlier pauses, for callers that count them. Thread-safe.</summary>
+    public TimeSpan After(int earlier)
     {
         Span<byte> random = stackalloc byte[sizeof(uint)];
         scheduler.FillRandom(random);

@@ -1,4 +1,5 @@
 using System.Text;
+using Moldau.Client.Admin;
 using Moldau.Client.Consuming;
 using Moldau.Client.Hosting;
 using Moldau.Client.Producing;
@@ -6,6 +7,7 @@ using Moldau.Client.Tests.Serialization;
 using Moldau.Client.Tests.Simulated;
 using Moldau.Protocol;
 using Moldau.Protocol.Batches;
+using Moldau.Protocol.Compression;
 
 namespace Moldau.Client.Tests.Hosting;
 
@@ -41,6 +43,7 @@ public sealed class DeadLetterTests
             Assert.Equal([0, 2], handled);
             Assert.Equal((false, false), (dead.Key.HasValue, dead.Value.HasValue));
             Assert.Equal(("orders", "0", "1"), (HeaderOf(dead, "topic"), HeaderOf(dead, "partition"), HeaderOf(dead, "offset")));
+            Assert.Equal("key, value (damaged in the log)", HeaderOf(dead, "omitted"));
             Assert.Equal(3, await SimulatedCluster.CommittedAsync(client, "billing", "orders"));
         });
 
@@ -63,16 +66,50 @@ public sealed class DeadLetterTests
             Assert.Equal(1, await SimulatedCluster.CommittedAsync(client, "billing", "orders"));
         });
 
-    [Theory]
-    [InlineData(10, 990, true)]
-    [InlineData(990, 10, false)]
-    public void A_dead_letter_that_would_be_too_large_says_where_the_whole_record_is(int keyBytes, int valueBytes, bool keepsKey) =>
+    [Theory, InlineData(1_572_864, null), InlineData(20_000, "5000")]
+    public void A_record_that_is_too_large_is_compressed_for_the_retry_topic_and_the_dead_letter(int bytes, string? topicLimit) =>
         SimulatedCluster.Run(async cluster =>
         {
             await using KafkaClient client = cluster.Client();
-            await using var workers = new SimulatedWorkers(cluster) { Properties = new() { ["Kafka:max.request.size"] = "1000" } };
+            await using var workers = new SimulatedWorkers(cluster);
+            Dictionary<string, string> limit = topicLimit is null ? [] : new() { ["max.message.bytes"] = topicLimit };
+            await client.Admin.Topics.CreateAsync([
+                new("later", 1, 1) { Configs = limit },
+                new NewTopic("failed", 1, 1) { Configs = limit },
+            ]);
+            byte[] value = [.. Enumerable.Range(0, bytes).Select(static i => (byte)(i % 251))];
+            await using (var producer = new Producer(client, new() { Compression = CompressionType.Gzip, RequestBytesMax = 2 * bytes }))
+                await producer.ProduceAsync(new ProducerRecord("orders", "42"u8.ToArray(), value));
+            using var stopping = new CancellationTokenSource();
+            Task running = workers.Start<byte[], byte[]>(
+                "orders",
+                "billing",
+                static (_, _, _) => throw new InvalidOperationException("no stock"),
+                stopping.Token,
+                static worker => worker.Retry(0, default).RetryTopic("later", TimeSpan.Zero).DeadLetters("failed")
+            );
+            ConsumedRecord dead = await ReadAsync(client);
+            stopping.Cancel();
+            await running;
+            Assert.True(dead.Value.Span.SequenceEqual(value));
+            Assert.Equal(("", "2"), (HeaderOf(dead, "omitted"), HeaderOf(dead, "delivery.count")));
+        });
+
+    [Theory]
+    [InlineData(10, 990, "value (990 bytes)")]
+    [InlineData(990, 10, "key (990 bytes), value (10 bytes)")]
+    public void A_dead_letter_that_would_be_too_large_says_what_it_lacks_and_where_the_whole_record_is(
+        int keyBytes,
+        int valueBytes,
+        string omitted
+    ) =>
+        SimulatedCluster.Run(async cluster =>
+        {
+            await using KafkaClient client = cluster.Client();
+            using var log = new LogCollector();
+            await using var workers = new SimulatedWorkers(cluster, log) { Properties = new() { ["Kafka:max.request.size"] = "1000" } };
             await using (var producer = new Producer(client))
-                await producer.ProduceAsync(new ProducerRecord("orders", new byte[keyBytes], new byte[valueBytes]));
+                await producer.ProduceAsync(new ProducerRecord("orders", Incompressible(keyBytes), Incompressible(valueBytes)));
             using var stopping = new CancellationTokenSource();
             Task running = workers.Start<byte[], byte[]>(
                 "orders",
@@ -84,11 +121,22 @@ public sealed class DeadLetterTests
             ConsumedRecord dead = await ReadAsync(client);
             stopping.Cancel();
             await running;
-            Assert.Equal((keepsKey, false), (dead.Key.HasValue, dead.Value.HasValue));
+            Assert.Equal((keyBytes == 10, false, omitted), (dead.Key.HasValue, dead.Value.HasValue, HeaderOf(dead, "omitted")));
+            Assert.Single(log.Lines, line => line.Contains($"lacks {omitted}", StringComparison.Ordinal));
+            Assert.Equal(0, await OrderTopics.CountAsync(client, "later"));
             Assert.Equal(("orders", "0"), (HeaderOf(dead, "topic"), HeaderOf(dead, "offset")));
             Assert.Equal("System.InvalidOperationException: no stock", HeaderOf(dead, "message"));
             Assert.Equal(1, await SimulatedCluster.CommittedAsync(client, "billing", "orders"));
         });
+
+    private static byte[] Incompressible(int count)
+    {
+        byte[] bytes = new byte[count];
+#pragma warning disable CA5394 // The bytes have to repeat.
+        new Random(count).NextBytes(bytes);
+#pragma warning restore CA5394
+        return bytes;
+    }
 
     // Its checksum is wrong then.
     private static void DamageOrder1(ApiKey api, byte[] response)

@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using Moldau.Client.Consuming;
@@ -22,6 +23,29 @@ internal sealed class SimulatedWorkers(SimulatedCluster cluster, ILoggerFactory?
     /// <summary>Gets further properties of the clients, such as <c>Kafka:acks</c>.</summary>
     public Dictionary<string, string?> Properties { get; init; } = [];
 
+    /// <summary>Gets the serializers of the workers.</summary>
+    public SerdeSet WorkerSerdes { get; init; } = Serdes;
+
+    /// <summary>Gets whether the groups are share groups.</summary>
+    public bool AreShared { get; init; }
+
+    /// <summary>Returns the result of the health check of the first worker's client.</summary>
+    public Task<HealthCheckResult> HealthAsync()
+    {
+        var check = new KafkaHealthCheck(sources[0]);
+        return check.CheckHealthAsync(
+            new HealthCheckContext { Registration = new HealthCheckRegistration("simulated", check, null, null) }
+        );
+    }
+
+    /// <summary>Waits until a condition holds, for ten simulated minutes at most.</summary>
+    public async Task UntilAsync(Func<bool> condition)
+    {
+        for (int i = 0; i < 6000 && !condition(); i++)
+            await cluster.Delay(TimeSpan.FromMilliseconds(100));
+        Assert.True(condition());
+    }
+
     /// <summary>Starts a worker with a client of its own, as another process would. It runs until the token is cancelled.</summary>
     public Task Start<TKey, TValue>(
         string topic,
@@ -41,10 +65,10 @@ internal sealed class SimulatedWorkers(SimulatedCluster cluster, ILoggerFactory?
         int batchMax = 1
     )
     {
-        var builder = new WorkerBuilder(topic, group);
+        var builder = new WorkerBuilder(topic, group, AreShared);
         configure?.Invoke(builder);
         ILoggerFactory log = loggers ?? NullLoggerFactory.Instance;
-        var registration = new KafkaRegistration("simulated") { Serdes = Serdes, CreateClient = _ => cluster.Client(log) };
+        var registration = new KafkaRegistration("simulated") { Serdes = WorkerSerdes, CreateClient = _ => cluster.Client(log) };
         IConfiguration configuration = new ConfigurationBuilder()
             .AddInMemoryCollection(Properties)
             .AddInMemoryCollection(new Dictionary<string, string?> { ["ConnectionStrings:simulated"] = "front:9092" })

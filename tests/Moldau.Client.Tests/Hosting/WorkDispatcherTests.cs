@@ -1,7 +1,9 @@
+using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
 using Moldau.Client.Consuming;
 using Moldau.Client.Hosting.Workers;
 using Moldau.Protocol;
+using Moldau.Protocol.Transport;
 
 namespace Moldau.Client.Tests.Hosting;
 
@@ -34,7 +36,8 @@ public sealed class WorkDispatcherTests
     private static WorkDispatcher Waiting(FakeTimeProvider time, params int[] laterMs)
     {
         var settings = new WorkerSettings("orders", "billing") { RetryTopics = [new RetryStage(Later.Topic, Delay)] };
-        var dispatcher = new WorkDispatcher(settings, time, static () => { });
+        var pause = new WorkPause(settings, new ThreadPoolScheduler(time, static (_, _) => { }), time, NullLogger.Instance);
+        var dispatcher = new WorkDispatcher(settings, time, pause, static () => { });
         dispatcher.Assign([Later]);
         List<ConsumedRecord> records = [];
         foreach (int each in laterMs)

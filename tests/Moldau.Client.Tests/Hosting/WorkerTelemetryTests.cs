@@ -7,6 +7,7 @@ using Moldau.Client.Tests.Simulated;
 
 namespace Moldau.Client.Tests.Hosting;
 
+[Collection(nameof(Listeners))]
 public sealed class WorkerTelemetryTests
 {
     [Fact]
@@ -23,11 +24,11 @@ public sealed class WorkerTelemetryTests
                     listener.EnableMeasurementEvents(instrument);
             },
         };
-        // Other tests run at the same time: what has no group is the sum of all clients.
+        // What has no group is the sum of all clients.
         meters.SetMeasurementEventCallback<long>(
             (instrument, value, tags, _) =>
             {
-                if (instrument.IsObservable || tags.ToArray().Any(tag => group.Equals(tag.Value)))
+                if (tags.IsEmpty || tags.ToArray().Any(tag => group.Equals(tag.Value)))
                     measured.AddOrUpdate(instrument.Name, value, (_, last) => Math.Max(last, value));
             }
         );
@@ -65,8 +66,8 @@ public sealed class WorkerTelemetryTests
             Assert.False(lingering.IsCompleted);
         });
         Assert.Equal([($"process {topic}", 0L), ($"process {topic}", 1L)], activities);
-        // A poll returns 500 of the 600 records at most.
-        Assert.Equal((100, 1), (measured["kafka.consumer.lag"], measured["kafka.consumer.rebalances"]));
+        // One of the 600 records is done.
+        Assert.Equal((599, 1), (measured["kafka.consumer.lag"], measured["kafka.consumer.rebalances"]));
         Assert.True(measured["kafka.client.connections"] > 0 && measured["kafka.producer.buffer.used"] > 0);
     }
 }

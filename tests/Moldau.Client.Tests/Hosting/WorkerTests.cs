@@ -9,6 +9,7 @@ using Moldau.Client.Tests.Simulated;
 using Moldau.Protocol;
 using Moldau.Protocol.Batches;
 using Moldau.Protocol.Messages;
+using static Moldau.Client.Tests.Hosting.OrderTopics;
 
 namespace Moldau.Client.Tests.Hosting;
 
@@ -438,29 +439,6 @@ public sealed class WorkerTests
         SimulatedCluster.Run(cluster => new WorkerScenario(cluster, seed, exclusions: 3).RunAsync(), (ulong)seed);
 
     public static TheoryData<int> Seeds => [.. Enumerable.Range(1, 12)];
-
-    private static async Task ProduceAsync(KafkaClient client, string topic, params int[] numbers)
-    {
-        await using var producer = new Producer(client);
-        var orders = new Producer<string, Order>(producer, topic, SimulatedWorkers.Serdes);
-        foreach (int number in numbers)
-            await orders.ProduceAsync($"{number}", new Order(number));
-    }
-
-    private static async Task<List<ConsumedRecord>> ReadAsync(KafkaClient client, string topic, int count)
-    {
-        await using var consumer = new Consumer(client, new ConsumerOptions { OffsetReset = OffsetReset.Earliest });
-        consumer.Assign([new TopicPartition(topic, 0)]);
-        List<ConsumedRecord> read = [];
-        await foreach (ConsumedRecord record in consumer.ReadAsync())
-        {
-            read.Add(record);
-            if (read.Count == count)
-                break;
-        }
-
-        return read;
-    }
 
     private sealed class ReadCounter : IConsumerInterceptor
     {

@@ -7,6 +7,7 @@ using Moldau.Protocol;
 namespace Moldau.Client.Tests.Sequences;
 
 /// <summary>What a listener learns of a producer. Listeners hear every test of the process, so each test has a topic of its own.</summary>
+[Collection(nameof(Listeners))]
 public sealed class TelemetryTests
 {
     [Fact]

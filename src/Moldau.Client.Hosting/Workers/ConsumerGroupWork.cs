@@ -1,0 +1,133 @@
+using Microsoft.Extensions.Logging;
+using Moldau.Client.Admin;
+using Moldau.Client.Consuming;
+using Moldau.Protocol;
+
+namespace Moldau.Client.Hosting.Workers;
+
+/// <summary>Connects a worker to a consumer group: polls, commits what is done, and writes failed records to other topics.</summary>
+/// <typeparam name="TKey">The type of the keys.</typeparam>
+/// <typeparam name="TValue">The type of the values.</typeparam>
+internal sealed class ConsumerGroupWork<TKey, TValue> : IWorkerGroup<TKey, TValue>
+{
+    /// <summary>The shortest time of a poll without records, if offsets are committed more often.</summary>
+    private static readonly TimeSpan ShortestPoll = TimeSpan.FromMilliseconds(100);
+
+    private readonly WorkerSettings settings;
+    private readonly WorkDispatcher dispatcher;
+    private readonly ILogger logger;
+    private readonly TimeProvider time;
+    private readonly TimeSpan commitInterval;
+    private readonly Consumer consumer;
+    private readonly FailedRecords failed;
+    private readonly DamagedRecords damaged;
+    private long committedAt;
+
+    public ConsumerGroupWork(
+        WorkerSettings settings,
+        ConsumerOptions options,
+        KafkaSource source,
+        WorkDispatcher dispatcher,
+        ILogger logger
+    )
+    {
+        (this.settings, this.dispatcher, this.logger) = (settings, dispatcher, logger);
+        time = source.Client.Scheduler.Time;
+        commitInterval = options.AutoCommitInterval;
+        Reader = new Consumer<TKey, TValue>(
+            source.Client,
+            options with
+            {
+                AutoCommit = false,
+                // Their records are committed in the original topic already, and would be lost if the worker began after them.
+                TopicsFromStart = [.. settings.RetryTopics.Select(static stage => stage.Topic)],
+                FirstInWork = dispatcher.FirstOpen,
+            },
+            source.Serdes
+        );
+        consumer = Reader.Untyped;
+        failed = new FailedRecords(source, settings, logger);
+        damaged = new DamagedRecords(settings, failed, consumer, logger, source.Clock);
+    }
+
+    public Consumer<TKey, TValue> Reader { get; }
+
+    public void Subscribe(CancellationToken hurry)
+    {
+        committedAt = time.GetTimestamp();
+        consumer.Subscribe(
+            [settings.Topic, .. settings.RetryTopics.Select(static stage => stage.Topic)],
+            new RebalanceDrain(settings, dispatcher, consumer, logger, time, hurry)
+        );
+    }
+
+    public async Task PollAsync(CancellationToken hurry)
+    {
+        if (time.GetElapsedTime(committedAt) >= commitInterval)
+        {
+            await CommitAsync(hurry);
+            committedAt = time.GetTimestamp();
+        }
+
+        IReadOnlyList<ConsumedRecord> records = [];
+        try
+        {
+            records = await consumer.PollAsync(commitInterval > ShortestPoll ? commitInterval : ShortestPoll, hurry);
+        }
+        catch (CorruptRecordsException e)
+        {
+            await damaged.HandleAsync(e, hurry);
+        }
+
+        (List<TopicPartition> pause, List<TopicPartition> resume) = dispatcher.Add(records);
+        foreach (TopicPartition partition in pause)
+            consumer.Pause(partition);
+        foreach (TopicPartition partition in resume)
+            consumer.Resume(partition);
+    }
+
+    public void Wake() => consumer.Wake();
+
+    public void Accept(WorkSlot slot)
+    {
+        // The next commit covers the records.
+    }
+
+    public async Task GiveUpAsync(WorkItem<ConsumedRecord> item, Exception failure, bool isPermanent, CancellationToken cancellation)
+    {
+        if (await failed.WriteAsync(item, failure, isPermanent, cancellation) is not { } topic)
+            throw new WorkerStoppedException(settings.Group, item.Partition.Name, item.Offset, failure);
+        logger.RecordGivenUp(failure, item.Partition.Name, item.Offset, topic);
+    }
+
+    // Calls the rebalance listener, which waits for handlers that are still busy, and commits what is done.
+    public Task CloseAsync() => consumer.CloseAsync(CancellationToken.None);
+
+    // The next poll learns which partitions the worker has lost.
+    private static bool IsRebalance(ErrorCode code) =>
+        code
+            is ErrorCode.RebalanceInProgress
+                or ErrorCode.IllegalGeneration
+                or ErrorCode.UnknownMemberId
+                or ErrorCode.StaleMemberEpoch
+                or ErrorCode.FencedMemberEpoch;
+
+    private async Task CommitAsync(CancellationToken hurry)
+    {
+        HashSet<TopicPartition> assigned = [.. consumer.Assignment];
+        List<CommittedOffset> offsets = dispatcher.Uncommitted(null, partition =>
+            assigned.Contains(partition) ? consumer.Position(partition) : null
+        );
+        if (offsets.Count == 0)
+            return;
+        try
+        {
+            await consumer.CommitAsync(offsets, hurry);
+            dispatcher.Committed(offsets);
+        }
+        catch (KafkaException e) when (e.IsRetriable || IsRebalance(e.Code))
+        {
+            logger.CommitFailed(settings.Group, e.Message);
+        }
+    }
+}

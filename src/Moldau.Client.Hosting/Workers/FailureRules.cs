@@ -1,0 +1,62 @@
+using Moldau.Client.Serialization;
+
+namespace Moldau.Client.Hosting.Workers;
+
+/// <summary>Defines what an exception says about the record that has caused it.</summary>
+internal enum FailureKind
+{
+    /// <summary>Another attempt may succeed: the record is retried, and then given up.</summary>
+    Retriable,
+
+    /// <summary>Another attempt would fail in the same way: the record is given up at once.</summary>
+    Permanent,
+
+    /// <summary>A dependency has failed, and not the record: the worker pauses.</summary>
+    Outage,
+}
+
+/// <summary>Represents exceptions that the application has named.</summary>
+/// <param name="Type">The type of the exceptions, or a base type.</param>
+/// <param name="Condition">Selects among the exceptions of the type; null for all of them.</param>
+/// <param name="Kind">What they mean.</param>
+internal sealed record NamedFailure(Type Type, Func<Exception, bool>? Condition, FailureKind Kind);
+
+/// <summary>Tells a bad record from a broken dependency. Immutable.</summary>
+internal sealed class FailureRules
+{
+    private readonly NamedFailure[] rules;
+
+    private FailureRules(NamedFailure[] rules) => this.rules = rules;
+
+    /// <summary>Gets the rules of a worker for which the application has named no exceptions.</summary>
+    public static FailureRules None { get; } = new([]);
+
+    /// <summary>Returns whether an exception is, or wraps, a retriable error of the client or of a schema registry.</summary>
+    public static bool IsOwnOutage(Exception failure) =>
+        failure is KafkaException own and not SerializationException ? own.IsRetriable : CausesOf(failure).Any(IsOwnOutage);
+
+    /// <summary>Returns these rules and another one. The most specific rule that matches applies, in any order of the calls.</summary>
+    public FailureRules With(NamedFailure rule) =>
+        new([.. rules.Append(rule).OrderByDescending(static each => DepthOf(each.Type)).ThenBy(static each => each.Condition is null)]);
+
+    /// <summary>Returns what an exception means.</summary>
+    public FailureKind KindOf(Exception failure) =>
+        failure is HandlerCreationException || IsOwnOutage(failure) ? FailureKind.Outage : Match(failure) ?? FailureKind.Retriable;
+
+    private static IEnumerable<Exception> CausesOf(Exception failure) =>
+        failure is AggregateException several ? several.InnerExceptions
+        : failure.InnerException is { } inner ? [inner]
+        : [];
+
+    private static int DepthOf(Type type) => type.BaseType is { } parent ? DepthOf(parent) + 1 : 0;
+
+    private FailureKind? Match(Exception failure)
+    {
+        List<Exception> all = [failure];
+        for (int i = 0; i < all.Count; i++)
+            all.AddRange(CausesOf(all[i]));
+        return Array
+            .Find(rules, rule => all.Exists(each => rule.Type.IsInstanceOfType(each) && rule.Condition?.Invoke(each) != false))
+            ?.Kind;
+    }
+}

@@ -1,0 +1,75 @@
+using Microsoft.Extensions.DependencyInjection;
+using Moldau.Client.Consuming;
+using Moldau.Client.Telemetry;
+
+namespace Moldau.Client.Hosting.Workers;
+
+/// <summary>Calls the handler of a worker: in its scope, in the trace of its record, and within its time limit. Thread-safe.</summary>
+/// <typeparam name="TKey">The type of the keys.</typeparam>
+/// <typeparam name="TValue">The type of the values.</typeparam>
+internal sealed class HandlerCaller<TKey, TValue>(
+    WorkerSettings settings,
+    Consumer<TKey, TValue> consumer,
+    HandlerServices services,
+    RecordCall<TKey, TValue> call,
+    TimeProvider clock
+)
+{
+    /// <summary>Calls the handler with the records of a slot.</summary>
+    /// <exception cref="Exception">That of the handler, or a <see cref="TimeoutException"/> after its time limit.</exception>
+    public async Task CallAsync(WorkSlot slot, List<ConsumedRecord<TKey, TValue>> records)
+    {
+        WorkItem<ConsumedRecord>? single = slot.Items.Count == 1 ? slot.Items[0] : null;
+        using RecordProcessing processing = single?.TraceParent is { } parent
+            ? consumer.Untyped.BeginProcessing(RecordTrace.WithParent(single.Record, parent))
+            : consumer.BeginProcessing(records);
+        using IDisposable? context = single is null ? null : RecordTrace.Continue(single);
+        try
+        {
+            await (settings.TimeLimit is { } limit ? CallWithinAsync(limit, slot, records) : CallInScopeAsync(records, slot.Cancellation));
+        }
+        catch (Exception e)
+        {
+            processing.Fail(e);
+            if (single is not null)
+                RecordTrace.Remember(single);
+            throw;
+        }
+    }
+
+    // Waits for a handler that ignores the token: a retry, or the next record with the key, would otherwise run at the same time as it.
+    private async Task CallWithinAsync(TimeSpan limit, WorkSlot slot, List<ConsumedRecord<TKey, TValue>> records)
+    {
+        using var over = new CancellationTokenSource(limit, clock);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(over.Token, slot.Cancellation);
+        slot.LimitStartedAt = clock.GetTimestamp();
+        try
+        {
+            await CallInScopeAsync(records, either.Token);
+        }
+        catch (Exception e) when (over.IsCancellationRequested)
+        {
+            throw new TimeoutException($"the handler has not ended within {limit} (TimeLimit)", e);
+        }
+        finally
+        {
+            slot.LimitStartedAt = -1;
+        }
+    }
+
+    private Task CallInScopeAsync(List<ConsumedRecord<TKey, TValue>> records, CancellationToken cancellation) =>
+        services.Singletons is { } singletons ? call(singletons, records, cancellation) : CallInNewScopeAsync(records, cancellation);
+
+    private async Task CallInNewScopeAsync(List<ConsumedRecord<TKey, TValue>> records, CancellationToken cancellation)
+    {
+        await using AsyncServiceScope scope = services.Scopes.CreateAsyncScope();
+        await call(scope.ServiceProvider, records, cancellation);
+    }
+}
+
+/// <summary>Calls the handler of the application.</summary>
+internal delegate Task RecordCall<TKey, TValue>(
+    IServiceProvider services,
+    IReadOnlyList<ConsumedRecord<TKey, TValue>> records,
+    CancellationToken cancellation
+);

@@ -1,0 +1,84 @@
+using Microsoft.Extensions.Logging;
+using Moldau.Client.Consuming;
+using Moldau.Client.Sharing;
+
+namespace Moldau.Client.Hosting.Workers;
+
+/// <summary>
+/// Connects a worker to a share group: acquires records when a handler has none, and acknowledges each of them. Records that wait for a retry
+/// or the end of a pause stay locked, so that they do not use up their deliveries.
+/// </summary>
+/// <typeparam name="TKey">The type of the keys.</typeparam>
+/// <typeparam name="TValue">The type of the values.</typeparam>
+internal sealed class ShareGroupWork<TKey, TValue> : IWorkerGroup<TKey, TValue>
+{
+    private static readonly TimeSpan LongestPoll = TimeSpan.FromSeconds(1);
+
+    private readonly WorkerSettings settings;
+    private readonly WorkDispatcher dispatcher;
+    private readonly ILogger logger;
+    private readonly ShareConsumer consumer;
+    private readonly TimeSpan pollTime;
+
+    public ShareGroupWork(WorkerSettings settings, KafkaSource source, WorkDispatcher dispatcher, ILogger logger)
+    {
+        (this.settings, this.dispatcher, this.logger) = (settings, dispatcher, logger);
+        ShareConsumerOptions options = source.ShareOptionsOf(settings);
+        pollTime = options.PollIntervalMax / 2 < LongestPoll ? options.PollIntervalMax / 2 : LongestPoll;
+        // It never subscribes, and so sends no requests.
+        Reader = new Consumer<TKey, TValue>(
+            source.Client,
+            new ConsumerOptions { GroupId = settings.Group, AutoCommit = false },
+            source.Serdes
+        );
+        consumer = new ShareConsumer(source.Client, options);
+    }
+
+    public Consumer<TKey, TValue> Reader { get; }
+
+    public void Subscribe(CancellationToken hurry) => consumer.Subscribe([settings.Topic]);
+
+    public async Task PollAsync(CancellationToken hurry)
+    {
+        try
+        {
+            if (dispatcher.NeedsRecords)
+                dispatcher.AddShared(await consumer.PollAsync(pollTime, hurry));
+            else
+                await consumer.IdleAsync(pollTime, hurry);
+        }
+        catch (CorruptRecordsException e)
+        {
+            // The consumer has released the records.
+            logger.RecordsDamaged(e.Partition, e.Offset, e.Message);
+        }
+    }
+
+    public void Wake() => consumer.Wake();
+
+    public void Accept(WorkSlot slot)
+    {
+        foreach (WorkItem<ConsumedRecord> item in slot.Items)
+        {
+            if (!item.IsDone)
+                consumer.AcknowledgeConcurrently((SharedRecord)item.Delivery!, Acknowledgement.Accept);
+        }
+    }
+
+    public Task GiveUpAsync(WorkItem<ConsumedRecord> item, Exception failure, bool isPermanent, CancellationToken cancellation)
+    {
+        var record = (SharedRecord)item.Delivery!;
+        consumer.AcknowledgeConcurrently(record, isPermanent ? Acknowledgement.Reject : Acknowledgement.Release);
+        if (isPermanent)
+            logger.RecordRejected(failure, record.Partition, record.Offset, settings.Group);
+        else
+            logger.RecordReleased(failure, record.Partition, record.Offset, record.DeliveryCount, settings.Group);
+        return Task.CompletedTask;
+    }
+
+    public async Task CloseAsync()
+    {
+        await consumer.CloseAsync(CancellationToken.None);
+        await Reader.CloseAsync(CancellationToken.None);
+    }
+}

@@ -1,0 +1,108 @@
+using Microsoft.Extensions.Logging;
+using Moldau.Client.Consuming;
+using Moldau.Client.Waiting;
+using Moldau.Protocol.Transport;
+
+namespace Moldau.Client.Hosting.Workers;
+
+/// <summary>
+/// Represents whether a worker pauses because a dependency has failed. A paused worker starts one record at a time, the probe, at growing
+/// intervals, and continues when a probe finds the dependency working. Guarded by the lock of the <see cref="WorkDispatcher"/>.
+/// </summary>
+internal sealed class WorkPause(WorkerSettings settings, IScheduler scheduler, TimeProvider clock, ILogger logger)
+{
+    private static readonly TimeSpan FirstInterval = TimeSpan.FromSeconds(1),
+        LongestInterval = TimeSpan.FromSeconds(30);
+
+    private readonly Backoff intervals = new(scheduler, FirstInterval, LongestInterval);
+    private readonly LogThrottle throttle = new(clock);
+    private volatile string? reason;
+    private long since;
+
+    /// <summary>Gets why the worker pauses; null if it does not. Thread-safe.</summary>
+    public string? Reason => reason;
+
+    public bool IsActive => reason is not null;
+
+    /// <summary>Gets the breaker; null if the worker has none.</summary>
+    public FailureBreaker? Breaker { get; } = settings.BreakerRecords is { } records ? new FailureBreaker(records) : null;
+
+    /// <summary>Gets the slot that handles the probe; null between two probes.</summary>
+    public WorkSlot? Probe { get; private set; }
+
+    /// <summary>Gets when the next probe may start, in milliseconds since 1970.</summary>
+    public long ProbeAtMs { get; private set; }
+
+    /// <summary>Returns whether a probe may start.</summary>
+    public bool MayProbe(long nowMs) => Probe is null && ProbeAtMs <= nowMs;
+
+    /// <summary>Returns the records of a slot that are not done to the queue, and begins or prolongs the pause.</summary>
+    /// <param name="queue">The queue.</param>
+    /// <param name="slot">The slot.</param>
+    /// <param name="failure">The reason.</param>
+    /// <param name="takesAnother">Whether probes take all other records before these.</param>
+    public void Postpone(WorkQueue<ConsumedRecord> queue, WorkSlot slot, Exception failure, bool takesAnother)
+    {
+        WorkItem<ConsumedRecord>[] open = [.. slot.Items.Where(static item => !item.IsDone)];
+        // Records that had started before the pause say nothing new.
+        if (!IsActive || slot == Probe)
+            Fail(open[0].Record, failure);
+        foreach (WorkItem<ConsumedRecord> item in open)
+            queue.Return(item, takesAnother ? WorkQueue<ConsumedRecord>.Parked : 0);
+    }
+
+    /// <summary>Starts a record as the probe, if one is due.</summary>
+    public bool TryStartProbe(WorkQueue<ConsumedRecord> queue, WorkSlot slot, long nowMs)
+    {
+        if (!MayProbe(nowMs))
+            return false;
+        if (!queue.TryStart(nowMs, 1, slot.Items))
+            queue.Unpark();
+        if (slot.Items.Count > 0 || queue.TryStart(nowMs, 1, slot.Items))
+        {
+            Probe = slot;
+            return true;
+        }
+
+        // The records that have failed belong to another worker now.
+        if (queue.Running == 0)
+            End(queue);
+        return false;
+    }
+
+    /// <summary>Ends the pause if a slot has ended the probe without <see cref="Postpone"/>.</summary>
+    public void EndProbe(WorkQueue<ConsumedRecord> queue, WorkSlot slot)
+    {
+        if (slot != Probe)
+            return;
+        Probe = null;
+        // A probe that was cancelled says nothing about the dependency.
+        if (slot.HasSucceeded || !slot.IsCancelled)
+            End(queue);
+    }
+
+    private void Fail(in ConsumedRecord record, Exception failure)
+    {
+        if (!IsActive)
+            since = clock.GetTimestamp();
+        string cause = $"{failure.GetType()}: {failure.Message}";
+        reason = Breaker is { IsOpen: true }
+            ? $"most of the last {settings.BreakerRecords} records have failed, the last one with {cause}"
+            : cause;
+        Probe = null;
+        TimeSpan interval = intervals.Next();
+        ProbeAtMs = (clock.GetUtcNow() + interval).ToUnixTimeMilliseconds();
+        if (throttle.ShouldLog())
+            logger.WorkerPaused(failure, settings.Group, record.Partition, record.Offset, interval, reason);
+    }
+
+    private void End(WorkQueue<ConsumedRecord> queue)
+    {
+        reason = null;
+        queue.Unpark();
+        intervals.Reset();
+        throttle.Reset();
+        Breaker?.Close();
+        logger.WorkerResumed(settings.Group, settings.Topic, clock.GetElapsedTime(since));
+    }
+}

@@ -1,0 +1,117 @@
+using Microsoft.Extensions.Diagnostics.HealthChecks;
+using Moldau.Client.Admin;
+using Moldau.Client.Hosting;
+using Moldau.Client.Tests.Simulated;
+using static Moldau.Client.Tests.Hosting.OrderTopics;
+
+namespace Moldau.Client.Tests.Hosting;
+
+public sealed class ShareWorkerTests
+{
+    private static readonly TimeSpan Second = TimeSpan.FromSeconds(1);
+
+    [Fact]
+    public void Records_are_accepted_released_or_rejected() =>
+        SimulatedCluster.Run(async cluster =>
+        {
+            await using KafkaClient client = cluster.Client();
+            using var log = new LogCollector();
+            await using var workers = new SimulatedWorkers(cluster, log) { AreShared = true };
+            await PrepareAsync(client, 30);
+            await using var worker = new RunningWorker(
+                cluster,
+                workers,
+                static (order, _) =>
+                    order.Value.Number switch
+                    {
+                        1 => throw new InvalidOperationException("no stock"),
+                        2 => throw new FormatException("no such article"),
+                        _ => Task.CompletedTask,
+                    },
+                static worker => worker.InParallel(4).Retry(1, Second).SkipRetriesOn<FormatException>()
+            );
+            await cluster.Delay(90 * Second);
+            Assert.Equal(Enumerable.Range(0, 30).Except([1, 2]), worker.Done.Order());
+            // Two attempts in each of three deliveries.
+            Assert.Equal(
+                (6, 1),
+                (worker.Attempts.Count(static each => each.Number == 1), worker.Attempts.Count(static each => each.Number == 2))
+            );
+            Assert.Equal(
+                3,
+                log.Lines.Count(static line =>
+                    line.StartsWith("orders-0, offset 1: the record has failed in delivery", StringComparison.Ordinal)
+                )
+            );
+            Assert.Single(log.Lines, static line =>
+                line.StartsWith("orders-0, offset 2: the record is rejected", StringComparison.Ordinal)
+            );
+            Assert.Equal(30, Assert.Single(await client.Admin.ShareGroups.OffsetsAsync("billing")).StartOffset);
+        });
+
+    [Fact]
+    public void A_paused_worker_stays_in_its_group_and_uses_up_no_deliveries() =>
+        SimulatedCluster.Run(async cluster =>
+        {
+            await using KafkaClient client = cluster.Client();
+            using var log = new LogCollector();
+            await using var workers = new SimulatedWorkers(cluster, log) { AreShared = true };
+            await PrepareAsync(client, 30);
+            bool isDown = true;
+            await using var worker = new RunningWorker(
+                cluster,
+                workers,
+                (_, _) => isDown ? throw new KafkaTimeoutException("no answer") : Task.CompletedTask,
+                static worker => worker.Retry(0, default).ShareConsumer(static options => options with { PollIntervalMax = 2 * Second })
+            );
+            await workers.UntilAsync(() => worker.Attempts.Count == 3);
+            Assert.Equal(HealthStatus.Degraded, (await workers.HealthAsync()).Status);
+            isDown = false;
+            await cluster.Delay(90 * Second);
+            Assert.Equal(Enumerable.Range(0, 30), worker.Done);
+            Assert.All(log.Lines, static line => Assert.Contains("is paused", line, StringComparison.Ordinal));
+        });
+
+    [Fact]
+    public void At_shutdown_the_record_in_work_is_accepted_and_the_others_go_to_the_next_worker() =>
+        SimulatedCluster.Run(async cluster =>
+        {
+            await using KafkaClient client = cluster.Client();
+            using var log = new LogCollector();
+            await using var workers = new SimulatedWorkers(cluster, log)
+            {
+                AreShared = true,
+                Properties = { ["Kafka:AutoOffsetReset"] = "earliest" },
+            };
+            await PrepareAsync(client, 5);
+            await using var first = new RunningWorker(cluster, workers, (_, cancellation) => cluster.Delay(5 * Second, cancellation));
+            await workers.UntilAsync(() => first.Attempts.Count == 1);
+            await first.StopAsync();
+            await using var second = new RunningWorker(cluster, workers, static (_, _) => Task.CompletedTask);
+            await cluster.Delay(20 * Second);
+            Assert.Equal([0], first.Done);
+            Assert.Equal([1, 2, 3, 4], second.Done.Order());
+            Assert.Contains("without effect on its worker: auto.offset.reset", log.Lines[0], StringComparison.Ordinal);
+        });
+
+    [Fact]
+    public void Options_of_the_other_kind_of_group_are_refused()
+    {
+        var shared = new WorkerBuilder("orders", "billing", isShared: true);
+        Assert.Throws<InvalidOperationException>(() => shared.RetryTopic("later", Second));
+        Assert.Throws<InvalidOperationException>(() => shared.DeadLetters("failed"));
+        Assert.Throws<InvalidOperationException>(() => shared.Consumer(static options => options));
+        Assert.Throws<InvalidOperationException>(static () =>
+            new WorkerBuilder("orders", "billing").ShareConsumer(static options => options)
+        );
+    }
+
+    private static async Task PrepareAsync(KafkaClient client, int orders)
+    {
+        await ProduceAsync(client, "orders", [.. Enumerable.Range(0, orders)]);
+        await client.Admin.Configs.AlterAsync(
+            new ConfigResource(ConfigResourceType.Group, "billing"),
+            [new("share.auto.offset.reset", ConfigOperation.Set, "earliest"), new("share.delivery.count.limit", ConfigOperation.Set, "3")]
+        );
+    }
+}
