@@ -2,7 +2,7 @@ using System.Runtime.CompilerServices;
 
 namespace Moldau.Schemas;
 
-/// <summary>Bounds what schemas and data of strangers can cost.</summary>
+/// <summary>Bounds what schemas and data of strangers can cost. docs/operations/schema-registry.md lists these limits for users.</summary>
 internal static class SchemaLimits
 {
     /// <summary>Nested objects and arrays in the text of a schema, or in JSON data. Jackson, which other registries use, has the same limit.</summary>
@@ -14,8 +14,22 @@ internal static class SchemaLimits
     /// <summary>Nested messages in a .proto file, and nested values in its options, as in protoc.</summary>
     public const int ProtoDepthMax = 32;
 
-    /// <summary>Pairs of types that one comparison looks at.</summary>
-    public const int ComparedPairsMax = 1_000_000;
+    /// <summary>Parts of a Protobuf package, as in protoc. A name is searched in each of them.</summary>
+    public const int PackagePartsMax = 101;
+
+    /// <summary>Characters of the full name of a type, or of the address of a JSON schema. All names below it repeat them.</summary>
+    public const int NameCharsMax = 1024;
+
+    /// <summary>Characters of all full names of a schema together, and of a .proto file as it is printed.</summary>
+    public const int ExpandedCharsMax = 16 * 1024 * 1024;
+
+    /// <summary>
+    /// Steps of one comparison, or of the check of a schema's defaults. A field, a symbol or a character of a pattern is a step.
+    /// </summary>
+    public const int ComparisonStepsMax = 10_000_000;
+
+    /// <summary>Steps that a pair of types counts for: its result is kept until the comparison ends.</summary>
+    public const int PairSteps = 10;
 
     /// <summary>Differences that one comparison reports.</summary>
     public const int DifferencesMax = 100;
@@ -27,10 +41,31 @@ internal static class SchemaLimits
     public const int TextBytesMax = 256 * 1024 * 1024;
 
     /// <summary>
-    /// Returns how many values a message may contain. Values can take no bytes, such as null, so that a few bytes can announce billions of
+    /// Returns how many values Avro data may contain. Values can take no bytes, such as null, so that a few bytes can announce billions of
     /// them. A number in a record in an array counts as three.
     /// </summary>
-    public static long ValuesMax(int bytes) => 1_000_000 + 4L * bytes;
+    public static long ValuesMax(int bytes) => Math.Min(10_000 + (16L * bytes), 1_000_000 + (4L * bytes));
+
+    /// <summary>Returns how large the defaults may be that a reader's schema adds to Avro data, in steps.</summary>
+    public static long DefaultStepsMax(int bytes) => 1_000_000 + (4L * bytes);
+
+    /// <summary>Returns how many bytes of JSON data may become. Each value brings its name, and absent fields bring defaults.</summary>
+    public static long JsonBytesMax(int bytes) => (256 * 1024) + (1024L * bytes);
+
+    /// <summary>Returns how many steps it may take to read JSON as Avro: defaults add values, and unions are tried type by type.</summary>
+    public static long EncodingStepsMax(int chars) => 100_000 + (64L * chars);
+
+    /// <summary>
+    /// Returns how many characters of a JSON schema may be read. A part is read again for each reference to a part around it.
+    /// </summary>
+    public static long RereadCharsMax(long chars) => (4 * 1024 * 1024) + (32 * chars);
+
+    /// <summary>Returns a full name if it is within the limit.</summary>
+    /// <exception cref="SchemaException">The name is too long.</exception>
+    public static string CheckName(string name) =>
+        name.Length <= NameCharsMax
+            ? name
+            : throw new SchemaException($"the full name '{name[..40]}…' has more than {NameCharsMax} characters: use a shorter one");
 
     /// <summary>Throws if a schema is nested so deeply that the stack would overflow, which would end the process.</summary>
     public static void CheckStack()

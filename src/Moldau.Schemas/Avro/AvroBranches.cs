@@ -9,20 +9,23 @@ internal static class AvroBranches
     {
         IReadOnlyList<AvroSchema> branches = union.Branches;
         // First the type itself, then one to which the value can be converted.
-        for (int i = 0; i < branches.Count; i++)
+        AvroSchema? named = (value as AvroRecord)?.Schema ?? (value as AvroFixed)?.Schema ?? (AvroSchema?)(value as AvroSymbol)?.Schema;
+        if (named is not null && union.Index.Find(named.FullName) is { } index && branches[index].Type == named.Type)
+            return index;
+        foreach (int i in union.Index.Unnamed)
         {
             if (IsExact(branches[i], value))
                 return i;
         }
 
-        for (int i = 0; i < branches.Count; i++)
+        foreach (int i in value is string or byte[] ? Enumerable.Range(0, branches.Count) : union.Index.Unnamed)
         {
             if (CanConvert(branches[i], value))
                 return i;
         }
 
         throw new SchemaDataException(
-            $"{Describe(value)} has none of the types of the union: {string.Join(", ", branches.Select(static branch => branch.FullName))}"
+            $"{Describe(value)} has none of the types of the union: {List(branches.Select(static branch => branch.FullName))}"
         );
     }
 
@@ -48,13 +51,19 @@ internal static class AvroBranches
     public static int IndexOf(AvroEnumSchema schema, object? value)
     {
         string? name = value as string ?? (value as AvroSymbol)?.Name;
-        for (int i = 0; i < schema.Symbols.Count; i++)
-        {
-            if (schema.Symbols[i] == name)
-                return i;
-        }
+        return name is not null && schema.Positions.TryGetValue(name, out int index)
+            ? index
+            : throw new SchemaDataException($"{Describe(value)} is no symbol of '{schema.Name}', which has {List(schema.Symbols)}");
+    }
 
-        throw new SchemaDataException($"{Describe(value)} is no symbol of '{schema.Name}', which has {string.Join(", ", schema.Symbols)}");
+    /// <summary>Returns the first names, for a message.</summary>
+    public static string List(IEnumerable<string> names)
+    {
+        const int ShownMax = 50;
+        IEnumerable<string> shown = names
+            .Take(ShownMax + 1)
+            .Select(static (name, index) => index < ShownMax ? name[..Math.Min(name.Length, 200)] : "…");
+        return string.Join(", ", shown);
     }
 
     public static T Expect<T>(AvroSchema schema, object? value) => value is T expected ? expected : throw Unexpected(schema, value);
@@ -62,9 +71,6 @@ internal static class AvroBranches
     private static bool IsExact(AvroSchema schema, object? value) =>
         (schema, value) switch
         {
-            (AvroRecordSchema, AvroRecord record) => record.Schema.FullName == schema.FullName,
-            (AvroFixedSchema, AvroFixed bytes) => bytes.Schema.FullName == schema.FullName,
-            (AvroEnumSchema, AvroSymbol symbol) => symbol.Schema.FullName == schema.FullName,
             (AvroMapSchema, IReadOnlyDictionary<string, object?>) => true,
             (AvroArraySchema, IReadOnlyCollection<object?>) => value is not IReadOnlyDictionary<string, object?>,
             _ => (schema.Type, value)
@@ -93,7 +99,7 @@ internal static class AvroBranches
             (AvroType.Long or AvroType.Float or AvroType.Double, int) => true,
             (AvroType.Float or AvroType.Double, long) => true,
             (AvroType.Double, float) or (AvroType.Float, double) => true,
-            (AvroType.Enum, string name) => ((AvroEnumSchema)schema).Symbols.Contains(name),
+            (AvroType.Enum, string name) => ((AvroEnumSchema)schema).Positions.ContainsKey(name),
             (AvroType.Fixed, byte[] bytes) => ((AvroFixedSchema)schema).Size == bytes.Length,
             _ => false,
         };

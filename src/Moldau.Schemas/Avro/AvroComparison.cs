@@ -13,18 +13,20 @@ internal sealed class AvroComparison
     // The pairs that were found compatible, in this order. See Compare.
     private readonly List<(AvroSchema, AvroSchema)> compatible = [];
     private readonly AvroLocation location = new();
-    private int compared;
+
+    /// <summary>Gets the budget, which all comparisons of this object share.</summary>
+    public SchemaBudget Steps { get; } = SchemaBudget.ForComparison();
 
     /// <summary>Returns why the reader cannot read all data of the writer; nothing if it can.</summary>
     /// <exception cref="SchemaException">The schemas cannot be compared.</exception>
     public IReadOnlyList<SchemaDifference> Compare(AvroSchema reader, AvroSchema writer)
     {
         SchemaLimits.CheckStack();
+        Steps.Spend(1);
         // A pair in progress is compatible unless something else in it is not.
         if (results.TryGetValue((reader, writer), out List<SchemaDifference>? known))
             return known ?? [];
-        if (++compared > SchemaLimits.ComparedPairsMax)
-            throw new SchemaException($"the schemas have more than {SchemaLimits.ComparedPairsMax} pairs of types to compare");
+        Steps.Spend(SizeOf(reader, writer));
         results[(reader, writer)] = null;
         int start = compatible.Count;
         List<SchemaDifference> found = [];
@@ -43,6 +45,28 @@ internal sealed class AvroComparison
             results.Remove(pair);
         compatible.RemoveRange(start, compatible.Count - start);
         return found;
+    }
+
+    /// <summary>Returns the steps for a pair of types, without the pairs inside it.</summary>
+    public static long SizeOf(AvroSchema reader, AvroSchema writer) =>
+        SchemaLimits.PairSteps
+        + (reader, writer) switch
+        {
+            (AvroRecordSchema one, AvroRecordSchema) => one.Aliases.Count
+                + one.Fields.Sum(static field => SizeOf(field.Name) + field.Aliases.Sum(SizeOf)),
+            (AvroEnumSchema one, AvroEnumSchema other) => one.Aliases.Count + other.Symbols.Sum(SizeOf),
+            (AvroFixedSchema one, AvroFixedSchema) => one.Aliases.Count,
+            _ => 0,
+        };
+
+    /// <summary>Returns the types of a union that can read all values of another type, that with the same full name first.</summary>
+    public IEnumerable<AvroSchema> FindReaders(AvroUnionSchema reader, AvroSchema writer)
+    {
+        foreach (AvroSchema branch in reader.Index.FindReaders(writer))
+        {
+            if (Compare(branch, writer).Count == 0)
+                yield return branch;
+        }
     }
 
     /// <summary>Returns whether every value of a type without parts can be converted to another one.</summary>
@@ -74,6 +98,8 @@ internal sealed class AvroComparison
         return found;
     }
 
+    private static long SizeOf(string name) => 1 + (name.Length / 16);
+
     private void CompareTypes(AvroSchema reader, AvroSchema writer, List<SchemaDifference> found)
     {
         switch (reader, writer)
@@ -86,7 +112,7 @@ internal sealed class AvroComparison
                     CompareAt($"{i}", reader, union.Branches[i], found);
                 break;
             case (AvroUnionSchema union, _):
-                if (!union.Branches.Any(branch => Compare(branch, writer).Count == 0))
+                if (!FindReaders(union, writer).Any())
                     found.Add(MissingBranch(writer));
                 break;
             case (AvroArraySchema one, AvroArraySchema other):
@@ -108,13 +134,13 @@ internal sealed class AvroComparison
     private void CompareAt(string segment, AvroSchema reader, AvroSchema writer, List<SchemaDifference> found)
     {
         location.Enter(segment);
-        found.AddRange(Compare(reader, writer));
+        found.AddRange(Compare(reader, writer).Take(SchemaLimits.DifferencesMax - found.Count));
         location.Leave();
     }
 
     private void CompareBranches(AvroSchema reader, AvroUnionSchema writer, List<SchemaDifference> found)
     {
-        for (int i = 0; i < writer.Branches.Count; i++)
+        for (int i = 0; i < writer.Branches.Count && found.Count < SchemaLimits.DifferencesMax; i++)
         {
             location.Enter($"{i}");
             if (Compare(reader, writer.Branches[i]).Count > 0)
@@ -134,7 +160,7 @@ internal sealed class AvroComparison
                     found.Add(SizeMismatch(one, other));
                 break;
             case (AvroEnumSchema one, AvroEnumSchema other):
-                string[] missing = [.. other.Symbols.Except(one.Symbols).Order(StringComparer.Ordinal)];
+                string[] missing = [.. other.Symbols.Where(symbol => !one.Positions.ContainsKey(symbol)).Order(StringComparer.Ordinal)];
                 if (missing.Length > 0 && one.Default is null)
                     found.Add(MissingSymbols(missing));
                 break;
@@ -147,7 +173,7 @@ internal sealed class AvroComparison
     private void CompareFields(AvroRecordSchema reader, AvroRecordSchema writer, List<SchemaDifference> found)
     {
         location.Enter("fields");
-        foreach (AvroField field in reader.Fields)
+        foreach (AvroField field in reader.Fields.TakeWhile(_ => found.Count < SchemaLimits.DifferencesMax))
         {
             location.Enter($"{field.Position}");
             if (FindSource(writer, field) is { } source)
@@ -220,6 +246,7 @@ internal sealed class AvroComparison
         string path = segment.Length == 0 ? location.ToString() : location.Enter(segment).ToString();
         if (segment.Length > 0)
             location.Leave();
+        Steps.Spend(SchemaLimits.PairSteps + (path.Length / 4));
         return new SchemaDifference(kind, path, (reader, writer) =>
             $"{{errorType:'{kind}', description:'{describe(path, reader, writer)}', additionalInfo:'{detail}'}}"
         );

@@ -35,7 +35,7 @@ public sealed class AvroDecoder
     /// </exception>
     public string DecodeToJson(ReadOnlySpan<byte> data, AvroJsonStyle style = AvroJsonStyle.Readable)
     {
-        BoundedBuffer buffer = new(JsonBytesMax);
+        BoundedBuffer buffer = new(JsonBytesMax, data.Length);
         using (Utf8JsonWriter writer = new(buffer, AvroJson.WriterOptions))
             // A value and its comma have two bytes or more.
             AvroJson.Write(writer, schema, Decode(new AvroInput(data, JsonBytesMax / 2)), style);

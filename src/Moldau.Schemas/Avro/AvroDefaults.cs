@@ -6,7 +6,7 @@ namespace Moldau.Schemas.Avro;
 /// <summary>Checks the defaults of the fields of a schema.</summary>
 internal sealed class AvroDefaults
 {
-    private int steps;
+    private readonly SchemaBudget steps = new(SchemaLimits.ComparisonStepsMax, "finding the types of the schema's defaults takes", "steps");
 
     /// <summary>Returns a default as a schema contains it. Numbers such as NaN, which JSON does not have, are written as text.</summary>
     public static JsonElement Normalize(AvroSchema schema, JsonElement value) =>
@@ -23,8 +23,7 @@ internal sealed class AvroDefaults
     {
         SchemaLimits.CheckStack();
         // Unions of similar records inside each other would take exponential time.
-        if (++steps > SchemaLimits.ComparedPairsMax)
-            throw new SchemaException("the defaults of the schema have too many possible types");
+        steps.Spend(SchemaLimits.PairSteps);
         return schema switch
         {
             AvroArraySchema array => value.ValueKind == JsonValueKind.Array
@@ -39,10 +38,13 @@ internal sealed class AvroDefaults
 
     private bool HasFields(AvroRecordSchema record, JsonElement value)
     {
+        OrderedDictionary<string, JsonElement> properties = Text.JsonText.PropertiesOf(value);
+        steps.Spend(value.GetPropertyCount() + properties.Keys.Sum(static name => name.Length / 16));
         foreach (AvroField field in record.Fields)
         {
+            steps.Spend(1 + (field.Name.Length / 16));
             // The default of a field was checked with the field.
-            bool isValid = value.TryGetProperty(field.Name, out JsonElement content)
+            bool isValid = properties.TryGetValue(field.Name, out JsonElement content)
                 ? IsValid(field.Schema, content)
                 : field.Default is not null;
             if (!isValid)
@@ -64,5 +66,6 @@ internal sealed class AvroDefaults
         };
 
     private static bool IsSpecialNumber(JsonElement value) =>
-        value.ValueKind == JsonValueKind.String && value.GetString() is "NaN" or "Infinity" or "-Infinity";
+        value.ValueKind == JsonValueKind.String
+        && (value.ValueEquals("NaN") || value.ValueEquals("Infinity") || value.ValueEquals("-Infinity"));
 }

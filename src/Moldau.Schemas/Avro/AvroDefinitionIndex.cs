@@ -6,8 +6,14 @@ namespace Moldau.Schemas.Avro;
 internal sealed class AvroDefinitionIndex
 {
     private readonly Dictionary<string, (JsonElement Element, string? Around)> definitions = new(StringComparer.Ordinal);
+    private readonly Func<string, string?, AvroName> resolve;
 
-    public AvroDefinitionIndex(JsonElement root) => Add(root, null);
+    /// <param name="resolve">Returns the name that a text stands for within a namespace.</param>
+    public AvroDefinitionIndex(JsonElement root, Func<string, string?, AvroName> resolve)
+    {
+        this.resolve = resolve;
+        Add(root, null);
+    }
 
     /// <param name="around">The namespace around the definition.</param>
     public bool TryGet(string fullName, out JsonElement element, out string? around)
@@ -31,7 +37,7 @@ internal sealed class AvroDefinitionIndex
             return;
         if (TextOf(element, "type") is "record" or "error" or "enum" or "fixed" && TextOf(element, "name") is { } text)
         {
-            AvroName name = AvroName.Resolve(text, TextOf(element, "namespace") ?? around);
+            AvroName name = resolve(text, TextOf(element, "namespace") ?? around);
             definitions.TryAdd(name.FullName, (element, around));
             around = name.Namespace;
         }

@@ -10,7 +10,12 @@ internal ref struct AvroInput(ReadOnlySpan<byte> data, long valuesMax = long.Max
 {
     private readonly ReadOnlySpan<byte> data = data;
     private readonly List<string> path = [];
-    private long valuesLeft = Math.Min(valuesMax, SchemaLimits.ValuesMax(data.Length));
+    private readonly long max = Math.Min(valuesMax, SchemaLimits.ValuesMax(data.Length));
+    private long counted;
+    private AvroJsonReader? defaults;
+
+    /// <summary>Gets the reader of the defaults that the schema of the reader adds. They share one limit.</summary>
+    public AvroJsonReader Defaults => defaults ??= new AvroJsonReader(SchemaLimits.DefaultStepsMax(data.Length));
 
     /// <summary>Gets or sets the number of bytes that were read.</summary>
     public int Position { get; set; }
@@ -30,9 +35,9 @@ internal ref struct AvroInput(ReadOnlySpan<byte> data, long valuesMax = long.Max
     /// <summary>Counts values, before memory is allocated for them.</summary>
     public void Count(long values)
     {
-        valuesLeft -= values;
-        if (valuesLeft < 0)
-            throw Error("the value has far more parts than bytes, or than can be shown");
+        counted += Math.Min(values, max + 1);
+        if (counted > max)
+            throw Error($"the value has far more parts than bytes, or than can be shown: {data.Length} bytes may have {max}");
     }
 
     public bool ReadBoolean() =>

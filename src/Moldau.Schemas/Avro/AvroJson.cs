@@ -1,5 +1,4 @@
 using System.Globalization;
-using System.Text.Encodings.Web;
 using System.Text.Json;
 
 namespace Moldau.Schemas.Avro;
@@ -7,7 +6,9 @@ namespace Moldau.Schemas.Avro;
 /// <summary>Defines how values are written as JSON.</summary>
 public enum AvroJsonStyle
 {
-    /// <summary>For people: a value of a union is written as it is, and values of logical types such as decimals and times as text or numbers.</summary>
+    /// <summary>
+    /// For people: a value of a union is written as it is, and values of logical types such as decimals and times as text or numbers.
+    /// </summary>
     Readable,
 
     /// <summary>
@@ -22,7 +23,7 @@ public static class AvroJson
 {
     internal static readonly JsonWriterOptions WriterOptions = new()
     {
-        Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
+        Encoder = ReadableJsonEncoder.Instance,
         MaxDepth = SchemaLimits.JsonDepthMax * 2,
     };
 
@@ -70,11 +71,12 @@ public static class AvroJson
 
     /// <summary>Reads a value in either <see cref="AvroJsonStyle"/>.</summary>
     /// <exception cref="SchemaDataException">The schema has no such value.</exception>
+    /// <exception cref="SchemaException">Unions or defaults take too many steps for the size of the text.</exception>
     public static object? Read(AvroSchema schema, string json)
     {
         try
         {
-            return new AvroJsonReader(isDefault: false).Read(
+            return new AvroJsonReader(SchemaLimits.EncodingStepsMax(json.Length)).Read(
                 schema,
                 JsonElement.Parse(json, new JsonDocumentOptions { MaxDepth = SchemaLimits.JsonDepthMax })
             );
@@ -86,7 +88,8 @@ public static class AvroJson
     }
 
     /// <summary>Reads the default of a field, where a value of a union never names its type.</summary>
-    internal static object? ReadDefault(AvroSchema schema, JsonElement value) => new AvroJsonReader(isDefault: true).Read(schema, value);
+    internal static object? ReadDefault(AvroSchema schema, JsonElement value) =>
+        new AvroJsonReader(SchemaLimits.DefaultStepsMax(0)).ReadDefault(schema, value);
 
     private static void WriteUnion(Utf8JsonWriter writer, AvroSchema branch, object? value, AvroJsonStyle style)
     {

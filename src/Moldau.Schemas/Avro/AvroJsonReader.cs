@@ -1,19 +1,41 @@
 using System.Globalization;
 using System.Text;
 using System.Text.Json;
+using Moldau.Schemas.Text;
 
 namespace Moldau.Schemas.Avro;
 
 /// <summary>Reads values from JSON.</summary>
-/// <param name="isDefault">Whether to read the default of a field, in which no value of a union names its type.</param>
-internal sealed class AvroJsonReader(bool isDefault)
+/// <param name="stepsMax">The limit of the work. Defaults can contain defaults, and similar records in unions take exponential time.</param>
+internal sealed class AvroJsonReader(long stepsMax)
 {
-    private int attempts;
+    // A type of a union that does not fit can end in an exception, which takes as long as many values.
+    private const int FailureSteps = 200;
+
+    private readonly SchemaBudget steps = new(stepsMax, "finding the types in unions and adding the defaults takes", "steps");
+    private bool isDefault;
+
+    /// <summary>Reads the default of a field, in which no value of a union names its type.</summary>
+    /// <exception cref="SchemaDataException">The schema has no such value.</exception>
+    public object? ReadDefault(AvroSchema schema, JsonElement value)
+    {
+        bool before = isDefault;
+        isDefault = true;
+        try
+        {
+            return Read(schema, value);
+        }
+        finally
+        {
+            isDefault = before;
+        }
+    }
 
     /// <exception cref="SchemaDataException">The schema has no such value.</exception>
     public object? Read(AvroSchema schema, JsonElement value)
     {
         SchemaLimits.CheckStack();
+        steps.Spend(value.ValueKind is JsonValueKind.String or JsonValueKind.Number ? 1 + (JsonText.SizeOf(value) / 16) : 1);
         if (!isDefault && schema.LogicalType is not null && AvroLogicalText.TryRead(schema, value, out object? meant))
             return meant;
         return (schema, value.ValueKind) switch
@@ -40,7 +62,7 @@ internal sealed class AvroJsonReader(bool isDefault)
         }
 
         throw new SchemaDataException(
-            $"{Shorten(value)} has none of the types of the union: {string.Join(", ", union.Branches.Select(static branch => branch.FullName))}"
+            $"{JsonText.Shorten(value)} has none of the types of the union: {AvroBranches.List(union.Branches.Select(static branch => branch.FullName))}"
         );
     }
 
@@ -50,18 +72,17 @@ internal sealed class AvroJsonReader(bool isDefault)
         if (value.ValueKind != JsonValueKind.Object || value.GetPropertyCount() != 1)
             return null;
         string name = value.EnumerateObject().First().Name;
-        return union.Branches.FirstOrDefault(branch => branch.FullName == name)
-            ?? union.Branches.FirstOrDefault(branch => branch is AvroNamedSchema named && named.Name.Name == name);
+        IEnumerable<int> found = union.Index.Find(name) is { } index
+            ? [index]
+            : union.Index.Unnamed.Where(each => union.Branches[each].FullName == name).Concat(union.Index.FindName(name));
+        return found.Select(each => union.Branches[each]).FirstOrDefault();
     }
 
     private bool TryRead(AvroSchema schema, JsonElement value, out object? result)
     {
         result = null;
-        if (!MayBe(schema, value.ValueKind))
+        if (!MayBe(schema, value))
             return false;
-        // Similar records inside each other would take exponential time.
-        if (++attempts > SchemaLimits.ComparedPairsMax)
-            throw new SchemaException("the value has too many unions: name the types of their values, as in {\"string\":\"x\"}");
         try
         {
             result = Read(schema, value);
@@ -69,28 +90,49 @@ internal sealed class AvroJsonReader(bool isDefault)
         }
         catch (SchemaDataException)
         {
+            steps.Spend(FailureSteps);
             return false;
         }
     }
 
     // Most types of a union are excluded without an exception.
-    private static bool MayBe(AvroSchema schema, JsonValueKind kind) =>
-        schema.Type switch
+    private bool MayBe(AvroSchema schema, JsonElement value)
+    {
+        steps.Spend(1);
+        return (schema.Type, value.ValueKind) switch
         {
-            AvroType.Null => kind == JsonValueKind.Null,
-            AvroType.Boolean => kind is JsonValueKind.True or JsonValueKind.False,
-            AvroType.Record or AvroType.Map => kind == JsonValueKind.Object,
-            AvroType.Array => kind == JsonValueKind.Array,
-            _ => kind is JsonValueKind.Number or JsonValueKind.String,
+            (AvroType.Null, JsonValueKind.Null) or (AvroType.Boolean, JsonValueKind.True or JsonValueKind.False) => true,
+            (AvroType.Map, JsonValueKind.Object) or (AvroType.Array, JsonValueKind.Array) => true,
+            (AvroType.Record, JsonValueKind.Object) => value
+                .EnumerateObject()
+                .All(each => ((AvroRecordSchema)schema).Find(NameOf(each)) is not null),
+            (_, JsonValueKind.Number or JsonValueKind.String) when schema.LogicalType is not null => true,
+            (AvroType.Int or AvroType.Long or AvroType.Float or AvroType.Double, JsonValueKind.Number) => true,
+            (AvroType.String or AvroType.Bytes or AvroType.Fixed, JsonValueKind.String) => true,
+            (AvroType.Float or AvroType.Double, JsonValueKind.String) => IsSpecial(value.GetString()),
+            (AvroType.Enum, JsonValueKind.String) => ((AvroEnumSchema)schema).Positions.ContainsKey(Counted(value.GetString()!)),
+            _ => false,
         };
+    }
+
+    private string NameOf(JsonProperty property) => Counted(property.Name);
+
+    private string Counted(string text)
+    {
+        steps.Spend(1 + (text.Length / 16));
+        return text;
+    }
 
     private AvroRecord ReadRecord(AvroRecordSchema schema, JsonElement value)
     {
+        steps.Spend(schema.Fields.Count);
         AvroRecord record = new(schema);
+        var contents = new JsonElement?[schema.Fields.Count];
         foreach (JsonProperty property in value.EnumerateObject())
         {
-            if (schema.Find(property.Name) is null)
-                throw new SchemaDataException($"'{schema.Name}' has no field '{property.Name}'");
+            AvroField field = schema.Find(NameOf(property))
+                ?? throw new SchemaDataException($"'{schema.Name}' has no field '{property.Name}'");
+            contents[field.Position] = property.Value;
         }
 
         foreach (AvroField field in schema.Fields)
@@ -98,12 +140,13 @@ internal sealed class AvroJsonReader(bool isDefault)
             try
             {
                 record[field.Position] =
-                    value.TryGetProperty(field.Name, out JsonElement content) ? Read(field.Schema, content)
-                    : field.Default is { } standIn ? AvroJson.ReadDefault(field.Schema, standIn)
+                    contents[field.Position] is { } content ? Read(field.Schema, content)
+                    : field.Default is { } standIn ? ReadDefault(field.Schema, standIn)
                     : throw new SchemaDataException("the field is missing and has no default");
             }
             catch (SchemaDataException error)
             {
+                steps.Spend(FailureSteps + (error.Message.Length / 16));
                 throw new SchemaDataException($"{schema.Name.Name}.{field.Name}: {error.Message}", error);
             }
         }
@@ -115,7 +158,7 @@ internal sealed class AvroJsonReader(bool isDefault)
     {
         Dictionary<string, object?> entries = new(StringComparer.Ordinal);
         foreach (JsonProperty property in value.EnumerateObject())
-            entries[property.Name] = Read(schema.Values, property.Value);
+            entries[NameOf(property)] = Read(schema.Values, property.Value);
         return entries;
     }
 
@@ -147,7 +190,7 @@ internal sealed class AvroJsonReader(bool isDefault)
             case (AvroType.Bytes, JsonValueKind.String):
                 return ReadBytes(value);
             default:
-                throw new SchemaDataException($"expected {schema.FullName} instead of {Shorten(value)}");
+                throw new SchemaDataException($"expected {schema.FullName} instead of {JsonText.Shorten(value)}");
         }
     }
 
@@ -161,7 +204,4 @@ internal sealed class AvroJsonReader(bool isDefault)
             ? Encoding.Latin1.GetBytes(text)
             : throw new SchemaDataException("bytes are text with the characters U+0000 to U+00FF, one for each byte");
     }
-
-    private static string Shorten(JsonElement value) =>
-        value.GetRawText() is { Length: > 60 } text ? string.Concat(text.AsSpan(0, 60), "…") : value.GetRawText();
 }

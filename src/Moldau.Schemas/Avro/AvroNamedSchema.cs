@@ -53,6 +53,10 @@ public sealed class AvroEnumSchema : AvroNamedSchema
 
     /// <summary>Gets the values, in the order of the symbols.</summary>
     internal AvroSymbol[] Values { get; }
+
+    /// <summary>Gets the position of each symbol.</summary>
+    internal Dictionary<string, int> Positions =>
+        field ??= Symbols.Index().ToDictionary(static each => each.Item, static each => each.Index, StringComparer.Ordinal);
 }
 
 /// <summary>Represents a fixed number of bytes.</summary>

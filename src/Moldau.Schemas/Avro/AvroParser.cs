@@ -9,9 +9,12 @@ namespace Moldau.Schemas.Avro;
 /// </param>
 internal sealed class AvroParser(bool strict)
 {
+    private const string NotDefined = "is not defined: define it in the schema, or add a reference to the schema that does";
+
     private readonly Dictionary<string, Definition> known = new(StringComparer.Ordinal);
     private readonly AvroLocation location = new();
     private readonly AvroDefaults defaults = new();
+    private readonly SchemaBudget names = SchemaBudget.ForNames();
     private AvroDefinitionIndex? index;
     private JsonElement root;
 
@@ -57,20 +60,21 @@ internal sealed class AvroParser(bool strict)
             ),
             "map" => new AvroMapSchema(ParseAt("values", Required(element, "values"), around), PropertiesOf(element, AvroReserved.Schema)),
             "record" or "error" or "enum" or "fixed" => ParseNamed(element, type, around),
-            _ => throw Error($"the type '{type}' is none of Avro's: a reference to a named type is text, not an object"),
+            // As in Java, the other properties of such a reference are ignored.
+            _ => TryFind(type, around) ?? throw Error($"the type '{type}' is none of Avro's, and {NotDefined}"),
         };
     }
 
     private AvroUnionSchema ParseUnion(JsonElement element, string? around)
     {
         List<AvroSchema> branches = new(element.GetArrayLength());
-        HashSet<string> names = new(StringComparer.Ordinal);
+        HashSet<string> seen = new(StringComparer.Ordinal);
         foreach (JsonElement branch in element.EnumerateArray())
         {
             AvroSchema schema = ParseAt($"{branches.Count}", branch, around);
             if (schema.Type == AvroType.Union)
                 throw Error("a union contains another union");
-            if (!names.Add(schema.FullName))
+            if (!seen.Add(schema.FullName))
                 throw Error($"the union contains '{schema.FullName}' twice");
             branches.Add(schema);
         }
@@ -97,7 +101,7 @@ internal sealed class AvroParser(bool strict)
         }
 
         // Two references may bring the same type.
-        return AvroPrinter.AreEqual(earlier.Schema, schema)
+        return AvroPrinter.AreEqual(earlier.Schema, schema, names)
             ? earlier.Schema
             : throw Error($"'{fullName}' is defined twice, in different ways");
     }
@@ -105,7 +109,7 @@ internal sealed class AvroParser(bool strict)
     private AvroHeader ParseHeader(JsonElement element, string? around, HashSet<string> reserved)
     {
         string text = RequiredText(element, "name");
-        AvroName name = AvroName.Resolve(text, OptionalText(element, "namespace") ?? around);
+        AvroName name = Resolve(text, OptionalText(element, "namespace") ?? around);
         CheckName(name.Name);
         if (strict)
         {
@@ -115,7 +119,7 @@ internal sealed class AvroParser(bool strict)
 
         if (AvroTypeNames.TryGetPrimitive(name.FullName, out _))
             throw Error($"'{name}' is the name of a type of Avro");
-        AvroName[] aliases = [.. AliasesOf(element).Select(alias => AvroName.Resolve(alias, name.Namespace))];
+        AvroName[] aliases = [.. AliasesOf(element).Select(alias => Resolve(alias, name.Namespace))];
         return new AvroHeader(name, aliases, OptionalText(element, "doc"), PropertiesOf(element, reserved));
     }
 
@@ -127,12 +131,12 @@ internal sealed class AvroParser(bool strict)
         // The fields can have the type of the record.
         known.TryAdd(header.Name.FullName, new Definition(record, element, around));
         List<AvroField> fields = new(items.GetArrayLength());
-        HashSet<string> names = new(StringComparer.Ordinal);
+        HashSet<string> seen = new(StringComparer.Ordinal);
         foreach (JsonElement item in items.EnumerateArray())
         {
             location.Enter("fields").Enter($"{fields.Count}");
             AvroField field = ParseField(item, fields.Count, header.Name.Namespace);
-            if (!names.Add(field.Name))
+            if (!seen.Add(field.Name))
                 throw Error($"the record '{header.Name}' has the field '{field.Name}' twice");
             fields.Add(field);
             location.Leave().Leave();
@@ -193,18 +197,28 @@ internal sealed class AvroParser(bool strict)
             ? new AvroFixedSchema(header, size)
             : throw Error($"the fixed type '{header.Name}' needs 'size', an integer from 0 to {int.MaxValue}");
 
-    private AvroSchema Find(string name, string? around)
+    private AvroName Resolve(string text, string? around)
+    {
+        AvroName name = AvroName.Resolve(text, around);
+        names.Spend(SchemaLimits.CheckName(name.FullName).Length);
+        return name;
+    }
+
+    private AvroSchema Find(string name, string? around) =>
+        TryFind(name, around) ?? throw Error($"the type '{Resolve(name, around)}' {NotDefined}");
+
+    private AvroSchema? TryFind(string name, string? around)
     {
         if (AvroTypeNames.TryGetPrimitive(name, out AvroType primitive))
             return AvroPrimitiveSchema.Of(primitive);
-        string fullName = AvroName.Resolve(name, around).FullName;
+        string fullName = Resolve(name, around).FullName;
         if (known.TryGetValue(fullName, out Definition? definition) || known.TryGetValue(name, out definition))
             return definition.Schema;
         // A type can be used before the place where it is defined.
-        index ??= new AvroDefinitionIndex(root);
+        index ??= new AvroDefinitionIndex(root, Resolve);
         return index.TryGet(fullName, out JsonElement element, out string? space) || index.TryGet(name, out element, out space)
             ? ParseSchema(element, space)
-            : throw Error($"the type '{fullName}' is not defined: define it in the schema, or add a reference to the schema that does");
+            : null;
     }
 
     private void CheckDefaults(AvroRecordSchema record)
@@ -252,8 +266,7 @@ internal sealed class AvroParser(bool strict)
     private static string? OptionalText(JsonElement element, string property) =>
         element.TryGetProperty(property, out JsonElement value) && value.ValueKind == JsonValueKind.String ? value.GetString() : null;
 
-    private static string Shorten(JsonElement element) =>
-        element.GetRawText() is { Length: > 100 } text ? string.Concat(text.AsSpan(0, 100), "…") : element.GetRawText();
+    private static string Shorten(JsonElement element) => JsonText.Shorten(element, 100);
 
     private static OrderedDictionary<string, JsonElement> PropertiesOf(JsonElement element, HashSet<string> reserved)
     {

@@ -36,7 +36,13 @@ internal sealed class AvroPrinter
     }
 
     /// <summary>Returns whether two schemas are the same but for documentation and aliases.</summary>
-    public static bool AreEqual(AvroSchema one, AvroSchema other) => Essence(one) == Essence(other);
+    /// <param name="budget">Counts the characters that are compared, which include all types that the schemas use.</param>
+    public static bool AreEqual(AvroSchema one, AvroSchema other, SchemaBudget budget)
+    {
+        string essence = Essence(one);
+        budget.Spend(essence.Length);
+        return essence == Essence(other);
+    }
 
     private static string Essence(AvroSchema schema)
     {
@@ -69,7 +75,7 @@ internal sealed class AvroPrinter
         AppendContent(schema, around);
         AppendProperties(schema.Properties, schema.LogicalType);
         if (schema is AvroNamedSchema { Aliases.Count: > 0 } withAliases)
-            AppendAliases(withAliases.Aliases.Select(static alias => alias.FullName), name => NameWithin(name, withAliases));
+            AppendAliases(withAliases.Aliases.Select(alias => (alias.FullName, alias.Within(withAliases.Name.Namespace))));
         text.Append('}');
     }
 
@@ -127,7 +133,7 @@ internal sealed class AvroPrinter
         if (field.Order != "ascending")
             AppendAttribute("order", field.Order);
         if (field.Aliases.Count > 0)
-            AppendAliases(field.Aliases, static name => name);
+            AppendAliases(field.Aliases.Select(static name => (name, name)));
         AppendProperties(field.Properties, null);
         text.Append('}');
     }
@@ -143,17 +149,15 @@ internal sealed class AvroPrinter
             JsonText.Append(text, value, isNormal);
     }
 
-    private void AppendAliases(IEnumerable<string> aliases, Func<string, string> shorten)
+    private void AppendAliases(IEnumerable<(string FullName, string Text)> aliases)
     {
         if (!hasDocumentation)
             return;
         text.Append(",\"aliases\":");
-        IEnumerable<string> ordered = isNormal ? aliases.Order(StringComparer.Ordinal) : aliases;
-        AppendList([.. ordered.Select(shorten)], AppendText);
+        if (isNormal)
+            aliases = aliases.OrderBy(static alias => alias.FullName, StringComparer.Ordinal);
+        AppendList([.. aliases.Select(static alias => alias.Text)], AppendText);
     }
-
-    private static string NameWithin(string fullName, AvroNamedSchema schema) =>
-        schema.Aliases.First(alias => alias.FullName == fullName).Within(schema.Name.Namespace);
 
     private void AppendProperties(IReadOnlyDictionary<string, JsonElement> properties, AvroLogicalType? logical)
     {

@@ -124,7 +124,7 @@ internal sealed class AvroRecordStep(AvroRecordSchema reader) : AvroReadStep
 
     public override object Read(ref AvroInput input)
     {
-        input.Count(reader.Fields.Count);
+        input.Count(fields.Length);
         AvroRecord record = new(reader);
         int start = input.Position;
         foreach ((string name, AvroField? target, bool isAgain, AvroReadStep step) in fields)
@@ -149,7 +149,13 @@ internal sealed class AvroRecordStep(AvroRecordSchema reader) : AvroReadStep
     {
         if (field.Default is not { } value)
             throw input.Error($"the data has no field '{field.Name}', which has no default in the schema of the reader");
-        input.Count(value.GetRawText().Length / 2);
-        return AvroJson.ReadDefault(field.Schema, value);
+        try
+        {
+            return input.Defaults.ReadDefault(field.Schema, value);
+        }
+        catch (SchemaException error)
+        {
+            throw input.Error($"the default of the field '{field.Name}': {error.Message}");
+        }
     }
 }

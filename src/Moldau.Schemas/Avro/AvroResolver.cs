@@ -8,11 +8,13 @@ internal sealed class AvroResolver
 {
     private readonly AvroComparison comparison = new();
     private readonly Dictionary<(AvroSchema, AvroSchema), AvroRecordStep> records = [];
+    private readonly Dictionary<(AvroSchema, AvroSchema), AvroEnumStep> enums = [];
 
     /// <exception cref="SchemaException">The schemas cannot be compared.</exception>
     public AvroReadStep Resolve(AvroSchema writer, AvroSchema reader)
     {
         SchemaLimits.CheckStack();
+        comparison.Steps.Spend(SchemaLimits.PairSteps);
         return (writer, reader) switch
         {
             (AvroUnionSchema union, _) => new AvroUnionStep([.. union.Branches.Select(branch => Resolve(branch, reader))]),
@@ -29,29 +31,33 @@ internal sealed class AvroResolver
     }
 
     // The same type with the same name, then the same type, then any other one that can represent all values.
-    private AvroSchema? FindBranch(AvroSchema writer, AvroUnionSchema reader) =>
-        reader
-            .Branches.Where(branch => comparison.Compare(branch, writer).Count == 0)
-            .OrderBy(branch =>
-                branch.Type != writer.Type ? 2
-                : branch.FullName != writer.FullName ? 1
-                : 0
-            )
-            .FirstOrDefault()
-        // A value may be readable even though not all values are.
-        ?? reader.Branches.FirstOrDefault(branch => branch.Type == writer.Type && branch.FullName == writer.FullName);
-
-    private static AvroEnumStep ResolveSymbols(AvroEnumSchema writer, AvroEnumSchema reader)
+    private AvroSchema? FindBranch(AvroSchema writer, AvroUnionSchema reader)
     {
-        Dictionary<string, AvroSymbol> known = reader.Values.ToDictionary(static symbol => symbol.Name, StringComparer.Ordinal);
-        AvroSymbol? standIn = reader.Default is { } name ? known[name] : null;
-        return new AvroEnumStep(writer, [.. writer.Symbols.Select(symbol => known.GetValueOrDefault(symbol, standIn!))]);
+        // A schema can read its own types.
+        if (writer is AvroNamedSchema && reader.Index.Find(writer.FullName) is { } index && reader.Branches[index] == writer)
+            return writer;
+        return comparison.FindReaders(reader, writer).FirstOrDefault(branch => branch.Type == writer.Type)
+            ?? comparison.FindReaders(reader, writer).FirstOrDefault()
+            // A value may be readable even though not all values are.
+            ?? reader.Index.FindReaders(writer).FirstOrDefault(branch => branch.Type == writer.Type && branch.FullName == writer.FullName);
+    }
+
+    private AvroEnumStep ResolveSymbols(AvroEnumSchema writer, AvroEnumSchema reader)
+    {
+        if (enums.TryGetValue((writer, reader), out AvroEnumStep? step))
+            return step;
+        comparison.Steps.Spend(AvroComparison.SizeOf(reader, writer));
+        AvroSymbol? Find(string? name) =>
+            name is not null && reader.Positions.TryGetValue(name, out int index) ? reader.Values[index] : null;
+        AvroSymbol? standIn = Find(reader.Default);
+        return enums[(writer, reader)] = new AvroEnumStep(writer, [.. writer.Symbols.Select(symbol => Find(symbol) ?? standIn)]);
     }
 
     private AvroRecordStep ResolveRecord(AvroRecordSchema writer, AvroRecordSchema reader)
     {
         if (records.TryGetValue((writer, reader), out AvroRecordStep? step))
             return step;
+        comparison.Steps.Spend(AvroComparison.SizeOf(reader, writer));
         // Fields can have the type of the record.
         records[(writer, reader)] = step = new AvroRecordStep(reader);
         ILookup<AvroField?, AvroField> targets = reader.Fields.ToLookup(field => AvroComparison.FindSource(writer, field));

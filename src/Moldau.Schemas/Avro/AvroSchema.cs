@@ -88,4 +88,6 @@ public sealed class AvroUnionSchema : AvroSchema
 
     /// <summary>Gets the types, one of which a value has.</summary>
     public IReadOnlyList<AvroSchema> Branches { get; }
+
+    internal AvroUnionIndex Index => field ??= new AvroUnionIndex(Branches);
 }

@@ -39,7 +39,7 @@ internal sealed class JsonComparison(bool isLenient = false)
     // The pairs that were found compatible, in this order. See Compare.
     private readonly List<(JsonRules, JsonRules)> compatible = [];
     private readonly Dictionary<string, JsonPattern> patterns = new(StringComparer.Ordinal);
-    private int compared;
+    private readonly SchemaBudget steps = SchemaBudget.ForComparison();
 
     /// <summary>Returns the changes; nothing if the new schema accepts all data of the old one.</summary>
     /// <exception cref="SchemaException">The schemas are too large to be compared.</exception>
@@ -51,16 +51,11 @@ internal sealed class JsonComparison(bool isLenient = false)
         (JsonRules, JsonRules) pair = (Follow(old), Follow(changed));
         // A pair in progress is compatible unless something else in it is not.
         if (results.TryGetValue(pair, out List<JsonChange>? known))
-            return known ?? [];
-        Count(1);
+            return Counted(known ?? []);
+        steps.Spend(SchemaLimits.PairSteps + pair.Item1.Size + pair.Item2.Size);
         results[pair] = null;
         int start = compatible.Count;
-        List<JsonChange> changes =
-        [
-            .. CompareRules(pair.Item1, pair.Item2)
-                .Where(change => !isLenient || !Minor.Contains(change.Kind))
-                .Take(SchemaLimits.DifferencesMax),
-        ];
+        List<JsonChange> changes = [.. CompareRules(pair.Item1, pair.Item2).Where(Counts).Take(SchemaLimits.DifferencesMax)];
         results[pair] = changes;
         if (changes.Count == 0)
         {
@@ -72,7 +67,7 @@ internal sealed class JsonComparison(bool isLenient = false)
         foreach ((JsonRules, JsonRules) assumed in compatible.Skip(start))
             results.Remove(assumed);
         compatible.RemoveRange(start, compatible.Count - start);
-        return changes;
+        return Counted(changes);
     }
 
     /// <summary>Returns whether a property has a name that a pattern describes.</summary>
@@ -80,34 +75,34 @@ internal sealed class JsonComparison(bool isLenient = false)
     public bool IsMatch(string pattern, string property)
     {
         if (!patterns.TryGetValue(pattern, out JsonPattern? known))
-        {
-            Count(SchemaLimits.ComparedPairsMax / 1000);
-            patterns[pattern] = known = new JsonPattern(pattern);
-        }
-
-        Count(known.Cost);
+            patterns[pattern] = known = new JsonPattern(pattern, steps);
+        steps.Spend(pattern.Length / 16);
         return known.IsMatch(property);
     }
 
     public IEnumerable<JsonChange> CompareAt(string segment, JsonRules? old, JsonRules? changed) =>
         Compare(old, changed).Select(change => change.Below(segment));
 
+    /// <summary>Returns whether a change breaks compatibility by the policy of this comparison.</summary>
+    public bool Counts(JsonChange change) => !isLenient || !Minor.Contains(change.Kind);
+
     public bool IsCompatible(JsonRules old, JsonRules changed) => Compare(old, changed).Count == 0;
 
-    private void Count(int steps)
+    // The caller makes each path longer.
+    private List<JsonChange> Counted(List<JsonChange> changes)
     {
-        compared += steps;
-        if (compared > SchemaLimits.ComparedPairsMax)
-            throw new SchemaException("the schemas have too many parts to be compared");
+        steps.Spend(1 + changes.Sum(static change => 1L + (change.Path.Length / 16)));
+        return changes;
     }
 
-    private static JsonRules Follow(JsonRules rules)
+    private JsonRules Follow(JsonRules rules)
     {
         // A reference can name another one, and in the end itself.
         for (int i = 0; rules is ReferenceRules reference; i++)
         {
             if (i > SchemaLimits.JsonDepthMax)
                 throw new SchemaException("a reference leads back to itself");
+            steps.Spend(1);
             rules = reference.Target;
         }
 
@@ -184,26 +179,31 @@ internal sealed class JsonComparison(bool isLenient = false)
     {
         int[] partners = new int[changed.Count];
         Array.Fill(partners, -1);
-        int matches = 0;
-        for (int i = 0; i < old.Count; i++)
+        // The search in which a part was visited last, counted from 1.
+        int[] visits = new int[changed.Count];
+        (int matches, int next) = (0, 0);
+        for (int i = 0; i < old.Count && matches < changed.Count; i++)
         {
-            if (TryMatch(i, new bool[changed.Count]))
+            if (TryMatch(i, search: i + 1))
                 matches++;
         }
 
         return matches;
 
-        bool TryMatch(int part, bool[] visited)
+        // Most parts keep their order, so that the search begins after the last match.
+        bool TryMatch(int part, int search)
         {
             SchemaLimits.CheckStack();
-            for (int i = 0; i < changed.Count; i++)
+            for (int i = 0, first = next; i < changed.Count; i++)
             {
-                if (visited[i] || !IsCompatible(old[part], changed[i]))
+                int other = (first + i) % changed.Count;
+                steps.Spend(1);
+                if (visits[other] == search || !IsCompatible(old[part], changed[other]))
                     continue;
-                visited[i] = true;
-                if (partners[i] >= 0 && !TryMatch(partners[i], visited))
+                visits[other] = search;
+                if (partners[other] >= 0 && !TryMatch(partners[other], search))
                     continue;
-                partners[i] = part;
+                (partners[other], next) = (part, other + 1);
                 return true;
             }
 

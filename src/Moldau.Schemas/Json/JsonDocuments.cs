@@ -21,16 +21,25 @@ internal sealed class JsonDocuments
     private readonly Dictionary<string, JsonPlace> documents = new(StringComparer.Ordinal);
     private readonly Dictionary<string, JsonPlace> anchors = new(StringComparer.Ordinal);
 
+    // The parts of documents through which references lead. A JsonElement finds a property or an item only by going through all.
+    private readonly Dictionary<string, Node> walked = new(StringComparer.Ordinal);
+
     public JsonDocuments(JsonElement root, IReadOnlyList<ReferencedSchema> references)
     {
-        Root = new JsonPlace(root, IdOf(root) is { } id && Uri.TryCreate(Start, id, out Uri? rootAddress) ? rootAddress : Start);
+        long size = JsonText.SizeOf(root) + references.Sum(static reference => (long)reference.Text.Length);
+        Chars = new SchemaBudget(
+            SchemaLimits.RereadCharsMax(size),
+            "following the schema's references and combinations reads",
+            "characters"
+        );
+        Root = Enter(new JsonPlace(root, Start), root);
         documents[Key(Root.Base)] = Root;
         documents[""] = Root;
         foreach (ReferencedSchema reference in references)
         {
             JsonElement schema = JsonText.Parse(reference.Text);
-            Uri address = Uri.TryCreate(Root.Base, reference.Name, out Uri? known) ? known : Start;
-            JsonPlace place = new(schema, IdOf(schema) is { } own && Uri.TryCreate(address, own, out Uri? named) ? named : address);
+            Uri address = Resolve(Root.Base, reference.Name) ?? Start;
+            JsonPlace place = Enter(new JsonPlace(schema, address), schema);
             documents[Key(address)] = documents[reference.Name] = place;
             Index(place);
         }
@@ -40,14 +49,12 @@ internal sealed class JsonDocuments
 
     public JsonPlace Root { get; }
 
+    /// <summary>Gets the budget for what is read more than once.</summary>
+    public SchemaBudget Chars { get; }
+
     /// <summary>Returns the place within a schema.</summary>
-    public static JsonPlace Enter(JsonPlace place, JsonElement schema) =>
-        IdOf(schema) is { } id && Uri.TryCreate(place.Base, id, out Uri? address)
-            ? new JsonPlace(schema, address)
-            : place with
-            {
-                Schema = schema,
-            };
+    public JsonPlace Enter(JsonPlace place, JsonElement schema) =>
+        new(schema, (IdOf(schema) is { } id ? Resolve(place.Base, id) : null) ?? place.Base);
 
     /// <summary>Returns the schema that a reference names.</summary>
     /// <param name="name">An unambiguous name of the schema.</param>
@@ -56,7 +63,7 @@ internal sealed class JsonDocuments
     {
         string[] parts = reference.Split('#', 2);
         string fragment = parts.Length > 1 ? Uri.UnescapeDataString(parts[1]) : "";
-        Uri? address = Uri.TryCreate(from.Base, parts[0], out Uri? known) ? known : null;
+        Uri? address = Resolve(from.Base, parts[0]);
         string document = address is null ? parts[0] : Key(address);
         name = $"{document}#{fragment}";
         if (!documents.TryGetValue(document, out JsonPlace place) && !(parts[0].Length > 0 && documents.TryGetValue(parts[0], out place)))
@@ -67,31 +74,49 @@ internal sealed class JsonDocuments
             return place;
         if (fragment[0] != '/')
             return anchors.TryGetValue(name, out JsonPlace anchor) ? anchor : throw Missing(reference);
-        return Walk(place, fragment, reference);
+        string start = documents.ContainsKey(document) ? document : parts[0];
+        return Walk(walked.TryGetValue(start, out Node? node) ? node : walked[start] = new Node(place), fragment, reference);
     }
 
-    private static JsonPlace Walk(JsonPlace place, string pointer, string reference)
+    private Uri? Resolve(Uri start, string relative)
+    {
+        if (!Uri.TryCreate(start, relative, out Uri? address))
+            return null;
+        Chars.Spend(SchemaLimits.CheckName(address.AbsoluteUri).Length);
+        return address;
+    }
+
+    private JsonPlace Walk(Node node, string pointer, string reference)
     {
         foreach (string segment in pointer[1..].Split('/'))
         {
             string key = segment.Replace("~1", "/", StringComparison.Ordinal).Replace("~0", "~", StringComparison.Ordinal);
-            JsonElement schema = place.Schema;
-            if (schema.ValueKind == JsonValueKind.Object && schema.TryGetProperty(key, out JsonElement part))
-                place = Enter(place, part);
+            if (
+                node.Place.Schema.ValueKind == JsonValueKind.Array
+                && int.TryParse(key, NumberStyles.None, CultureInfo.InvariantCulture, out int index)
+            )
+                key = $"{index}";
+            Dictionary<string, Node> parts = node.Parts ??= PartsOf(node.Place);
             // Definitions have two names, of earlier and later drafts.
-            else if (key == "$defs" && schema.ValueKind == JsonValueKind.Object && schema.TryGetProperty("definitions", out part))
-                place = Enter(place, part);
-            else if (schema.ValueKind == JsonValueKind.Array && TryGetIndex(schema, key, out int index))
-                place = Enter(place, schema[index]);
-            else
-                throw Missing(reference);
+            node = parts.GetValueOrDefault(key)
+                ?? (key == "$defs" ? parts.GetValueOrDefault("definitions") : null)
+                ?? throw Missing(reference);
         }
 
-        return place;
+        return node.Place;
     }
 
-    private static bool TryGetIndex(JsonElement array, string key, out int index) =>
-        int.TryParse(key, NumberStyles.None, CultureInfo.InvariantCulture, out index) && index < array.GetArrayLength();
+    private Dictionary<string, Node> PartsOf(JsonPlace place)
+    {
+        Chars.Spend(JsonText.SizeOf(place.Schema) / 16);
+        IEnumerable<KeyValuePair<string, JsonElement>> parts = place.Schema.ValueKind switch
+        {
+            JsonValueKind.Object => JsonText.PropertiesOf(place.Schema),
+            JsonValueKind.Array => place.Schema.EnumerateArray().Select(static (item, index) => KeyValuePair.Create($"{index}", item)),
+            _ => [],
+        };
+        return parts.ToDictionary(static part => part.Key, part => new Node(Enter(place, part.Value)), StringComparer.Ordinal);
+    }
 
     private static SchemaException Missing(string reference) => new($"the reference '{reference}' leads to nothing in its schema");
 
@@ -112,7 +137,10 @@ internal sealed class JsonDocuments
         foreach (string keyword in (string[])["$anchor", "$dynamicAnchor", "$id", "id"])
         {
             if (TextOf(place.Schema, keyword) is { } text && (keyword[^1] == 'r' || text.StartsWith('#')))
+            {
+                Chars.Spend(place.Base.AbsoluteUri.Length);
                 anchors.TryAdd($"{Key(place.Base)}#{text.TrimStart('#')}", place);
+            }
         }
 
         foreach (JsonProperty property in place.Schema.EnumerateObject())
@@ -134,4 +162,10 @@ internal sealed class JsonDocuments
             : null;
 
     private static string Key(Uri address) => address.AbsoluteUri.Split('#')[0];
+
+    private sealed class Node(JsonPlace place)
+    {
+        public JsonPlace Place => place;
+        public Dictionary<string, Node>? Parts { get; set; }
+    }
 }

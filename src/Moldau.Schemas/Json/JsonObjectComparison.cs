@@ -6,8 +6,8 @@ internal sealed class JsonObjectComparison(JsonComparison schemas, ObjectRules o
     public IEnumerable<JsonChange> Compare() =>
         [
             .. CompareRequired(),
-            .. CompareProperties(),
-            .. CompareDependencies(),
+            .. CompareProperties().Where(schemas.Counts).Take(SchemaLimits.DifferencesMax),
+            .. CompareDependencies().Where(schemas.Counts).Take(SchemaLimits.DifferencesMax),
             .. CompareMore(),
             .. JsonContentModel.CompareUnevaluated(
                 schemas,

@@ -1,5 +1,6 @@
 using System.Numerics;
 using System.Text.Json;
+using Moldau.Schemas.Text;
 
 namespace Moldau.Schemas.Json;
 
@@ -14,6 +15,11 @@ internal abstract class JsonRules
 
     /// <summary>Gets the type of Kafka Connect for which the schema was generated.</summary>
     public string? ConnectType { get; set; }
+
+    /// <summary>Gets the steps that a comparison takes for these rules, without the schemas inside them.</summary>
+    public virtual long Size => 0;
+
+    protected static long SizeOf(IEnumerable<string> texts) => texts.Sum(static text => 1L + (text.Length / 16));
 }
 
 /// <summary>Defines the rules that have no details.</summary>
@@ -36,6 +42,7 @@ internal sealed class StringRules : JsonRules
     public BigInteger? LengthMax { get; init; }
     public BigInteger? LengthMin { get; init; }
     public string? Pattern { get; init; }
+    public override long Size => (Pattern?.Length ?? 0) / 16;
 }
 
 internal sealed class NumberRules : JsonRules
@@ -61,6 +68,7 @@ internal sealed class ArrayRules : JsonRules
     public BigInteger? ContainsMax { get; init; }
     public BigInteger? ContainsMin { get; init; }
     public bool AreUnique { get; init; }
+    public override long Size => Items.Count;
 }
 
 internal sealed class ObjectRules : JsonRules
@@ -75,17 +83,21 @@ internal sealed class ObjectRules : JsonRules
     public OrderedDictionary<string, JsonRules> RulesWith { get; init; } = [];
     public BigInteger? CountMax { get; init; }
     public BigInteger? CountMin { get; init; }
+    public override long Size =>
+        SizeOf(Properties.Keys) + SizeOf(RulesWith.Keys) + SizeOf(RequiredWith.Keys) + RequiredWith.Values.Sum(SizeOf);
 }
 
 /// <param name="values">The values as sorted JSON.</param>
 internal sealed class EnumRules(HashSet<string> values) : JsonRules
 {
     public HashSet<string> Values => values;
+    public override long Size => SizeOf(values);
 }
 
 internal sealed class ConstRules(JsonElement value) : JsonRules
 {
     public JsonElement Value => value;
+    public override long Size => JsonText.SizeOf(value) / 4;
 }
 
 internal sealed class NotRules(JsonRules excluded) : JsonRules

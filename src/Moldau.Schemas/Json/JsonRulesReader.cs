@@ -66,7 +66,11 @@ internal sealed class JsonRulesReader
         JsonRules rules = reader.Read(reader.documents.Root);
         // Referenced schemas can contain those that refer to them.
         while (reader.unread.TryDequeue(out (ReferenceRules Reference, JsonPlace Place) next))
+        {
+            reader.documents.Chars.Spend(JsonText.SizeOf(next.Place.Schema));
             next.Reference.Target = reader.Read(next.Place);
+        }
+
         return rules;
     }
 
@@ -77,7 +81,7 @@ internal sealed class JsonRulesReader
         if (schema.ValueKind is JsonValueKind.True or JsonValueKind.False)
             return new SimpleRules(schema.GetBoolean() ? JsonRuleKind.Anything : JsonRuleKind.Nothing);
         if (schema.ValueKind != JsonValueKind.Object)
-            throw new SchemaException($"expected a schema, which is an object or a boolean, instead of {Shorten(schema)}");
+            throw new SchemaException($"expected a schema, which is an object or a boolean, instead of {JsonText.Shorten(schema)}");
         List<JsonRules> parts = [.. ReadParts(place)];
         JsonRules rules = parts.Count switch
         {
@@ -280,24 +284,28 @@ internal sealed class JsonRulesReader
     private JsonRules? ReadOptional(JsonPlace place, string keyword) =>
         place.Schema.TryGetProperty(keyword, out JsonElement schema) ? ReadAt(place, schema) : null;
 
-    private JsonRules ReadAt(JsonPlace place, JsonElement schema) => Read(JsonDocuments.Enter(place, schema));
+    private JsonRules ReadAt(JsonPlace place, JsonElement schema) => Read(documents.Enter(place, schema));
 
     private static bool HasAny(JsonElement schema, string[] keywords) => keywords.Any(keyword => schema.TryGetProperty(keyword, out _));
 
     private static JsonValueKind KindOf(JsonElement schema, string keyword) =>
         schema.TryGetProperty(keyword, out JsonElement value) ? value.ValueKind : JsonValueKind.Undefined;
 
-    private static IEnumerable<JsonElement> Distinct(JsonElement schemas) => schemas.EnumerateArray().DistinctBy(JsonText.KeyOf);
+    private IEnumerable<JsonElement> Distinct(JsonElement schemas)
+    {
+        documents.Chars.Spend(JsonText.SizeOf(schemas));
+        return schemas.EnumerateArray().DistinctBy(JsonText.KeyOf);
+    }
 
     private static JsonElement Expect(JsonElement value, JsonValueKind kind, string keyword) =>
         value.ValueKind == kind
             ? value
-            : throw new SchemaException($"'{keyword}' must be an {kind.ToString().ToLowerInvariant()}, not {Shorten(value)}");
+            : throw new SchemaException($"'{keyword}' must be an {kind.ToString().ToLowerInvariant()}, not {JsonText.Shorten(value)}");
 
     private static string TextOf(JsonElement value) =>
         value.ValueKind == JsonValueKind.String
             ? value.GetString()!
-            : throw new SchemaException($"expected text instead of {Shorten(value)}");
+            : throw new SchemaException($"expected text instead of {JsonText.Shorten(value)}");
 
     // In draft 4, exclusiveMaximum is a boolean.
     private static double? NumberOf(JsonElement schema, string keyword) =>
@@ -313,9 +321,6 @@ internal sealed class JsonRulesReader
             && number == Math.Floor(number)
             && double.IsFinite(number)
             ? new BigInteger(number)
-            : throw new SchemaException($"'{keyword}' must be a count, not {Shorten(value)}");
+            : throw new SchemaException($"'{keyword}' must be a count, not {JsonText.Shorten(value)}");
     }
-
-    private static string Shorten(JsonElement value) =>
-        value.GetRawText() is { Length: > 60 } text ? string.Concat(text.AsSpan(0, 60), "…") : value.GetRawText();
 }

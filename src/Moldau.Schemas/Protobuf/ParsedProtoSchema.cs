@@ -6,20 +6,40 @@ namespace Moldau.Schemas.Protobuf;
 /// <summary>Represents a .proto file with those that it imports.</summary>
 public sealed class ParsedProtoSchema : ParsedSchema
 {
+    private readonly List<ProtoFile> imports;
+
+    // What the schema was read from: a descriptor in Base64, or else a file.
+    private readonly string? descriptor;
+    private readonly ProtoFile source;
+    private readonly bool isNormal;
+    private string? reducedText;
+
     internal ParsedProtoSchema(string text, IReadOnlyList<ReferencedSchema> references, bool isNew)
     {
-        File = ProtoText.Read(text);
-        Types = new ProtoTypeTable(File, ProtoImports.Collect(File, references, isNew));
-        Text = new ProtoPrinter(null).Print(File);
+        ProtoDescriptorReader? reader = ProtoText.ReadDescriptor(text);
+        File = reader?.File ?? ProtoParser.Parse(text);
+        imports = ProtoImports.Collect(File, references, isNew);
+        if (reader is not null)
+        {
+            descriptor = text;
+            ProtoDescriptorSyntax.Rewrite(File, ReadOptions(reader));
+            // The parser checks it as any other file, so that no text is stored that cannot be read again.
+            File = ProtoParser.Parse(ProtoPrinter.Print(File));
+        }
+
+        source = File;
+        Types = new ProtoTypeTable(File, imports);
+        Text = ProtoPrinter.Print(File);
         // The normal form needs all types.
         if (isNew)
-            new ProtoPrinter(Types).Print(File);
+            ProtoPrinter.Print(File, Types);
     }
 
     private ParsedProtoSchema(ParsedProtoSchema other)
     {
+        (imports, descriptor, source, isNormal) = (other.imports, other.descriptor, other.source, true);
         Types = other.Types;
-        Text = new ProtoPrinter(Types).Print(other.File);
+        Text = ProtoPrinter.Print(other.File, Types);
         File = ProtoParser.Parse(Text);
     }
 
@@ -35,6 +55,12 @@ public sealed class ParsedProtoSchema : ParsedSchema
             ? ProtoTypeTable.Join(Types.Package, name)
             : null;
 
+    /// <summary>
+    /// Gets the text that the first releases of Moldau made of this schema. It lacks, for example, the services and custom options of a
+    /// descriptor. If a look-up does not find <see cref="Text"/>, the registry may have this one.
+    /// </summary>
+    public string ReducedText => reducedText ??= PrintReduced();
+
     internal ProtoFile File { get; }
 
     internal ProtoTypeTable Types { get; }
@@ -47,7 +73,7 @@ public sealed class ParsedProtoSchema : ParsedSchema
             ProtoTags.Change(changed, tags, isAdded: true);
         foreach (SchemaTags tags in removed)
             ProtoTags.Change(changed, tags, isAdded: false);
-        return new ProtoPrinter(null).Print(changed);
+        return ProtoPrinter.Print(changed);
     }
 
     /// <inheritdoc/>
@@ -60,8 +86,9 @@ public sealed class ParsedProtoSchema : ParsedSchema
         return new ProtoComparison(old.Types, Types).Compare(old.File, File);
     }
 
-    /// <summary>Returns the file as a <c>FileDescriptorProto</c>, without services, extensions and custom options.</summary>
-    public byte[] ToDescriptor() => new ProtoDescriptorWriter(Types).Write(File);
+    /// <summary>Returns the file as a <c>FileDescriptorProto</c>.</summary>
+    /// <exception cref="SchemaException">The descriptor is too large.</exception>
+    public byte[] ToDescriptor() => new ProtoDescriptorWriter(File, Types).Write();
 
     /// <summary>Returns the full name of a message.</summary>
     /// <param name="indexes">The position of the message in the file, or in the message around it, from the outside inwards.</param>
@@ -72,10 +99,11 @@ public sealed class ParsedProtoSchema : ParsedSchema
         List<ProtoMessage> messages = File.Messages;
         foreach (int index in indexes)
         {
-            if (index < 0 || index >= messages.Count)
-                throw new SchemaDataException($"the schema has no message at the position {string.Join('.', indexes)}");
-            name = ProtoTypeTable.Join(name, messages[index].Name);
-            messages = messages[index].Messages;
+            ProtoMessage message = (
+                messages.ElementAtOrDefault(index) is { Index: null } usual ? usual : messages.Find(each => each.Index == index)
+            ) ?? throw new SchemaDataException($"the schema has no message at the position {string.Join('.', indexes)}");
+            name = ProtoTypeTable.Join(name, message.Name);
+            messages = message.Messages;
         }
 
         return name;
@@ -97,10 +125,29 @@ public sealed class ParsedProtoSchema : ParsedSchema
             int index = messages.FindIndex(message => message.Name == name);
             if (index < 0)
                 throw new SchemaDataException($"the schema has no message '{fullName}'");
-            indexes.Add(index);
+            indexes.Add(messages[index].Index ?? index);
             messages = messages[index].Messages;
         }
 
         return indexes;
+    }
+
+    private ProtoTypeTable ReadOptions(ProtoDescriptorReader reader)
+    {
+        ProtoTypeTable types = new(reader.File, imports);
+        reader.ReadOptions(types);
+        return types;
+    }
+
+    private string PrintReduced()
+    {
+        (ProtoFile file, ProtoTypeTable types) = (source, Types);
+        if (descriptor is not null && ProtoText.ReadDescriptor(descriptor) is { } reader)
+        {
+            (file, types) = (reader.File, ReadOptions(reader));
+            ProtoReducedForm.ReduceDescriptor(file);
+        }
+
+        return ProtoPrinter.Print(file, isNormal ? types : null, isReduced: true);
     }
 }

@@ -9,18 +9,21 @@ internal sealed class ProtoComparison(ProtoTypeTable oldTypes, ProtoTypeTable ne
 {
     private readonly List<SchemaDifference> found = [];
     private readonly HashSet<(ProtoMessage, ProtoMessage)> compared = [];
+    private readonly SchemaBudget steps = SchemaBudget.ForComparison();
 
     public List<SchemaDifference> Compare(ProtoFile old, ProtoFile changed)
     {
         if ((old.Package ?? "") != (changed.Package ?? ""))
             Add("PACKAGE_CHANGED", "");
-        CompareMessages(old.Messages, changed.Messages, "", oldTypes.Package, newTypes.Package);
+        CompareMessages(old.Messages, changed.Messages.Concat(changed.Groups), "", oldTypes.Package, newTypes.Package);
         return found;
     }
 
-    private void CompareMessages(List<ProtoMessage> old, List<ProtoMessage> changed, string path, string oldScope, string newScope)
+    // The message of a group counts as declared, since the reduced form of a descriptor declares it.
+    private void CompareMessages(List<ProtoMessage> old, IEnumerable<ProtoMessage> changed, string path, string oldScope, string newScope)
     {
         Dictionary<string, ProtoMessage> byName = changed.ToDictionary(static message => message.Name, StringComparer.Ordinal);
+        steps.Spend(old.Count + byName.Count);
         foreach (ProtoMessage message in old)
         {
             string place = Join(path, message.Name);
@@ -45,6 +48,7 @@ internal sealed class ProtoComparison(ProtoTypeTable oldTypes, ProtoTypeTable ne
         SchemaLimits.CheckStack();
         Dictionary<int, ProtoField> oldFields = old.AllFields.ToDictionary(static field => field.Number);
         Dictionary<int, ProtoField> newFields = changed.AllFields.ToDictionary(static field => field.Number);
+        steps.Spend(SchemaLimits.PairSteps * (1L + oldFields.Count + newFields.Count + changed.OneOfs.Count));
         Dictionary<int, string> oldOneOfs = OneOfsOf(old);
         Dictionary<int, string> newOneOfs = OneOfsOf(changed);
         CompareOneOfs(changed, oldFields, oldOneOfs, path);
@@ -72,7 +76,7 @@ internal sealed class ProtoComparison(ProtoTypeTable oldTypes, ProtoTypeTable ne
                 );
         }
 
-        CompareMessages(old.Messages, changed.Messages, path, oldScope, newScope);
+        CompareMessages(old.Messages, changed.Messages.Concat(changed.Groups), path, oldScope, newScope);
     }
 
     private static Dictionary<int, string> OneOfsOf(ProtoMessage message) =>
@@ -121,6 +125,9 @@ internal sealed class ProtoComparison(ProtoTypeTable oldTypes, ProtoTypeTable ne
         string path
     )
     {
+        // An entry that is declared as a message can contain itself.
+        SchemaLimits.CheckStack();
+        steps.Spend(SchemaLimits.PairSteps);
         ProtoType? oldType = oldTypes.Find(old.Type, old.Scope);
         ProtoType? newType = newTypes.Find(changed.Type, changed.Scope);
         string oldName = oldType?.MapType ?? old.Type;
@@ -185,12 +192,16 @@ internal sealed class ProtoComparison(ProtoTypeTable oldTypes, ProtoTypeTable ne
 
     private static string Join(string path, string segment) => path.Length == 0 ? segment : $"{path}/{segment}";
 
-    private void Add(string kind, string path) =>
+    private void Add(string kind, string path)
+    {
+        if (found.Count >= SchemaLimits.DifferencesMax)
+            return;
         found.Add(
             new SchemaDifference(kind, $"#/{path}", (reader, writer) =>
                 $"{{errorType:\"{kind}\", description:\"{Describe(kind, $"#/{path}", reader, writer)}\"}}"
             )
         );
+    }
 
     private static string Describe(string kind, string path, string reader, string writer) =>
         kind switch

@@ -1,5 +1,4 @@
 using System.Buffers;
-using System.Text.Encodings.Web;
 using System.Text.Json;
 using Moldau.Schemas.Text;
 
@@ -14,7 +13,7 @@ public sealed class ProtoDecoder(ParsedProtoSchema schema)
 
     private static readonly JsonWriterOptions Options = new()
     {
-        Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
+        Encoder = ReadableJsonEncoder.Instance,
         MaxDepth = SchemaLimits.JsonDepthMax * 2,
     };
 
@@ -35,10 +34,11 @@ public sealed class ProtoDecoder(ParsedProtoSchema schema)
     /// <exception cref="SchemaDataException">The bytes are no message of this type.</exception>
     public string DecodeToJson(ReadOnlySpan<byte> data, string type)
     {
-        ProtoType found = schema.Types.Get(type) ?? throw new SchemaDataException($"the schema has no message '{type}'");
-        BoundedBuffer buffer = new(JsonBytesMax);
+        if (schema.Types.Get(type) is not { Message: not null } found)
+            throw new SchemaDataException($"the schema has no message '{type}'");
+        BoundedBuffer buffer = new(JsonBytesMax, data.Length);
         using (Utf8JsonWriter writer = new(buffer, Options))
-            new ProtoJsonWriter(writer, schema.Types, schema.File.Syntax).WriteMessage(found, data.ToArray());
+            new ProtoJsonWriter(writer, schema.Types).WriteMessage(found, data.ToArray());
         return buffer.ToString();
     }
 

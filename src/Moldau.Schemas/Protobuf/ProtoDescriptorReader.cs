@@ -1,13 +1,13 @@
-using System.Diagnostics.CodeAnalysis;
-using System.Globalization;
+using Parts = System.Collections.Generic.Dictionary<int, System.Collections.Generic.List<Moldau.Schemas.Protobuf.ProtoPart>>;
 
 namespace Moldau.Schemas.Protobuf;
 
 /// <summary>
 /// Reads a file descriptor, the binary form in which some clients register schemas. The numbers are those of
-/// <c>google/protobuf/descriptor.proto</c>. Extensions are left out.
+/// <c>google/protobuf/descriptor.proto</c>. Maps and groups stay nested messages (see <see cref="ProtoDescriptorSyntax"/>), and options
+/// wait for <see cref="ReadOptions"/>: the types of custom ones are known only when the file and its imports have been read.
 /// </summary>
-internal static class ProtoDescriptorReader
+internal sealed class ProtoDescriptorReader
 {
     public static readonly string[] Types =
     [
@@ -32,280 +32,199 @@ internal static class ProtoDescriptorReader
         "sint64",
     ];
 
-    public static readonly Dictionary<int, string> FileOptions = new()
+    public static readonly string?[] Visibilities = [null, "local", "export"];
+
+    private readonly List<(List<ProtoOption> Target, string Kind, string Scope, ProtoPart Data)> unread = [];
+    private readonly SchemaBudget names = SchemaBudget.ForNames();
+
+    /// <exception cref="SchemaDataException">The bytes are no descriptor.</exception>
+    /// <exception cref="SchemaException">The descriptor exceeds a limit.</exception>
+    public ProtoDescriptorReader(byte[] data)
     {
-        [1] = "java_package",
-        [8] = "java_outer_classname",
-        [10] = "java_multiple_files",
-        [20] = "java_generate_equals_and_hash",
-        [27] = "java_string_check_utf8",
-        [11] = "go_package",
-        [23] = "deprecated",
-        [31] = "cc_enable_arenas",
-        [36] = "objc_class_prefix",
-        [37] = "csharp_namespace",
-        [39] = "swift_prefix",
-        [40] = "php_class_prefix",
-        [41] = "php_namespace",
-        [45] = "ruby_package",
-    };
-
-    public static readonly Dictionary<int, string> MessageOptions = new() { [3] = "deprecated", [7] = "map_entry" };
-
-    public static readonly Dictionary<int, string> FieldOptions = new() { [2] = "packed", [3] = "deprecated" };
-
-    public static readonly Dictionary<int, string> EnumOptions = new() { [2] = "allow_alias", [3] = "deprecated" };
-
-    public static readonly Dictionary<int, string> ConstantOptions = new() { [1] = "deprecated" };
-
-    private delegate bool FieldReader(int number, ref ProtoInput input);
-
-    public static bool TryRead(ReadOnlySpan<byte> data, [NotNullWhen(true)] out ProtoFile? file)
-    {
-        try
-        {
-            file = ReadFile(data);
-            return file.Messages.Count + file.Enums.Count > 0;
-        }
-        catch (SchemaDataException)
-        {
-            file = null;
-            return false;
-        }
+        Parts parts = ProtoPart.ReadAll(data);
+        File.Package = TextOf(parts, 2);
+        File.Syntax = TextOf(parts, 12) == "editions" ? EditionOf(NumberOf(parts, 14)) : TextOf(parts, 12);
+        string scope = File.Package ?? "";
+        ReadImports(parts);
+        File.Messages.AddRange(MessagesOf(parts, 4).Select(message => ReadMessage(message, scope, 1)));
+        File.Enums.AddRange(MessagesOf(parts, 5).Select(choice => ReadEnum(choice, scope)));
+        File.Services.AddRange(MessagesOf(parts, 6).Select(service => ReadService(service, scope)));
+        File.Extends.AddRange(ReadExtends(MessagesOf(parts, 7), scope));
+        Defer(File.Options, "File", scope, parts, 8);
     }
 
-    private static ProtoFile ReadFile(ReadOnlySpan<byte> data)
+    public ProtoFile File { get; } = new();
+
+    /// <summary>Adds the options to <see cref="File"/>.</summary>
+    /// <exception cref="SchemaException">An option is damaged.</exception>
+    public void ReadOptions(ProtoTypeTable types)
     {
-        ProtoFile file = new();
-        List<int> publicImports = [];
-        Read(data, (int number, ref ProtoInput input) =>
-        {
-            switch (number)
-            {
-                case 2:
-                    file.Package = input.ReadString();
-                    return true;
-                case 3:
-                    file.Imports.Add(input.ReadString());
-                    return true;
-                case 4:
-                    file.Messages.Add(ReadMessage(input.ReadBytes(), 0));
-                    return true;
-                case 5:
-                    file.Enums.Add(ReadEnum(input.ReadBytes()));
-                    return true;
-                case 8:
-                    file.Options.AddRange(ReadOptions(input.ReadBytes(), FileOptions));
-                    return true;
-                case 10:
-                    publicImports.Add((int)input.ReadVarint());
-                    return true;
-                case 12:
-                    file.Syntax = input.ReadString();
-                    return true;
-                default:
-                    return false;
-            }
-        });
-        HashSet<string> moved =
-        [
-            .. publicImports.Where(index => index >= 0 && index < file.Imports.Count).Select(index => file.Imports[index]),
-        ];
-        file.PublicImports.AddRange(moved);
-        file.Imports.RemoveAll(import => moved.Contains(import));
-        return file;
+        ProtoOptionReader reader = new(types);
+        foreach ((List<ProtoOption> target, string kind, string scope, ProtoPart data) in unread)
+            target.InsertRange(0, reader.Read(kind, scope, data));
     }
 
-    private static ProtoMessage ReadMessage(ReadOnlySpan<byte> data, int depth)
+    private static string EditionOf(int? number) =>
+        ProtoKnownFiles.FindStandard("Edition").FindConstant(number ?? 0)?["EDITION_".Length..] is { } name && name.All(char.IsAsciiDigit)
+            ? name
+            : throw new SchemaException($"the descriptor has the edition {number}, which is unknown");
+
+    private void ReadImports(Parts parts)
     {
-        if (depth > SchemaLimits.ProtoDepthMax)
-            throw new SchemaDataException($"messages are nested more than {SchemaLimits.ProtoDepthMax} levels deep");
-        ProtoMessage message = new(ReadName(data));
-        List<(ProtoField Field, int? OneOf)> fields = [];
-        Read(data, (int number, ref ProtoInput input) =>
-        {
-            switch (number)
-            {
-                case 2:
-                    fields.Add(ReadField(input.ReadBytes()));
-                    return true;
-                case 3:
-                    message.Messages.Add(ReadMessage(input.ReadBytes(), depth + 1));
-                    return true;
-                case 4:
-                    message.Enums.Add(ReadEnum(input.ReadBytes()));
-                    return true;
-                case 5:
-                    message.Extensions.Add(ReadRange(input.ReadBytes(), isExclusive: true));
-                    return true;
-                case 7:
-                    message.Options.AddRange(ReadOptions(input.ReadBytes(), MessageOptions));
-                    return true;
-                case 8:
-                    message.OneOfs.Add(new ProtoOneOf(ReadName(input.ReadBytes())));
-                    return true;
-                case 9:
-                    message.Reserved.Add(ReadRange(input.ReadBytes(), isExclusive: true));
-                    return true;
-                case 10:
-                    message.Reserved.Add(new ProtoRangeStatement([new ProtoRange(input.ReadString(), 0, 0)], []));
-                    return true;
-                default:
-                    return false;
-            }
-        });
-        AddFields(message, fields);
+        string[] imports = [.. TextsOf(parts, 3)];
+        HashSet<string> ImportsAt(int number) =>
+            [
+                .. parts
+                    .GetValueOrDefault(number, [])
+                    .SelectMany(static part => part.Unpack("int32", isText: false))
+                    .Where(index => index.Number < (ulong)imports.Length)
+                    .Select(index => imports[index.Number]),
+            ];
+        HashSet<string> shared = ImportsAt(10);
+        File.Imports.AddRange(imports.Where(import => !shared.Contains(import)));
+        File.PublicImports.AddRange(shared);
+        File.WeakImports.UnionWith(ImportsAt(11));
+        File.OptionImports.AddRange(TextsOf(parts, 15));
+    }
+
+    private ProtoMessage ReadMessage(Parts parts, string around, int depth)
+    {
+        // The entry of a map is one level below its field.
+        if (depth > SchemaLimits.ProtoDepthMax + 1)
+            throw new SchemaException($"messages are nested more than {SchemaLimits.ProtoDepthMax} levels deep");
+        ProtoMessage message = new(NameOf(parts)) { Visibility = Visibilities.ElementAtOrDefault(NumberOf(parts, 11) ?? 0) };
+        string scope = SchemaLimits.CheckName(ProtoTypeTable.Join(around, message.Name));
+        names.Spend(scope.Length);
+        ReadFields(message, parts, scope);
+        message.Messages.AddRange(MessagesOf(parts, 3).Select(nested => ReadMessage(nested, scope, depth + 1)));
+        message.Enums.AddRange(MessagesOf(parts, 4).Select(choice => ReadEnum(choice, scope)));
+        message.Extensions.AddRange(MessagesOf(parts, 5).Select(range => ReadRange(range, scope, isExclusive: true)));
+        message.Extends.AddRange(ReadExtends(MessagesOf(parts, 6), scope));
+        message.Reserved.AddRange(ReadReserved(parts, 9, isExclusive: true));
+        // The table of types needs this option.
+        if (MessagesOf(parts, 7).Any(static options => NumberOf(options, 7) > 0))
+            message.Options.Add(ProtoOption.MapEntry);
+        Defer(message.Options, "Message", scope, parts, 7);
         return message;
     }
 
-    private static void AddFields(ProtoMessage message, List<(ProtoField Field, int? OneOf)> fields)
+    private void ReadFields(ProtoMessage message, Parts parts, string scope)
     {
-        foreach ((ProtoField field, int? oneOf) in fields)
-            (oneOf is { } index and >= 0 && index < message.OneOfs.Count ? message.OneOfs[index].Fields : message.Fields).Add(field);
+        foreach (Parts declared in MessagesOf(parts, 8))
+        {
+            message.OneOfs.Add(new ProtoOneOf(NameOf(declared)));
+            Defer(message.OneOfs[^1].Options, "Oneof", scope, declared, 2);
+        }
+
+        foreach (Parts field in MessagesOf(parts, 2))
+        {
+            // An optional field of proto3 has a oneof of its own, which the text does not show.
+            ProtoOneOf? oneOf = NumberOf(field, 17) > 0 ? null : message.OneOfs.ElementAtOrDefault(NumberOf(field, 9) ?? -1);
+            (oneOf?.Fields ?? message.Fields).Add(ReadField(field, scope, isInOneOf: oneOf is not null));
+        }
+
         message.OneOfs.RemoveAll(static oneOf => oneOf.Fields.Count == 0);
     }
 
-    private static (ProtoField, int? OneOf) ReadField(ReadOnlySpan<byte> data)
+    private ProtoField ReadField(Parts parts, string scope, bool isInOneOf)
     {
-        int number = 0;
-        string? label = null;
-        string type = "";
-        int? oneOf = null;
-        bool isOptional = false;
-        List<ProtoOption> options = [];
-        List<ProtoOption> last = [];
-        Read(data, (int part, ref ProtoInput input) =>
-        {
-            if (part == 3)
-                number = (int)input.ReadVarint();
-            else if (part == 4)
-                label = LabelOf(input.ReadVarint());
-            else if (part == 5 && input.ReadVarint() is var code && code < (ulong)Types.Length && type.Length == 0)
-                type = Types[code];
-            else if (part == 6)
-                type = input.ReadString();
-            else if (part == 7)
-                last.Add(new ProtoOption("default", false, new ProtoValue(ProtoValueKind.Text, input.ReadString())));
-            else if (part == 8)
-                options.AddRange(ReadOptions(input.ReadBytes(), FieldOptions));
-            else if (part == 9)
-                oneOf = (int)input.ReadVarint();
-            else if (part == 17)
-                isOptional = input.ReadVarint() != 0;
-            else
-                return part == 5;
-            return true;
-        });
-        if (last.Count > 0 && type is not ("string" or "bytes"))
-            last[0] = last[0] with { Value = last[0].Value with { Kind = ProtoValueKind.Word } };
-        ProtoField field = new(isOptional ? "optional" : label, type, ReadName(data), number, [.. options, .. last]);
-        return (field, isOptional ? null : oneOf);
-    }
-
-    // "optional" is what fields without a label have, too.
-    private static string? LabelOf(ulong code) =>
-        code switch
+        string kind = Types.ElementAtOrDefault(NumberOf(parts, 5) ?? 0) ?? "";
+        string type = TextOf(parts, 6) is { Length: > 0 } named ? named : kind;
+        string? label = NumberOf(parts, 4) switch
         {
             2 => "required",
             3 => "repeated",
-            _ => null,
+            _ => NumberOf(parts, 17) > 0 || (File.IsProto2 && !isInOneOf) ? "optional" : null,
         };
+        ProtoField field = new(label, type, NameOf(parts), NumberOf(parts, 3) ?? 0, []) { IsDelimited = kind == "group" };
+        if (TextOf(parts, 7) is { } standIn)
+            field.Options.Add(
+                new ProtoOption(
+                    "default",
+                    false,
+                    new ProtoValue(type is "string" or "bytes" ? ProtoValueKind.Text : ProtoValueKind.Word, standIn)
+                )
+            );
+        // Some compilers write the usual name, too.
+        if (TextOf(parts, 10) is { } json && json != ProtoKnownJson.CamelCase(field.Name))
+            field.Options.Add(new ProtoOption("json_name", false, new ProtoValue(ProtoValueKind.Text, json)));
+        Defer(field.Options, "Field", scope, parts, 8);
+        return field;
+    }
 
-    private static ProtoEnum ReadEnum(ReadOnlySpan<byte> data)
+    private IEnumerable<ProtoExtend> ReadExtends(IEnumerable<Parts> fields, string scope) =>
+        fields
+            .GroupBy(static field => TextOf(field, 2) ?? "", field => ReadField(field, scope, isInOneOf: false))
+            .Select(static same => new ProtoExtend(same.Key, [.. same]));
+
+    private ProtoEnum ReadEnum(Parts parts, string scope)
     {
-        ProtoEnum choice = new(ReadName(data));
-        Read(data, (int number, ref ProtoInput input) =>
+        ProtoEnum choice = new(NameOf(parts)) { Visibility = Visibilities.ElementAtOrDefault(NumberOf(parts, 6) ?? 0) };
+        foreach (Parts constant in MessagesOf(parts, 2))
         {
-            switch (number)
-            {
-                case 2:
-                    choice.Constants.Add(ReadConstant(input.ReadBytes()));
-                    return true;
-                case 3:
-                    choice.Options.AddRange(ReadOptions(input.ReadBytes(), EnumOptions));
-                    return true;
-                case 4:
-                    choice.Reserved.Add(ReadRange(input.ReadBytes(), isExclusive: false));
-                    return true;
-                case 5:
-                    choice.Reserved.Add(new ProtoRangeStatement([new ProtoRange(input.ReadString(), 0, 0)], []));
-                    return true;
-                default:
-                    return false;
-            }
-        });
+            choice.Constants.Add(new ProtoConstant(NameOf(constant), NumberOf(constant, 2) ?? 0, []));
+            Defer(choice.Constants[^1].Options, "EnumValue", scope, constant, 3);
+        }
+
+        choice.Reserved.AddRange(ReadReserved(parts, 4, isExclusive: false));
+        Defer(choice.Options, "Enum", scope, parts, 3);
         return choice;
     }
 
-    private static ProtoConstant ReadConstant(ReadOnlySpan<byte> data)
+    private ProtoService ReadService(Parts parts, string scope)
     {
-        int value = 0;
-        List<ProtoOption> options = [];
-        Read(data, (int number, ref ProtoInput input) =>
+        ProtoService service = new(NameOf(parts));
+        foreach (Parts method in MessagesOf(parts, 2))
         {
-            if (number == 2)
-                value = (int)input.ReadVarint();
-            else if (number == 3)
-                options.AddRange(ReadOptions(input.ReadBytes(), ConstantOptions));
-            return number is 2 or 3;
-        });
-        return new ProtoConstant(ReadName(data), value, options);
-    }
-
-    private static ProtoRangeStatement ReadRange(ReadOnlySpan<byte> data, bool isExclusive)
-    {
-        (int first, int last) = (0, 0);
-        Read(data, (int number, ref ProtoInput input) =>
-        {
-            if (number == 1)
-                first = (int)input.ReadVarint();
-            else if (number == 2)
-                last = (int)input.ReadVarint();
-            return number is 1 or 2;
-        });
-        return new ProtoRangeStatement([new ProtoRange(null, first, isExclusive ? last - 1 : last)], []);
-    }
-
-    private static List<ProtoOption> ReadOptions(ReadOnlySpan<byte> data, Dictionary<int, string> names)
-    {
-        List<ProtoOption> options = [];
-        ProtoInput input = new(data);
-        while (!input.IsEnd)
-        {
-            (int number, ProtoWireType type) = input.ReadTag();
-            if (names.TryGetValue(number, out string? name) && type == ProtoWireType.Bytes)
-                options.Add(new ProtoOption(name, false, new ProtoValue(ProtoValueKind.Text, input.ReadString())));
-            else if (name is not null && type == ProtoWireType.Varint)
-                options.Add(new ProtoOption(name, false, new ProtoValue(ProtoValueKind.Word, input.ReadVarint() == 0 ? "false" : "true")));
-            else
-                input.Skip(number, type);
+            service.Methods.Add(
+                new ProtoMethod(
+                    NameOf(method),
+                    TextOf(method, 2) ?? "",
+                    NumberOf(method, 5) > 0,
+                    TextOf(method, 3) ?? "",
+                    NumberOf(method, 6) > 0
+                )
+            );
+            Defer(service.Methods[^1].Options, "Method", scope, method, 4);
         }
 
-        return options;
+        Defer(service.Options, "Service", scope, parts, 3);
+        return service;
     }
 
-    private static string ReadName(ReadOnlySpan<byte> data)
+    // Reserved names have the number after that of reserved ranges.
+    private IEnumerable<ProtoRangeStatement> ReadReserved(Parts parts, int number, bool isExclusive) =>
+        MessagesOf(parts, number)
+            .Select(range => ReadRange(range, "", isExclusive))
+            .Concat(TextsOf(parts, number + 1).Select(static name => new ProtoRangeStatement([new ProtoRange(name, 0, 0)], [])));
+
+    private ProtoRangeStatement ReadRange(Parts parts, string scope, bool isExclusive)
     {
-        string name = "";
-        Read(data, (int number, ref ProtoInput input) =>
-        {
-            if (number == 1)
-                name = input.ReadString();
-            return number == 1;
-        });
-        return name.Length > 0
-            ? name
-            : throw new SchemaDataException(string.Create(CultureInfo.InvariantCulture, $"a name is missing in {data.Length} bytes"));
+        ProtoRangeStatement range = new(
+            [new ProtoRange(null, NumberOf(parts, 1) ?? 0, (NumberOf(parts, 2) ?? 0) - (isExclusive ? 1 : 0))],
+            []
+        );
+        Defer(range.Options, "ExtensionRange", scope, parts, 3);
+        return range;
     }
 
-    private static void Read(ReadOnlySpan<byte> data, FieldReader read)
+    private void Defer(List<ProtoOption> target, string kind, string scope, Parts parts, int number)
     {
-        ProtoInput input = new(data);
-        while (!input.IsEnd)
-        {
-            (int number, ProtoWireType type) = input.ReadTag();
-            if (type is not (ProtoWireType.Varint or ProtoWireType.Bytes) || !read(number, ref input))
-                input.Skip(number, type);
-        }
+        if (parts.TryGetValue(number, out List<ProtoPart>? options))
+            unread.Add((target, kind, scope, ProtoPart.Merge(options)));
     }
+
+    private static string NameOf(Parts parts) =>
+        TextOf(parts, 1) is { } name && ProtoTokenizer.IsName(name) ? name : throw new SchemaDataException("a name is missing or invalid");
+
+    private static string? TextOf(Parts parts, int number) => TextsOf(parts, number).LastOrDefault();
+
+    private static IEnumerable<string> TextsOf(Parts parts, int number) =>
+        parts.TryGetValue(number, out List<ProtoPart>? values) ? values.Select(static part => ProtoStrings.FromBytes(part.Bytes)) : [];
+
+    private static int? NumberOf(Parts parts, int number) =>
+        parts.TryGetValue(number, out List<ProtoPart>? values) ? (int)values[^1].Number : null;
+
+    private static IEnumerable<Parts> MessagesOf(Parts parts, int number) =>
+        parts.TryGetValue(number, out List<ProtoPart>? values) ? values.Select(static part => ProtoPart.ReadAll(part.Bytes)) : [];
 }

@@ -10,9 +10,11 @@ internal static class ProtoImports
         Dictionary<string, ProtoFile> known = new(StringComparer.Ordinal);
         foreach (ReferencedSchema reference in references)
             known[reference.Name] = ProtoText.Read(reference.Text);
+        // Generated code knows nothing of files that only declare options, so that its clients cannot name them as references.
+        IEnumerable<string> optional = file.OptionImports.Where(static name => ProtoKnownFiles.Find(name) is not null);
         List<ProtoFile> found = [];
         HashSet<string> visited = new(StringComparer.Ordinal);
-        Queue<string> open = new(file.Imports.Concat(file.PublicImports).Concat(known.Keys));
+        Queue<string> open = new(file.Imports.Concat(file.PublicImports).Concat(known.Keys).Concat(optional));
         while (open.TryDequeue(out string? name))
         {
             if (!visited.Add(name))

@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using System.Text;
 
 namespace Moldau.Schemas.Protobuf;
 
@@ -59,8 +58,6 @@ internal ref struct ProtoInput(ReadOnlySpan<byte> data)
             ? Take((int)length)
             : throw Error($"expected {length} bytes, but only {data.Length - position} are left");
     }
-
-    public string ReadString() => Encoding.UTF8.GetString(ReadBytes());
 
     /// <summary>Returns the bytes of a group, which ends with a tag.</summary>
     public ReadOnlySpan<byte> ReadGroup(int number)

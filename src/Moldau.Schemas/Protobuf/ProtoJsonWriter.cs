@@ -1,5 +1,3 @@
-using System.Globalization;
-using System.Text;
 using System.Text.Json;
 
 namespace Moldau.Schemas.Protobuf;
@@ -8,7 +6,7 @@ namespace Moldau.Schemas.Protobuf;
 /// Writes messages as Protobuf's JSON mapping says: 64-bit integers are text, so that no reader rounds them, and bytes are Base64. Fields
 /// without a value have their default.
 /// </summary>
-internal sealed class ProtoJsonWriter(Utf8JsonWriter writer, ProtoTypeTable types, string? syntax)
+internal sealed class ProtoJsonWriter(Utf8JsonWriter writer, ProtoTypeTable types)
 {
     // The limit of Protobuf's own libraries.
     private const int DepthMax = 100;
@@ -16,7 +14,7 @@ internal sealed class ProtoJsonWriter(Utf8JsonWriter writer, ProtoTypeTable type
     private readonly ProtoKnownJson known = new(writer);
     private int depth;
 
-    public void WriteMessage(ProtoType type, byte[] data)
+    public void WriteMessage(ProtoType type, ArraySegment<byte> data)
     {
         if (++depth > DepthMax)
             throw new SchemaDataException($"messages are nested more than {DepthMax} levels deep");
@@ -31,72 +29,42 @@ internal sealed class ProtoJsonWriter(Utf8JsonWriter writer, ProtoTypeTable type
         depth--;
     }
 
+    // The work follows the data and the output, not the number of fields that the message could have.
     private void WriteFields(ProtoType type, Dictionary<int, List<ProtoPart>> parts)
     {
-        HashSet<int> alternatives = [.. type.Message!.OneOfs.SelectMany(static oneOf => oneOf.Fields).Select(static field => field.Number)];
-        foreach (ProtoField field in type.Message.AllFields.OrderBy(static field => field.Number))
+        foreach (int number in parts.Keys.Union(type.FieldsWithDefault).Order())
         {
-            bool hasValue = parts.TryGetValue(field.Number, out List<ProtoPart>? values);
-            if (hasValue || !CanBeAbsent(field, alternatives, type.FullName))
-            {
-                writer.WritePropertyName(NameOf(field));
-                WriteField(field, values ?? [], type.FullName);
-            }
+            if (type.FindField(number) is not { } member)
+                continue;
+            writer.WritePropertyName(member.JsonName);
+            WriteField(member, parts.GetValueOrDefault(number) ?? []);
         }
     }
 
-    // Only fields without presence have their default when they are absent.
-    private bool CanBeAbsent(ProtoField field, HashSet<int> alternatives, string scope)
+    private void WriteField(ProtoMember member, List<ProtoPart> parts)
     {
-        if (field.Label == "repeated" || ProtoTypeTable.TryGetMap(field.Type, out _, out _))
-            return false;
-        return field.Label is not null
-            || syntax is null or "proto2"
-            || alternatives.Contains(field.Number)
-            || field.Group is not null
-            || types.Find(field.Type, scope)?.Message is not null;
-    }
-
-    private static string NameOf(ProtoField field)
-    {
-        if (field.Options.Find(static option => option is { IsExtension: false, Name: "json_name" }) is { } option)
-            return option.Value.Text;
-        return ProtoKnownJson.CamelCase(field.Name);
-    }
-
-    private void WriteField(ProtoField field, List<ProtoPart> values, string scope)
-    {
-        string name = field.Group?.Name ?? field.Type;
-        ProtoType? type = types.Find(name, scope);
-        if (ProtoTypeTable.TryGetMap(type?.MapType ?? name, out string key, out string value))
+        if (member.Type is { MapType: not null } entry && entry.FindField(1) is { } key && entry.FindField(2) is { } value)
         {
-            WriteMap(key, value, values, type?.FullName ?? scope);
+            WriteMap(key, value, parts);
             return;
         }
 
-        if (field.Label != "repeated")
-        {
-            WriteValue(name, type, type?.Message is null ? values.LastOrDefault() : ProtoPart.Merge(values));
-            return;
-        }
-
-        writer.WriteStartArray();
-        foreach (
-            ProtoPart part in values.SelectMany(part => part.Unpack(type?.Enum is null ? name : "int32", isText: type?.Message is not null))
-        )
-            WriteValue(name, type, part);
-        writer.WriteEndArray();
+        if (member.IsRepeated)
+            writer.WriteStartArray();
+        foreach (ProtoPart part in member.ValuesOf(parts))
+            WriteValue(member, part);
+        if (member.IsRepeated)
+            writer.WriteEndArray();
     }
 
-    private void WriteMap(string keyType, string valueType, List<ProtoPart> entries, string scope)
+    private void WriteMap(ProtoMember keyField, ProtoMember valueField, List<ProtoPart> entries)
     {
-        ProtoType? type = types.Find(valueType, scope);
         // The last entry with a key counts.
         OrderedDictionary<string, ProtoPart> values = new(StringComparer.Ordinal);
         foreach (ProtoPart entry in entries)
         {
-            Dictionary<int, List<ProtoPart>> parts = ProtoPart.ReadAll(entry.Bytes ?? []);
-            string key = ProtoScalar.TextOf(keyType, parts.TryGetValue(1, out List<ProtoPart>? keys) ? keys[^1] : default);
+            Dictionary<int, List<ProtoPart>> parts = ProtoPart.ReadAll(entry.Bytes);
+            string key = ProtoScalar.TextOf(keyField.Field.Type, parts.TryGetValue(1, out List<ProtoPart>? keys) ? keys[^1] : default);
             values[key] = parts.TryGetValue(2, out List<ProtoPart>? contents) ? contents[^1] : default;
         }
 
@@ -104,35 +72,29 @@ internal sealed class ProtoJsonWriter(Utf8JsonWriter writer, ProtoTypeTable type
         foreach ((string key, ProtoPart value) in values)
         {
             writer.WritePropertyName(key);
-            WriteValue(valueType, type, value);
+            WriteValue(valueField, value);
         }
 
         writer.WriteEndObject();
     }
 
-    private void WriteValue(string name, ProtoType? type, ProtoPart part)
+    private void WriteValue(ProtoMember member, ProtoPart part)
     {
-        if (type?.Message is not null)
-            WriteMessage(type, part.Bytes ?? []);
-        else if (type?.Enum is { } choice)
-            WriteConstant(choice, type.FullName, (int)part.Number);
-        else
-            ProtoScalar.Write(writer, name, part);
-    }
-
-    // A number without a name is one of a later version.
-    private void WriteConstant(ProtoEnum choice, string fullName, int number)
-    {
-        if (fullName == "google.protobuf.NullValue")
+        if (member.Type is not { } type)
+            ProtoScalar.Write(writer, member.Field.Type, part);
+        else if (type.Message is not null)
+            WriteMessage(type, part.Bytes);
+        else if (type.FullName == "google.protobuf.NullValue")
             writer.WriteNullValue();
-        else if (choice.Constants.Find(constant => constant.Number == number) is { } constant)
-            writer.WriteStringValue(constant.Name);
+        else if (type.FindConstant((int)part.Number) is { } constant)
+            writer.WriteStringValue(constant);
+        // A number without a name is one of a later version.
         else
-            writer.WriteNumberValue(number);
+            writer.WriteNumberValue((int)part.Number);
     }
 
     // {"@type":"type.googleapis.com/shop.Order","number":42}
-    private void WriteAny(string address, byte[] content)
+    private void WriteAny(string address, ArraySegment<byte> content)
     {
         writer.WriteStartObject();
         writer.WriteString("@type", address);

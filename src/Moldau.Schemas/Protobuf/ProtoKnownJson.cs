@@ -33,7 +33,7 @@ internal sealed class ProtoKnownJson(Utf8JsonWriter writer)
 
     /// <summary>Writes a message; false if it has no form of its own.</summary>
     /// <param name="writeAny">Writes a message of any type, given the address of the type and the bytes.</param>
-    public bool TryWrite(string type, Dictionary<int, List<ProtoPart>> parts, Action<string, byte[]> writeAny)
+    public bool TryWrite(string type, Dictionary<int, List<ProtoPart>> parts, Action<string, ArraySegment<byte>> writeAny)
     {
         if (!type.StartsWith("google.protobuf.", StringComparison.Ordinal))
             return false;
@@ -62,7 +62,7 @@ internal sealed class ProtoKnownJson(Utf8JsonWriter writer)
                 WriteValue(parts, 0);
                 return true;
             case "Any" when parts.ContainsKey(1):
-                writeAny(ProtoScalar.TextOf("string", Last(parts, 1)), Last(parts, 2).Bytes ?? []);
+                writeAny(ProtoScalar.TextOf("string", Last(parts, 1)), Last(parts, 2).Bytes);
                 return true;
             default:
                 return TryWriteWrapper(name, parts);
@@ -124,14 +124,14 @@ internal sealed class ProtoKnownJson(Utf8JsonWriter writer)
     private void WriteStruct(Dictionary<int, List<ProtoPart>> parts, int depth)
     {
         writer.WriteStartObject();
-        OrderedDictionary<string, byte[]> fields = new(StringComparer.Ordinal);
+        OrderedDictionary<string, ArraySegment<byte>> fields = new(StringComparer.Ordinal);
         foreach (ProtoPart field in parts.GetValueOrDefault(1, []))
         {
-            Dictionary<int, List<ProtoPart>> entry = ProtoPart.ReadAll(field.Bytes ?? []);
-            fields[ProtoScalar.TextOf("string", Last(entry, 1))] = Last(entry, 2).Bytes ?? [];
+            Dictionary<int, List<ProtoPart>> entry = ProtoPart.ReadAll(field.Bytes);
+            fields[ProtoScalar.TextOf("string", Last(entry, 1))] = Last(entry, 2).Bytes;
         }
 
-        foreach ((string name, byte[] value) in fields)
+        foreach ((string name, ArraySegment<byte> value) in fields)
         {
             writer.WritePropertyName(name);
             WriteValue(ProtoPart.ReadAll(value), depth + 1);
@@ -144,7 +144,7 @@ internal sealed class ProtoKnownJson(Utf8JsonWriter writer)
     {
         writer.WriteStartArray();
         foreach (ProtoPart value in parts.GetValueOrDefault(1, []))
-            WriteValue(ProtoPart.ReadAll(value.Bytes ?? []), depth + 1);
+            WriteValue(ProtoPart.ReadAll(value.Bytes), depth + 1);
         writer.WriteEndArray();
     }
 
@@ -167,10 +167,10 @@ internal sealed class ProtoKnownJson(Utf8JsonWriter writer)
                 ProtoScalar.Write(writer, "bool", value);
                 break;
             case 5:
-                WriteStruct(ProtoPart.ReadAll(value.Bytes ?? []), depth);
+                WriteStruct(ProtoPart.ReadAll(value.Bytes), depth);
                 break;
             case 6:
-                WriteList(ProtoPart.ReadAll(value.Bytes ?? []), depth);
+                WriteList(ProtoPart.ReadAll(value.Bytes), depth);
                 break;
             default:
                 writer.WriteNullValue();

@@ -31,14 +31,14 @@ internal sealed class ProtoOptionParser(ProtoTokenizer tokens)
     {
         SchemaLimits.CheckStack();
         bool isExtension = tokens.TryTake("(");
-        string name = tokens.Next();
+        string name = isExtension ? tokens.NextName() : tokens.Next();
         if (isExtension)
             tokens.Expect(")");
         // (option).part.name and option.part: the tokenizer takes names with dots for one word.
         if (!isExtension && name.IndexOf('.', StringComparison.Ordinal) is > 0 and var dot)
             return new ProtoOption(name[..dot], false, ReadPart(name[(dot + 1)..]));
-        if (isExtension && tokens.Token.StartsWith('.'))
-            return new ProtoOption(name, true, ReadPart(tokens.Next()[1..]));
+        if (tokens.Token.StartsWith('.'))
+            return new ProtoOption(name, isExtension, ReadPart(tokens.Next()[1..]));
         tokens.Expect("=");
         return new ProtoOption(name, isExtension, ReadValue());
     }
@@ -77,13 +77,7 @@ internal sealed class ProtoOptionParser(ProtoTokenizer tokens)
     private ProtoValue ReadAnyValue()
     {
         if (tokens.IsString)
-        {
-            StringBuilder text = new();
-            while (tokens.IsString)
-                text.Append(tokens.Next());
-            return new ProtoValue(ProtoValueKind.Text, text.ToString());
-        }
-
+            return new ProtoValue(ProtoValueKind.Text, tokens.NextText());
         if (tokens.TryTake("{"))
             return ReadMap("}");
         if (tokens.TryTake("<"))
@@ -113,42 +107,36 @@ internal sealed class ProtoOptionParser(ProtoTokenizer tokens)
 
     private ProtoValue ReadMap(string end)
     {
-        ProtoValue map = new(ProtoValueKind.Map);
+        List<(string Key, ProtoValue Value)> entries = [];
         while (!tokens.TryTake(end))
         {
-            string key = tokens.Next();
-            if (key == "[")
-            {
-                key = $"[{tokens.Next()}";
-                while (tokens.TryTake("/"))
-                    key += "/" + tokens.Next();
-                tokens.Expect("]");
-                key += "]";
-            }
-
-            if (!tokens.TryTake(":") && tokens.Token is not ("{" or "<"))
+            string key = tokens.TryTake("[") ? ReadBrackets() : tokens.Next();
+            if (!tokens.TryTake(":") && tokens.Token is not ("{" or "<" or "["))
                 throw tokens.Error($"expected ':' instead of {tokens.Describe()}");
-            Add(map, key, ReadValue());
+            entries.Add((key, ReadValue()));
             if (!tokens.TryTake(","))
                 tokens.TryTake(";");
         }
 
-        return map;
+        // A name that occurs several times has a list of values.
+        return new ProtoValue(ProtoValueKind.Map)
+        {
+            Entries =
+            [
+                .. entries
+                    .GroupBy(static entry => entry.Key, static entry => entry.Value)
+                    .Select(static same => KeyValuePair.Create(same.Key, same.Count() == 1 ? same.First() : ProtoValue.Concat(same))),
+            ],
+        };
     }
 
-    // A name that occurs several times has a list of values.
-    private static void Add(ProtoValue map, string key, ProtoValue value)
+    // The name of an extension, or the address of the type in an Any.
+    private string ReadBrackets()
     {
-        int index = map.Entries.FindIndex(entry => entry.Key == key);
-        if (index < 0)
-        {
-            map.Entries.Add(new(key, value));
-            return;
-        }
-
-        ProtoValue known = map.Entries[index].Value;
-        ProtoValue list = known.Kind == ProtoValueKind.List ? known : new ProtoValue(ProtoValueKind.List) { Items = { known } };
-        list.Items.AddRange(value.Kind == ProtoValueKind.List ? value.Items : [value]);
-        map.Entries[index] = new(key, list);
+        StringBuilder key = new($"[{tokens.NextName()}");
+        while (tokens.TryTake("/"))
+            key.Append('/').Append(tokens.NextName());
+        tokens.Expect("]");
+        return key.Append(']').ToString();
     }
 }

@@ -1,143 +1,113 @@
 using System.Globalization;
-using System.Numerics;
-using System.Text;
 
 namespace Moldau.Schemas.Protobuf;
 
 /// <summary>Writes options and their values as Confluent's registry does.</summary>
 /// <param name="normal">The types of the file if it shall have the normal form; null otherwise.</param>
-internal sealed class ProtoOptionPrinter(ProtoTypeTable? normal)
+/// <param name="isReduced">Whether to write the <see cref="ProtoReducedForm"/>.</param>
+internal sealed class ProtoOptionPrinter(ProtoLines lines, ProtoTypeTable? normal, bool isReduced)
 {
-    /// <summary>Returns the lines of a text, each with two blanks in front.</summary>
-    public static string Indent(string text)
+    private readonly ProtoOptionNormalizer? normalizer = normal is null ? null : new ProtoOptionNormalizer(normal, isReduced);
+
+    /// <summary>Returns what writes each of the statements.</summary>
+    public IEnumerable<Action> Statements(List<ProtoOption> options, string scope) =>
+        Order(options, scope).Select(option => (Action)(() => WriteStatement(option)));
+
+    /// <summary>Writes options in brackets, with a blank in front; nothing if there are none.</summary>
+    public void WriteList(List<ProtoOption> options, string scope)
     {
-        StringBuilder indented = new();
-        foreach (string line in text.TrimEnd('\n').Split('\n'))
-            indented.Append("  ").Append(line).Append('\n');
-        return indented.ToString();
+        if (options.Count == 0)
+            return;
+        lines.Write(" ");
+        WriteItems(Order(options, scope), Write);
     }
 
-    public IEnumerable<string> PrintStatements(List<ProtoOption> options, string scope) =>
-        Order(options, scope).Select(option => $"option {Print(option)};\n");
+    public string Quote(string text) => $"\"{ProtoStrings.Escape(text, isReduced)}\"";
 
-    /// <summary>Returns options in brackets, with a blank in front; nothing if there are none.</summary>
-    public string PrintList(List<ProtoOption> options, string scope)
+    private List<ProtoOption> Order(List<ProtoOption> options, string scope) =>
+        options.Count == 0 || normalizer is null ? options : normalizer.Normalize(options, scope);
+
+    private void WriteStatement(ProtoOption option)
     {
-        string[] parts = [.. Order(options, scope).Select(Print)];
-        return parts.Length == 0 ? "" : " " + PrintItems(parts);
+        lines.Write("option ");
+        Write(option);
+        lines.WriteLine(";");
     }
 
-    private IEnumerable<ProtoOption> Order(List<ProtoOption> options, string scope)
+    private void Write(ProtoOption option)
     {
-        if (normal is null)
-            return options;
-        return options
-            .Select(option =>
-                option.IsExtension && normal.FindExtension(option.Name, scope) is { } fullName
-                    ? new ProtoOption(fullName, true, ToMap(option.Value))
-                    : option
-            )
-            .OrderBy(static option => option.Name, StringComparer.Ordinal)
-            .GroupBy(static option => option.Name)
-            .SelectMany(Merge);
+        lines.Write(option.IsExtension ? $"({option.Name})" : option.Name);
+        lines.Write(option.Value.Part is null ? " = " : ".");
+        if (option.Value.Part is { } part)
+            Write(part);
+        // Only the list of the option itself stands on one line if it has one item.
+        else if (normal is null && option.Value.Kind == ProtoValueKind.List)
+            WriteItems(option.Value.Items, WriteValue);
+        else
+            WriteValue(option.Value);
     }
 
-    // (option).part = 1 means the same as (option) = { part: 1 }.
-    private static ProtoValue ToMap(ProtoValue value) =>
-        value.Part is { } part ? new ProtoValue(ProtoValueKind.Map) { Entries = { new(part.Name, ToMap(part.Value)) } } : value;
-
-    private static IEnumerable<ProtoOption> Merge(IEnumerable<ProtoOption> same)
-    {
-        ProtoOption[] options = [.. same];
-        return options.Length > 1 && options.All(static option => option.Value.Kind == ProtoValueKind.Map)
-            ? [options[0] with { Value = MergeMaps(options.Select(static option => option.Value)) }]
-            : options;
-    }
-
-    private static ProtoValue MergeMaps(IEnumerable<ProtoValue> maps)
-    {
-        ProtoValue merged = new(ProtoValueKind.Map);
-        foreach (
-            IGrouping<string, ProtoValue> same in maps.SelectMany(static map => map.Entries)
-                .GroupBy(static entry => entry.Key, static entry => entry.Value)
-        )
-        {
-            ProtoValue[] values = [.. same];
-            ProtoValue value =
-                values.Length > 1 && values.All(static value => value.Kind == ProtoValueKind.Map) ? MergeMaps(values)
-                : values.Length > 1
-                    ? new ProtoValue(ProtoValueKind.List)
-                    {
-                        Items = [.. values.SelectMany(static value => value.Kind == ProtoValueKind.List ? value.Items : [value])],
-                    }
-                : values[0];
-            merged.Entries.Add(new(same.Key, value));
-        }
-
-        return merged;
-    }
-
-    private string Print(ProtoOption option)
-    {
-        string name = option.IsExtension ? $"({option.Name})" : option.Name;
-        return option.Value.Part is { } part ? $"{name}.{Print(part)}" : $"{name} = {PrintWhole(option.Value)}";
-    }
-
-    // Only the list of the option itself stands on one line if it has one item.
-    private string PrintWhole(ProtoValue value) =>
-        normal is null && value.Kind == ProtoValueKind.List ? PrintItems([.. value.Items.Select(PrintValue)]) : PrintValue(value);
-
-    private string PrintValue(ProtoValue value)
+    private void WriteValue(ProtoValue value)
     {
         switch (value.Kind)
         {
             case ProtoValueKind.Text:
-                return $"\"{Escape(value.Text)}\"";
-            case ProtoValueKind.Number:
-                return normal is null ? value.Text : NormalizeNumber(value.Text);
+                lines.Write(Quote(normal is null || isReduced ? value.Text : ProtoStrings.FromBytes(ProtoStrings.ToBytes(value.Text))));
+                break;
+            // 0x10 and 16 are the same number.
+            case ProtoValueKind.Number when normal is not null && value.Text.Contains('x', StringComparison.OrdinalIgnoreCase):
+                lines.Write(ProtoTokenizer.ParseInteger(value.Text)?.ToString(CultureInfo.InvariantCulture) ?? value.Text);
+                break;
+            case ProtoValueKind.List when normal is not null && value.Items.Count == 1:
+                WriteValue(value.Items[0]);
+                break;
             case ProtoValueKind.List:
-                return normal is not null && value.Items.Count == 1
-                    ? PrintValue(value.Items[0])
-                    : $"[\n{PrintLines([.. value.Items.Select(PrintValue)])}]";
+                WriteLines("[", value.Items, WriteValue, "]");
+                break;
             case ProtoValueKind.Map:
-                IEnumerable<KeyValuePair<string, ProtoValue>> entries = normal is null
-                    ? value.Entries
-                    : value.Entries.OrderBy(static entry => entry.Key, StringComparer.Ordinal);
-                string[] lines = [.. entries.Select(entry => $"{entry.Key}: {PrintValue(entry.Value)}")];
-                return $"{{\n{PrintLines(lines)}}}";
+                WriteLines(
+                    "{",
+                    normal is null ? value.Entries : [.. value.Entries.OrderBy(static entry => entry.Key, StringComparer.Ordinal)],
+                    WriteEntry,
+                    "}"
+                );
+                break;
             default:
-                return value.Text;
+                lines.Write(value.Text);
+                break;
         }
     }
 
-    private static string PrintItems(string[] items) => items.Length == 1 ? $"[{items[0]}]" : $"[\n{PrintLines(items)}]";
-
-    private static string PrintLines(string[] lines) =>
-        string.Concat(lines.Select((line, index) => Indent(index < lines.Length - 1 ? line + "," : line)));
-
-    // 0x10 and 16 are the same number.
-    private static string NormalizeNumber(string text)
+    private void WriteEntry(KeyValuePair<string, ProtoValue> entry)
     {
-        bool isNegative = text.StartsWith('-');
-        string digits = isNegative ? text[1..] : text;
-        if (!digits.StartsWith("0x", StringComparison.OrdinalIgnoreCase))
-            return text;
-        return BigInteger.TryParse("0" + digits[2..], NumberStyles.HexNumber, CultureInfo.InvariantCulture, out BigInteger number)
-            ? (isNegative ? -number : number).ToString(CultureInfo.InvariantCulture)
-            : text;
+        lines.Write($"{entry.Key}: ");
+        WriteValue(entry.Value);
     }
 
-    private static string Escape(string text)
+    private void WriteItems<T>(List<T> items, Action<T> write)
     {
-        const string Escaped = "\a\b\f\n\r\t\v\\'\"";
-        const string Names = "abfnrtv\\'\"";
-        StringBuilder escaped = new(text.Length);
-        foreach (char character in text)
+        if (items.Count != 1)
         {
-            int index = Escaped.IndexOf(character);
-            _ = index < 0 ? escaped.Append(character) : escaped.Append('\\').Append(Names[index]);
+            WriteLines("[", items, write, "]");
+            return;
         }
 
-        return escaped.ToString();
+        lines.Write("[");
+        write(items[0]);
+        lines.Write("]");
+    }
+
+    private void WriteLines<T>(string open, List<T> items, Action<T> write, string close)
+    {
+        lines.WriteLine(open);
+        lines.Level++;
+        for (int i = 0; i < items.Count; i++)
+        {
+            write(items[i]);
+            lines.WriteLine(i < items.Count - 1 ? "," : "");
+        }
+
+        lines.Level--;
+        lines.Write(close);
     }
 }

@@ -1,11 +1,9 @@
-using System.Globalization;
-
 namespace Moldau.Schemas.Protobuf;
 
 /// <summary>Reads the text of .proto files: proto2, proto3 and editions.</summary>
 internal sealed class ProtoParser
 {
-    private const int NumberMax = 536_870_911;
+    private const int NumberMax = ProtoField.NumberMax;
 
     private readonly ProtoTokenizer tokens;
     private readonly ProtoOptionParser options;
@@ -30,33 +28,28 @@ internal sealed class ProtoParser
 
     private void ReadDeclaration()
     {
-        switch (tokens.IsString ? "" : tokens.Next())
+        int? index = tokens.Index;
+        string word = tokens.IsString ? "" : tokens.Next();
+        if (TryReadType(word, index, file.Messages, file.Enums))
+            return;
+        switch (word)
         {
             case ";":
                 break;
             case "syntax" or "edition":
                 tokens.Expect("=");
-                file.Syntax = tokens.Next();
+                file.Syntax = tokens.NextText();
                 tokens.Expect(";");
                 break;
             case "package":
-                file.Package = tokens.Next();
+                file.Package = tokens.NextName();
                 tokens.Expect(";");
                 break;
             case "import":
-                List<string> imports = tokens.TryTake("public") ? file.PublicImports : file.Imports;
-                tokens.TryTake("weak");
-                imports.Add(tokens.Next());
-                tokens.Expect(";");
+                ReadImport();
                 break;
             case "option":
                 file.Options.Add(options.ReadStatement());
-                break;
-            case "message":
-                file.Messages.Add(ReadMessage());
-                break;
-            case "enum":
-                file.Enums.Add(ReadEnum());
                 break;
             case "extend":
                 file.Extends.Add(ReadExtend());
@@ -64,16 +57,40 @@ internal sealed class ProtoParser
             case "service":
                 file.Services.Add(ReadService());
                 break;
-            case var other:
-                throw tokens.Error($"expected a declaration such as 'message' instead of '{other}'");
+            default:
+                throw tokens.Error($"expected a declaration such as 'message' instead of '{word}'");
         }
     }
 
-    private ProtoMessage ReadMessage()
+    private void ReadImport()
     {
-        ProtoMessage message = new(ReadName());
-        ReadBody(message);
-        return message;
+        List<string> imports =
+            tokens.TryTake("public") ? file.PublicImports
+            : tokens.TryTake("option") ? file.OptionImports
+            : file.Imports;
+        bool isWeak = tokens.TryTake("weak");
+        imports.Add(tokens.NextText());
+        if (isWeak)
+            file.WeakImports.Add(imports[^1]);
+        tokens.Expect(";");
+    }
+
+    /// <summary>Reads a message or an enum if a word begins one.</summary>
+    private bool TryReadType(string word, int? index, List<ProtoMessage> messages, List<ProtoEnum> enums)
+    {
+        string? visibility = file.IsEdition && word is "export" or "local" && tokens.Token is "message" or "enum" ? word : null;
+        switch (visibility is null ? word : tokens.Next())
+        {
+            case "message":
+                messages.Add(new ProtoMessage(ReadName()) { Visibility = visibility, Index = index });
+                ReadBody(messages[^1]);
+                return true;
+            case "enum":
+                enums.Add(ReadEnum(visibility));
+                return true;
+            default:
+                return false;
+        }
     }
 
     private void ReadBody(ProtoMessage message)
@@ -95,18 +112,15 @@ internal sealed class ProtoParser
 
     private void ReadMember(ProtoMessage message)
     {
+        int? index = tokens.Index;
         string word = tokens.Next();
         // Fields can have types that are called like keywords.
         bool isName = tokens.Token.Length > 0 && (char.IsAsciiLetter(tokens.Token[0]) || tokens.Token[0] == '_');
+        if (isName && TryReadType(word, index, message.Messages, message.Enums))
+            return;
         switch (word)
         {
             case ";":
-                break;
-            case "message" when isName:
-                message.Messages.Add(ReadMessage());
-                break;
-            case "enum" when isName:
-                message.Enums.Add(ReadEnum());
                 break;
             case "extend":
                 message.Extends.Add(ReadExtend());
@@ -132,23 +146,25 @@ internal sealed class ProtoParser
         }
     }
 
-    private ProtoField ReadField(string? label, string type)
+    private ProtoField ReadField(string? label, string first)
     {
+        string type = tokens.ContinueName(first);
         if (type == "map" && tokens.TryTake("<"))
         {
             string key = tokens.Next();
             tokens.Expect(",");
-            type = $"map<{key}, {tokens.Next()}>";
+            type = $"map<{key}, {tokens.NextName()}>";
             tokens.Expect(">");
         }
 
+        SchemaLimits.CheckName(type);
         string name = ReadName();
         tokens.Expect("=");
         int number = ReadNumber();
         if (number is < 1 or > NumberMax or (>= 19_000 and <= 19_999))
             throw tokens.Error($"the field '{name}' has the number {number}; allowed are 1 to {NumberMax} without 19000 to 19999");
         List<ProtoOption> fieldOptions = options.ReadList();
-        if (type != "group")
+        if (type != "group" || tokens.Token != "{")
         {
             tokens.Expect(";");
             return new ProtoField(label, type, name, number, fieldOptions);
@@ -174,9 +190,9 @@ internal sealed class ProtoParser
         return oneOf;
     }
 
-    private ProtoEnum ReadEnum()
+    private ProtoEnum ReadEnum(string? visibility)
     {
-        ProtoEnum choice = new(ReadName());
+        ProtoEnum choice = new(ReadName()) { Visibility = visibility };
         tokens.Expect("{");
         while (!tokens.TryTake("}"))
         {
@@ -199,7 +215,7 @@ internal sealed class ProtoParser
 
     private ProtoExtend ReadExtend()
     {
-        ProtoExtend extend = new(tokens.Next(), []);
+        ProtoExtend extend = new(SchemaLimits.CheckName(tokens.NextName()), []);
         tokens.Expect("{");
         while (!tokens.TryTake("}"))
         {
@@ -260,6 +276,7 @@ internal sealed class ProtoParser
         bool isStream = type == "stream" && tokens.Token != ")";
         if (isStream)
             type = tokens.Next();
+        type = tokens.ContinueName(type);
         tokens.Expect(")");
         return (type, isStream);
     }
@@ -289,34 +306,19 @@ internal sealed class ProtoParser
     private string ReadName()
     {
         CheckName(tokens.Token);
-        return tokens.Next();
+        return SchemaLimits.CheckName(tokens.Next());
     }
 
     private void CheckName(string name)
     {
-        if (
-            tokens.IsString
-            || name.Length == 0
-            || name.Contains('.', StringComparison.Ordinal)
-            || char.IsAsciiDigit(name[0])
-            || !(name[0] == '_' || char.IsAsciiLetter(name[0]))
-        )
+        if (tokens.IsString || !ProtoTokenizer.IsName(name))
             throw tokens.Error($"expected a name instead of '{name}'");
     }
 
     private int ReadNumber()
     {
-        int sign = tokens.TryTake("-") ? -1 : 1;
-        string text = tokens.Next();
-        bool isHex = text.StartsWith("0x", StringComparison.OrdinalIgnoreCase);
-        bool isNumber = long.TryParse(
-            isHex ? text[2..] : text,
-            isHex ? NumberStyles.HexNumber : NumberStyles.None,
-            CultureInfo.InvariantCulture,
-            out long number
-        );
-        number *= sign;
-        return isNumber && number is >= int.MinValue and <= int.MaxValue
+        string text = (tokens.TryTake("-") ? "-" : "") + tokens.Next();
+        return ProtoTokenizer.ParseInteger(text) is { } number && number >= int.MinValue && number <= int.MaxValue
             ? (int)number
             : throw tokens.Error($"expected an integer instead of '{text}'");
     }

@@ -50,7 +50,7 @@ internal static class ProtoScalar
         };
         return type switch
         {
-            "string" or "bytes" => Encoding.UTF8.GetString(part.Bytes ?? []),
+            "string" or "bytes" => Encoding.UTF8.GetString(part.Bytes.AsSpan()),
             "bool" => number != 0 ? "true" : "false",
             _ => value.ToString(null, CultureInfo.InvariantCulture),
         };

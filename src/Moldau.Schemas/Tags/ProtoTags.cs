@@ -25,7 +25,7 @@ internal static class ProtoTags
                 )
             );
         int index = known.Length > 0 ? options.IndexOf(known[0]) : options.Count;
-        options.RemoveAll(known.Contains);
+        options.RemoveAll(option => option.IsExtension && option.Name == name);
         if (entries.Count > 0)
             options.Insert(index, new ProtoOption(name, true, new ProtoValue(ProtoValueKind.Map) { Entries = entries }));
     }

@@ -1,5 +1,5 @@
 using System.Globalization;
-using System.Numerics;
+using System.Runtime.InteropServices;
 using System.Text;
 using System.Text.Json;
 
@@ -22,8 +22,9 @@ internal static class JsonText
     {
         try
         {
-            // The byte order mark of a file that was read as text.
-            JsonElement root = JsonElement.Parse(text.AsSpan().TrimStart('\uFEFF'), Options);
+            // The reader counts only line feeds as ends of lines, and does not know the byte order mark of a file that was read as text.
+            string lines = text.Replace("\r\n", "\n", StringComparison.Ordinal).Replace('\r', '\n');
+            JsonElement root = JsonElement.Parse(lines.AsSpan().TrimStart('\uFEFF'), Options);
             if (text.Contains("\\u", StringComparison.Ordinal))
                 CheckStrings(root);
             return root;
@@ -48,6 +49,17 @@ internal static class JsonText
         foreach (JsonProperty property in value.EnumerateObject())
             properties[property.Name] = property.Value;
         return properties;
+    }
+
+    /// <summary>Returns the number of bytes of a value in its document, without copying them.</summary>
+    public static int SizeOf(JsonElement value) => JsonMarshal.GetRawUtf8Value(value).Length;
+
+    /// <summary>Returns the beginning of a value, for a message.</summary>
+    public static string Shorten(JsonElement value, int length = 60)
+    {
+        ReadOnlySpan<byte> raw = JsonMarshal.GetRawUtf8Value(value);
+        string text = Encoding.UTF8.GetString(raw[..Math.Min(raw.Length, 4 * length)]);
+        return text.Length > length ? string.Concat(text.AsSpan(0, length), "…") : text;
     }
 
     /// <summary>Appends a value without blanks.</summary>
@@ -119,14 +131,16 @@ internal static class JsonText
     public static string NumberOf(JsonElement value)
     {
         string text = value.GetRawText();
-        return text.AsSpan().IndexOfAny('.', 'e', 'E') < 0
-            ? BigInteger.Parse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture).ToString(CultureInfo.InvariantCulture)
-            : NumberOf(value.GetDouble());
+        if (text.AsSpan().IndexOfAny('.', 'e', 'E') < 0)
+            return text == "-0" ? "0" : text;
+        return NumberOf(value.GetDouble());
     }
 
     /// <summary>Returns a number as Java's <c>Double.toString</c> writes it.</summary>
     public static string NumberOf(double value)
     {
+        if (!double.IsFinite(value))
+            throw new SchemaException("a number is too large for a double");
         double size = Math.Abs(value);
         if (size is 0 or (>= 1e-3 and < 1e7))
         {
@@ -152,9 +166,8 @@ internal static class JsonText
         if (!int.TryParse(parts[1], NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out int exponent))
             throw new SchemaException($"the number {text} is too large");
         int scale = (point < 0 ? 0 : parts[0].Length - point - 1) - exponent;
-        BigInteger number = BigInteger.Parse(parts[0].Replace(".", "", StringComparison.Ordinal), CultureInfo.InvariantCulture);
-        string digits = BigInteger.Abs(number).ToString(CultureInfo.InvariantCulture);
-        string sign = number.Sign < 0 ? "-" : "";
+        string digits = parts[0].Replace(".", "", StringComparison.Ordinal).TrimStart('-', '0').PadLeft(1, '0');
+        string sign = text[0] == '-' && digits != "0" ? "-" : "";
         int adjusted = digits.Length - 1 - scale;
         if (scale == 0)
             return sign + digits;

@@ -5,6 +5,25 @@ namespace Moldau.Schemas.Tests.Avro;
 public sealed class AvroParserTests
 {
     [Theory]
+    [InlineData("""{"type":"org.shop.Address"}""", "\"Address\"")]
+    [InlineData("""{"type":"Address","doc":"ignored","logicalType":"x"}""", "\"Address\"")]
+    [InlineData("""["null",{"type":"Order"}]""", """["null","Order"]""")]
+    [InlineData("""{"type":"array","items":{"type":"Address"}}""", """{"type":"array","items":"Address"}""")]
+    [InlineData("""{"type":"Later"}""", "\"Later\"")]
+    public void A_reference_to_a_named_type_can_be_an_object(string reference, string usual)
+    {
+        static string Parse(string type) =>
+            ParsedSchema
+                .Parse(
+                    SchemaType.Avro,
+                    $$$"""{"type":"record","name":"org.shop.Order","fields":[{"name":"a","type":{{{type}}}},{"name":"b","type":{"type":"fixed","name":"Later","size":1}}]}""",
+                    [new ReferencedSchema("org.shop.Address", """{"type":"record","name":"org.shop.Address","fields":[]}""")]
+                )
+                .Text;
+        Assert.Equal(Parse(usual), Parse(reference));
+    }
+
+    [Theory]
     [InlineData("", "/: ", "no valid JSON at line 1, column 1")]
     [InlineData("{\n  \"type\": }", "", "no valid JSON at line 2, column 11")]
     [InlineData("5", "/: ", "expected a schema")]

@@ -112,6 +112,17 @@ public sealed class ProtoSchemaTests
     public void A_message_says_what_is_wrong_and_where(string text, string reason) =>
         Assert.Contains(reason, Assert.Throws<SchemaException>(() => Parse(text)).Message);
 
+    [Theory]
+    [InlineData("confluent/meta.proto", "confluent.Rule")]
+    [InlineData("confluent/type/decimal.proto", "confluent.type.Decimal")]
+    [InlineData("confluent/type/variant.proto", "confluent.type.Variant")]
+    public void Confluents_files_need_no_reference(string import, string type) =>
+        Assert.Contains($".{type} a = 1;", Parse($"import '{import}'; message A {{ {type} a = 1; }}").Normalize().Text);
+
+    [Fact]
+    public void An_edition_that_was_stored_as_syntax_is_the_same_schema() =>
+        Assert.Equal("edition = \"2023\";\n\nmessage A {}\n", Parse("syntax = \"2023\";\n\nmessage A {}\n").Text);
+
     [Fact]
     public void An_option_with_many_parts_is_refused()
     {
