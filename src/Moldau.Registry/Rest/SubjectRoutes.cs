@@ -128,6 +128,7 @@ internal sealed class SubjectRoutes(RequestScope scope, RequestTarget target, Re
         SchemaEntry? entry = search.Find(subject, wanted.Content, isNormal, target.Flag("deleted"));
         foreach (string context in entry is null && subject.IsDefaultContext ? scope.State.Contexts : [])
             entry ??= search.Find(subject with { Context = context }, wanted.Content, isNormal, target.Flag("deleted"));
+        entry ??= new ReducedSearch(scope, isNormal).Find(subject, wanted.Content, target.Flag("deleted"));
         if (entry is null)
             throw scope.State.HasSubject(subject, target.Flag("deleted"))
                 ? RegistryException.SchemaNotFound()

@@ -1,0 +1,70 @@
+using Moldau.Registry.State;
+using Moldau.Schemas;
+using Moldau.Schemas.Protobuf;
+
+namespace Moldau.Registry.Operations;
+
+/// <summary>
+/// Finds a Protobuf schema that an earlier release stored in its reduced form (<see cref="ParsedProtoSchema.ReducedText"/>). Only look-ups
+/// use this: a registration must store what the reduced form lacks.
+/// </summary>
+internal sealed class ReducedSearch(RequestScope scope, bool isNormal)
+{
+    private readonly Dictionary<(SchemaEntry, SchemaEntry), bool> compared = [];
+
+    /// <summary>Returns the version; null if there is none.</summary>
+    /// <exception cref="RegistryException">The schema is invalid.</exception>
+    public SchemaEntry? Find(SubjectName subject, SchemaContent content, bool includeDeleted)
+    {
+        if (content.Type != SchemaType.Protobuf || string.IsNullOrWhiteSpace(content.Text))
+            return null;
+        content = new SchemaSearch(scope).Complete(subject, content);
+        ParsedProtoSchema schema = Parse(subject, content);
+        try
+        {
+            return scope
+                .State.VersionsOf(subject)
+                .LastOrDefault(entry =>
+                    (includeDeleted || !entry.IsDeleted)
+                    && (content.Metadata is null || content.Metadata == entry.Content.Metadata)
+                    && (content.RuleSet is null || content.RuleSet == entry.Content.RuleSet)
+                    && IsStoredAs(schema, content, entry)
+                );
+        }
+        catch (SchemaException error)
+        {
+            throw RegistryException.InvalidSchema($"Invalid schema, details: {error.Message}");
+        }
+    }
+
+    private bool IsStoredAs(ParsedProtoSchema schema, SchemaContent content, SchemaEntry entry) =>
+        entry.Content.Type == SchemaType.Protobuf
+        && (entry.Content.Text == schema.ReducedText || entry.Content.Text == schema.Text)
+        && content.References.Count == entry.Content.References.Count
+        && content.References.Zip(entry.Content.References).All(pair => IsSameImport(entry.Subject, pair.First, pair.Second));
+
+    // Another client may have registered an import again, in its whole form. Look-ups of the import then yield that version.
+    private bool IsSameImport(SubjectName user, SchemaReference sent, SchemaReference stored)
+    {
+        if (sent == stored)
+            return true;
+        if (sent.Name != stored.Name || sent.Subject != stored.Subject)
+            return false;
+        SubjectName subject = user.Find(sent.Subject);
+        if (
+            scope.State.Find(subject, sent.Version) is not { Content.Type: SchemaType.Protobuf } whole
+            || scope.State.Find(subject, stored.Version) is not { } reduced
+        )
+            return false;
+        if (!compared.TryAdd((whole, reduced), false))
+            return compared[(whole, reduced)];
+        string descriptor = Convert.ToBase64String(Parse(subject, whole.Content).ToDescriptor());
+        return compared[(whole, reduced)] = IsStoredAs(Parse(subject, whole.Content with { Text = descriptor }), whole.Content, reduced);
+    }
+
+    private ParsedProtoSchema Parse(SubjectName subject, SchemaContent content)
+    {
+        ParsedSchema schema = scope.Parse(subject, content, isNew: false);
+        return (ParsedProtoSchema)(isNormal ? SchemaSearch.Normalize(schema) : schema);
+    }
+}
