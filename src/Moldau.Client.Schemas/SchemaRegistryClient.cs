@@ -56,7 +56,12 @@ public sealed class SchemaRegistryClient : IDisposable
         ParsedSchema schema,
         IReadOnlyList<SchemaReference>? references = null,
         CancellationToken cancellation = default
-    ) => ids.GetAsync((subject, schema.Text), () => SendAsync($"subjects/{Escape(subject)}", "id", schema, references), cancellation);
+    ) =>
+        ids.GetAsync(
+            (subject, schema.Text),
+            () => SchemaLookUp.FindAsync(schema, form => SendAsync($"subjects/{Escape(subject)}", "id", form, references)),
+            cancellation
+        );
 
     /// <summary>Returns the schema with an id.</summary>
     /// <exception cref="SchemaRegistryException">There is none, or the registry does not answer.</exception>
@@ -106,7 +111,7 @@ public sealed class SchemaRegistryClient : IDisposable
             name,
             await versions.GetAsync(
                 (name, schema.Text),
-                () => SendAsync($"subjects/{Escape(name)}", "version", schema, references),
+                () => SchemaLookUp.FindAsync(schema, form => SendAsync($"subjects/{Escape(name)}", "version", form, references)),
                 cancellation
             )
         );
