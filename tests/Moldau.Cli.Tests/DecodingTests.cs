@@ -94,6 +94,22 @@ public sealed class DecodingTests(MoldauCli cli) : IAsyncLifetime
         Assert.Equal(["""{"Number":5}"""], await ReadAsync("--decode"));
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Decoded_emoji_are_printed_and_found(bool isAvro)
+    {
+        const string Note = "thanks 😀";
+        await ProduceAsync(
+            "1",
+            isAvro
+                ? await WriteAsync(123456789, Note)
+                : await new JsonSerializer<Review>(schemas).SerializeAsync(new Review(123456789, Note), Context)
+        );
+        Assert.Contains(Note, Assert.Single(await ReadAsync("--decode", "--grep", "😀", "--format", "json")), StringComparison.Ordinal);
+        Assert.Contains("123456789", await PageAsync($"records?topic={topic}&q={Uri.EscapeDataString("😀")}"), StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task What_does_not_match_its_schema_is_printed_as_it_is()
     {
@@ -237,6 +253,8 @@ public sealed class DecodingTests(MoldauCli cli) : IAsyncLifetime
         Assert.True(answer.StatusCode == status, $"{answer.StatusCode}: {page}");
         return page;
     }
+
+    internal sealed record Review(long Number, string Note);
 
     internal sealed class Invoice
     {

@@ -2,7 +2,6 @@ using System.Buffers;
 using System.Collections.Concurrent;
 using System.Runtime.CompilerServices;
 using System.Text;
-using System.Text.Encodings.Web;
 using System.Text.Json;
 using Moldau.Client;
 using Moldau.Client.Schemas;
@@ -26,11 +25,7 @@ internal sealed class RecordDecoder(SchemaRegistryClient registry, Action expire
     private const int ProblemsMax = 10_000,
         JsonDepthMax = 1000;
 
-    private static readonly JsonWriterOptions Compact = new()
-    {
-        Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
-        MaxDepth = JsonDepthMax,
-    };
+    private static readonly JsonWriterOptions Compact = new() { Encoder = ReadableJsonEncoder.Instance, MaxDepth = JsonDepthMax };
 
     private readonly ConcurrentDictionary<SchemaIdentifier, string> problems = new();
     private readonly ConditionalWeakTable<ParsedSchema, AvroDecoder> decoders = [];

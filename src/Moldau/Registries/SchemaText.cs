@@ -1,5 +1,4 @@
 using System.Text;
-using System.Text.Encodings.Web;
 using System.Text.Json;
 using Moldau.Schemas;
 
@@ -13,7 +12,7 @@ internal static class SchemaText
     private static readonly JsonWriterOptions Indented = new()
     {
         Indented = true,
-        Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
+        Encoder = ReadableJsonEncoder.Instance,
         MaxDepth = DepthMax,
     };
 

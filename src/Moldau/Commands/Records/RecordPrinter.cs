@@ -1,9 +1,9 @@
 using System.Buffers;
 using System.CommandLine;
-using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Text.Unicode;
 using Moldau.Protocol.Batches;
+using Moldau.Schemas;
 
 namespace Moldau.Commands.Records;
 
@@ -17,7 +17,7 @@ internal sealed class RecordPrinter(string format, byte[] keySeparator, byte[] n
     public const string Avro = "avro";
 
     private const int FlushBytes = 64 * 1024;
-    private static readonly JsonWriterOptions JsonOptions = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
+    private static readonly JsonWriterOptions JsonOptions = new() { Encoder = ReadableJsonEncoder.Instance };
     private static readonly string[] Formats = ["value", "key-value", "json", "raw", Avro];
     private readonly ArrayBufferWriter<byte> buffer = new(FlushBytes);
     private readonly RecordTemplate? template = Formats.Contains(format) ? null : new RecordTemplate(format);

@@ -1,9 +1,9 @@
 using System.Text;
-using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Text.Unicode;
 using Moldau.Output;
 using Moldau.Protocol.Batches;
+using Moldau.Schemas;
 
 namespace Moldau.Web.Records;
 
@@ -22,7 +22,7 @@ internal sealed record RecordText(string Kind, string Text, int Bytes, bool IsWh
 
     private const int HexBytesMax = 1024;
 
-    private static readonly JsonWriterOptions Indented = new() { Indented = true, Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
+    private static readonly JsonWriterOptions Indented = new() { Indented = true, Encoder = ReadableJsonEncoder.Instance };
 
     /// <summary>Gets whether the record lacks this part, which differs from an empty one and from the text <c>null</c>.</summary>
     public bool IsNull => Kind == "null";
@@ -48,7 +48,9 @@ internal sealed record RecordText(string Kind, string Text, int Bytes, bool IsWh
         return new RecordText("bytes", Hex(shown), bytes.Length, shown.Length == bytes.Length);
     }
 
-    /// <summary>Returns bytes with one line for each field, if they are JSON of a size that is shown whole. Numbers keep their digits.</summary>
+    /// <summary>
+    /// Returns bytes with one line for each field, if they are JSON of a size that is shown whole. Numbers keep their digits.
+    /// </summary>
     public static RecordText Indent(NullableBytes bytes)
     {
         RecordText plain = Of(bytes, ShownBytes);
