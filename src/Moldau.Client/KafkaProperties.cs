@@ -1,11 +1,11 @@
 using System.Globalization;
-using System.Xml;
 using Moldau.Client.Admin;
 using Moldau.Client.Consuming;
 using Moldau.Client.Groups;
 using Moldau.Client.Producing;
 using Moldau.Client.Security;
 using Moldau.Client.Sharing;
+using Moldau.Protocol;
 using Moldau.Protocol.Compression;
 
 namespace Moldau.Client;
@@ -294,24 +294,15 @@ public sealed class KafkaProperties
                 return (OffsetReset.None, default);
         }
 
-        if (text.StartsWith(byDuration, StringComparison.OrdinalIgnoreCase))
-        {
-            try
-            {
-                TimeSpan age = XmlConvert.ToTimeSpan(text[byDuration.Length..].ToUpperInvariant());
-                if (age >= TimeSpan.Zero)
-                    return (OffsetReset.ByDuration, age);
-            }
-            catch (Exception e) when (e is FormatException or OverflowException)
-            {
-                // The exception below has an example.
-            }
-        }
-
+        if (
+            text.StartsWith(byDuration, StringComparison.OrdinalIgnoreCase)
+            && JavaDuration.TryParseAge(text.AsSpan(byDuration.Length), out TimeSpan age)
+        )
+            return (OffsetReset.ByDuration, age);
         throw new KafkaPropertyException(
             name,
             text,
-            "expected one of latest, earliest, none, or by_duration: with a duration such as PT1H30M"
+            "expected one of latest, earliest, none, or by_duration: with a duration in days, hours, minutes and seconds such as PT1H30M"
         );
     }
 

@@ -12,6 +12,7 @@ public sealed class KafkaPropertiesTests
     [InlineData("acks", "2")]
     [InlineData("auto.offset.reset", "by_duration:1 hour")]
     [InlineData("auto.offset.reset", "by_duration:-PT1H")]
+    [InlineData("auto.offset.reset", "by_duration:P1M")]
     [InlineData("auto.offset.reset", "begin")]
     [InlineData("partition.assignment.strategy", "com.example.Own")]
     [InlineData("linger.ms", "5 ms")]
@@ -51,7 +52,7 @@ public sealed class KafkaPropertiesTests
             ("linger.ms", ""),
             ("group.id", "billing"),
             ("enable.auto.commit", "false"),
-            ("auto.offset.reset", "by_duration:PT1H30M"),
+            ("auto.offset.reset", "by_duration:pt1h30m"),
             ("partition.assignment.strategy", "org.apache.kafka.clients.consumer.CooperativeStickyAssignor, range")
         );
         ClientOptions client = properties.ApplyTo(ClientOptions.For("any:1"));

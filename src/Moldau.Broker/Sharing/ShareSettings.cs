@@ -1,4 +1,3 @@
-using System.Xml;
 using Moldau.Coordinators.Sharing;
 using Moldau.Metadata.Configuration;
 
@@ -10,13 +9,8 @@ namespace Moldau.Broker.Sharing;
 /// <param name="Reset">Where the group begins in a partition: <c>earliest</c>, <c>latest</c> or <c>by_duration:</c>.</param>
 internal sealed record ShareSettings(ShareLimits Limits, bool ReadsCommitted, string Reset)
 {
-    private const string ByDuration = "by_duration:";
-
     /// <summary>Gets how far back the group begins, in milliseconds; null if that does not depend on the time.</summary>
-    public long? ResetBackMs =>
-        Reset.StartsWith(ByDuration, StringComparison.Ordinal)
-            ? (long)XmlConvert.ToTimeSpan(Reset[ByDuration.Length..]).TotalMilliseconds
-            : null;
+    public long? ResetBackMs => (long?)ShareOffsetReset.AgeOf(Reset)?.TotalMilliseconds;
 
     /// <summary>Gets the topic of the dead letter queue; empty if there is none.</summary>
     public string DeadLetterTopic { get; init; } = "";

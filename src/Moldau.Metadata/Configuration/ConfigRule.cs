@@ -79,15 +79,10 @@ internal sealed class ConfigRule(string text, Func<object?, string?> objection)
         });
 
     /// <summary>Gets the rule for <c>share.auto.offset.reset</c>.</summary>
-    public static ConfigRule OffsetReset { get; } = new("[latest, earliest, by_duration:PnDTnHnMn.nS]", value =>
-        {
-            if (value is "latest" or "earliest")
-                return null;
-            const string prefix = "by_duration:";
-            return value is string text && text.StartsWith(prefix, StringComparison.Ordinal) && IsPositiveDuration(text[prefix.Length..])
-                ? null
-                : "Value must be latest, earliest, or by_duration: and an ISO-8601 duration such as P3DT4H";
-        });
+    public static ConfigRule OffsetReset { get; } =
+        new("[latest, earliest, by_duration:PnDTnHnMn.nS]", value =>
+            value is string text && ShareOffsetReset.IsReadable(text) ? null : ShareOffsetReset.Objection
+        );
 
     private static string? EntryObjection(object? value) =>
         value is IReadOnlyList<string> list && list.Any(entry => entry.Length == 0) ? "List must not hold empty entries" : null;
@@ -111,22 +106,6 @@ internal sealed class ConfigRule(string text, Func<object?, string?> objection)
             && !text.Contains('\0')
             && int.TryParse(text.AsSpan(0, colon), NumberStyles.None, CultureInfo.InvariantCulture, out _)
             && int.TryParse(text.AsSpan(colon + 1), NumberStyles.None, CultureInfo.InvariantCulture, out _);
-    }
-
-    private static bool IsPositiveDuration(string text)
-    {
-        try
-        {
-            return System.Xml.XmlConvert.ToTimeSpan(text) >= TimeSpan.Zero;
-        }
-        catch (FormatException)
-        {
-            return false;
-        }
-        catch (OverflowException)
-        {
-            return false;
-        }
     }
 
     private static string Number(double value) => value.ToString(CultureInfo.InvariantCulture);

@@ -83,7 +83,7 @@ internal readonly record struct OffsetArgument(long? Offset, OffsetSpec? Spec)
     // A minus sign, then numbers with units: -90s, -1h30m, -7d. Kafka's own tools take PT1H30M.
     private static bool TryParseAge(string text, out TimeSpan age)
     {
-        if (text.StartsWith('P'))
+        if (text is ['P' or 'p', ..] or ['+', 'P' or 'p', ..])
             return TryParseIsoDuration(text, out age);
         age = TimeSpan.Zero;
         if (text.Length < 3 || text[0] != '-')
@@ -121,7 +121,9 @@ internal readonly record struct OffsetArgument(long? Offset, OffsetSpec? Spec)
     {
         try
         {
-            age = XmlConvert.ToTimeSpan(text);
+            // What Kafka's tools take, and also months and years.
+            if (!JavaDuration.TryParseAge(text, out age))
+                age = XmlConvert.ToTimeSpan(text);
             return age <= TimeSpan.FromDays(300_000);
         }
         catch (Exception e) when (e is FormatException or OverflowException)

@@ -29,6 +29,7 @@ public sealed class CatalogConfigRules(IReadOnlyDictionary<string, string> file)
             ConfigResourceType.Group => GroupRules.Check(
                 resource.Name,
                 WithoutStoredUnknown(ConfigCatalog.Group, proposed, current),
+                current,
                 atStart
             ),
             ConfigResourceType.ClientMetrics => ClientMetricsRules.Check(

@@ -6,13 +6,25 @@ namespace Moldau.Metadata.Configuration.Rules;
 internal static class GroupRules
 {
     /// <summary>Returns INVALID_REQUEST for an empty name and INVALID_CONFIG for an invalid key or value.</summary>
-    public static ApiError Check(string group, IReadOnlyDictionary<string, string> proposed, ConfigLayers layers)
+    public static ApiError Check(
+        string group,
+        IReadOnlyDictionary<string, string> proposed,
+        IReadOnlyDictionary<string, string> current,
+        ConfigLayers layers
+    )
     {
         if (group.Length == 0)
             return new ApiError(ErrorCode.InvalidRequest, "Default group resources are not allowed.");
         ApiError error = CatalogRules.Check(ConfigCatalog.Group, proposed);
         if (error.IsFailure)
             return error;
+        ConfigKey reset = GroupConfigKeys.ShareAutoOffsetReset;
+        if (
+            proposed.TryGetValue(reset.Name, out string? value)
+            && value != current.GetValueOrDefault(reset.Name)
+            && !ShareOffsetReset.CanBeSet(reset.Normalize(value))
+        )
+            return new ApiError(ErrorCode.InvalidConfig, new ConfigException(reset.Name, value, ShareOffsetReset.Objection).Message);
         ConfigValues node = layers.Node();
         foreach (ConfigKey key in ConfigCatalog.Group.Keys)
         {
