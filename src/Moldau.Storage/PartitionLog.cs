@@ -266,7 +266,17 @@ public sealed class PartitionLog
     /// Returns the aborted transactions within a read result; null if that has to wait for the disk and may not. With an error, no
     /// read_committed consumer may get the records.
     /// </summary>
-    public IReadOnlyList<AbortedTransaction>? AbortedTransactions(Offset from, in LogReadResult read, bool mayWait, out ErrorCode error)
+    public IReadOnlyList<AbortedTransaction>? AbortedTransactions(Offset from, in LogReadResult read, bool mayWait, out ErrorCode error) =>
+        AbortedTransactions(from, (Offset)long.MaxValue, read, mayWait, out error);
+
+    /// <summary>Returns the aborted transactions within a part of a read result; null if that has to wait for the disk and may not.</summary>
+    public IReadOnlyList<AbortedTransaction>? AbortedTransactions(
+        Offset from,
+        Offset before,
+        in LogReadResult read,
+        bool mayWait,
+        out ErrorCode error
+    )
     {
         error = ErrorCode.None;
         if (read.SizeInBytes == 0)
@@ -274,7 +284,7 @@ public sealed class PartitionLog
         LogReadResult copy = read;
         return GuardedReads.Run<IReadOnlyList<AbortedTransaction>?>(
             this,
-            state => LogReader.Aborted(state, from, copy, mayWait),
+            state => LogReader.Aborted(state, from, before, copy, mayWait),
             [],
             out error
         );

@@ -1,7 +1,6 @@
 using Moldau.Coordinators.Sharing;
 using Moldau.Protocol;
 using Moldau.Protocol.Batches;
-using Moldau.Storage.Indexes;
 
 namespace Moldau.Broker.Sharing;
 
@@ -18,14 +17,17 @@ internal sealed class FetchedBatches
     /// <summary>Gets the batches in order.</summary>
     public IEnumerable<LogBatch> All => batches.Select(static entry => entry.Batch);
 
-    /// <summary>Reads the headers; null if they are not in the page cache and the read must not wait for the disk.</summary>
+    /// <summary>
+    /// Reads the headers; null if they are not in the page cache and the read must not wait for the disk, or if aborted transactions cannot be
+    /// looked up.
+    /// </summary>
     /// <param name="records">The result of the read. The last batch may be incomplete, and is left out then.</param>
     /// <param name="from">The offset that was read from.</param>
     /// <param name="last">The last offset that is needed.</param>
-    /// <param name="aborted">The aborted transactions in the read; empty if the group gets their records.</param>
+    /// <param name="aborted">The aborted transactions in the read; null if the group gets their records.</param>
     /// <param name="mayBlock">Whether the read may wait for the disk.</param>
     /// <exception cref="IOException">The file cannot be read.</exception>
-    public static FetchedBatches? Read(RecordBytes records, long from, long last, IReadOnlyList<AbortedTransaction> aborted, bool mayBlock)
+    public static FetchedBatches? Read(RecordBytes records, long from, long last, AbortedBatches? aborted, bool mayBlock)
     {
         var found = new FetchedBatches(records);
         Span<byte> bytes = stackalloc byte[RecordBatchLayout.HeaderBytes];
@@ -40,7 +42,13 @@ internal sealed class FetchedBatches
                 break;
             // In the old formats a batch has the offset of its last record only.
             long first = header.IsLegacy ? Math.Min(from, header.LastOffset) : header.BaseOffset;
-            var batch = new LogBatch(first, header.LastOffset, !header.IsControl && !IsAborted(header, aborted));
+            bool? isPassed =
+                header.IsControl || aborted is null || !header.IsTransactional
+                    ? header.IsControl
+                    : aborted.Contains(header.ProducerId, first);
+            if (isPassed is null)
+                return null;
+            var batch = new LogBatch(first, header.LastOffset, !isPassed.Value);
             found.batches.Add((batch, position, size));
             // The member gets as many records from behind this batch.
             if (!batch.IsDelivered)
@@ -62,23 +70,6 @@ internal sealed class FetchedBatches
         return records.Region is { } region
             ? new RecordBytes(region with { Position = region.Position + position, Length = length })
             : new RecordBytes(records.Memory.Slice(position, length));
-    }
-
-    private static bool IsAborted(in RecordBatchHeader header, IReadOnlyList<AbortedTransaction> aborted)
-    {
-        if (!header.IsTransactional)
-            return false;
-        foreach (AbortedTransaction transaction in aborted)
-        {
-            if (
-                transaction.ProducerId == header.ProducerId
-                && transaction.FirstOffset <= header.BaseOffset
-                && header.BaseOffset <= transaction.LastOffset
-            )
-                return true;
-        }
-
-        return false;
     }
 
     private static bool TryRead(RecordBytes records, int position, Span<byte> target, bool mayBlock)

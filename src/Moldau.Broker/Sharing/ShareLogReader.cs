@@ -4,7 +4,6 @@ using Moldau.Coordinators.Sharing;
 using Moldau.Protocol;
 using Moldau.Protocol.Transport;
 using Moldau.Storage;
-using Moldau.Storage.Indexes;
 
 namespace Moldau.Broker.Sharing;
 
@@ -72,21 +71,24 @@ internal sealed class ShareLogReader(HostedPartition partition, ShareSettings gr
 
     private ShareRead Acquire(
         ShareFetchWindow window,
-        in LogReadResult read,
+        LogReadResult read,
         bool mayBlock,
         Func<FetchedBatches, IReadOnlyList<AcquiredRecords>> acquire
     )
     {
-        IReadOnlyList<AbortedTransaction>? aborted = [];
-        if (group.ReadsCommitted)
-        {
-            aborted = partition.Log.AbortedTransactions((Offset)window.First, read, mayBlock, out ErrorCode error);
-            if (error != ErrorCode.None)
-                return ShareRead.Failed(error);
-        }
-
-        if (aborted is null || FetchedBatches.Read(read.Records, window.First, window.Last, aborted, mayBlock) is not { } batches)
-            return ShareRead.Cold;
+        ErrorCode error = ErrorCode.None;
+        AbortedBatches? aborted = group.ReadsCommitted
+            ? new AbortedBatches(
+                (from, before) =>
+                    partition.Log.AbortedTransactions((Offset)from, (Offset)before, read, mayBlock, out error) is var found
+                    && error == ErrorCode.None
+                        ? found
+                        : null,
+                window.Last - window.First + 1
+            )
+            : null;
+        if (FetchedBatches.Read(read.Records, window.First, window.Last, aborted, mayBlock) is not { } batches)
+            return error == ErrorCode.None ? ShareRead.Cold : ShareRead.Failed(error);
         IReadOnlyList<AcquiredRecords> acquired = acquire(batches);
         return acquired.Count == 0
             ? ShareRead.Nothing

@@ -47,6 +47,21 @@ internal sealed class TransactionIndex(IFileSystem files, string path)
     /// <exception cref="IndexException">The file is damaged.</exception>
     public ArraySegment<AbortedTransaction> Entries => (content ?? LoadOnce()).Entries;
 
+    /// <summary>Returns the entries whose marker is at or above an offset.</summary>
+    /// <exception cref="IndexException">The file is damaged.</exception>
+    public ArraySegment<AbortedTransaction> EntriesFrom(long offset)
+    {
+        ArraySegment<AbortedTransaction> all = Entries;
+        int low = 0;
+        for (int high = all.Count; low < high; )
+        {
+            int middle = (low + high) / 2;
+            (low, high) = all[middle].LastOffset < offset ? (middle + 1, high) : (low, middle);
+        }
+
+        return all[low..];
+    }
+
     /// <summary>Adds an entry in memory.</summary>
     public void Append(in AbortedTransaction aborted)
     {

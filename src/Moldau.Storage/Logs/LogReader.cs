@@ -64,7 +64,7 @@ internal static class LogReader
     /// Returns the aborted transactions within a read result: up to an offset after its last possible record. Null if that has to wait for
     /// the disk and may not.
     /// </summary>
-    public static List<AbortedTransaction>? Aborted(LogState log, long from, in LogReadResult read, bool mayWait)
+    public static List<AbortedTransaction>? Aborted(LogState log, long from, long before, in LogReadResult read, bool mayWait)
     {
         LogSegment[] segments = read.Segments!;
         LogSegment segment = segments[read.SegmentIndex];
@@ -74,7 +74,7 @@ internal static class LogReader
                 segment.Offsets.AtOrAfter((long)read.Position + read.SizeInBytes, mayWait) is { } entry ? entry.Offset
                 : read.SegmentIndex + 1 < segments.Length ? segments[read.SegmentIndex + 1].BaseOffset
                 : log.End.Offset;
-            return Aborted(segments, read.SegmentIndex, from, upperBound, Limits.AbortedTransactionsMax, mayWait);
+            return Aborted(segments, read.SegmentIndex, from, Math.Min(before, upperBound), Limits.AbortedTransactionsMax, mayWait);
         }
         catch (ColdReadException)
         {
@@ -104,9 +104,9 @@ internal static class LogReader
         {
             if (!mayWait && !segments[i].Transactions.IsLoaded)
                 throw new ColdReadException();
-            foreach (AbortedTransaction transaction in segments[i].Transactions.Entries)
+            foreach (AbortedTransaction transaction in segments[i].Transactions.EntriesFrom(from))
             {
-                if (transaction.LastOffset >= from && transaction.FirstOffset < upperBound)
+                if (transaction.FirstOffset < upperBound)
                     aborted.Add(transaction);
                 // Transactions that are aborted later started at or above this stable offset.
                 if (transaction.LastStableOffset >= upperBound || aborted.Count >= countMax)

@@ -38,6 +38,49 @@ public sealed class ShareGroupSettingsTests
             Assert.Equal((3L, 0L), await PositionAsync(client));
         });
 
+    [Fact]
+    public void A_fetch_does_not_read_the_aborted_transactions_far_behind_its_records() =>
+        Run([("share.isolation.level", "read_committed"), ("share.record.lock.duration.ms", "60000")], async (world, client, topic) =>
+        {
+            await world.ProduceAsync("a", "b", "c");
+            ShareMember member = await ShareMember.ConnectAsync(world, "one");
+            Assert.Equal("0-0 x1", ShareMember.Acquired(await member.FetchAsync(topic, 5000, records: 1, isExact: true)));
+            Assert.True(world.Node.Services.Partitions.TryGet(topic, 0, out Broker.Partitions.HostedPartition? partition));
+            await world.Machine.Process!.Scheduler.Start("aborts", () =>
+            {
+                for (int i = 0; i < 5000; i++)
+                {
+                    var options = new RecordBatchOptions
+                    {
+                        ProducerId = new ProducerId(i),
+                        ProducerEpoch = 0,
+                        BaseSequence = 0,
+                        IsTransactional = true,
+                    };
+                    byte[] marker = ControlBatch.EndTxnMarker(
+                        options.ProducerId,
+                        0,
+                        committed: false,
+                        0,
+                        world.Now(),
+                        Offset.Zero,
+                        LeaderEpoch.None
+                    );
+                    foreach (byte[] batch in (byte[][])[Batches.Of(options, world.Now(), "v"), marker])
+                        Assert.Equal(ErrorCode.None, partition.Append(batch, AppendOrigin.Coordinator, 13).Error);
+                }
+
+                partition.Appended();
+                return Task.CompletedTask;
+            });
+            await world.ProduceAsync("d");
+            long before = GC.GetAllocatedBytesForCurrentThread();
+            Assert.Equal("1-1 x1", ShareMember.Acquired(await member.FetchAsync(topic, records: 1, isExact: true)));
+            // A list of the transactions has 160,000 bytes.
+            Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 100_000);
+            Assert.Equal("2-2 x1, 10003-10003 x1", ShareMember.Acquired(await member.FetchAsync(topic, 500)));
+        });
+
     private static async Task<(long Start, long Lag)> PositionAsync(RawClient client)
     {
         var request = new DescribeShareGroupOffsetsRequest { Groups = [new() { GroupId = "g", Topics = [] }] };
@@ -69,6 +112,9 @@ public sealed class ShareGroupSettingsTests
     [Theory]
     [InlineData("earliest", "0-2 x1")]
     [InlineData("by_duration:PT1H", "1-2 x1")]
+    [InlineData("by_duration:pt1h", "1-2 x1")]
+    [InlineData("by_duration:P1DT-23H", "1-2 x1")]
+    [InlineData("by_duration:P100000000000D", "0-2 x1")]
     [InlineData("by_duration:P100000D", "0-2 x1")]
     [InlineData("by_duration:P1000000D", "0-2 x1")]
     [InlineData("latest", "")]
