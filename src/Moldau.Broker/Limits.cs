@@ -32,6 +32,9 @@ internal static class Limits
     /// </summary>
     public const int SessionPartitions = 100_000;
 
+    /// <summary>How long the leader of a share partition relies on its state after it has asked the share coordinator.</summary>
+    public static readonly TimeSpan ShareStateLease = TimeSpan.FromSeconds(1);
+
     /// <summary>Maximum number of responses in one send.</summary>
     public const int ResponsesPerSend = 64;
 

@@ -55,7 +55,7 @@ internal sealed class NodeCoordinators
             logger,
             ShareStates
         );
-        ShareOffsets = new ShareOffsetEditor(Groups, ShareStates);
+        ShareOffsets = new ShareOffsetEditor(Groups, ShareStates, scheduler);
         Markers = new MarkerWriter(new PartitionFinder(partitions, metadata, options.NodeId), Groups, purgatory, scheduler, requestTimeout);
         Transactions = new TransactionCoordinator(
             TransactionCoordinatorOptions.From(options.Values),

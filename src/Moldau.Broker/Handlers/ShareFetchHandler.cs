@@ -195,11 +195,16 @@ internal sealed class ShareFetchHandler(
             if (found.Count > 0 || isLast)
             {
                 waiter.TryEnd(false);
+                if (found.FindIndex(static each => each.Read.Acquired.Count > 0) is >= 0 and var first)
+                    session.EndTurn(found[first].TopicId, found[first].Partition);
                 // As in Kafka, only the first response of a session has partitions without records.
                 return request.ShareSessionEpoch == InitialEpoch ? [.. found, .. round.FindEmpty(order, partitions, found)] : found;
             }
 
-            isLast = !await purgatory.WaitAsync(waiter, deadline, context.Cancellation);
+            // Nothing wakes the request when the group is reset.
+            long until = Math.Min(deadline, purgatory.DeadlineAfter(Limits.ShareStateLease));
+            bool isWoken = await purgatory.WaitAsync(waiter, until, context.Cancellation);
+            isLast = !isWoken && (until == deadline || context.Cancellation.IsCancellationRequested);
         }
     }
 }

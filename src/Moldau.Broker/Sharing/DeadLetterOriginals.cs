@@ -1,68 +1,106 @@
 using Moldau.Broker.Partitions;
 using Moldau.Protocol;
 using Moldau.Protocol.Batches;
+using Moldau.Protocol.Compression;
 using Moldau.Storage;
 
 namespace Moldau.Broker.Sharing;
 
 /// <summary>Represents the keys and values of records that are copied to a dead letter topic.</summary>
-/// <param name="Records">By offset. Those that do not exist any more or cannot be read are missing: their position tells where they were.</param>
-/// <param name="Last">The last offset that was looked for. Later ones need another read.</param>
-internal sealed record DeadLetterOriginals(IReadOnlyDictionary<long, (byte[]? Key, byte[]? Value)> Records, long Last)
+internal sealed class DeadLetterOriginals
 {
     /// <summary>The size of the batches from which on no further one is read, and of the records from which on no further one is kept.</summary>
     private const int ReadBytes = 1024 * 1024;
 
+    private readonly Dictionary<long, OriginalRecord> records = [];
+
+    private DeadLetterOriginals(long last, string absence) => (Last, Absence) = (last, absence);
+
+    /// <summary>Gets the last offset that was looked for. Later ones need another read.</summary>
+    public long Last { get; private set; }
+
+    /// <summary>Gets why the records up to <see cref="Last"/> that were not found are missing.</summary>
+    public string Absence { get; private set; }
+
+    /// <summary>Returns the originals of a group that has only the positions of records copied.</summary>
+    public static DeadLetterOriginals NotWanted(long last) => new(last, "errors.deadletterqueue.copy.record.enable is false");
+
     /// <summary>Reads records between two offsets, at least the first one. Blocks on the disk.</summary>
     public static DeadLetterOriginals Read(HostedPartition partition, long first, long last)
     {
-        var found = new Dictionary<long, (byte[]? Key, byte[]? Value)>();
-        LogReadResult read = partition.Log.Read((Offset)first, ReadBytes, (Offset)partition.HighWatermark, atLeastOneBatch: true);
+        var originals = new DeadLetterOriginals(last, "deleted by retention or compaction");
+        // The records were committed when they were delivered, but the high watermark of a new leader may still be below them.
+        LogReadResult read = partition.Log.Read((Offset)first, ReadBytes, partition.Log.LogEndOffset, atLeastOneBatch: true);
         try
         {
             if (read.Error == ErrorCode.OffsetOutOfRange && first < read.LogStartOffset)
-                last = Math.Min(last, read.LogStartOffset - 1);
-            else if (read.Error == ErrorCode.None && read.SizeInBytes > 0)
-                last = Add(found, read.Records.ToMemory(), first, last);
+                originals.Last = Math.Min(last, read.LogStartOffset - 1);
+            else if (read.Error != ErrorCode.None)
+                originals.Absence = $"unreadable: {read.Error.KafkaName()}";
+            else if (read.SizeInBytes > 0)
+                originals.Add(read.Records.ToMemory(), first);
         }
-        catch (IOException)
+        catch (IOException e)
         {
-            // What follows cannot be read either.
+            originals.Absence = $"unreadable: {e.Message}";
         }
         finally
         {
             read.Records.Region?.File.Release();
         }
 
-        return new DeadLetterOriginals(found, last);
+        return originals;
     }
 
-    // Returns the last offset that was looked for.
-    private static long Add(Dictionary<long, (byte[]? Key, byte[]? Value)> found, ReadOnlyMemory<byte> batches, long first, long last)
+    /// <summary>Returns the record at an offset; null if it is missing.</summary>
+    public OriginalRecord? Find(long offset) => records.GetValueOrDefault(offset);
+
+    private void Add(ReadOnlyMemory<byte> batches, long first)
     {
         var walk = new RecordBatchEnumerator(batches.Span);
         long size = 0,
             next = first;
-        while (next <= last && walk.MoveNext())
+        while (next <= Last && walk.MoveNext())
         {
-            if (!walk.Current.IsControl)
-            {
-                foreach (Record record in RecordReader.Open(batches.Slice(walk.Position, walk.Current.SizeInBytes)))
-                {
-                    if (record.Offset < first || record.Offset > last)
-                        continue;
-                    if (size >= ReadBytes)
-                        return record.Offset - 1;
-                    found[record.Offset] = (Copy(record.Key), Copy(record.Value));
-                    size += record.Key.Memory.Length + record.Value.Memory.Length;
-                }
-            }
-
             next = Math.Max(next, walk.Current.LastOffset + 1);
+            try
+            {
+                if (!walk.Current.IsControl)
+                    AddBatch(batches.Slice(walk.Position, walk.Current.SizeInBytes), walk.Current.Compression, first, ref size);
+            }
+            catch (RecordFormatException e)
+            {
+                // The batches behind it get a read of their own.
+                Absence = $"unreadable: {e.Message}";
+                break;
+            }
         }
 
-        return Math.Min(last, next - 1);
+        Last = Math.Min(Last, Math.Max(first, next - 1));
+    }
+
+    private void AddBatch(ReadOnlyMemory<byte> batch, CompressionType compression, long first, ref long size)
+    {
+        foreach (Record record in RecordReader.Open(batch))
+        {
+            if (record.Offset < first || record.Offset > Last)
+                continue;
+            if (size >= ReadBytes)
+            {
+                Last = record.Offset - 1;
+                return;
+            }
+
+            records[record.Offset] = new OriginalRecord(Copy(record.Key), Copy(record.Value), compression);
+            size += record.Key.Memory.Length + record.Value.Memory.Length;
+        }
     }
 
     private static byte[]? Copy(NullableBytes bytes) => bytes.HasValue ? bytes.Memory.ToArray() : null;
 }
+
+/// <summary>Represents a record that a share group could not process.</summary>
+/// <param name="Key">The key.</param>
+/// <param name="Value">The value.</param>
+/// <param name="Compression">The compression of its batch.</param>
+internal sealed record OriginalRecord(byte[]? Key, byte[]? Value, CompressionType Compression);

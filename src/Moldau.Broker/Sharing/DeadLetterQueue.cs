@@ -30,7 +30,9 @@ internal sealed class DeadLetterQueue(
     private static readonly TimeSpan FirstPause = TimeSpan.FromSeconds(1);
 
     private readonly DirectoryThreads threads = new(scheduler);
-    private readonly WarningLimiter warnings = new(scheduler.Time, TimeSpan.FromMinutes(1));
+
+    // Each line names other records.
+    private readonly WarningLimiter warnings = new(scheduler.Time, TimeSpan.FromSeconds(1), burst: 100);
 
     /// <summary>Writes records. Completes when they are committed, or when that has failed.</summary>
     public async Task CopyAsync(HostedSharePartition source, DeliveryBatch dead, ShareSettings group, CancellationToken cancellation)
@@ -53,7 +55,13 @@ internal sealed class DeadLetterQueue(
     private bool ShouldLog()
     {
         lock (warnings)
-            return warnings.ShouldLog(out _);
+        {
+            if (!warnings.ShouldLog(out int times))
+                return false;
+            if (times > 1)
+                logger.DeadLetterWarningsDropped(times - 1);
+            return true;
+        }
     }
 
     // Returns why some of the records were not written; null if all were.
@@ -64,8 +72,7 @@ internal sealed class DeadLetterQueue(
         CancellationToken cancellation
     )
     {
-        DeadLetterContent content = group.CopiesRecords ? DeadLetterContent.KeyAndValue : DeadLetterContent.None;
-        DeadLetterExtent extent = DeadLetterExtent.Full(content);
+        DeadLetterExtent extent = DeadLetterExtent.Full;
         while (dead.FirstOffset <= dead.LastOffset)
         {
             DeadLetterBatch batch = await ReadAsync(source, dead, group, extent);
@@ -84,8 +91,14 @@ internal sealed class DeadLetterQueue(
             }
 
             counts?.Written(batch.Count);
+            foreach ((long offset, string omitted) in group.CopiesRecords ? batch.Omissions : [])
+            {
+                if (ShouldLog())
+                    logger.DeadLetterIncomplete(source.Key.GroupId, source.Log.Name.ToString(), offset, group.DeadLetterTopic, omitted);
+            }
+
             dead = dead with { FirstOffset = batch.Last + 1 };
-            extent = extent.Next(content);
+            extent = extent.Next();
         }
 
         return null;
@@ -98,16 +111,20 @@ internal sealed class DeadLetterQueue(
         DeadLetterExtent extent
     )
     {
-        var originals = new DeadLetterOriginals(new Dictionary<long, (byte[]? Key, byte[]? Value)>(), dead.LastOffset);
-        if (extent.Content != DeadLetterContent.None)
-            await threads.RunAsync(source.Log.Log.Directory.Path, () =>
-                originals = DeadLetterOriginals.Read(source.Log, dead.FirstOffset, dead.LastOffset)
-            );
         string cause =
             dead.DeliveryCount >= group.Limits.DeliveryLimit
                 ? "Offset delivery count exceeded the threshold."
                 : "Offset rejected by client.";
-        return DeadLetterBatch.Write(source, dead, cause, originals, extent, scheduler.Time.GetUtcNow().ToUnixTimeMilliseconds());
+        long nowMs = scheduler.Time.GetUtcNow().ToUnixTimeMilliseconds();
+        DeadLetterBatch? batch = null;
+        await threads.RunAsync(group.CopiesRecords ? source.Log.Log.Directory.Path : null, () =>
+        {
+            DeadLetterOriginals originals = group.CopiesRecords
+                ? DeadLetterOriginals.Read(source.Log, dead.FirstOffset, dead.LastOffset)
+                : DeadLetterOriginals.NotWanted(dead.LastOffset);
+            batch = DeadLetterBatch.Write(source, dead, cause, originals, extent, nowMs);
+        });
+        return batch!;
     }
 
     // Returns the error of the last attempt, and why the records were not written; null if they were.

@@ -13,8 +13,8 @@ namespace Moldau.Broker.Sharing;
 /// time. Thread-safe: a lock guards the state, and is never held during a write or an await.
 /// </summary>
 /// <remarks>
-/// Ends when this node does not lead any more, when the coordinator has a newer state, and when the group has no members here. The next fetch
-/// loads it again.
+/// Ends when this node does not lead any more, when the coordinator has another state (<see cref="ShareStateLease"/>), and when the
+/// group has no members here. The next fetch loads it again.
 /// </remarks>
 internal sealed class HostedSharePartition(
     SharePartitionKey key,
@@ -26,6 +26,9 @@ internal sealed class HostedSharePartition(
     IScheduler scheduler
 )
 {
+    /// <summary>How long a confirmation delays fetches. After that they go on with their other partitions.</summary>
+    private const int ConfirmationWaitMs = 500;
+
     private readonly Lock gate = new();
     private readonly LeaderEpoch leaderEpoch = log.Leadership.Epoch;
     private readonly Dictionary<long, List<TaskCompletionSource<ErrorCode>>> awaitingWrite = [];
@@ -33,7 +36,8 @@ internal sealed class HostedSharePartition(
     private readonly WorkCounter work = new();
     private readonly long created = scheduler.Time.GetTimestamp();
     private SharePartition? partition;
-    private int stateEpoch;
+    private ShareStateLease? lease;
+    private (Task<ErrorCode> Outcome, long AskedMs)? confirmation;
     private ITimer? expiry;
     private long expiresAtMs = long.MaxValue;
     private bool isReading,
@@ -74,6 +78,7 @@ internal sealed class HostedSharePartition(
     /// <summary>Loads the state. Fetches wait until then.</summary>
     public async Task LoadAsync()
     {
+        long askedMs = NowMs;
         LoadedSharePartition loaded = await loader.LoadAsync(key, log, leaderEpoch);
         IReadOnlyList<DeliveryBatch> dead = [];
         lock (gate)
@@ -83,7 +88,8 @@ internal sealed class HostedSharePartition(
             hasEnded |= loaded.Partition is null;
             if (!hasEnded)
             {
-                (partition, stateEpoch) = (loaded.Partition, loaded.StateEpoch);
+                (partition, lease) = (loaded.Partition, new ShareStateLease(loaded.State));
+                lease.Renew(lease.Saved, askedMs, NowMs);
                 dead = partition!.TakeDeadLetters();
             }
         }
@@ -93,7 +99,15 @@ internal sealed class HostedSharePartition(
         CopyDeadLetters(dead);
     }
 
-    /// <summary>Reads records and locks them for a member.</summary>
+    /// <summary>
+    /// Has the coordinator confirm the state if the lease needs that. Completes when it has answered, or has kept fetches waiting for too long.
+    /// </summary>
+    public Task ConfirmAsync() =>
+        Confirm() is { } running && running.AskedMs + ConfirmationWaitMs - NowMs is > 0 and var leftMs
+            ? running.Outcome.EndsWithinAsync(TimeSpan.FromMilliseconds(leftMs), scheduler)
+            : Task.CompletedTask;
+
+    /// <summary>Reads records and locks them for a member. Finds none while the state is not confirmed.</summary>
     /// <param name="demand">What the member wants.</param>
     /// <param name="maxBytes">The size from which on no further batch is read.</param>
     /// <param name="mayBlock">Whether the read may wait for the disk.</param>
@@ -106,6 +120,8 @@ internal sealed class HostedSharePartition(
         {
             if (HasEnded || partition?.FindWork(demand.Records, group.Limits) is not { } found || found.First >= reader.End)
                 return ShareRead.Nothing;
+            if (lease!.IsOver(NowMs))
+                return ShareRead.Nothing;
             isContended |= isReading;
             if (isReading)
                 return ShareRead.Nothing;
@@ -116,7 +132,8 @@ internal sealed class HostedSharePartition(
         ShareRead read = ShareRead.Nothing;
         try
         {
-            return read = reader.Read(window, maxBytes, mayBlock, LogStartMoved, batches => Acquire(demand, window, batches, group));
+            read = reader.Read(window, maxBytes, mayBlock, LogStartMoved, batches => Acquire(demand, window, batches, group));
+            return read.Acquired.Any(each => each.Deliveries >= group.Limits.DeliveryLimit) ? read with { HasLastDelivery = true } : read;
         }
         finally
         {
@@ -253,6 +270,81 @@ internal sealed class HostedSharePartition(
         Watchers.Wake();
     }
 
+    // Returns the confirmation that is running, and begins one if necessary; null if the lease needs none.
+    private (Task<ErrorCode> Outcome, long AskedMs)? Confirm()
+    {
+        TaskCompletionSource<ErrorCode> outcome;
+        (long, int) saved;
+        long nowMs = NowMs;
+        lock (gate)
+        {
+            if (hasEnded || lease?.NeedsRenewal(nowMs) != true)
+                return null;
+            if (confirmation is not null)
+                return confirmation;
+            outcome = new TaskCompletionSource<ErrorCode>(TaskCreationOptions.RunContinuationsAsynchronously);
+            (confirmation, saved) = ((outcome.Task, nowMs), lease.Saved);
+        }
+
+        _ = RenewAsync(saved, nowMs, outcome);
+        return (outcome.Task, nowMs);
+    }
+
+    private async Task RenewAsync((long, int) saved, long askedMs, TaskCompletionSource<ErrorCode> outcome)
+    {
+        var answer = new ShareStateAnswer(ErrorCode.UnknownServerError);
+        try
+        {
+            answer = await loader.ConfirmAsync(key, log, IsSame);
+        }
+        finally
+        {
+            lock (gate)
+            {
+                confirmation = null;
+                if (answer.State is { } state)
+                    lease!.Renew((state.StartOffset, state.CompleteCount), askedMs, NowMs);
+            }
+
+            if (!GoesOnAfter(answer.Error))
+                End();
+            outcome.SetResult(answer.Error);
+            Watchers.Wake();
+        }
+
+        bool IsSame(ShareState summary)
+        {
+            lock (gate)
+                return lease!.Matches(summary, saved);
+        }
+    }
+
+    // Otherwise the state belongs to another leader, or was replaced or deleted.
+    private static bool GoesOnAfter(ErrorCode error) => error is ErrorCode.None or ErrorCode.CoordinatorNotAvailable;
+
+    // The coordinator would accept the write for a new state with the same epoch, and move its start.
+    private async Task<ErrorCode> WriteAsync(ShareWrite write)
+    {
+        if (Confirm() is { } running && await running.Outcome is not ErrorCode.None and var refusal)
+            return refusal;
+        long askedMs = NowMs;
+        lock (gate)
+        {
+            if (hasEnded)
+                return ErrorCode.NotLeaderOrFollower;
+            lease!.Sending(write);
+        }
+
+        ShareStateAnswer answer = await states.AskAsync(
+            new WriteShareState(key, lease.StateEpoch, leaderEpoch, write.StartOffset, write.CompleteCount, write.Batches)
+        );
+        if (answer.Error != ErrorCode.None)
+            return SharePartitionLoader.ErrorOf(answer.Error);
+        lock (gate)
+            lease.Renew((write.StartOffset, write.CompleteCount), askedMs, NowMs);
+        return ErrorCode.None;
+    }
+
     // One write at a time. The next one has everything that has changed meanwhile.
     private async Task SaveAllAsync(ShareWrite first)
     {
@@ -276,12 +368,8 @@ internal sealed class HostedSharePartition(
     // Returns the next write.
     private async Task<ShareWrite?> SaveAsync(ShareWrite write)
     {
-        ShareStateAnswer answer = await states.AskAsync(
-            new WriteShareState(key, stateEpoch, leaderEpoch, write.StartOffset, write.CompleteCount, write.Batches)
-        );
-        ErrorCode error = SharePartitionLoader.ErrorOf(answer.Error);
-        // Otherwise the state belongs to another leader, or was replaced or deleted.
-        bool goesOn = error is ErrorCode.None or ErrorCode.CoordinatorNotAvailable;
+        ErrorCode error = await WriteAsync(write);
+        bool goesOn = GoesOnAfter(error);
         List<TaskCompletionSource<ErrorCode>>? waiting;
         IReadOnlyList<DeliveryBatch> dead;
         ShareWrite? next;

@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Logging;
 using Moldau.Broker.Coordination.Sharing;
 using Moldau.Broker.Partitions;
+using Moldau.Broker.Scheduling;
 using Moldau.Coordinators.Sharing;
 using Moldau.Coordinators.Sharing.State;
 using Moldau.Protocol;
@@ -17,6 +18,8 @@ internal sealed class SharePartitionLoader(
     ILogger logger
 )
 {
+    private readonly WarningLimiter warnings = new(scheduler.Time, Limits.RepeatedWarning);
+
     /// <summary>Loads the state of a share partition, and decides where a new one begins. The task never fails.</summary>
     public async Task<LoadedSharePartition> LoadAsync(SharePartitionKey key, HostedPartition log, LeaderEpoch leaderEpoch)
     {
@@ -34,6 +37,31 @@ internal sealed class SharePartitionLoader(
             logger.SharePartitionNotLoaded(e, key.GroupId, log.Name.ToString());
             return LoadedSharePartition.Failed(e is IOException ? ErrorCode.KafkaStorageError : ErrorCode.UnknownServerError);
         }
+    }
+
+    /// <summary>
+    /// Asks the coordinator whether it still has a state that was loaded. Returns NONE with its summary, NOT_LEADER_OR_FOLLOWER if the state
+    /// was replaced or deleted, or what <see cref="ErrorOf"/> does.
+    /// </summary>
+    public async Task<ShareStateAnswer> ConfirmAsync(SharePartitionKey key, HostedPartition log, Func<ShareState, bool> isSame)
+    {
+        ShareStateAnswer answer = await states.AskAsync(new SummarizeShareState(key));
+        if (answer.Error == ErrorCode.None)
+        {
+            if (isSame(answer.State!))
+                return answer;
+            logger.ShareStateReplaced(key.GroupId, log.Name.Topic, key.Partition);
+            return new ShareStateAnswer(ErrorCode.NotLeaderOrFollower);
+        }
+
+        ErrorCode error = ErrorOf(answer.Error);
+        lock (warnings)
+        {
+            if (error == ErrorCode.CoordinatorNotAvailable && warnings.ShouldLog(out int times))
+                logger.ShareStateNotConfirmed(key.GroupId, log.Name.ToString(), answer.Error.KafkaName(), times);
+        }
+
+        return new ShareStateAnswer(error);
     }
 
     /// <summary>Returns what a client gets for an error of the coordinator, as in Kafka.</summary>
@@ -71,15 +99,15 @@ internal sealed class SharePartitionLoader(
 
         var partition = new SharePartition(start, state.Batches);
         partition.LogStartMoved(log.Log.LogStartOffset);
-        return new LoadedSharePartition(ErrorCode.None, partition, state.StateEpoch);
+        return new LoadedSharePartition(ErrorCode.None, partition, state with { StartOffset = start });
     }
 }
 
 /// <summary>Represents the outcome of a load.</summary>
 /// <param name="Error">What fetches are told; NONE also if there was no coordinator, so that they load the partition again.</param>
 /// <param name="Partition">The partition; null if it could not be loaded.</param>
-/// <param name="StateEpoch">The epoch of its state.</param>
-internal readonly record struct LoadedSharePartition(ErrorCode Error, SharePartition? Partition, int StateEpoch)
+/// <param name="State">The state that the coordinator has.</param>
+internal readonly record struct LoadedSharePartition(ErrorCode Error, SharePartition? Partition, ShareState State)
 {
-    public static LoadedSharePartition Failed(ErrorCode error) => new(error, null, 0);
+    public static LoadedSharePartition Failed(ErrorCode error) => new(error, null, ShareState.None);
 }

@@ -15,6 +15,9 @@ internal readonly record struct ShareRead(
     bool NeedsDisk = false
 )
 {
+    /// <summary>Gets whether some of the records are not delivered again.</summary>
+    public bool HasLastDelivery { get; init; }
+
     public static readonly ShareRead Nothing = Failed(ErrorCode.None);
 
     public static readonly ShareRead Cold = Nothing with { NeedsDisk = true };

@@ -13,6 +13,7 @@ internal sealed class ShareSessionTable(SharePartitionTable partitions, int capa
 
     private readonly Lock gate = new();
     private readonly Dictionary<(string GroupId, string MemberId), ShareSession> sessions = [];
+    private uint begunSessions;
 
     /// <summary>Finds the session of a request, and advances its epoch.</summary>
     /// <param name="groupId">The group.</param>
@@ -81,7 +82,8 @@ internal sealed class ShareSessionTable(SharePartitionTable partitions, int capa
             former.WhenClosed.Unregister();
         if (sessions.Count >= capacity)
             return ErrorCode.ShareSessionLimitReached;
-        session = new ShareSession(groupId, memberId);
+        // A member may begin a session for each fetch. Fibonacci hashing keeps the turns out of step with those of other members.
+        session = new ShareSession(groupId, memberId, (int)(unchecked(begunSessions++ * 2654435769u) >> 15));
         change(session);
         sessions.Add((groupId, memberId), session);
         ShareSession begun = session;

@@ -43,6 +43,12 @@ internal sealed class RecordAcquisition(RecordRangeMap ranges, ShareFetchDemand 
 
     private void Redeliver(in RecordRange range)
     {
+        if (demand.HasOthers && IsLast(range.Deliveries))
+        {
+            IsOver = true;
+            return;
+        }
+
         bool isIsolated = IsIsolated(range.Deliveries);
         if (isIsolated && count == 0)
             isolatedLeft = IsolatedSize(range);
@@ -59,13 +65,16 @@ internal sealed class RecordAcquisition(RecordRangeMap ranges, ShareFetchDemand 
         IsOver |= Left == 0 || isolatedLeft == 0;
     }
 
+    // The limit may have been lowered since the records were released.
+    private bool IsLast(short deliveries) => deliveries + 1 >= limits.DeliveryLimit;
+
     // With a limit of 2, the second delivery would always be one of single records.
     private bool IsIsolated(short deliveries) => limits.DeliveryLimit > 2 && deliveries >= DeliveriesBeforeIsolation;
 
     // Half of the records that were delivered together, then a quarter of them, and so on.
     private long IsolatedSize(RecordRange first)
     {
-        if (first.Deliveries == limits.DeliveryLimit - 1)
+        if (IsLast(first.Deliveries))
             return 1;
         long whole = first.IsolatedFrom > 0 ? first.IsolatedFrom : BeginIsolation(first);
         return Math.Max(1, whole >> (first.Deliveries - DeliveriesBeforeIsolation + 1));

@@ -16,7 +16,11 @@ public readonly record struct LogBatch(long First, long Last, bool IsDelivered =
 /// <param name="Records">The number of records.</param>
 /// <param name="IsExact">Whether it is a maximum. Otherwise whole batches are delivered, beyond the number if need be (KIP-1206).</param>
 /// <param name="BatchSize">The size from which on records are acquired as batches of their own.</param>
-public readonly record struct ShareFetchDemand(string Member, int Records, bool IsExact, int BatchSize);
+public readonly record struct ShareFetchDemand(string Member, int Records, bool IsExact, int BatchSize)
+{
+    /// <summary>Gets whether the member gets records of other partitions too, so that it gets none for the last time.</summary>
+    public bool HasOthers { get; init; }
+}
 
 /// <summary>Represents records that a member has got.</summary>
 /// <param name="First">The offset of the first record.</param>

@@ -2,6 +2,7 @@ using System.Text;
 using Moldau.Broker.Tests.Node;
 using Moldau.Protocol;
 using Moldau.Protocol.Batches;
+using Moldau.Protocol.Compression;
 using Moldau.Protocol.Messages;
 
 namespace Moldau.Broker.Tests.Sharing;
@@ -60,19 +61,90 @@ public sealed class DeadLetterTests
         );
 
     [Fact]
-    public void A_record_that_is_too_large_for_the_topic_goes_without_its_value() =>
+    public void A_record_that_is_too_large_for_the_topic_is_compressed_or_says_what_it_lacks()
+    {
+        var log = new LoggedLines();
         Run(
             async (world, topic) =>
             {
                 await world.CreateTopicAsync("dlq.t", 1, Enable, ("max.message.bytes", "2000"));
-                string[] values = [.. Enumerable.Range(0, 11).Select(static i => new string('v', i == 4 ? 5000 : 500))];
-                await world.ProduceAsync(values);
-                await RejectAsync(world, topic, 11, 0, 10);
-                List<DecodedRecord> copies = await CopiesAsync(world, 11);
-                Assert.Equal(Enumerable.Range(0, 11).Select(static i => $"{i}"), copies.Select(OffsetOf));
+                byte[] small = new byte[500],
+                    noise = Noise(5000);
+                await ProduceAsync(
+                    world,
+                    CompressionType.None,
+                    (null, small),
+                    (null, new byte[5000]),
+                    (small, noise),
+                    (noise, small),
+                    (small, null),
+                    (null, small)
+                );
+                await RejectAsync(world, topic, 6, 0, 5);
+                List<DecodedRecord> copies = await CopiesAsync(world, 6);
+                Assert.Equal(Enumerable.Range(0, 6).Select(static i => $"{i}"), copies.Select(OffsetOf));
+                Assert.Equal([500, 5000, -1, -1, -1, 500], copies.Select(static copy => copy.Value?.Length ?? -1));
                 Assert.Equal(
-                    values.Select(static value => value.Length == 500 ? 500 : -1),
-                    copies.Select(static copy => copy.Value?.Length ?? -1)
+                    [null, null, "value (5000 bytes)", "key (5000 bytes), value (500 bytes)", null, null],
+                    copies.Select(OmittedOf)
+                );
+                Assert.Collection(
+                    log.Of(260),
+                    static line => Assert.Contains("record 2 of t-0", line, StringComparison.Ordinal),
+                    static line => Assert.Contains("key (5000 bytes), value (500 bytes)", line, StringComparison.Ordinal)
+                );
+            },
+            log
+        );
+    }
+
+    // The repetitions are too far apart for gzip.
+    [Theory]
+    [InlineData(CompressionType.Gzip, 100)]
+    [InlineData(CompressionType.Zstd, 100_000)]
+    public void A_record_that_fitted_into_its_topic_because_it_was_compressed_keeps_its_value(CompressionType compression, int period) =>
+        Run(
+            async (world, topic) =>
+            {
+                byte[] noise = Noise(period),
+                    value = [.. Enumerable.Range(0, 1_572_864).Select(i => noise[i % period])];
+                await ProduceAsync(world, compression, (null, value));
+                await RejectAsync(world, topic, 1, 0, 0);
+                DecodedRecord copy = Assert.Single(await CopiesAsync(world, 1));
+                Assert.Null(OmittedOf(copy));
+                Assert.True(value.AsSpan().SequenceEqual(copy.Value));
+            }
+        );
+
+    [Fact]
+    public void A_record_that_was_deleted_before_it_is_copied_says_so() =>
+        Run(
+            async (world, topic) =>
+            {
+                await world.ProduceAsync("a", "b");
+                ShareMember member = await ShareMember.ConnectAsync(world, "one");
+                Assert.Equal("0-1 x1", ShareMember.Acquired(await member.FetchAsync(topic, 5000)));
+                RawClient client = await world.ConnectAsync();
+                await client.AskAsync(
+                    new DeleteRecordsRequest { TimeoutMs = 5000, Topics = [new() { Name = "t", Partitions = [new() { Offset = 1 }] }] },
+                    2
+                );
+                Assert.Equal(ErrorCode.None, await member.AcknowledgeAsync(topic, 0, 1, Reject));
+                Assert.Equal(["key, value (deleted by retention or compaction)", null], (await CopiesAsync(world, 2)).Select(OmittedOf));
+            }
+        );
+
+    [Fact]
+    public void A_position_without_a_copy_does_not_look_like_a_tombstone() =>
+        Run(
+            async (world, topic) =>
+            {
+                await world.ConfigureAsync(("errors.deadletterqueue.copy.record.enable", "false"));
+                await world.ProduceAsync("a");
+                await RejectAsync(world, topic, 1, 0, 0);
+                Assert.Equal(
+                    "key, value (errors.deadletterqueue.copy.record.enable is false)",
+                    OmittedOf(Assert.Single(await CopiesAsync(world, 1)))
                 );
             }
         );
@@ -122,6 +194,27 @@ public sealed class DeadLetterTests
     private static string OffsetOf(DecodedRecord copy) =>
         Encoding.UTF8.GetString(copy.Headers.Single(static header => header.KeyText == "__dlq.errors.offset").Value.Memory.Span);
 
+    private static string? OmittedOf(DecodedRecord copy) =>
+        copy
+            .Headers.Where(static header => header.KeyText == "__dlq.errors.omitted")
+            .Select(static header => Encoding.UTF8.GetString(header.Value.Memory.Span))
+            .SingleOrDefault();
+
+    private static byte[] Noise(int bytes)
+    {
+        byte[] noise = new byte[bytes];
+        new Random(1).NextBytes(noise);
+        return noise;
+    }
+
+    private static Task ProduceAsync(NodeWorld world, CompressionType compression, params (byte[]? Key, byte[]? Value)[] records)
+    {
+        using var batch = new RecordBatchBuilder(new RecordBatchOptions { Compression = compression });
+        foreach ((byte[]? key, byte[]? value) in records)
+            batch.Append(world.Now(), key, value);
+        return world.ProduceAsync(0, batch.BuildArray());
+    }
+
     // Fetches a number of records as a new member, and rejects some.
     private static async Task<ShareMember> RejectAsync(NodeWorld world, Uuid topic, int records, long first, long last)
     {
@@ -150,7 +243,11 @@ public sealed class DeadLetterTests
     }
 
     private static void Run(Func<NodeWorld, Uuid, Task> scenario, params (string Key, string Value)[] settings) =>
+        Run(scenario, new LoggedLines(), settings);
+
+    private static void Run(Func<NodeWorld, Uuid, Task> scenario, LoggedLines log, params (string Key, string Value)[] settings) =>
         ShareWorld.Run(
+            log,
             async (world, topic) =>
             {
                 await world.ConfigureAsync(

@@ -213,7 +213,7 @@ public sealed class ShareFetchTests
     [Fact]
     public void Partitions_that_a_request_adds_and_forgets_count_for_the_limit()
     {
-        var session = new ShareSession("group", "member");
+        var session = new ShareSession("group", "member", 0);
         for (int number = 0; number < 2 * Limits.SessionPartitions; number++)
             session.Add(Uuid.Zero, number);
         session.Remove(Uuid.Zero, 0);

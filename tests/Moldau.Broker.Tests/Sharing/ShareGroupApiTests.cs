@@ -89,6 +89,23 @@ public sealed class ShareGroupApiTests
         });
 
     [Fact]
+    public void The_coordinator_is_not_asked_again_for_a_partition_that_does_not_exist() =>
+        ShareWorld.Run(
+            async (world, _) =>
+            {
+                RawClient client = await world.ConnectAsync();
+                var request = new DescribeShareGroupOffsetsRequest
+                {
+                    Groups = [new() { GroupId = "g", Topics = [new() { TopicName = "t", Partitions = [1] }] }],
+                };
+                long beforeMs = world.Now();
+                DescribeShareGroupOffsetsResponse response = await client.AskAsync(request, 1);
+                Assert.Equal(ErrorCode.UnknownTopicOrPartition, (ErrorCode)response.Groups[0].Topics[0].Partitions[0].ErrorCode);
+                Assert.InRange(world.Now() - beforeMs, 0, 1000);
+            }
+        );
+
+    [Fact]
     public void A_group_is_deleted_with_its_offsets() =>
         Run(async client =>
         {

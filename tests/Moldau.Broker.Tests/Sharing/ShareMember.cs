@@ -78,7 +78,14 @@ internal sealed class ShareMember(RawClient client, string groupId, string membe
         };
 
     /// <summary>Acknowledges records, and returns the error of the request or the partition.</summary>
-    public async Task<ErrorCode> AcknowledgeAsync(Uuid topic, long first, long last, sbyte type = 1, bool isFinal = false)
+    public async Task<ErrorCode> AcknowledgeAsync(
+        Uuid topic,
+        long first,
+        long last,
+        sbyte type = 1,
+        bool isFinal = false,
+        int partition = 0
+    )
     {
         var request = new ShareAcknowledgeRequest
         {
@@ -95,6 +102,7 @@ internal sealed class ShareMember(RawClient client, string groupId, string membe
                     [
                         new()
                         {
+                            PartitionIndex = partition,
                             AcknowledgementBatches =
                             [
                                 new()
@@ -113,7 +121,7 @@ internal sealed class ShareMember(RawClient client, string groupId, string membe
         Message = response.ErrorMessage;
         if (response.ErrorCode != 0)
             return (ErrorCode)response.ErrorCode;
-        epoch++;
+        epoch = isFinal ? 0 : epoch + 1;
         Message = response.Responses[0].Partitions[0].ErrorMessage;
         return (ErrorCode)response.Responses[0].Partitions[0].ErrorCode;
     }

@@ -1,3 +1,5 @@
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Abstractions;
 using Moldau.Broker.Tests.Node;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
@@ -25,15 +27,18 @@ internal static class ShareWorld
     /// <param name="scenario">Gets the world, and the id of the topic.</param>
     /// <param name="settings">Further settings of the node.</param>
     public static void Run(Func<NodeWorld, Uuid, Task> scenario, params (string Key, string Value)[] settings) =>
-        NodeWorld.Run(
-            async world =>
-            {
-                Uuid topic = await world.CreateTopicAsync("t");
-                await ShareMember.InitializeAsync(world, topic);
-                await scenario(world, topic);
-            },
-            [.. Settings, .. settings]
-        );
+        Run(NullLoggerFactory.Instance, scenario, settings);
+
+    /// <summary>Runs a scenario on a node with a log.</summary>
+    public static void Run(ILoggerFactory log, Func<NodeWorld, Uuid, Task> scenario, params (string Key, string Value)[] settings) =>
+        NodeWorld.Prepare(async world =>
+        {
+            world.Loggers = log;
+            await world.StartNodeAsync([.. Settings, .. settings]);
+            Uuid topic = await world.CreateTopicAsync("t");
+            await ShareMember.InitializeAsync(world, topic);
+            await scenario(world, topic);
+        });
 
     /// <summary>Sets the configuration of group <c>g</c>.</summary>
     public static async Task ConfigureAsync(this NodeWorld world, params (string Name, string Value)[] settings)

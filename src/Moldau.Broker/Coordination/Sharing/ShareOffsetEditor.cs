@@ -5,6 +5,7 @@ using Moldau.Coordinators.Groups.Share;
 using Moldau.Coordinators.Sharing;
 using Moldau.Coordinators.Sharing.State;
 using Moldau.Protocol;
+using Moldau.Protocol.Transport;
 
 namespace Moldau.Broker.Coordination.Sharing;
 
@@ -12,7 +13,8 @@ namespace Moldau.Broker.Coordination.Sharing;
 /// Reads and changes the offsets of share groups, which the share coordinators keep. The group coordinator knows which partitions have any,
 /// and that the group has no members. Thread-safe.
 /// </summary>
-internal sealed class ShareOffsetEditor(GroupCoordinator groups, ShareStateClient states)
+/// <remarks>A change ends when no leader relies on the former states any more: after <see cref="Limits.ShareStateLease"/>.</remarks>
+internal sealed class ShareOffsetEditor(GroupCoordinator groups, ShareStateClient states, IScheduler scheduler)
 {
     /// <summary>Returns the states of partitions; null for all that the group has.</summary>
     public async Task<(ErrorCode Error, IReadOnlyList<(SharePartitionKey Key, ShareStateAnswer Answer)> States)> DescribeAsync(
@@ -53,6 +55,7 @@ internal sealed class ShareOffsetEditor(GroupCoordinator groups, ShareStateClien
             (shard, now, token) => shard.Share.OffsetsChanged(now, groupId, changed, token),
             static error => error
         );
+        await scheduler.Delay(Limits.ShareStateLease);
         return (ended, [.. answers.Select(static answer => answer.Error)]);
     }
 
@@ -87,6 +90,8 @@ internal sealed class ShareOffsetEditor(GroupCoordinator groups, ShareStateClien
                     (shard, now, token) => shard.Share.StatesDeleted(now, groupId, deleted, token),
                     static error => error
                 );
+        if (topics.Count > 0)
+            await scheduler.Delay(Limits.ShareStateLease);
         return (ended, topics);
     }
 

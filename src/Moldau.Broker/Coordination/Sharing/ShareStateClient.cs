@@ -134,7 +134,10 @@ internal sealed class ShareStateClient(
                 or ErrorCode.NotCoordinator
                 or ErrorCode.CoordinatorNotAvailable
                 or ErrorCode.CoordinatorLoadInProgress
-        || (error == ErrorCode.UnknownTopicOrPartition && metadata.Image.Topics.Find(request.Key.TopicId) is not null);
+        || (
+            error == ErrorCode.UnknownTopicOrPartition
+            && metadata.Image.Topics.Find(request.Key.TopicId)?.Partition(request.Key.Partition) is not null
+        );
 
     private async Task<ShareStateAnswer> TryAsync(ShareStateRequest request, long deadline)
     {

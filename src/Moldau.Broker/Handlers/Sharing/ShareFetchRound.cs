@@ -19,6 +19,7 @@ internal sealed record ShareFetchOrder(string GroupId, ShareFetchDemand Demand, 
 internal sealed class ShareFetchRound(SharePartitionTable shares, PartitionFinder partitions, DirectoryThreads threads)
 {
     /// <summary>Reads partitions until there are enough records.</summary>
+    /// <remarks>Records on their last delivery come without those of other partitions.</remarks>
     /// <param name="context">The request.</param>
     /// <param name="order">What it asks for.</param>
     /// <param name="topicPartitions">The partitions, in the order in which they get their turn.</param>
@@ -52,6 +53,9 @@ internal sealed class ShareFetchRound(SharePartitionTable shares, PartitionFinde
                 waiter.TryEnd(true);
         }
 
+        // Before any is read: a member that polls slowly would otherwise get only partitions whose leases its acknowledgements have renewed.
+        foreach (Task confirmation in open.Select(static share => share.ConfirmAsync()).Where(static task => !task.IsCompleted).ToList())
+            await confirmation;
         if (!isLast && order.MinBytes > 1 && open.Sum(share => share.AvailableBytes(order.Demand.Records)) < order.MinBytes)
             return found;
         try
@@ -98,11 +102,13 @@ internal sealed class ShareFetchRound(SharePartitionTable shares, PartitionFinde
         {
             if (records >= order.Demand.Records || (bytes > 0 && bytes >= order.MaxBytes))
                 return;
-            ShareFetchDemand demand = order.Demand with { Records = (int)(order.Demand.Records - records) };
+            ShareFetchDemand demand = order.Demand with { Records = (int)(order.Demand.Records - records), HasOthers = records > 0 };
             ShareRead read = await ReadAsync(share, demand, (int)Math.Max(0, order.MaxBytes - bytes));
             if (read.Error == ErrorCode.None && read.Acquired.Count == 0)
                 continue;
             found.Add((share.Key.TopicId, share.Key.Partition, read));
+            if (read.HasLastDelivery)
+                return;
             bytes += read.Records.Length;
             records += read.Acquired.Sum(static acquired => acquired.Last - acquired.First + 1);
         }
