@@ -93,7 +93,11 @@ internal abstract class GroupRegistry<TGroup, TActivity>(GroupDirectory director
         TGroup? group = Find(groupId);
         if (group is null && record.Value is not null)
             groups.Set(groupId, group = Create(groupId, undo));
-        group?.Replay(record);
+        if (group is null)
+            return groupId;
+        group.Replay(record);
+        // Not reverted if the write fails: offsets are then kept a little longer.
+        group.ChangedMs = Math.Max(group.ChangedMs, record.TimestampMs);
         return groupId;
     }
 

@@ -8,14 +8,18 @@ namespace Moldau.Coordinators.Groups;
 internal interface IAssignedGroup : IGroup
 {
     /// <summary>
-    /// Gets or sets since when the group is known to be empty. Not durable: after a reload the retention of its offsets begins again.
+    /// Gets or sets the latest timestamp of the group's records, those of offsets aside. For an empty group that is when its last member left:
+    /// each departure begins an epoch, also in Kafka, and compaction keeps the record of the last one.
     /// </summary>
-    long EmptySinceMs { get; set; }
+    long ChangedMs { get; set; }
 
     bool HasMember(string memberId);
 
+    /// <summary>Called after a load. If the records have no time, or one that is yet to come, the retention of offsets begins now.</summary>
+    void OnLoaded(long nowMs) => ChangedMs = ChangedMs > 0 ? Math.Min(ChangedMs, nowMs) : nowMs;
+
     long? IGroup.RetentionStartMs(CommittedOffset offset) =>
-        IsEmpty ? Math.Max(EmptySinceMs, offset.CommitTimestampMs) : offset.CommitTimestampMs;
+        IsEmpty ? Math.Max(ChangedMs, offset.CommitTimestampMs) : offset.CommitTimestampMs;
 
     ErrorCode IGroup.CheckOffsetDelete() => ErrorCode.None;
 

@@ -11,6 +11,9 @@ namespace Moldau.Coordinators.Runtime;
 /// <param name="ValueVersion">The version to write the value at; unused for a tombstone.</param>
 public readonly record struct CoordinatorRecord(IMessage Key, IMessage? Value, short ValueVersion)
 {
+    /// <summary>Gets the timestamp of the record in the log, which compaction keeps; not positive if it has none.</summary>
+    public long TimestampMs { get; init; }
+
     /// <summary>Returns a record that deletes a key.</summary>
     public static CoordinatorRecord Tombstone(IMessage key) => new(key, null, 0);
 }

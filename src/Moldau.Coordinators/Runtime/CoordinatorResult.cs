@@ -54,8 +54,8 @@ public sealed class CoordinatorResult(long nowMs)
     /// <summary>Gets the requests that are answered by <see cref="Complete"/>.</summary>
     public IEnumerable<ReplyToken> DeferredTokens => (deferred ?? []).Select(static reply => reply.Token);
 
-    /// <summary>Adds a record to write.</summary>
-    public void Append(CoordinatorRecord record) => (records ??= []).Add(record);
+    /// <summary>Adds a record to write. It gets the time of the operation.</summary>
+    public void Append(CoordinatorRecord record) => (records ??= []).Add(record with { TimestampMs = NowMs });
 
     /// <summary>Answers a request at once.</summary>
     public void Answer(ReplyToken token, object response) => (replies ??= []).Add(new Reply(token, response));

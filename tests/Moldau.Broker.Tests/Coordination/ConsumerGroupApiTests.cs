@@ -47,6 +47,32 @@ public sealed class ConsumerGroupApiTests
         });
 
     [Fact]
+    public void Offsets_of_an_empty_group_expire_although_the_node_restarts_more_often()
+    {
+        (string, string)[] settings = [("offsets.retention.minutes", "1"), ("offsets.retention.check.interval.ms", "5000")];
+        NodeWorld.Run(
+            async world =>
+            {
+                RawClient client = await StartAsync(world);
+                ConsumerGroupHeartbeatRequest heartbeat = Joining("m");
+                int epoch = (await client.AskAsync(heartbeat, 1)).MemberEpoch;
+                Assert.Equal(ErrorCode.None, await (await GroupApiClient.ConnectAsync(world)).CommitErrorAsync(9, 7, "m", epoch, "in"));
+                await world.Scheduler.Delay(TimeSpan.FromSeconds(30));
+                heartbeat.MemberEpoch = -1;
+                Assert.Equal(0, (await client.AskAsync(heartbeat, 1)).ErrorCode);
+                foreach (long offset in (long[])[7, -1])
+                {
+                    await world.StopNodeAsync();
+                    await world.StartNodeAsync(settings);
+                    await world.Scheduler.Delay(TimeSpan.FromSeconds(40));
+                    Assert.Equal((offset, ErrorCode.None), await (await GroupApiClient.ConnectAsync(world)).FetchAsync(9, "in"));
+                }
+            },
+            settings
+        );
+    }
+
+    [Fact]
     public void Assignors_may_be_configured_by_the_names_of_their_classes() =>
         NodeWorld.Run(
             async world =>

@@ -1,6 +1,8 @@
 using Moldau.Coordinators.Groups;
 using Moldau.Coordinators.Groups.Offsets;
 using Moldau.Coordinators.Runtime;
+using Moldau.Coordinators.Tests.Groups.Consumer;
+using Moldau.Coordinators.Tests.Groups.Streams;
 using Moldau.Protocol;
 
 namespace Moldau.Coordinators.Tests.Groups;
@@ -47,6 +49,43 @@ public sealed class ExpiryTests
         Assert.Equal(1, group.Fetch().CommittedOffset);
         driver.Advance(2 * Check);
         Assert.Equal(ErrorCode.GroupIdNotFound, (ErrorCode)group.Describe().ErrorCode);
+    }
+
+    [Theory]
+    [InlineData("classic", false)]
+    [InlineData("classic", true)]
+    [InlineData("consumer", false)]
+    [InlineData("consumer", true)]
+    [InlineData("streams", false)]
+    [InlineData("streams", true)]
+    public void Retention_counts_from_the_departure_of_the_last_member_across_loads(string type, bool isCompacted)
+    {
+        ShardDriver current = Emptied(type);
+        long emptiedMs = current.NowMs;
+        for (int day = 1; day <= 7; day++)
+        {
+            current = isCompacted ? current.Load(Compacted(current.Log)) : current.Reload();
+            current.AdvanceTo(emptiedMs + day * Day - 1);
+            Assert.Equal(1, new GroupClient(current, "g").Fetch().CommittedOffset);
+        }
+
+        current = current.Reload();
+        current.Advance(Check);
+        Assert.Equal("", current.Durable());
+    }
+
+    [Theory]
+    [InlineData(-1)]
+    [InlineData(long.MaxValue)]
+    public void Retention_counts_from_the_load_if_the_records_have_no_usable_time(long timestampMs)
+    {
+        ShardDriver emptied = Emptied("consumer");
+        emptied.Advance(Day);
+        ShardDriver loaded = emptied.Load([.. emptied.Log.Select(record => record with { TimestampMs = timestampMs })]);
+        loaded.Advance(Retention - 1);
+        Assert.Equal(1, new GroupClient(loaded, "g").Fetch().CommittedOffset);
+        loaded.Advance(Check);
+        Assert.Equal("", loaded.Durable());
     }
 
     [Fact]
@@ -134,5 +173,31 @@ public sealed class ExpiryTests
         driver.EndTransaction(producer, committed: false);
         driver.Advance(Check);
         Assert.Equal(ErrorCode.GroupIdNotFound, (ErrorCode)group.Describe().ErrorCode);
+    }
+
+    // The last record of each key, without tombstones.
+    private static LogRecord[] Compacted(IEnumerable<LogRecord> log) =>
+        [.. log.Reverse().DistinctBy(record => Convert.ToHexString(record.Key)).Where(record => record.Value is not null).Reverse()];
+
+    // Returns a shard with a group whose only member has committed an offset, and has left some seconds later.
+    private ShardDriver Emptied(string type)
+    {
+        driver.Cluster.SetTopic("in", 1);
+        driver.Cluster.SetTopic("app-count-changelog", 1);
+        var consumer = new ConsumerClient(driver, "m");
+        var thread = new StreamsClient(driver, "m");
+        (string id, int epoch) = type switch
+        {
+            "classic" => (group.Settle()[0], 1),
+            "consumer" => (consumer.Beat() == ErrorCode.None ? "m" : "", consumer.Epoch),
+            _ => (thread.Beat() == ErrorCode.None ? "m" : "", thread.Epoch),
+        };
+        Assert.Equal(ErrorCode.None, group.CommitError(group.Commit(1, id, epoch)));
+        driver.Advance(9_000);
+        if (type == "classic")
+            group.Leave((id, null));
+        else
+            Assert.Equal(ErrorCode.None, type == "consumer" ? consumer.Leave() : thread.Leave());
+        return driver;
     }
 }

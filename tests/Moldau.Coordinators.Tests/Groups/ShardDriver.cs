@@ -253,7 +253,10 @@ internal sealed class ShardDriver : IShardServices
     }
 
     private static LogRecord Encode(CoordinatorRecord record, long offset, ProducerId producer) =>
-        new(CoordinatorRecordCodec.EncodeKey(record.Key), CoordinatorRecordCodec.EncodeValue(record), offset, producer, null);
+        new(CoordinatorRecordCodec.EncodeKey(record.Key), CoordinatorRecordCodec.EncodeValue(record), offset, producer, null)
+        {
+            TimestampMs = record.TimestampMs,
+        };
 
     private void ReplayLogged(LogRecord record)
     {
@@ -264,9 +267,12 @@ internal sealed class ShardDriver : IShardServices
         }
 
         CoordinatorRecord decoded = ShardDriver.Codec.Decode(record.Key, record.Value)!.Value;
-        Shard.Replay(record.Offset, record.Producer, decoded);
+        Shard.Replay(record.Offset, record.Producer, decoded with { TimestampMs = record.TimestampMs });
     }
 }
 
 /// <summary>Represents an encoded record, or a transaction marker.</summary>
-internal sealed record LogRecord(byte[] Key, byte[]? Value, long Offset, ProducerId Producer, bool? EndsTransaction);
+internal sealed record LogRecord(byte[] Key, byte[]? Value, long Offset, ProducerId Producer, bool? EndsTransaction)
+{
+    public long TimestampMs { get; init; }
+}

@@ -81,7 +81,7 @@ internal sealed class ShardLoader(ICoordinatorShard shard, ICoordinatorLog log, 
             if (header.IsControl)
                 ReplayControl(record.Offset, producer, record.ControlType);
             else if (codec.Decode(record.Key.Memory, record.Value) is { } decoded)
-                ReplayOne(record.Offset, producer, decoded);
+                ReplayOne(record.Offset, producer, decoded with { TimestampMs = record.TimestampMs });
             else
                 UnknownRecords++;
         }

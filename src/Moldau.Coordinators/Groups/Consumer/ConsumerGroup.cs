@@ -57,7 +57,7 @@ internal sealed class ConsumerGroup(string groupId, UndoLog undo) : IAssignedGro
     public bool ExpiresWithOffsets => IsEmpty;
 
     /// <inheritdoc/>
-    public long EmptySinceMs { get; set; }
+    public long ChangedMs { get; set; }
 
     /// <summary>Gets the topics of each regular expression that has been matched.</summary>
     public IReadOnlyDictionary<string, MatchedTopics> Regexes => regexes.Entries;

@@ -86,7 +86,7 @@ public sealed class ConsumerProtocol : IGroupProtocol
         foreach (string groupId in groups.Ids.Order(StringComparer.Ordinal))
         {
             ConsumerGroup group = groups.Find(groupId)!;
-            group.EmptySinceMs = result.NowMs;
+            ((IAssignedGroup)group).OnLoaded(result.NowMs);
             foreach (ConsumerMember member in group.Members())
             {
                 result.SetTimer(new MemberSessionTimer(groupId, member.Id), SessionTimeoutMs(group, member));

@@ -53,7 +53,6 @@ internal sealed class ConsumerRebalance(GroupConfig config, IShardContext contex
 
         // Without a timestamp the next member gets its assignment at once.
         draft.Append(ConsumerRecords.AssignmentEpoch(groupId, group.Epoch, 0));
-        group.EmptySinceMs = draft.Result.NowMs;
     }
 
     /// <summary>Deletes the records of a member. Kafka needs this order.</summary>

@@ -51,7 +51,7 @@ internal sealed class StreamsGroup(string groupId, UndoLog undo) : IAssignedGrou
     public bool ExpiresWithOffsets => IsEmpty;
 
     /// <inheritdoc/>
-    public long EmptySinceMs { get; set; }
+    public long ChangedMs { get; set; }
 
     public string State
     {

@@ -67,7 +67,7 @@ public sealed class StreamsProtocol : IGroupProtocol
         foreach (string groupId in groups.Ids.Order(StringComparer.Ordinal))
         {
             StreamsGroup group = groups.Find(groupId)!;
-            group.EmptySinceMs = result.NowMs;
+            ((IAssignedGroup)group).OnLoaded(result.NowMs);
             foreach (StreamsMember member in group.Members())
             {
                 result.SetTimer(new StreamsSessionTimer(groupId, member.Id), config.Streams.Of(groupId).SessionTimeoutMs);

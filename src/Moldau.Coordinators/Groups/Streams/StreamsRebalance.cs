@@ -53,8 +53,6 @@ internal sealed class StreamsRebalance(GroupConfig config, IShardContext context
 
         // Without a timestamp the next member gets its assignment at once.
         draft.Append(StreamsRecords.AssignmentEpoch(groupId, group.Epoch, 0));
-        group.EmptySinceMs = draft.Result.NowMs;
-        activity.ShutdownRequestedBy = null;
     }
 
     /// <summary>Deletes the records of a member. Kafka needs this order.</summary>
