@@ -164,7 +164,7 @@ internal sealed class KnownDifferences(Exchange now, IReadOnlyList<Exchange> ear
             // Apache Kafka fails if a member with an endpoint joins while an internal topic has the wrong number of partitions.
             (ErrorCode.None, ErrorCode.UnknownServerError) => now.Request["userEndpoint"] is not null
                 && HasStatus(now.Ours, WrongPartitionsStatus),
-            (ErrorCode.None, ErrorCode.None) => (IsShutdownForgotten() && agreeWithout(["status"]))
+            (ErrorCode.None, ErrorCode.None) => ((IsShutdownForgotten() || IsShutdownRepeated()) && agreeWithout(["status"]))
                 || (IsEndpointEpochAhead() && agreeWithout([EndpointEpoch]))
                 || (AreRevokedTasksBack() && agreeWithout([.. Roles, EndpointEpoch, Endpoints])),
             _ => false,
@@ -176,6 +176,12 @@ internal sealed class KnownDifferences(Exchange now, IReadOnlyList<Exchange> ear
         && !HasStatus(now.Theirs, ShutdownStatus)
         && earlier.LastOrDefault(static then => HasStatus(then.Theirs, ShutdownStatus)) is { MemberEpoch: 0 } last
         && (CreatesGroup(last) || last.Request["instanceId"] is not null);
+
+    // Apache Kafka goes on with a shutdown for static members that have left for a while, and shuts them down again when they return.
+    private bool IsShutdownRepeated() =>
+        HasStatus(now.Theirs, ShutdownStatus)
+        && !HasStatus(now.Ours, ShutdownStatus)
+        && earlier.Any(static then => then is { MemberEpoch: -2, OurError: ErrorCode.None });
 
     // If the group replaces a classic one that only had offsets, Apache Kafka answers with an epoch of the endpoints that it does not keep.
     private bool IsEndpointEpochAhead() =>

@@ -12,7 +12,13 @@ internal sealed record CheckedTopology(
     IReadOnlyList<SubtopologyTasks> Subtopologies,
     IReadOnlyList<InternalTopic> InternalTopics,
     IReadOnlyList<InternalTopic> MissingTopics
-);
+)
+{
+    private readonly ILookup<string, SubtopologyTasks> byId = Subtopologies.ToLookup(static part => part.Id, StringComparer.Ordinal);
+
+    /// <summary>Returns a subtopology; null if there is none with the id.</summary>
+    public SubtopologyTasks? Find(string subtopologyId) => byId[subtopologyId].FirstOrDefault();
+}
 
 /// <summary>Represents a topic that the application uses for itself.</summary>
 /// <param name="Name">The name.</param>

@@ -15,8 +15,8 @@ internal sealed class StreamsActivity : GroupWork<TaskRequest>
     /// <summary>Returns whether the first assignment waits for more members. The clock may have been set back.</summary>
     public bool IsDelayed(long nowMs, int delayMs) => nowMs < DelayedUntilMs && DelayedUntilMs - nowMs <= delayMs;
 
-    /// <summary>Gets or sets the member that wants the whole application to shut down. Forgotten when all members have left.</summary>
-    public string? ShutdownRequestedBy { get; set; }
+    /// <summary>Gets whether a member wants the whole application to shut down.</summary>
+    public ShutdownRequest Shutdown { get; } = new();
 
     /// <summary>Gets or sets the number of changes of the endpoints or their tasks. Members say which one they know.</summary>
     public int EndpointEpoch { get; set; }

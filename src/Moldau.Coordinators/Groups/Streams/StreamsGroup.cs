@@ -22,6 +22,7 @@ internal sealed class StreamsGroup(string groupId, UndoLog undo) : IAssignedGrou
     private readonly ReplayedDictionary<string, string> staticMembers = new(undo, StringComparer.Ordinal);
     private readonly ReplayedDictionary<TaskId, string[]> holders = new(undo);
     private GroupHead head = new(New, null, 1, 0);
+    private (StreamsGroupTopologyValue Topology, ILookup<string, string> ByTopic)? readers;
 
     public string GroupId { get; } = groupId;
 
@@ -143,13 +144,11 @@ internal sealed class StreamsGroup(string groupId, UndoLog undo) : IAssignedGrou
     /// <summary>Returns the subtopology that reads a topic; null if there is none.</summary>
     public string? SubtopologyOf(string topic)
     {
-        foreach (StreamsGroupTopologyValue.Subtopology subtopology in Topology?.Subtopologies ?? [])
-        {
-            if (subtopology.SourceTopics.Contains(topic) || subtopology.RepartitionSourceTopics.Any(source => source.Name == topic))
-                return subtopology.SubtopologyId;
-        }
-
-        return null;
+        if (Topology is not { } topology)
+            return null;
+        if (!ReferenceEquals(readers?.Topology, topology))
+            readers = (topology, TopologyCheck.ReadersOf(topology));
+        return readers!.Value.ByTopic[topic].FirstOrDefault();
     }
 
     public ErrorCode CheckCommit(OffsetCommitRequest request, short apiVersion) => StreamsCommitCheck.Check(this, request, apiVersion);

@@ -42,7 +42,7 @@ internal sealed class StreamsHeartbeatRequests(
             return new Refusal(ErrorCode.FencedInstanceId, $"{request.InstanceId} is in use by member {member.Id}.");
 
         if (request.ShutdownApplication)
-            groups.ActivityOf(group.GroupId).ShutdownRequestedBy ??= member.Id;
+            groups.ActivityOf(group.GroupId).Shutdown.Ask(member.Id);
         if (request.MemberEpoch == TaskHoldings.AwayEpoch)
         {
             KeepForReturn(draft, group, member);
@@ -78,6 +78,8 @@ internal sealed class StreamsHeartbeatRequests(
         StreamsGroup? group = groups.Find(request.GroupId);
         if (IsFull(group, request))
             return new Refusal(ErrorCode.GroupMaxSizeReached, $"The group has the maximum of {config.Streams.MaxSize} members.");
+        if (group is not null && heartbeat.Joins)
+            groups.ActivityOf(group.GroupId).Shutdown.Joining(group, request.MemberId, request.InstanceId);
         if (FindMember(draft, group, heartbeat, out StreamsMember? member) is { } unknown)
             return unknown;
 
@@ -201,7 +203,7 @@ internal sealed class StreamsHeartbeatRequests(
             return null;
         foreach (TaskId task in (heartbeat.Owned ?? new HashSet<TaskInRole>()).Select(static owned => owned.Task))
         {
-            SubtopologyTasks? subtopology = topology.Subtopologies.FirstOrDefault(part => part.Id == task.Subtopology);
+            SubtopologyTasks? subtopology = topology.Find(task.Subtopology);
             if (subtopology is null)
                 return new Refusal(ErrorCode.InvalidRequest, $"Subtopology {task.Subtopology} does not exist in the topology.");
             if (task.Partition < 0 || task.Partition >= subtopology.Tasks)
@@ -224,7 +226,7 @@ internal sealed class StreamsHeartbeatRequests(
 
         draft.Result.SetTimer(new StreamsSessionTimer(group.GroupId, request.MemberId), settings.SessionTimeoutMs);
         if (request.ShutdownApplication)
-            activity.ShutdownRequestedBy ??= request.MemberId;
+            activity.Shutdown.Ask(request.MemberId);
         if (request.TaskOffsets is null && request.TaskEndOffsets is null)
             return;
         StateOffsets known = activity.Offsets.GetValueOrDefault(request.MemberId, StateOffsets.None);

@@ -116,7 +116,7 @@ internal sealed class StreamsHeartbeatWriter(GroupConfig config, IShardContext c
 
         if (topology.Status != TopologyStatus.Ready)
             yield return Because((sbyte)topology.Status, topology.Detail!);
-        if (activity.ShutdownRequestedBy is { } requester)
+        if (activity.Shutdown.RequesterFor(member.Id) is { } requester)
         {
             yield return Because(
                 ShutdownApplication,

@@ -10,22 +10,34 @@ namespace Moldau.Coordinators.Groups.Streams;
 /// Compares the topology of an application (KIP-1071) with the topics of the cluster, and decides how many partitions its internal topics need.
 /// Pure. As in Kafka 4.4, regular expressions for source topics are not resolved.
 /// </summary>
+/// <remarks>
+/// New topics get the numbers that Kafka's coordinator gives them, so that an application can move between the two. Existing ones may have
+/// others, if they fit together (<see cref="RepartitionSizes"/>).
+/// </remarks>
 internal sealed class TopologyCheck
 {
     private const int NamesInDetail = 3;
 
     private readonly IClusterView cluster;
     private readonly Subtopology[] subtopologies;
+
+    /// <summary>The subtopologies in the order in which Kafka decides for them: the first writer of a topic determines its size.</summary>
+    private readonly Subtopology[] decidingOrder;
+
     private readonly TopicInfo[] repartitionTopics;
     private readonly TopicInfo[] changelogTopics;
 
     /// <summary>The partitions of internal topics, whether they exist or not.</summary>
     private readonly Dictionary<string, int> decided = [];
 
+    /// <summary>The repartition topics whose partitions follow from topics that exist already.</summary>
+    private readonly HashSet<string> adopted = [];
+
     private TopologyCheck(StreamsGroupTopologyValue topology, IClusterView cluster)
     {
         this.cluster = cluster;
         subtopologies = [.. topology.Subtopologies.OrderBy(subtopology => subtopology.SubtopologyId, StringComparer.Ordinal)];
+        decidingOrder = JavaMapOrder.Of(topology.Subtopologies, subtopology => subtopology.SubtopologyId);
         repartitionTopics =
         [
             .. subtopologies.SelectMany(subtopology => subtopology.RepartitionSourceTopics).DistinctBy(topic => topic.Name),
@@ -36,13 +48,23 @@ internal sealed class TopologyCheck
     /// <summary>Checks a topology.</summary>
     public static CheckedTopology Run(StreamsGroupTopologyValue topology, IClusterView cluster)
     {
-        var check = new TopologyCheck(topology, cluster);
-        return check.FindMissingSources()
-            ?? check.DecideRepartitionTopics()
-            ?? check.ApplyCopartitionGroups()
-            ?? check.DecideChangelogTopics()
-            ?? check.CompareInternalTopics();
+        CheckedTopology result = new TopologyCheck(topology, cluster).Check(adopts: false);
+        return
+            result.Status == TopologyStatus.IncorrectlyPartitionedTopics
+            && new TopologyCheck(topology, cluster).Check(adopts: true)
+                is { Status: TopologyStatus.Ready or TopologyStatus.MissingInternalTopics } accepted
+            ? accepted
+            : result;
     }
+
+    /// <summary>Returns the ids of subtopologies by the topics that they read.</summary>
+    public static ILookup<string, string> ReadersOf(StreamsGroupTopologyValue topology) =>
+        topology
+            .Subtopologies.SelectMany(subtopology => Sources(subtopology).Select(topic => (topic, subtopology.SubtopologyId)))
+            .ToLookup(reader => reader.topic, reader => reader.SubtopologyId);
+
+    /// <summary>Returns whether the application sets the number of a topic's partitions.</summary>
+    public static bool IsFixed(TopicInfo topic) => topic.Partitions > 0;
 
     /// <summary>Returns the topics whose changes concern a group with the topology.</summary>
     public static IEnumerable<string> TopicsOf(StreamsGroupTopologyValue topology) =>
@@ -51,6 +73,15 @@ internal sealed class TopologyCheck
                 Sources(subtopology).Concat(subtopology.StateChangelogTopics.Select(topic => topic.Name))
             )
             .Distinct();
+
+    private CheckedTopology Check(bool adopts)
+    {
+        if ((FindMissingSources() ?? DecideRepartitionTopics() ?? FindInvalidCopartitionGroup()) is { } problem)
+            return problem;
+        if (adopts)
+            AdoptExistingTopics();
+        return ApplyCopartitionGroups() ?? DecideChangelogTopics() ?? CompareInternalTopics();
+    }
 
     private CheckedTopology? FindMissingSources()
     {
@@ -72,24 +103,25 @@ internal sealed class TopologyCheck
     {
         foreach (TopicInfo topic in repartitionTopics.Where(IsFixed))
             decided[topic.Name] = topic.Partitions;
-        (Subtopology Writer, string Topic)[] sinks =
-        [
-            .. subtopologies.SelectMany(subtopology => subtopology.RepartitionSinkTopics.Select(topic => (subtopology, topic))),
-        ];
         // Each round decides the topics that read from those of the rounds before.
         for (bool hasProgress = true; hasProgress; )
         {
             hasProgress = false;
-            foreach ((Subtopology writer, string topic) in sinks)
+            foreach (Subtopology writer in decidingOrder)
             {
-                if (decided.ContainsKey(topic) || LargestDecidedSource(writer) is not { } partitions)
+                string[] open = [.. writer.RepartitionSinkTopics.Where(topic => !decided.ContainsKey(topic))];
+                if (open.Length == 0 || LargestDecidedSource(writer) is not { } partitions)
                     continue;
-                decided.Add(topic, partitions);
+                foreach (string topic in open)
+                    decided[topic] = partitions;
                 hasProgress = true;
             }
         }
 
-        string[] circular = [.. sinks.Select(sink => sink.Topic).Where(topic => !decided.ContainsKey(topic))];
+        string[] circular =
+        [
+            .. decidingOrder.SelectMany(writer => writer.RepartitionSinkTopics).Where(topic => !decided.ContainsKey(topic)),
+        ];
         if (circular.Length > 0)
             return Problem(
                 TopologyStatus.Invalid,
@@ -101,23 +133,46 @@ internal sealed class TopologyCheck
             : Problem(TopologyStatus.Invalid, $"no subtopology writes to the repartition topics {Names(unwritten)}");
     }
 
+    private CheckedTopology? FindInvalidCopartitionGroup() =>
+        subtopologies.FirstOrDefault(subtopology =>
+            subtopology.CopartitionGroups.Any(group =>
+                group.SourceTopics.Any(index => index < 0 || index >= subtopology.SourceTopics.Count)
+                || group.RepartitionSourceTopics.Any(index => index < 0 || index >= subtopology.RepartitionSourceTopics.Count)
+            )
+        )
+            is { } invalid
+            ? Problem(TopologyStatus.Invalid, $"a copartition group of subtopology {invalid.SubtopologyId} names topics that it has not")
+            : null;
+
+    /// <summary>Lets repartition topics keep their partitions. One that was deleted gets those of its reader's changelog topics.</summary>
+    private void AdoptExistingTopics()
+    {
+        var sizes = new RepartitionSizes(decidingOrder, cluster);
+        foreach (Subtopology reader in decidingOrder)
+        {
+            int? tasks = reader.StateChangelogTopics.Where(topic => !IsFixed(topic)).Max(topic => cluster.Find(topic.Name)?.PartitionCount);
+            foreach (TopicInfo topic in reader.RepartitionSourceTopics.Where(topic => !IsFixed(topic)))
+            {
+                if ((cluster.Find(topic.Name)?.PartitionCount ?? tasks) is not { } partitions || !sizes.Allows(topic.Name, partitions))
+                    continue;
+                decided[topic.Name] = partitions;
+                adopted.Add(topic.Name);
+            }
+        }
+    }
+
     private CheckedTopology? ApplyCopartitionGroups()
     {
-        foreach (Subtopology subtopology in subtopologies)
+        // In Kafka the fixed topics of the whole topology decide for a group of repartition topics. It refuses the topology if they differ,
+        // which the classic protocol does not.
+        int[] fixedSizes = [.. repartitionTopics.Where(IsFixed).Select(topic => topic.Partitions).Distinct()];
+        foreach (Subtopology subtopology in decidingOrder)
         {
             foreach (CopartitionGroup group in subtopology.CopartitionGroups)
             {
-                if (
-                    group.SourceTopics.Any(index => index < 0 || index >= subtopology.SourceTopics.Count)
-                    || group.RepartitionSourceTopics.Any(index => index < 0 || index >= subtopology.RepartitionSourceTopics.Count)
-                )
-                    return Problem(
-                        TopologyStatus.Invalid,
-                        $"a copartition group of subtopology {subtopology.SubtopologyId} names topics that it has not"
-                    );
                 string[] sources = [.. group.SourceTopics.Select(index => subtopology.SourceTopics[index])];
                 TopicInfo[] repartition = [.. group.RepartitionSourceTopics.Select(index => subtopology.RepartitionSourceTopics[index])];
-                if (Copartition(sources, repartition) is { } problem)
+                if (Copartition(sources, repartition, fixedSizes is [int only] ? only : null) is { } problem)
                     return problem;
             }
         }
@@ -126,7 +181,10 @@ internal sealed class TopologyCheck
     }
 
     /// <summary>Gives the repartition topics of a group the partitions of its other topics, which must all have the same number.</summary>
-    private CheckedTopology? Copartition(string[] sources, TopicInfo[] repartition)
+    /// <param name="sources">The source topics of the group.</param>
+    /// <param name="repartition">Its repartition topics.</param>
+    /// <param name="otherwise">The number if no topic of the group has one that is given; null for that of its largest topic.</param>
+    private CheckedTopology? Copartition(string[] sources, TopicInfo[] repartition, int? otherwise)
     {
         Dictionary<string, int> given = sources.Distinct().ToDictionary(topic => topic, topic => PartitionsOf(topic) ?? 0);
         int[] ofSources = [.. given.Values.Distinct()];
@@ -138,8 +196,8 @@ internal sealed class TopologyCheck
             );
         }
 
-        foreach (TopicInfo topic in repartition.Where(IsFixed))
-            given[topic.Name] = topic.Partitions;
+        foreach (TopicInfo topic in repartition.Where(topic => IsFixed(topic) || adopted.Contains(topic.Name)))
+            given[topic.Name] = IsFixed(topic) ? topic.Partitions : decided[topic.Name];
         if (given.Values.Distinct().Skip(1).Any())
         {
             string counts = string.Join(
@@ -153,7 +211,9 @@ internal sealed class TopologyCheck
         }
 
         int partitions =
-            given.Count > 0 ? given.Values.First() : repartition.Select(topic => PartitionsOf(topic.Name) ?? 0).DefaultIfEmpty().Max();
+            given.Count > 0
+                ? given.Values.First()
+                : otherwise ?? repartition.Select(topic => PartitionsOf(topic.Name) ?? 0).DefaultIfEmpty().Max();
         foreach (TopicInfo topic in repartition)
             decided[topic.Name] = partitions;
         return null;
@@ -161,7 +221,7 @@ internal sealed class TopologyCheck
 
     private CheckedTopology? DecideChangelogTopics()
     {
-        foreach (Subtopology subtopology in subtopologies)
+        foreach (Subtopology subtopology in decidingOrder)
         {
             if (LargestSource(subtopology) is not { } tasks)
                 return Problem(TopologyStatus.Invalid, $"subtopology {subtopology.SubtopologyId} has no source topics");
@@ -233,8 +293,6 @@ internal sealed class TopologyCheck
 
     private static IEnumerable<string> Sources(Subtopology subtopology) =>
         subtopology.SourceTopics.Concat(subtopology.RepartitionSourceTopics.Select(topic => topic.Name));
-
-    private static bool IsFixed(TopicInfo topic) => topic.Partitions > 0;
 
     private static CheckedTopology Problem(TopologyStatus status, string detail) => new(status, $"{detail}.", [], [], []);
 

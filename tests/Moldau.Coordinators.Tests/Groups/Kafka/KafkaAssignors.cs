@@ -1,5 +1,3 @@
-using System.Diagnostics;
-using System.Runtime.CompilerServices;
 using System.Text;
 
 namespace Moldau.Coordinators.Tests.Groups.Kafka;
@@ -8,30 +6,11 @@ namespace Moldau.Coordinators.Tests.Groups.Kafka;
 internal static class KafkaAssignors
 {
     /// <summary>Returns the assignment of each group. Skips the test if Kafka or a JDK is missing.</summary>
-    public static IReadOnlyList<OwnedPartitions[]> Assign(IReadOnlyList<KafkaGroup> groups, [CallerFilePath] string caller = "")
+    public static IReadOnlyList<OwnedPartitions[]> Assign(IReadOnlyList<KafkaGroup> groups)
     {
-        string jars = Path.GetDirectoryName(Facts.File("..", "peers", "kafka", "libs", "4.4", "kafka-group-coordinator-4.4.0.jar"))!;
-        if (!(Environment.GetEnvironmentVariable("PATH") ?? "").Split(':').Any(folder => File.Exists(Path.Join(folder, "javac"))))
-            Assert.Skip("needs a JDK: apt-get install openjdk-17-jdk-headless");
-        var start = new ProcessStartInfo("java")
-        {
-            ArgumentList =
-            {
-                "-cp",
-                $"{jars}/*:{Path.GetDirectoryName(jars)}/common/*",
-                Path.Join(Path.GetDirectoryName(caller), "KafkaAssignors.java"),
-            },
-            RedirectStandardInput = true,
-            RedirectStandardOutput = true,
-        };
-        using Process java = Process.Start(start)!;
-        // The input would otherwise wait for the output to be read.
-        Task<string> output = java.StandardOutput.ReadToEndAsync();
-        java.StandardInput.Write(string.Concat(groups));
-        java.StandardInput.Close();
-        string[] results = output.Result.Split("end\n", StringSplitOptions.RemoveEmptyEntries);
-        java.WaitForExit();
-        Assert.Equal(0, java.ExitCode);
+        string[] results = KafkaProgram
+            .Run("KafkaAssignors.java", string.Concat(groups))
+            .Split("end\n", StringSplitOptions.RemoveEmptyEntries);
         Assert.Equal(groups.Count, results.Length);
         return
         [

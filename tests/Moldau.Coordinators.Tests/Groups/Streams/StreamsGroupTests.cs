@@ -347,6 +347,46 @@ public sealed class StreamsGroupTests
         Assert.Empty(b.Statuses);
     }
 
+    [Theory]
+    [InlineData("first")]
+    [InlineData("second")]
+    public void A_static_member_that_has_asked_for_a_shutdown_runs_after_its_restart(string idAfterRestart)
+    {
+        var first = new StreamsClient(driver, "first", "instance");
+        StreamsClient.Settle(first);
+        first.WantsShutdown = true;
+        first.Beat();
+        Assert.Contains(Shutdown, first.Statuses);
+        first.Leave(-2);
+        var restarted = new StreamsClient(driver, idAfterRestart, "instance");
+        StreamsClient.Settle(restarted, b);
+        Assert.DoesNotContain(Shutdown, restarted.Statuses.Concat(b.Statuses));
+    }
+
+    [Fact]
+    public void A_shutdown_reaches_each_static_member_once_however_soon_the_others_restart()
+    {
+        StreamsClient one = new(driver, "one", "1"),
+            two = new(driver, "two", "2");
+        StreamsClient.Settle(one, two);
+        one.WantsShutdown = true;
+        one.Beat();
+        one.Leave(-2);
+        one = new(driver, "one again", "1");
+        one.Beat();
+        two.Beat();
+        Assert.Equal((false, true), (one.Statuses.Contains(Shutdown), two.Statuses.Contains(Shutdown)));
+        two.Leave(-2);
+        two = new(driver, "two again", "2");
+        StreamsClient.Settle(one, two);
+        Assert.DoesNotContain(Shutdown, one.Statuses.Concat(two.Statuses));
+
+        one.WantsShutdown = true;
+        one.Beat();
+        two.Beat();
+        Assert.Equal((true, true), (one.Statuses.Contains(Shutdown), two.Statuses.Contains(Shutdown)));
+    }
+
     [Fact]
     public void A_member_learns_which_tags_it_lacks()
     {

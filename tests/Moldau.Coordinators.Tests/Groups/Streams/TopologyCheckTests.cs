@@ -71,6 +71,63 @@ public sealed class TopologyCheckTests
         Assert.Equal([4, 2, 4, 5], result.Subtopologies.Select(subtopology => subtopology.Tasks));
     }
 
+    // A table has 16 buckets for up to 12 entries. "10" is in the last of them, and "11" in the first: behind "0", until the table grows.
+    [Theory]
+    [InlineData(11, "2", "10", 2)]
+    [InlineData(12, "2", "11", 3)]
+    [InlineData(12, "0", "11", 2)]
+    [InlineData(13, "0", "11", 3)]
+    [InlineData(30, "0", "25", 3)]
+    public void The_first_writer_in_the_order_of_a_Java_map_decides(int count, string small, string large, int partitions)
+    {
+        StreamsGroupTopologyValue topology = Topology([
+            .. Enumerable
+                .Range(0, count)
+                .Select(index => $"{index}")
+                .Select(id =>
+                    id == "1"
+                        ? Part(id, [], repartition: ["r"])
+                        : Part(id, [id == large ? "large" : "small"], sinks: id == small || id == large ? ["r"] : [])
+                ),
+        ]);
+        Assert.Equal($"r:{partitions}", Text(TopologyCheck.Run(topology, Cluster("small:2 large:3")).MissingTopics));
+    }
+
+    [Theory]
+    [InlineData("in:4", "f:7 log:7 x:7 y:7")]
+    // The classic protocol, and earlier releases, look at the fixed topics of the group only.
+    [InlineData("in:4 f:7 x:4 y:4 log:4", "f:7 log:4 x:4 y:4")]
+    [InlineData("in:4 x:4", "f:7 log:4 x:4 y:4")]
+    [InlineData("in:4 log:4", "f:7 log:4 x:4 y:4")]
+    // Topics that do not fit together, or not to the source.
+    [InlineData("in:4 x:4 y:7", "")]
+    [InlineData("in:4 x:4 y:4 log:7", "")]
+    [InlineData("in:4 x:3 y:3 log:3", "")]
+    public void Any_fixed_topic_decides_for_joined_repartition_topics_unless_they_exist(string cluster, string sizes)
+    {
+        StreamsGroupTopologyValue topology = Topology(
+            Part("0", ["in"], sinks: ["f", "x", "y"]),
+            Part("1", [], repartition: ["f:7"]),
+            Part("2", [], repartition: ["x", "y"], changelogs: ["log"], joined: true)
+        );
+        Assert.Equal(sizes, Text(TopologyCheck.Run(topology, Cluster(cluster)).InternalTopics));
+    }
+
+    [Theory]
+    [InlineData(2)]
+    [InlineData(6)]
+    public void Existing_topics_are_accepted_whichever_order_has_sized_them(int partitions)
+    {
+        StreamsGroupTopologyValue topology = Topology(
+            Part("0", ["small"], repartition: ["first"], sinks: ["second"]),
+            Part("1", ["large"], sinks: ["first"]),
+            Part("2", [], repartition: ["second"], changelogs: ["log"])
+        );
+        CheckedTopology result = TopologyCheck.Run(topology, Cluster($"small:2 large:6 first:6 second:{partitions} log:{partitions}"));
+        Assert.Equal(TopologyStatus.Ready, result.Status);
+        Assert.Equal([6, 6, partitions], result.Subtopologies.Select(subtopology => subtopology.Tasks));
+    }
+
     [Theory]
     [InlineData("a b", "", "a:2 b:3", "Topics that are joined need the same number of partitions, but have a: 2, b: 3")]
     [InlineData(
