@@ -278,7 +278,7 @@ public sealed class JoinGroupTests
     public void A_second_join_of_a_parked_member_answers_the_first()
     {
         ReplyToken first = group.Join(version: 3);
-        string id = driver.Group("g").Members[0].MemberId;
+        string id = driver.Group("g").Members.First().MemberId;
         ReplyToken second = group.Join(id);
         Assert.Equal(ErrorCode.RebalanceInProgress, (ErrorCode)group.Joined(first).ErrorCode);
         driver.Advance(3_000);

@@ -59,7 +59,7 @@ public sealed class LoadTests
         ReplyToken first = other.Join(version: 3);
         other.Join(version: 3);
         driver.Advance(6_000);
-        ReplyToken sync = other.Sync(driver.Group("h").Members[1].MemberId, 1);
+        ReplyToken sync = other.Sync(driver.Group("h").Members.ElementAt(1).MemberId, 1);
         Assert.False(driver.IsAnswered(join));
         driver.Run((shard, now) => shard.OnUnloaded(now));
         Assert.Equal(ErrorCode.NotCoordinator, (ErrorCode)group.Joined(join).ErrorCode);

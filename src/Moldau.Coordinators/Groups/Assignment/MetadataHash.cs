@@ -9,23 +9,35 @@ namespace Moldau.Coordinators.Groups.Assignment;
 /// Computes the hash by which a group notices that its topics have changed and need a new assignment. It is written to the group's metadata
 /// record, so that a change of the coordinator, to Apache Kafka or back, causes no rebalance.
 /// </summary>
-internal static class MetadataHash
+/// <remarks>The hash of a topic takes time for each of its partitions, and is kept until the metadata changes.</remarks>
+internal sealed class MetadataHash
 {
     /// <summary>The version of the hash, its first byte.</summary>
     private const byte Version = 0;
 
+    private readonly Dictionary<string, long> known = new(StringComparer.Ordinal);
+    private IClusterView? knownCluster;
+
     /// <summary>Returns the hash of topics, with their ids, partitions and racks. Topics that do not exist are left out; 0 if none is left.</summary>
-    public static long Of(IClusterView cluster, IEnumerable<string> topics)
+    public long Of(IClusterView cluster, IEnumerable<string> topics)
     {
+        if (!ReferenceEquals(cluster, knownCluster))
+            known.Clear();
+        knownCluster = cluster;
         var hashes = new ArrayBufferWriter<byte>();
         var buffer = new ArrayBufferWriter<byte>();
         foreach (string name in topics.Distinct().Order(StringComparer.Ordinal))
         {
-            if (cluster.Find(name) is not { } topic)
-                continue;
-            buffer.ResetWrittenCount();
-            WriteTopic(buffer, topic);
-            WriteInt64(hashes, Xxh3.Hash(buffer.WrittenSpan));
+            if (!known.TryGetValue(name, out long hash))
+            {
+                if (cluster.Find(name) is not { } topic)
+                    continue;
+                buffer.ResetWrittenCount();
+                WriteTopic(buffer, topic);
+                known.Add(name, hash = Xxh3.Hash(buffer.WrittenSpan));
+            }
+
+            WriteInt64(hashes, hash);
         }
 
         return hashes.WrittenCount == 0 ? 0 : Xxh3.Hash(hashes.WrittenSpan);

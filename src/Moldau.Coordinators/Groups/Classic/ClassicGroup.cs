@@ -15,7 +15,9 @@ namespace Moldau.Coordinators.Groups.Classic;
 /// </remarks>
 internal sealed class ClassicGroup(string groupId)
 {
-    private readonly OrderedDictionary<string, ClassicMember> members = new(StringComparer.Ordinal);
+    // In the order in which they joined. One request may remove thousands, so that removing one must not move the others.
+    private readonly LinkedList<ClassicMember> members = [];
+    private readonly Dictionary<string, LinkedListNode<ClassicMember>> membersById = new(StringComparer.Ordinal);
     private readonly Dictionary<string, string> staticMembers = new(StringComparer.Ordinal);
     private readonly HashSet<string> pendingMembers = new(StringComparer.Ordinal);
     private readonly HashSet<string> pendingSync = new(StringComparer.Ordinal);
@@ -53,7 +55,7 @@ internal sealed class ClassicGroup(string groupId)
     /// </summary>
     public HashSet<string>? SubscribedTopics { get; private set; }
 
-    public IList<ClassicMember> Members => members.Values;
+    public IReadOnlyCollection<ClassicMember> Members => members;
 
     public int AwaitingJoinCount { get; private set; }
 
@@ -82,7 +84,7 @@ internal sealed class ClassicGroup(string groupId)
         get
         {
             int longest = 0;
-            foreach (ClassicMember member in members.Values)
+            foreach (ClassicMember member in members)
                 longest = Math.Max(longest, member.RebalanceTimeoutMs);
             return longest;
         }
@@ -98,10 +100,7 @@ internal sealed class ClassicGroup(string groupId)
         foreach (ClassicMember member in record.CreateMembers())
             Insert(member);
         ProtocolType = record.ProtocolType;
-        LeaderId =
-            record.LeaderId is { } leader && Has(leader) ? leader
-            : members.Count == 0 ? null
-            : members.GetAt(0).Key;
+        LeaderId = record.LeaderId is { } leader && Has(leader) ? leader : members.First?.Value.MemberId;
         SubscribedTopics = ConsumerSubscription.TopicsOf(this);
     }
 
@@ -109,9 +108,9 @@ internal sealed class ClassicGroup(string groupId)
     public bool IsCurrent(string memberId, int generation) =>
         generation == Generation || FormerAssignments?.GetValueOrDefault(memberId)?.Epoch == generation;
 
-    public ClassicMember? Find(string memberId) => members.GetValueOrDefault(memberId);
+    public ClassicMember? Find(string memberId) => membersById.GetValueOrDefault(memberId)?.Value;
 
-    public bool Has(string memberId) => members.ContainsKey(memberId);
+    public bool Has(string memberId) => membersById.ContainsKey(memberId);
 
     public string? StaticMemberId(string groupInstanceId) => staticMembers.GetValueOrDefault(groupInstanceId);
 
@@ -179,8 +178,10 @@ internal sealed class ClassicGroup(string groupId)
     /// </summary>
     public void Remove(string memberId)
     {
-        if (members.Remove(memberId, out ClassicMember? member))
+        if (membersById.Remove(memberId, out LinkedListNode<ClassicMember>? place))
         {
+            ClassicMember member = place.Value;
+            members.Remove(place);
             Invariant.That(member.AwaitingJoin is null && member.AwaitingSync is null);
             CountProtocols(member, -1);
             if (member.GroupInstanceId is { } instance)
@@ -188,7 +189,7 @@ internal sealed class ClassicGroup(string groupId)
         }
 
         if (IsLeader(memberId))
-            LeaderId = members.Count == 0 ? null : members.GetAt(0).Key;
+            LeaderId = members.First?.Value.MemberId;
         pendingMembers.Remove(memberId);
         pendingSync.Remove(memberId);
     }
@@ -198,9 +199,9 @@ internal sealed class ClassicGroup(string groupId)
     {
         Invariant.That(old.AwaitingJoin is null && old.AwaitingSync is null && old.IsStatic);
         ClassicMember replacement = old.WithId(newMemberId);
-        int index = members.IndexOf(old.MemberId);
-        members.RemoveAt(index);
-        members.Insert(index, newMemberId, replacement);
+        membersById.Remove(old.MemberId, out LinkedListNode<ClassicMember>? place);
+        place!.Value = replacement;
+        membersById.Add(newMemberId, place);
         staticMembers[old.GroupInstanceId!] = newMemberId;
         if (IsLeader(old.MemberId))
             LeaderId = newMemberId;
@@ -232,7 +233,7 @@ internal sealed class ClassicGroup(string groupId)
             return false;
         if (Find(LeaderId)?.AwaitingJoin is not null)
             return true;
-        foreach (ClassicMember member in members.Values)
+        foreach (ClassicMember member in members)
         {
             if (member.AwaitingJoin is null)
                 continue;
@@ -273,7 +274,7 @@ internal sealed class ClassicGroup(string groupId)
     {
         Invariant.That(members.Count > 0);
         var votes = new OrderedDictionary<string, int>(StringComparer.Ordinal);
-        foreach (ClassicMember member in members.Values)
+        foreach (ClassicMember member in members)
         {
             string choice = member.Vote(name => supporters.GetValueOrDefault(name) == members.Count);
             votes[choice] = votes.GetValueOrDefault(choice) + 1;
@@ -289,7 +290,7 @@ internal sealed class ClassicGroup(string groupId)
 
     private void Insert(ClassicMember member)
     {
-        members.Add(member.MemberId, member);
+        membersById.Add(member.MemberId, members.AddLast(member));
         if (member.GroupInstanceId is { } instance)
             staticMembers.Add(instance, member.MemberId);
         CountProtocols(member, +1);

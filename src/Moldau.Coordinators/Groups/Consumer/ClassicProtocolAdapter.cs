@@ -211,19 +211,9 @@ internal sealed class ClassicProtocolAdapter(
         };
 
     /// <summary>Returns whether a client has a protocol in common with all members that use the classic protocol.</summary>
-    private static bool Supports(ConsumerGroup group, JoinParameters join)
-    {
-        if (join.ProtocolType != ConsumerSubscription.ProtocolType || join.Protocols.Count == 0)
-            return false;
-        HashSet<string> common = [.. join.Protocols.Select(static protocol => protocol.Name)];
-        foreach (ConsumerMember member in group.Members())
-        {
-            if (member.UsesClassicProtocol && member.Id != join.MemberId)
-                common.IntersectWith(ClassicMetadata.ProtocolsOf(member).Select(static protocol => protocol.Name));
-        }
-
-        return common.Count > 0;
-    }
+    private static bool Supports(ConsumerGroup group, JoinParameters join) =>
+        join.ProtocolType == ConsumerSubscription.ProtocolType
+        && group.HasCommonProtocol(join.Protocols.Select(static protocol => protocol.Name), join.MemberId);
 
     private static ErrorCode Find(ConsumerGroup group, string memberId, string? instanceId, int generation, out ConsumerMember? member)
     {

@@ -23,6 +23,11 @@ internal sealed class ConsumerGroup(string groupId, UndoLog undo) : IAssignedGro
     // How many members subscribe to each name and to each regular expression.
     private readonly ReplayedDictionary<string, int> names = new(undo, StringComparer.Ordinal);
     private readonly ReplayedDictionary<string, int> patterns = new(undo, StringComparer.Ordinal);
+
+    // How many members prefer each assignor, and how many with the classic protocol have each of its protocols.
+    private readonly ReplayedDictionary<string, int> assignors = new(undo, StringComparer.Ordinal);
+    private readonly ReplayedDictionary<string, int> classicProtocols = new(undo, StringComparer.Ordinal);
+    private int classicMembers;
     private Epochs epochs = new(1, 0, 1, 0, false);
     private HashSet<string>? subscribedTopics;
 
@@ -75,7 +80,7 @@ internal sealed class ConsumerGroup(string groupId, UndoLog undo) : IAssignedGro
     public bool HasRegexes => patterns.Entries.Count > 0;
 
     /// <summary>Gets whether the group has members, and all of them use the classic protocol.</summary>
-    public bool HasOnlyClassicMembers => !IsEmpty && members.Entries.Values.All(static member => member.ClassicMemberMetadata is not null);
+    public bool HasOnlyClassicMembers => !IsEmpty && classicMembers == MemberCount;
 
     public string State
     {
@@ -121,14 +126,20 @@ internal sealed class ConsumerGroup(string groupId, UndoLog undo) : IAssignedGro
 
     /// <summary>Returns the assignor that most members prefer; null if none has a preference.</summary>
     public string? PreferredAssignor() =>
-        members
-            .Entries.Values.Select(static member => member.ServerAssignor)
-            .OfType<string>()
-            .GroupBy(static name => name, StringComparer.Ordinal)
-            .OrderByDescending(static votes => votes.Count())
+        assignors
+            .Entries.OrderByDescending(static votes => votes.Value)
             .ThenBy(static votes => votes.Key, StringComparer.Ordinal)
-            .FirstOrDefault()
-            ?.Key;
+            .Select(static votes => votes.Key)
+            .FirstOrDefault();
+
+    /// <summary>Returns whether all members with the classic protocol, except one, have one of some protocols in common.</summary>
+    public bool HasCommonProtocol(IEnumerable<string> protocols, string exceptMemberId)
+    {
+        var own = members.Entries.GetValueOrDefault(exceptMemberId)?.ClassicMemberMetadata;
+        HashSet<string> ownProtocols = [.. ProtocolsOf(own)];
+        int others = classicMembers - (own is null ? 0 : 1);
+        return protocols.Any(name => classicProtocols.Entries.GetValueOrDefault(name) - (ownProtocols.Contains(name) ? 1 : 0) == others);
+    }
 
     public void Replay(CoordinatorRecord record)
     {
@@ -216,8 +227,8 @@ internal sealed class ConsumerGroup(string groupId, UndoLog undo) : IAssignedGro
     private void SetMember(string memberId, ConsumerGroupMemberMetadataValue? value)
     {
         ConsumerGroupMemberMetadataValue? former = members.Entries.GetValueOrDefault(memberId);
-        Subscribe(value, 1);
-        Subscribe(former, -1);
+        Count(value, 1);
+        Count(former, -1);
         if (former?.InstanceId is { } formerInstance && staticMembers.Entries.GetValueOrDefault(formerInstance) == memberId)
             staticMembers.Remove(formerInstance);
         if (value is null)
@@ -231,18 +242,33 @@ internal sealed class ConsumerGroup(string groupId, UndoLog undo) : IAssignedGro
             staticMembers.Set(instance, memberId);
     }
 
-    /// <summary>Counts a member's subscription, or takes it back.</summary>
-    private void Subscribe(ConsumerGroupMemberMetadataValue? member, int change)
+    private static IEnumerable<string> ProtocolsOf(ConsumerGroupMemberMetadataValue.ClassicMemberMetadataEntry? classic) =>
+        classic?.SupportedProtocols.Select(static protocol => protocol.Name).Distinct(StringComparer.Ordinal) ?? [];
+
+    /// <summary>Counts what a member has told, or takes it back: a member that joins must not have to look at all others.</summary>
+    private void Count(ConsumerGroupMemberMetadataValue? member, int change)
     {
         if (member is null)
             return;
+        bool areTopicsChanged = !string.IsNullOrEmpty(member.SubscribedTopicRegex) && Count(patterns, member.SubscribedTopicRegex, change);
         foreach (string name in member.SubscribedTopicNames)
-            Count(names, name, change);
-        if (!string.IsNullOrEmpty(member.SubscribedTopicRegex))
-            Count(patterns, member.SubscribedTopicRegex, change);
+            areTopicsChanged |= Count(names, name, change);
+        // With 1,000 members and 10,000 topics, the set must not be built for each member that joins.
+        if (areTopicsChanged)
+            ForgetTopics();
+        if (member.ServerAssignor is { } assignor)
+            Count(assignors, assignor, change);
+        if (member.ClassicMemberMetadata is not { } classic)
+            return;
+        foreach (string protocol in ProtocolsOf(classic))
+            Count(classicProtocols, protocol, change);
+        int before = classicMembers;
+        undo.Add(() => classicMembers = before);
+        classicMembers += change;
     }
 
-    private void Count(ReplayedDictionary<string, int> counts, string key, int change)
+    // Returns whether the key was added or removed.
+    private static bool Count(ReplayedDictionary<string, int> counts, string key, int change)
     {
         int before = counts.Entries.GetValueOrDefault(key);
         int after = before + change;
@@ -250,10 +276,7 @@ internal sealed class ConsumerGroup(string groupId, UndoLog undo) : IAssignedGro
             counts.Remove(key);
         else
             counts.Set(key, after);
-
-        // With 1,000 members and 10,000 topics, the set must not be built for each member that joins.
-        if (before == 0 || after == 0)
-            ForgetTopics();
+        return before == 0 || after == 0;
     }
 
     private void SetTarget(string memberId, ConsumerGroupTargetAssignmentMemberValue? value)

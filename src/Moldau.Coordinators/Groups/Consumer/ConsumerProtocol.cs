@@ -125,7 +125,8 @@ public sealed class ConsumerProtocol : IGroupProtocol
         HashSet<string> names = [.. change.Changed, .. change.Deleted.Select(static topic => topic.Name)];
         foreach ((ConsumerGroup group, GroupActivity activity) in groups.Active())
         {
-            if (names.Any(group.SubscribedTopics.Contains))
+            IReadOnlySet<string> subscribed = group.SubscribedTopics;
+            if (names.Count < subscribed.Count ? subscribed.Overlaps(names) : names.Overlaps(subscribed))
                 activity.TopicsChanged();
             // A computation may be matching the topics before the change.
             bool mayMatch = activity.Computation is not null || change.ArePermissionsChanged || MayMatch(group, change.Changed);

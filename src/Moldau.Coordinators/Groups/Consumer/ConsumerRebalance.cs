@@ -15,6 +15,10 @@ internal sealed class ConsumerRebalance(GroupConfig config, IShardContext contex
     private static readonly IReadOnlySet<string> EmptySet = new HashSet<string>();
 
     private readonly ComputationRunner<ConsumerGroup, GroupActivity, MemberRequest> computations = new(groups);
+    private readonly MetadataHash hashes = new();
+
+    /// <summary>Returns the hash of the topics that a group subscribes to.</summary>
+    public long MetadataHashOf(ConsumerGroup group) => groups.ActivityOf(group.GroupId).MetadataHashOf(group, context.Cluster, hashes);
 
     /// <summary>Returns the assignor that a group uses: the one that most members prefer, or the first of the configuration.</summary>
     public string AssignorOf(ConsumerGroup? group) =>
@@ -217,16 +221,12 @@ internal sealed class ConsumerRebalance(GroupConfig config, IShardContext contex
         return group.Find(member.Id)!;
     }
 
-    private bool HaveTopicsChanged(ConsumerGroup group)
-    {
-        GroupActivity activity = groups.ActivityOf(group.GroupId);
-        return activity.MayHaveChangedTopics && activity.MetadataHashOf(group, context.Cluster) != group.MetadataHash;
-    }
+    private bool HaveTopicsChanged(ConsumerGroup group) =>
+        groups.ActivityOf(group.GroupId).MayHaveChangedTopics && MetadataHashOf(group) != group.MetadataHash;
 
     private void BeginEpoch(RecordDraft draft, ConsumerGroup group)
     {
-        long hash = groups.ActivityOf(group.GroupId).MetadataHashOf(group, context.Cluster);
-        draft.Append(ConsumerRecords.Group(group.GroupId, group.Epoch + 1, hash));
+        draft.Append(ConsumerRecords.Group(group.GroupId, group.Epoch + 1, MetadataHashOf(group)));
         if (group.HasPartitionMetadata)
             draft.Append(ConsumerRecords.PartitionMetadataTombstone(group.GroupId));
     }

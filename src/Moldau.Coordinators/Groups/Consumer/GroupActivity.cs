@@ -1,3 +1,4 @@
+using Moldau.Coordinators.Groups.Assignment;
 using Moldau.Coordinators.Runtime;
 
 namespace Moldau.Coordinators.Groups.Consumer;
@@ -36,13 +37,14 @@ internal sealed class GroupActivity : GroupWork<MemberRequest>
     /// <summary>Gets the members with the classic protocol that have been told to join again.</summary>
     public HashSet<string> Rejoining { get; } = new(StringComparer.Ordinal);
 
-    /// <summary>Returns the hash of the subscribed topics, which is expensive for topics with many partitions.</summary>
-    public long MetadataHashOf(ConsumerGroup group, IClusterView cluster)
+    /// <summary>Returns the hash of the subscribed topics, which is expensive for many topics.</summary>
+    public long MetadataHashOf(ConsumerGroup group, IClusterView cluster, MetadataHash hashes)
     {
         IReadOnlySet<string> topics = group.SubscribedTopics;
-        if (metadata is { } known && (ReferenceEquals(known.Topics, topics) || known.Topics.SetEquals(topics)))
-            return known.Hash;
-        long hash = Assignment.MetadataHash.Of(cluster, topics);
+        long hash =
+            metadata is { } known && (ReferenceEquals(known.Topics, topics) || known.Topics.SetEquals(topics))
+                ? known.Hash
+                : hashes.Of(cluster, topics);
         metadata = (topics, hash);
         return hash;
     }

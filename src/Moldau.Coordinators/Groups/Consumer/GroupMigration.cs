@@ -164,7 +164,7 @@ internal sealed class GroupMigration(
             draft.Result.SetTimer(new MemberSessionTimer(groupId, member.MemberId), member.SessionTimeoutMs);
         }
 
-        long hash = groups.ActivityOf(groupId).MetadataHashOf(groups.Find(groupId)!, context.Cluster);
+        long hash = rebalance.MetadataHashOf(groups.Find(groupId)!);
         draft.Append(ConsumerRecords.Group(groupId, epoch, hash));
         foreach ((ClassicMember member, _, MemberAssignment assignment) in members)
         {

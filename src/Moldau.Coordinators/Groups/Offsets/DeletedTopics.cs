@@ -10,17 +10,11 @@ internal sealed class DeletedTopics(OffsetStore store)
     {
         result.IsAtomic = false;
         Dictionary<string, Uuid> deleted = topics.ToDictionary(topic => topic.Name, topic => topic.Id, StringComparer.Ordinal);
-        foreach (string groupId in store.Groups().Distinct().Order(StringComparer.Ordinal).ToList())
+        foreach ((string groupId, TopicPartition partition) in store.OfTopics(deleted.Keys.ToHashSet(StringComparer.Ordinal)))
         {
-            foreach (TopicPartition partition in store.Partitions(groupId))
-            {
-                if (!deleted.TryGetValue(partition.Topic, out Uuid id))
-                    continue;
-
-                // A tombstone deletes all offsets of a partition. What it leaves of the deleted topic is not returned by OffsetFetch.
-                if (!store.HasOffsetOfAnotherTopic(groupId, partition, id))
-                    result.Append(GroupRecords.OffsetTombstone(groupId, partition));
-            }
+            // A tombstone deletes all offsets of a partition. What it leaves of the deleted topic is not returned by OffsetFetch.
+            if (!store.HasOffsetOfAnotherTopic(groupId, partition, deleted[partition.Topic]))
+                result.Append(GroupRecords.OffsetTombstone(groupId, partition));
         }
     }
 }

@@ -10,6 +10,7 @@ internal sealed class OffsetMap(UndoLog undo)
     private readonly Dictionary<string, SortedDictionary<string, SortedDictionary<int, CommittedOffset>>> groups = new(
         StringComparer.Ordinal
     );
+    private readonly Dictionary<string, HashSet<string>> groupsByTopic = new(StringComparer.Ordinal);
 
     /// <summary>Gets the groups that have offsets, in no particular order.</summary>
     public IReadOnlyCollection<string> Groups => groups.Keys;
@@ -33,7 +34,13 @@ internal sealed class OffsetMap(UndoLog undo)
         if (!groups.TryGetValue(groupId, out var topics))
             groups.Add(groupId, topics = new(StringComparer.Ordinal));
         if (!topics.TryGetValue(partition.Topic, out var partitions))
+        {
             topics.Add(partition.Topic, partitions = []);
+            if (!groupsByTopic.TryGetValue(partition.Topic, out HashSet<string>? ofTopic))
+                groupsByTopic.Add(partition.Topic, ofTopic = new(StringComparer.Ordinal));
+            ofTopic.Add(groupId);
+        }
+
         partitions[partition.Partition] = offset;
     }
 
@@ -44,11 +51,23 @@ internal sealed class OffsetMap(UndoLog undo)
         if (undo.IsRecording)
             Record(groupId, partition);
         partitions.Remove(partition.Partition);
-        if (partitions.Count == 0)
-            topics.Remove(partition.Topic);
+        if (partitions.Count > 0)
+            return;
+        topics.Remove(partition.Topic);
+        HashSet<string> ofTopic = groupsByTopic[partition.Topic];
+        ofTopic.Remove(groupId);
+        if (ofTopic.Count == 0)
+            groupsByTopic.Remove(partition.Topic);
         if (topics.Count == 0)
             groups.Remove(groupId);
     }
+
+    /// <summary>Returns the partitions of some topics that groups have offsets for, in no particular order.</summary>
+    public IEnumerable<(string GroupId, TopicPartition Partition)> OfTopics(IReadOnlySet<string> names) =>
+        from topic in names.Count < groupsByTopic.Count ? names.Where(groupsByTopic.ContainsKey) : groupsByTopic.Keys.Where(names.Contains)
+        from groupId in groupsByTopic[topic]
+        from partition in groups[groupId][topic].Keys
+        select (groupId, new TopicPartition(topic, partition));
 
     /// <summary>Returns the offsets of a group by topic.</summary>
     public IEnumerable<(string Topic, SortedDictionary<int, CommittedOffset> Partitions)> Topics(string groupId)

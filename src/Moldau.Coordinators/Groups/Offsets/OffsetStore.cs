@@ -165,6 +165,16 @@ internal sealed class OffsetStore
         }
     }
 
+    /// <summary>Returns the partitions of some topics for which groups have committed or pending offsets, in order.</summary>
+    public IEnumerable<(string GroupId, TopicPartition Partition)> OfTopics(IReadOnlySet<string> names) =>
+        pendingByProducer
+            .Values.Prepend(Committed)
+            .SelectMany(offsets => offsets.OfTopics(names))
+            .Distinct()
+            .OrderBy(static entry => entry.GroupId, StringComparer.Ordinal)
+            .ThenBy(static entry => entry.Partition.Topic, StringComparer.Ordinal)
+            .ThenBy(static entry => entry.Partition.Partition);
+
     // The offsets of open transactions are looked up for each partition of a group, and there may be thousands of transactions.
     private IEnumerable<OffsetMap> PendingOf(string groupId) =>
         pendingByGroup.TryGetValue(groupId, out SortedDictionary<long, OffsetMap>? pending) ? pending.Values : [];

@@ -7,16 +7,34 @@ namespace Moldau.Coordinators.Groups.Share;
 internal sealed class ShareGroupTable(UndoLog undo)
 {
     private readonly ReplayedDictionary<string, ShareGroup> groups = new(undo, StringComparer.Ordinal);
+    private readonly HashSet<string> settled = new(StringComparer.Ordinal);
+    private IClusterView? settledCluster;
 
     public IReadOnlyDictionary<string, ShareGroup> All => groups.Entries;
 
     public ShareGroup? Find(string groupId) => groups.Entries.GetValueOrDefault(groupId);
+
+    /// <summary>
+    /// Returns whether a group has the hash and all states of its topics, and neither has changed since that was found. Its heartbeats need
+    /// not look at all members and partitions then.
+    /// </summary>
+    public bool IsSettled(string groupId, IClusterView cluster) => ReferenceEquals(cluster, settledCluster) && settled.Contains(groupId);
+
+    /// <summary>Notes that a group is settled, until its next record.</summary>
+    public void Settle(string groupId, IClusterView cluster)
+    {
+        if (!ReferenceEquals(cluster, settledCluster))
+            settled.Clear();
+        settledCluster = cluster;
+        settled.Add(groupId);
+    }
 
     /// <summary>Applies a record. Returns the id of its group; null if it is not one of a share group.</summary>
     public string? Replay(CoordinatorRecord record)
     {
         if (ShareGroupRecords.GroupOf(record.Key) is not { } groupId)
             return null;
+        settled.Remove(groupId);
         ShareGroup? group = Find(groupId);
         if (record is { Key: ShareGroupMetadataKey, Value: null })
             Remove(groupId);
@@ -28,6 +46,7 @@ internal sealed class ShareGroupTable(UndoLog undo)
 
     public void Remove(string groupId)
     {
+        settled.Remove(groupId);
         if (groups.Entries.ContainsKey(groupId))
             groups.Remove(groupId);
     }

@@ -21,6 +21,8 @@ internal sealed class ShareHeartbeat(
     private const int Joining = 0,
         Leaving = -1;
 
+    private readonly MetadataHash hashes = new();
+
     public ShareGroupHeartbeatResponse Handle(ShareGroupHeartbeatRequest request, RequestOrigin origin, CoordinatorResult result)
     {
         ShareGroup? group = groups.Find(request.GroupId);
@@ -35,10 +37,18 @@ internal sealed class ShareHeartbeat(
         }
 
         ShareMember before = update.Group.Members.GetValueOrDefault(request.MemberId) ?? new ShareMember();
-        Update(update, request, origin);
+        bool isSubscriptionNew = Update(update, request, origin),
+            isSettled = !isSubscriptionNew && groups.IsSettled(request.GroupId, context.Cluster);
+        if (
+            !isSettled
+            && hashes.Of(context.Cluster, update.Group.SubscribedTopics) is var hash
+            && (isSubscriptionNew || hash != update.Group.TopicsHash)
+        )
+            update.RaiseEpoch(hash);
         Assign(update);
         ShareMember member = Reconcile(update, request.MemberId);
-        initialization.Begin(update, result);
+        if (!isSettled && !initialization.Begin(update, result) && result.Records.Count == 0)
+            groups.Settle(request.GroupId, context.Cluster);
         ShareGroupIntervals intervals = config.Shares.Of(request.GroupId);
         result.SetTimer(new ShareSessionTimer(request.GroupId, request.MemberId), intervals.SessionTimeoutMs);
         var response = new ShareGroupHeartbeatResponse
@@ -85,8 +95,8 @@ internal sealed class ShareHeartbeat(
             : null;
     }
 
-    // Raises the group epoch if there is a reason for a new assignment.
-    private void Update(ShareGroupUpdate update, ShareGroupHeartbeatRequest request, RequestOrigin origin)
+    // Returns whether the member is new, or its subscription.
+    private static bool Update(ShareGroupUpdate update, ShareGroupHeartbeatRequest request, RequestOrigin origin)
     {
         ShareMember? known = update.Group.Members.GetValueOrDefault(request.MemberId);
         IReadOnlyList<string> topics = request.SubscribedTopicNames is { } names
@@ -106,9 +116,7 @@ internal sealed class ShareHeartbeat(
             update.Append(ShareGroupRecords.Member(request.GroupId, request.MemberId, member));
         }
 
-        long hash = MetadataHash.Of(context.Cluster, update.Group.SubscribedTopics);
-        if (isSubscriptionNew || hash != update.Group.TopicsHash)
-            update.RaiseEpoch(hash);
+        return isSubscriptionNew;
     }
 
     private void Assign(ShareGroupUpdate update)
@@ -154,9 +162,10 @@ internal sealed class ShareHeartbeat(
     {
         ShareMember member = update.Group.Members[memberId];
         int epoch = update.Group.AssignmentEpoch;
+        HashSet<string> subscribed = [.. member.Topics];
         // The assignment may be older than the subscription.
         Dictionary<Uuid, int[]> next = member
-            .Target.Where(topic => context.Cluster.Find(topic.Key) is { } known && member.Topics.Contains(known.Name))
+            .Target.Where(topic => context.Cluster.Find(topic.Key) is { } known && subscribed.Contains(known.Name))
             .ToDictionary();
         if (member.Epoch == epoch && ShareAssignment.IsSame(member.Current, next))
             return member;

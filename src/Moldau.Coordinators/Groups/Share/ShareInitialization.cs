@@ -14,11 +14,12 @@ internal sealed class ShareInitialization(ShareGroupTable groups, IShardContext 
     private readonly HashSet<string> running = new(StringComparer.Ordinal);
 
     /// <summary>Begins the missing states of a group, once the records of the result are committed.</summary>
-    public void Begin(ShareGroupUpdate update, CoordinatorResult result)
+    /// <returns>Whether any are missing.</returns>
+    public bool Begin(ShareGroupUpdate update, CoordinatorResult result)
     {
         ShareGroup group = update.Group;
         if (running.Contains(group.GroupId))
-            return;
+            return true;
         List<ShareStateRequest> requests = [];
         var topics = group.Topics.ToBuilder();
         foreach (string name in group.SubscribedTopics)
@@ -42,11 +43,12 @@ internal sealed class ShareInitialization(ShareGroupTable groups, IShardContext 
         }
 
         if (requests.Count == 0)
-            return;
+            return false;
         if (topics.Any(topic => !topic.Value.Initializing.SequenceEqual(group.Topics.GetValueOrDefault(topic.Key)?.Initializing ?? [])))
             update.Append(ShareGroupRecords.Topics(group.GroupId, topics));
         running.Add(group.GroupId);
         result.WhenCompleted((error, next) => Ask(error, group.GroupId, requests, next));
+        return true;
     }
 
     /// <summary>Returns the record that partitions of a group have a state.</summary>

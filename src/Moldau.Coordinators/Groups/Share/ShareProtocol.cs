@@ -73,12 +73,17 @@ public sealed class ShareProtocol : IGroupProtocol
     // The share coordinator deletes the states of deleted topics itself.
     void IGroupProtocol.OnClusterChanged(ClusterChange change, CoordinatorResult result)
     {
-        foreach ((string groupId, ShareGroup group) in groups.All.OrderBy(static group => group.Key, StringComparer.Ordinal))
-        {
-            Uuid[] deleted = [.. change.Deleted.Select(static topic => topic.Id).Where(group.Topics.ContainsKey)];
-            if (deleted.Length > 0)
-                result.Append(ShareGroupRecords.Topics(groupId, group.Topics.RemoveRange(deleted)));
-        }
+        if (change.Deleted.Count == 0)
+            return;
+        HashSet<Uuid> deleted = [.. change.Deleted.Select(static topic => topic.Id)];
+        foreach (
+            ShareGroup group in groups
+                .All.Values.Where(group =>
+                    deleted.Count < group.Topics.Count ? deleted.Any(group.Topics.ContainsKey) : deleted.Overlaps(group.Topics.Keys)
+                )
+                .OrderBy(static group => group.GroupId, StringComparer.Ordinal)
+        )
+            result.Append(ShareGroupRecords.Topics(group.GroupId, group.Topics.Where(topic => !deleted.Contains(topic.Key))));
     }
 
     /// <summary>
@@ -184,7 +189,8 @@ public sealed class ShareProtocol : IGroupProtocol
             return result;
         }
 
-        ILookup<bool, Uuid> asked = group!.Topics.Keys.Where(id => topicIds?.Contains(id) ?? true).ToLookup(HasStates);
+        HashSet<Uuid>? named = topicIds?.ToHashSet();
+        ILookup<bool, Uuid> asked = group!.Topics.Keys.Where(id => named?.Contains(id) ?? true).ToLookup(HasStates);
         Uuid[] deleted = [.. asked[true]];
         List<SharePartitionKey> partitions = [.. StatesOf(group, deleted, PartitionsOf)];
         // If the deletion fails, it can be repeated: the topics stay in the record until then.

@@ -37,7 +37,7 @@ internal sealed class StreamsActivity : GroupWork<TaskRequest>
     {
         if (known is not { } current || !ReferenceEquals(current.Topology, topology))
         {
-            current = (topology, TopologyCheck.Run(topology, cluster), MetadataHash.Of(cluster, TopologyCheck.TopicsOf(topology)));
+            current = (topology, TopologyCheck.Run(topology, cluster), new MetadataHash().Of(cluster, TopologyCheck.TopicsOf(topology)));
             known = current;
         }
 

@@ -25,5 +25,5 @@ public sealed class MetadataHashTests
     [InlineData("orders empty large", 1774645930968134761L)]
     [InlineData("large missing orders large", 1307036929521471700L)]
     public void The_hash_is_that_of_Kafka(string topics, long expected) =>
-        Assert.Equal(expected, MetadataHash.Of(Cluster, topics.Split(' ')));
+        Assert.Equal(expected, new MetadataHash().Of(Cluster, topics.Split(' ')));
 }
