@@ -24,14 +24,14 @@ internal sealed class AlterReplicaLogDirsHandler(LogStore store, PartitionFinder
 
     protected internal override async ValueTask HandleAsync(RequestContext<AlterReplicaLogDirsRequest, AlterReplicaLogDirsResponse> context)
     {
+        var answers = new Dictionary<string, AlterReplicaLogDirsResponse.AlterReplicaLogDirTopicResult>(StringComparer.Ordinal);
         foreach (AlterReplicaLogDirsRequest.AlterReplicaLogDir asked in context.Request.Dirs)
         {
             LogDirectory? directory = store.Directories.FirstOrDefault(each => Path.GetFullPath(each.Path) == asked.Path);
             foreach (AlterReplicaLogDirsRequest.AlterReplicaLogDirTopic topic in asked.Topics)
             {
-                AlterReplicaLogDirsResponse.AlterReplicaLogDirTopicResult answer = context.Response.Results.FirstOrDefault(result =>
-                    result.TopicName == topic.Name
-                ) ?? context.Response.Results.Add();
+                if (!answers.TryGetValue(topic.Name, out var answer))
+                    answers.Add(topic.Name, answer = context.Response.Results.Add());
                 answer.TopicName = topic.Name;
                 foreach (int number in topic.Partitions)
                 {

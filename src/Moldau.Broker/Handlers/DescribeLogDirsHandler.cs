@@ -105,15 +105,16 @@ internal sealed class DescribeLogDirsHandler(LogStore store, PartitionTable part
 
     private void AddMoves(DescribeLogDirsResponse.DescribeLogDirsResult answer, HashSet<TopicPartition>? asked, LogDirectory directory)
     {
+        Dictionary<string, DescribeLogDirsResponse.DescribeLogDirsTopic> topics = answer
+            .Topics.DistinctBy(static topic => topic.Name)
+            .ToDictionary(static topic => topic.Name);
         foreach (LogMove move in store.Moves)
         {
             if (move.Target != directory || asked?.Contains(move.Log.Partition) == false)
                 continue;
-            DescribeLogDirsResponse.DescribeLogDirsTopic? topic = answer.Topics.FirstOrDefault(topic =>
-                topic.Name == move.Log.Partition.Topic
-            );
-            if (topic is null)
-                (topic = answer.Topics.Add()).Name = move.Log.Partition.Topic;
+            string name = move.Log.Partition.Topic;
+            if (!topics.TryGetValue(name, out DescribeLogDirsResponse.DescribeLogDirsTopic? topic))
+                (topics[name] = topic = answer.Topics.Add()).Name = name;
             DescribeLogDirsResponse.DescribeLogDirsPartition partition = topic.Partitions.Add();
             partition.PartitionIndex = move.Log.Partition.Partition;
             partition.PartitionSize = move.SizeInBytes;

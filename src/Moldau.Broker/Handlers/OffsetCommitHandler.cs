@@ -30,11 +30,12 @@ internal sealed class OffsetCommitHandler(GroupCoordinator coordinator, GroupTop
             return;
         }
 
+        var response = new OffsetCommitAnswer(context.Response);
         OffsetCommitRequest existing = filter.SelectExisting(
             context.Access,
             context.Request,
             byId: context.Version >= GroupTopics.ByIdSince,
-            context.Response
+            response
         );
         if (existing.Topics.Count == 0)
             return;
@@ -44,6 +45,6 @@ internal sealed class OffsetCommitHandler(GroupCoordinator coordinator, GroupTop
             (shard, now, token) => shard.Offsets.OffsetCommit(now, existing, origin, token),
             error => OffsetCommitFilter.Refused(existing, error)
         );
-        OffsetCommitFilter.Merge(answer, context.Response);
+        response.Merge(answer);
     }
 }

@@ -37,9 +37,10 @@ internal sealed class OffsetDeleteHandler(GroupCoordinator coordinator, GroupTop
         if (answer.ErrorCode != (short)ErrorCode.None)
             return;
         context.Response.Topics.AddRange(unknown);
+        var byName = unknown.ToLookup(static topic => topic.Name, StringComparer.Ordinal);
         foreach (OffsetDeleteResponse.OffsetDeleteResponseTopic topic in answer.Topics)
         {
-            OffsetDeleteResponse.OffsetDeleteResponseTopic? known = unknown.FirstOrDefault(each => each.Name == topic.Name);
+            OffsetDeleteResponse.OffsetDeleteResponseTopic? known = byName[topic.Name].FirstOrDefault();
             if (known is null)
                 context.Response.Topics.Add(topic);
             else

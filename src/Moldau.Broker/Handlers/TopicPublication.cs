@@ -20,14 +20,17 @@ internal sealed class TopicPublication(MetadataCache metadata, IScheduler schedu
             response.Topics.All(topic => topic.ErrorCode != (short)ErrorCode.None || image.Topics.Find(topic.Name) is not null)
         );
 
-    public Task WaitAsync(CreatePartitionsRequest request, CreatePartitionsResponse response) =>
-        WaitAsync(request.ValidateOnly, image =>
+    public Task WaitAsync(CreatePartitionsRequest request, CreatePartitionsResponse response)
+    {
+        ILookup<string, int> counts = request.Topics.ToLookup(static asked => asked.Name, static asked => asked.Count);
+        return WaitAsync(request.ValidateOnly, image =>
             response.Results.All(result =>
                 result.ErrorCode != (short)ErrorCode.None
                 || image.Topics.Find(result.Name) is not { } topic
-                || request.Topics.All(asked => asked.Name != result.Name || topic.Partitions.Count >= asked.Count)
+                || counts[result.Name].All(count => topic.Partitions.Count >= count)
             )
         );
+    }
 
     public Task WaitAsync(DeleteTopicsResponse response) =>
         WaitAsync(false, image =>

@@ -37,9 +37,10 @@ internal sealed class TxnOffsetCommitHandler(GroupCoordinator groups, GroupTopic
         var response = new OffsetCommitResponse();
         if (refusal == ErrorCode.None)
         {
-            OffsetCommitRequest existing = filter.SelectExisting(context.Access, request, byId: context.Version >= ByIdSince, response);
+            var answer = new OffsetCommitAnswer(response);
+            OffsetCommitRequest existing = filter.SelectExisting(context.Access, request, byId: context.Version >= ByIdSince, answer);
             if (existing.Topics.Count > 0)
-                OffsetCommitFilter.Merge(await CommitAsync(context, existing), response);
+                answer.Merge(await CommitAsync(context, existing));
         }
         else
         {

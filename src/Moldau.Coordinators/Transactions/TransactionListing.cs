@@ -10,7 +10,7 @@ internal sealed class TransactionListing(TransactionTable table, MarkerDelivery 
     public List<ListTransactionsResponse.TransactionStateEntry> List(ListTransactionsRequest request, long nowMs) =>
         [
             .. table
-                .Ordered.Where(transaction => Matches(transaction, request, nowMs))
+                .Ordered.Where(FilterOf(request, nowMs))
                 .Select(static transaction => new ListTransactionsResponse.TransactionStateEntry
                 {
                     TransactionalId = transaction.Id,
@@ -52,8 +52,13 @@ internal sealed class TransactionListing(TransactionTable table, MarkerDelivery 
     // Numbers are no names, although the type would accept them.
     public static IEnumerable<string> UnknownStates(IEnumerable<string> filters) => filters.Except(Enum.GetNames<TransactionStatus>());
 
-    private static bool Matches(Transaction transaction, ListTransactionsRequest request, long nowMs) =>
-        (request.ProducerIdFilters.Count == 0 || request.ProducerIdFilters.Contains(transaction.Producer))
-        && (request.StateFilters.Count == 0 || request.StateFilters.Contains(transaction.Status.ToString()))
-        && (request.DurationFilter < 0 || nowMs - transaction.StartMs > request.DurationFilter);
+    private static Func<Transaction, bool> FilterOf(ListTransactionsRequest request, long nowMs)
+    {
+        HashSet<long> producers = [.. request.ProducerIdFilters];
+        HashSet<string> states = [.. request.StateFilters];
+        return transaction =>
+            (producers.Count == 0 || producers.Contains(transaction.Producer))
+            && (states.Count == 0 || states.Contains(transaction.Status.ToString()))
+            && (request.DurationFilter < 0 || nowMs - transaction.StartMs > request.DurationFilter);
+    }
 }

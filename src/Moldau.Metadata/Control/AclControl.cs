@@ -47,6 +47,7 @@ internal sealed class AclControl(ControllerOptions options, ControllerState stat
     internal ControllerResult<DeleteAclsResponse> Delete(DeleteAclsRequest request)
     {
         var deleted = new SortedSet<Uuid>();
+        var search = new AclSearch(state.Image.Acls);
         var response = new DeleteAclsResponse();
         foreach (DeleteAclsRequest.DeleteAclsFilter asked in request.Filters)
         {
@@ -67,10 +68,8 @@ internal sealed class AclControl(ControllerOptions options, ControllerState stat
             response.FilterResults.Add(result);
             if (error.IsFailure)
                 continue;
-            foreach ((Uuid id, Acl acl) in state.Image.Acls.Entries)
+            foreach ((Uuid id, Acl acl) in search.Find(filter))
             {
-                if (!filter.Matches(acl))
-                    continue;
                 deleted.Add(id);
                 if (deleted.Count > Limits.RecordsPerOperation)
                     return ControllerResult<DeleteAclsResponse>.Of(TooMany(request));

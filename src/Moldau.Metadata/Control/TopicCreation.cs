@@ -157,7 +157,7 @@ internal sealed class TopicCreation(ControllerOptions options, ControllerState s
             return new ApiError(ErrorCode.TopicAlreadyExists, $"Topic '{name}' already exists.");
         if (TopicNames.Reject(name) is { } reason)
             return new ApiError(ErrorCode.InvalidTopicException, reason);
-        if (options.IgnoresTopicCase && (created.IgnoringCase(name) ?? IgnoringCase(name)) is { } other)
+        if (options.IgnoresTopicCase && created.IgnoringCase(name, state.Topics.Ids.Keys) is { } other)
         {
             return new ApiError(
                 ErrorCode.InvalidTopicException,
@@ -178,9 +178,6 @@ internal sealed class TopicCreation(ControllerOptions options, ControllerState s
             ? ApiError.None
             : new ApiError(ErrorCode.InvalidTopicException, $"Topic '{name}' collides with existing topic: {colliding}");
     }
-
-    private string? IgnoringCase(string name) =>
-        state.Topics.All.FirstOrDefault(topic => topic.Name.Equals(name, StringComparison.OrdinalIgnoreCase))?.Name;
 
     private ApiError Assign(CreateTopicsRequest.CreatableTopic topic, out ImmutableArray<PartitionRegistration> partitions)
     {
@@ -301,6 +298,7 @@ internal sealed class TopicCreation(ControllerOptions options, ControllerState s
     {
         private readonly SortedDictionary<string, string> byUnifiedName = new(StringComparer.Ordinal);
         private readonly SortedSet<string> names = new(StringComparer.OrdinalIgnoreCase);
+        private HashSet<string>? existingNames;
 
         internal void Add(string name)
         {
@@ -311,6 +309,11 @@ internal sealed class TopicCreation(ControllerOptions options, ControllerState s
 
         internal string? Colliding(string name) => byUnifiedName.GetValueOrDefault(TopicNames.Unify(name));
 
-        internal string? IgnoringCase(string name) => names.TryGetValue(name, out string? known) ? known : null;
+        // The existing topics are read once for a request, not for each of its topics.
+        internal string? IgnoringCase(string name, IEnumerable<string> existing)
+        {
+            existingNames ??= new HashSet<string>(existing, StringComparer.OrdinalIgnoreCase);
+            return names.TryGetValue(name, out string? known) || existingNames.TryGetValue(name, out known) ? known : null;
+        }
     }
 }

@@ -56,10 +56,10 @@ internal sealed class NodeWorld : IDisposable
     }
 
     /// <summary>Runs a scenario that starts its nodes itself.</summary>
-    public static void Prepare(Func<NodeWorld, Task> scenario, bool isWindows = false)
+    public static void Prepare(Func<NodeWorld, Task> scenario, bool isWindows = false, TimeSpan? limit = null)
     {
         using var world = new NodeWorld(1, isWindows);
-        world.World.Run(() => scenario(world));
+        world.World.Run(() => scenario(world), limit);
     }
 
     /// <summary>Starts a node, and its machine if necessary.</summary>
