@@ -56,6 +56,8 @@ internal sealed class OffsetVerification(
             ErrorCode.TransactionAbortable when version < IsAbortableSince => ErrorCode.InvalidTxnState,
             ErrorCode.ClusterAuthorizationFailed => ErrorCode.InvalidTxnState,
             ErrorCode.NetworkException => ErrorCode.CoordinatorLoadInProgress,
+            // A healthy producer gets it from a new coordinator whose log is not committed yet. Older Java producers take it for fatal.
+            ErrorCode.ConcurrentTransactions when version < IsAbortableSince => ErrorCode.CoordinatorLoadInProgress,
             _ => error,
         };
 }

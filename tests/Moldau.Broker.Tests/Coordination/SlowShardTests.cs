@@ -35,6 +35,36 @@ public sealed class SlowShardTests
             Assert.Equal(ErrorCode.ConcurrentTransactions, await AtOnceAsync(cluster, () => ProduceAsync(cluster, Sick, sick)));
         });
 
+    [Theory]
+    [InlineData(1, ErrorCode.CoordinatorNotAvailable)]
+    [InlineData(3, ErrorCode.CoordinatorLoadInProgress)]
+    [InlineData(4, ErrorCode.ConcurrentTransactions)]
+    public void Offsets_of_a_transaction_that_is_not_committed_get_an_error_that_their_producer_repeats(
+        short version,
+        ErrorCode expected
+    ) =>
+        Play(async cluster =>
+        {
+            await cluster.CreateTopicAsync(
+                TopicNames.ConsumerOffsets,
+                [
+                    [2],
+                    [2],
+                ]
+            );
+            (_, InitProducerIdResponse sick) = await StopFollowerOfShardAsync(cluster);
+            Assert.Equal(ErrorCode.ConcurrentTransactions, await ProduceAsync(cluster, Sick, sick));
+            var offsets = new TxnOffsetCommitRequest
+            {
+                TransactionalId = Sick,
+                GroupId = "g",
+                ProducerId = sick.ProducerId,
+                ProducerEpoch = sick.ProducerEpoch,
+                Topics = [new() { Name = "t", Partitions = [new() { CommittedOffset = 5 }] }],
+            };
+            Assert.Equal(expected, (ErrorCode)(await cluster.AskAsync(2, offsets, version)).Topics[0].Partitions[0].ErrorCode);
+        });
+
     [Fact]
     public void The_request_of_a_broker_for_several_shards_does_not_wait_for_the_slow_one() =>
         Play(async cluster =>
