@@ -25,6 +25,7 @@ internal sealed class HostedPartition
     private bool isLogBehind;
     private volatile bool isGone,
         isSuspended,
+        isFreshCopy,
         hasEnoughAfterAppend = true;
 
     public HostedPartition(
@@ -221,8 +222,18 @@ internal sealed class HostedPartition
             return state.Isr.Contains(new BrokerId(broker));
     }
 
-    /// <summary>Gets whether this node is in the ISR, as far as it knows.</summary>
-    public bool IsSelfInSync => IsInSync(self);
+    /// <summary>
+    /// Gets whether the whole log was copied from the current leader, and this replica has yet to join the ISR. Until then that leader
+    /// keeps the tombstones and markers that the copy needs (docs/adr/0017).
+    /// </summary>
+    public bool IsFreshCopy => isFreshCopy;
+
+    /// <summary>Called when the log is empty, and is copied from the leader of an epoch. Ignored if a later epoch has begun.</summary>
+    public void CopyBegins(LeaderEpoch leaderEpoch)
+    {
+        lock (gate)
+            isFreshCopy |= state.LeaderEpoch == leaderEpoch;
+    }
 
     /// <inheritdoc cref="PartitionState.FollowerInRack"/>
     public BrokerId? FollowerInRack(string rack, string listener, long offset)
@@ -355,6 +366,8 @@ internal sealed class HostedPartition
                 return;
             state.Appended(Log.LogEndOffset, NowMs);
             hasAdvanced = state.LeaderHighWatermark((Offset)leaderHighWatermark) && Publish();
+            if (isFreshCopy && state.LogEnd >= leaderHighWatermark && state.Isr.Contains(self))
+                isFreshCopy = false;
         }
 
         if (leaderLogStart > Log.LogStartOffset)
@@ -423,6 +436,7 @@ internal sealed class HostedPartition
             }
 
             isSuspended = registration.DirectoryOf(self) == Uuid.LostDirectory;
+            isFreshCopy = isFreshCopy && ContinuesCopy(registration);
             state.Apply(
                 new BrokerId(registration.Leader),
                 epoch,
@@ -495,6 +509,11 @@ internal sealed class HostedPartition
         Watchers.Wake();
         FollowerWatchers.Wake();
     }
+
+    // Another node may have led in an epoch that was skipped. The entry into the ISR cannot wait for the leader's next response: an idle
+    // partition has none.
+    private bool ContinuesCopy(PartitionRegistration next) =>
+        next.Leader == state.Leader && next.LeaderEpoch <= state.LeaderEpoch + 1 && (state.Isr.Contains(self) || !next.Isr.Contains(self));
 
     // Waits for a change of the epoch that is being applied.
     private int SettledLeadingEpoch()

@@ -125,9 +125,11 @@ internal sealed class FetchedDataApplier(IScheduler scheduler, ILogger logger)
     )
     {
         HostedPartition partition = followed.Partition;
-        followed.IsFreshCopy |= partition.Log.LogEndOffset == Offset.Zero;
+        if (partition.Log.LogEndOffset == Offset.Zero)
+            partition.CopyBegins(followed.Epoch);
         if (
-            !followed.IsFreshCopy
+            !partition.IsFreshCopy
+            && partition.Log.LogEndOffset < data.HighWatermark
             && FetchedRecords.HaveGap(records, partition.Log.LogEndOffset, partition.Log.Config.Compact)
             && await MayMissDeletionsAsync(partition.Log)
         )
@@ -150,8 +152,6 @@ internal sealed class FetchedDataApplier(IScheduler scheduler, ILogger logger)
         partition.LeaderReported(data.HighWatermark, data.LogStartOffset, followed.Epoch);
         if (partition.Log.FlushOnAppend && partition.Log.LogStartOffset > before)
             SaveStart(followed);
-        if (followed.IsFreshCopy && partition.Log.LogEndOffset >= data.HighWatermark && partition.IsSelfInSync)
-            followed.IsFreshCopy = false;
         return error;
     }
 
@@ -165,8 +165,7 @@ internal sealed class FetchedDataApplier(IScheduler scheduler, ILogger logger)
         return newest is not { TimestampMs: >= 0 } || Math.Abs(ageMs) >= log.Config.DeleteRetentionMs / 2;
     }
 
-    // No election counts on the records that are dropped: only committed records are compacted, so a replica that meets a gap lacks some,
-    // and is in neither ISR nor ELR.
+    // No election counts on the records that are dropped: a replica whose log ends below the high watermark is in neither ISR nor ELR.
     private async Task<ErrorCode> CopyAfreshAsync(FollowedPartition followed, Offset leaderStart)
     {
         PartitionLog log = followed.Partition.Log;
@@ -241,15 +240,18 @@ internal sealed class FetchedDataApplier(IScheduler scheduler, ILogger logger)
         if (log.LogStartOffset < log.LogEndOffset)
             logger.ReplicaRestarted(followed.ToString(), followed.Leader, log.LogEndOffset, start);
         ErrorCode error = await ChangeAsync(followed, start, followed.Partition.RestartAsFollower);
-        followed.IsFreshCopy = error == ErrorCode.None;
+        if (error == ErrorCode.None)
+            followed.Partition.CopyBegins(followed.Epoch);
         return error;
     }
 
-    // Truncations block on the disk.
+    // Truncations block on the disk. While it hangs, another fetcher may take the partition over in the same epoch.
     private async Task<ErrorCode> ChangeAsync(FollowedPartition followed, Offset to, Func<Offset, LeaderEpoch, ErrorCode> change)
     {
         ErrorCode error = ErrorCode.None;
-        await scheduler.RunBlockingOn(followed.Partition.Log.Directory.Path, () => error = change(to, followed.Epoch));
+        await scheduler.RunBlockingOn(followed.Partition.Log.Directory.Path, () =>
+            error = followed.IsRemoved ? ErrorCode.FencedLeaderEpoch : change(to, followed.Epoch)
+        );
         return error;
     }
 }

@@ -4,7 +4,7 @@ using Moldau.Storage;
 
 namespace Moldau.Broker.Replication;
 
-/// <summary>Decides what a follower appends and truncates. Reads the headers of batches only.</summary>
+/// <summary>Decides what a follower appends and truncates. Reads the headers of batches, not their records.</summary>
 internal static class FetchedRecords
 {
     /// <summary>
@@ -38,7 +38,10 @@ internal static class FetchedRecords
         return own.Epoch == epoch ? Min(cut, end) : cut;
     }
 
-    /// <summary>Returns whether compaction has removed records from the batches that follow the end of a log, or before them.</summary>
+    /// <summary>
+    /// Returns whether compaction has removed records from the batches that follow the end of a log, or before them. The header of a
+    /// damaged batch is no evidence.
+    /// </summary>
     /// <param name="records">The batches.</param>
     /// <param name="logEnd">The end of the log.</param>
     /// <param name="isCompacted">Whether the topic is compacted. Decides for message formats 0 and 1, whose headers do not tell.</param>
@@ -50,7 +53,7 @@ internal static class FetchedRecords
         {
             RecordBatchHeader batch = batches.Current;
             if (batch.Count is { } count ? batch.BaseOffset > next || count <= batch.LastOffsetDelta : isCompacted)
-                return true;
+                return RecordBatch.IsValid(batches.CurrentBytes);
             next = batch.LastOffset + 1;
         }
 

@@ -44,12 +44,6 @@ internal sealed class FollowedPartition(HostedPartition partition, BrokerId lead
     /// <summary>Gets or sets whether this node could not apply what the leader has sent.</summary>
     public bool IsFailed { get; set; }
 
-    /// <summary>
-    /// Gets or sets whether the whole log was copied from the leader of this epoch, and the replica has yet to join the ISR. Until then
-    /// that leader keeps the tombstones and markers that the copy needs (docs/adr/0017).
-    /// </summary>
-    public bool IsFreshCopy { get; set; }
-
     /// <summary>Gets or sets the number of committed records that this node does not have; -1 before the first response.</summary>
     public long Lag
     {
