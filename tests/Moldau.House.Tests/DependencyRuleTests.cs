@@ -34,6 +34,7 @@ public sealed class DependencyRuleTests
         ["Moldau.Client.Hosting"] = ["Moldau.Client"],
         ["Moldau.Client.Schemas"] = ["Moldau.Client", "Moldau.Schemas"],
         ["Moldau.Client.ApacheAvro"] = ["Moldau.Client.Schemas"],
+        ["Moldau.Registry.Hosting"] = ["Moldau.Client", "Moldau.Registry"],
         ["Moldau.Broker"] =
         [
             "Moldau.Protocol",
@@ -49,7 +50,15 @@ public sealed class DependencyRuleTests
         ["Moldau.Aspire.Hosting"] = [],
         ["Moldau.Hosting"] = ["Moldau.Broker"],
         ["Moldau.Testing"] = ["Moldau.Broker", "Moldau.Client", "Moldau.Hosting", "Moldau.Simulation"],
-        ["Moldau"] = ["Moldau.Broker", "Moldau.Client", "Moldau.Client.Schemas", "Moldau.Hosting", "Moldau.Registry"],
+        ["Moldau"] =
+        [
+            "Moldau.Broker",
+            "Moldau.Client",
+            "Moldau.Client.Schemas",
+            "Moldau.Hosting",
+            "Moldau.Registry",
+            "Moldau.Registry.Hosting",
+        ],
     };
 
     [Fact]

@@ -3,6 +3,7 @@ using Moldau.Client;
 using Moldau.Client.Schemas;
 using Moldau.Commands.Connecting;
 using Moldau.Registry;
+using Moldau.Registry.Hosting;
 
 namespace Moldau.Registries;
 
@@ -16,7 +17,7 @@ internal sealed class SchemaTopicReader(IClusterAccess cluster) : HttpMessageHan
     private const long BytesMax = 128 * 1024 * 1024;
 
     private readonly SemaphoreSlim gate = new(1);
-    private readonly SchemaLog log = new(cluster, new RegistryOptions(), static _ => { }, BytesMax);
+    private readonly SchemaLog log = new(cluster.Client, cluster.Timeout, new RegistryOptions(), static _ => { }, BytesMax);
     private volatile bool isCurrent;
 
     /// <summary>Gets the options with which a client asks this topic.</summary>

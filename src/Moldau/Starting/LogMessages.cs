@@ -24,7 +24,4 @@ internal static partial class LogMessages
 
     [LoggerMessage(5, LogLevel.Warning, "The schema registry cannot answer: {Reason}")]
     public static partial void SchemasUnavailable(this ILogger logger, string reason);
-
-    [LoggerMessage(6, LogLevel.Warning, "The schema registry ignores a record of {Problem}")]
-    public static partial void SchemaRecordIgnored(this ILogger logger, string problem);
 }

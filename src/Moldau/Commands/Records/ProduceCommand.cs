@@ -6,6 +6,7 @@ using Moldau.Output;
 using Moldau.Protocol.Batches;
 using Moldau.Protocol.Compression;
 using Moldau.Registries;
+using Moldau.Registry.Hosting;
 using Moldau.Schemas;
 
 namespace Moldau.Commands.Records;

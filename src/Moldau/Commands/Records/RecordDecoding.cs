@@ -2,6 +2,7 @@ using System.CommandLine;
 using Moldau.Client;
 using Moldau.Output;
 using Moldau.Registries;
+using Moldau.Registry.Hosting;
 
 namespace Moldau.Commands.Records;
 

@@ -7,6 +7,7 @@ using Moldau.Client;
 using Moldau.Protocol;
 using Moldau.Protocol.Transport;
 using Moldau.Registry;
+using Moldau.Registry.Hosting;
 using Moldau.Starting;
 using Moldau.Web.Visitors;
 
@@ -46,10 +47,11 @@ internal sealed class RegistryServer : IAsyncDisposable
         Invariant.That((address.Logins is null) == (users is null));
         this.logger = logger;
         server = new WebServer(address, options with { ClientId = ClientId }, time, logger, Limits, AnswerAsync);
-        topic = new SchemaTopic(server.Cluster, new RegistryOptions(), server.Scheduler, problem => logger.SchemaRecordIgnored(problem));
+        topic = new SchemaTopic(server.Cluster.Client, server.Cluster.Timeout, new RegistryOptions(), server.Scheduler, logger);
         if (users is not null)
             logins = new Logins(users with { ClientId = ClientId }, ClientId, server.Scheduler, server.Cluster.Cancellation);
         challenges = [$"WWW-Authenticate: {(address.Logins is { TakesPasswords: false } ? "Bearer" : "Basic")} realm=\"schema registry\""];
+        topic.Start();
         server.Start();
     }
 

@@ -1,14 +1,11 @@
-using Moldau.Broker.Partitions;
+using Microsoft.Extensions.Logging;
 using Moldau.Client;
 using Moldau.Client.Admin;
 using Moldau.Client.Producing;
-using Moldau.Commands.Connecting;
 using Moldau.Protocol;
 using Moldau.Protocol.Transport;
-using Moldau.Registries;
-using Moldau.Registry;
 
-namespace Moldau.Web.Schemas;
+namespace Moldau.Registry.Hosting;
 
 /// <summary>
 /// Keeps a schema registry in the topic <c>_schemas</c>. Any number of nodes may serve it at the same time. One of them writes at a time:
@@ -16,18 +13,29 @@ namespace Moldau.Web.Schemas;
 /// the meantime cannot commit, and begins again.
 /// </summary>
 /// <remarks>Requests are handled one after the other. Used by several threads.</remarks>
-internal sealed class SchemaTopic(IClusterAccess cluster, RegistryOptions options, IScheduler scheduler, Action<string> ignored)
+/// <param name="client">The client, which the caller disposes afterwards.</param>
+/// <param name="timeout">How long a request waits for the cluster.</param>
+/// <param name="options">The configuration of the registry.</param>
+/// <param name="scheduler">Runs the background work, and has the clock.</param>
+/// <param name="logger">The log.</param>
+internal sealed class SchemaTopic(KafkaClient client, TimeSpan timeout, RegistryOptions options, IScheduler scheduler, ILogger logger)
     : IAsyncDisposable
 {
-    private const string TransactionalId = RegistryTopic.TransactionalId;
+    /// <summary>The transactional id of all registries. Brokers let no other producer write to the topic.</summary>
+    public const string TransactionalId = "moldau-schema-registry";
 
     private const int ReplicasMax = 3,
         LongestPauseMs = 250;
 
     private readonly SemaphoreSlim gate = new(1);
-    private readonly SchemaLog log = new(cluster, options, ignored);
+    private readonly SchemaLog log = new(client, timeout, options, logger.SchemaRecordIgnored);
+    private readonly CancellationTokenSource stopping = new();
+    private Task reading = Task.CompletedTask;
     private bool isCreated;
     private Producer? producer;
+
+    /// <summary>Begins to read the topic in the background, if it exists. To call once, before the first request.</summary>
+    public void Start() => reading = scheduler.Start("schema registry", ReadAsync);
 
     /// <summary>Answers a request by the newest state of the topic. When it returns, changes are in the topic.</summary>
     /// <param name="request">The request.</param>
@@ -37,20 +45,20 @@ internal sealed class SchemaTopic(IClusterAccess cluster, RegistryOptions option
     public async Task<RegistryResponse> HandleAsync(RegistryRequest request, IRegistryAccess? access, CancellationToken cancellation)
     {
         // While the cluster does not answer, requests would pile up, and be carried out long after their senders have given up.
-        if (!await gate.WaitAsync(cluster.Timeout, cancellation))
-            throw new KafkaTimeoutException($"earlier requests have not ended within {cluster.Timeout.TotalSeconds:0} s");
+        if (!await gate.WaitAsync(timeout, cancellation))
+            throw new KafkaTimeoutException($"earlier requests have not ended within {timeout.TotalSeconds:0} s");
         try
         {
             await CatchUpAsync(cancellation);
             RegistryResult result = log.Registry.Handle(request, access);
-            long begun = cluster.Time.GetTimestamp();
+            long begun = scheduler.Time.GetTimestamp();
             while (result.Records.Count > 0)
             {
                 try
                 {
                     return await WriteAsync(request, access, cancellation);
                 }
-                catch (KafkaException e) when (HasLostId(e) && cluster.Time.GetElapsedTime(begun) < cluster.Timeout)
+                catch (KafkaException e) when (HasLostId(e) && scheduler.Time.GetElapsedTime(begun) < timeout)
                 {
                     await CloseProducerAsync();
                     // At once, two nodes would take the id from each other again and again.
@@ -69,17 +77,37 @@ internal sealed class SchemaTopic(IClusterAccess cluster, RegistryOptions option
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {
+        stopping.Cancel();
+        await reading;
         await gate.WaitAsync();
         await CloseProducerAsync();
         await log.CloseAsync();
         gate.Dispose();
+        stopping.Dispose();
+    }
+
+    private async Task ReadAsync()
+    {
+        await gate.WaitAsync();
+        try
+        {
+            await log.CatchUpAsync(stopping.Token);
+        }
+        catch (Exception e) when (e is KafkaException or OperationCanceledException)
+        {
+            logger.TopicNotRead(e.Message);
+        }
+        finally
+        {
+            gate.Release();
+        }
     }
 
     private async Task<RegistryResponse> WriteAsync(RegistryRequest request, IRegistryAccess? access, CancellationToken cancellation)
     {
         if (producer is null)
             await CheckCompactionAsync(cancellation);
-        producer ??= new Producer(cluster.Client, new ProducerOptions { TransactionalId = TransactionalId, Linger = TimeSpan.Zero });
+        producer ??= new Producer(client, new ProducerOptions { TransactionalId = TransactionalId, Linger = TimeSpan.Zero });
         await using Transaction transaction = await producer.BeginTransactionAsync(cancellation: cancellation);
         // Others may have written until this node got the id, but not since.
         await CatchUpAsync(cancellation);
@@ -100,7 +128,7 @@ internal sealed class SchemaTopic(IClusterAccess cluster, RegistryOptions option
 
     private async Task CatchUpAsync(CancellationToken cancellation)
     {
-        long begun = cluster.Time.GetTimestamp();
+        long begun = scheduler.Time.GetTimestamp();
         while (true)
         {
             if (!isCreated)
@@ -111,8 +139,7 @@ internal sealed class SchemaTopic(IClusterAccess cluster, RegistryOptions option
                 await log.CatchUpAsync(cancellation);
                 return;
             }
-            catch (KafkaException e)
-                when (e.Code == ErrorCode.UnknownTopicOrPartition && cluster.Time.GetElapsedTime(begun) < cluster.Timeout)
+            catch (KafkaException e) when (e.Code == ErrorCode.UnknownTopicOrPartition && scheduler.Time.GetElapsedTime(begun) < timeout)
             {
                 // Somebody has deleted it, or the broker does not know yet that it was created.
                 isCreated = false;
@@ -123,9 +150,9 @@ internal sealed class SchemaTopic(IClusterAccess cluster, RegistryOptions option
 
     private async Task CreateAsync(CancellationToken cancellation)
     {
-        int brokers = (await cluster.Admin.Cluster.DescribeAsync(cancellation)).Brokers.Count;
+        int brokers = (await client.Admin.Cluster.DescribeAsync(cancellation)).Brokers.Count;
         TopicCreation created = (
-            await cluster.Admin.Topics.CreateAsync(
+            await client.Admin.Topics.CreateAsync(
                 [
                     new NewTopic(SchemaLog.Topic, 1, (short)Math.Min(ReplicasMax, brokers))
                     {
@@ -145,7 +172,7 @@ internal sealed class SchemaTopic(IClusterAccess cluster, RegistryOptions option
         IReadOnlyList<ConfigEntry> settings;
         try
         {
-            settings = await cluster.Admin.Configs.DescribeAsync(
+            settings = await client.Admin.Configs.DescribeAsync(
                 new ConfigResource(ConfigResourceType.Topic, SchemaLog.Topic),
                 cancellation: cancellation
             );

@@ -1,24 +1,27 @@
-using Moldau.Broker.Partitions;
 using Moldau.Client;
 using Moldau.Client.Admin;
 using Moldau.Client.Clusters;
 using Moldau.Client.Consuming;
-using Moldau.Commands.Connecting;
-using Moldau.Output;
 using Moldau.Protocol;
-using Moldau.Registry;
 using Moldau.Security;
 
-namespace Moldau.Registries;
+namespace Moldau.Registry.Hosting;
 
 /// <summary>Reads the topic in which a schema registry keeps everything, and follows it. Not thread-safe.</summary>
-/// <param name="cluster">The cluster.</param>
+/// <param name="client">The client.</param>
+/// <param name="timeout">How long to wait for the next record.</param>
 /// <param name="options">The configuration of the registry.</param>
 /// <param name="ignored">Called for each damaged record.</param>
 /// <param name="bytesMax">How much to read.</param>
-internal sealed class SchemaLog(IClusterAccess cluster, RegistryOptions options, Action<string> ignored, long bytesMax = long.MaxValue)
+internal sealed class SchemaLog(
+    KafkaClient client,
+    TimeSpan timeout,
+    RegistryOptions options,
+    Action<string> ignored,
+    long bytesMax = long.MaxValue
+)
 {
-    public const string Topic = RegistryTopic.Name;
+    public const string Topic = "_schemas";
 
     private static readonly TopicPartition Partition = new(Topic, 0);
     private static readonly TimeSpan PollTimeout = TimeSpan.FromMilliseconds(200);
@@ -46,20 +49,20 @@ internal sealed class SchemaLog(IClusterAccess cluster, RegistryOptions options,
             (Registry, id, position, bytes) = (new SchemaRegistry(options), found, 0, 0);
         }
 
-        long begun = cluster.Time.GetTimestamp();
+        long begun = client.Scheduler.Time.GetTimestamp();
         while (position < end)
         {
-            if (cluster.Time.GetElapsedTime(begun) > cluster.Timeout)
-                throw new KafkaTimeoutException($"the topic '{Topic}' could not be read within {cluster.Timeout.TotalSeconds:0} s");
+            if (client.Scheduler.Time.GetElapsedTime(begun) > timeout)
+                throw new KafkaTimeoutException($"the topic '{Topic}' could not be read within {timeout.TotalSeconds:0} s");
             if (bytes > bytesMax)
-                throw new KafkaException(ErrorCode.PolicyViolation, $"the topic '{Topic}' has more than {ByteSize.Text(bytesMax)}");
+                throw new KafkaException(ErrorCode.PolicyViolation, $"the topic '{Topic}' has more than {bytesMax >> 20} MiB");
             consumer ??= Open();
             foreach (ConsumedRecord record in await consumer.PollAsync(PollTimeout, cancellation))
             {
                 if (Registry.Replay(new RegistryRecord(record.Key.ToArray() ?? [], record.Value.ToArray())) is { } problem)
                     ignored($"{Partition} at offset {record.Offset}: {problem}");
                 bytes += record.Value.Length;
-                begun = cluster.Time.GetTimestamp();
+                begun = client.Scheduler.Time.GetTimestamp();
             }
 
             // It also moves over the markers of transactions.
@@ -78,7 +81,7 @@ internal sealed class SchemaLog(IClusterAccess cluster, RegistryOptions options,
     // The look-up of its end would wait for a topic that does not exist.
     private async Task<Uuid> FindAsync(CancellationToken cancellation)
     {
-        TopicMetadata topic = (await cluster.Admin.Topics.DescribeAsync([Topic], cancellation))[0];
+        TopicMetadata topic = (await client.Admin.Topics.DescribeAsync([Topic], cancellation))[0];
         return topic.Error switch
         {
             ErrorCode.None => topic.Id,
@@ -96,7 +99,7 @@ internal sealed class SchemaLog(IClusterAccess cluster, RegistryOptions options,
     private async Task<long> EndAsync(CancellationToken cancellation)
     {
         ListedOffset end = (
-            await cluster.Admin.Partitions.ListOffsetsAsync([Partition], OffsetSpec.Latest, IsolationLevel.ReadCommitted, cancellation)
+            await client.Admin.Partitions.ListOffsetsAsync([Partition], OffsetSpec.Latest, IsolationLevel.ReadCommitted, cancellation)
         )[0];
         return end.Error == ErrorCode.None
             ? end.Offset
@@ -109,7 +112,7 @@ internal sealed class SchemaLog(IClusterAccess cluster, RegistryOptions options,
     private Consumer Open()
     {
         var opened = new Consumer(
-            cluster.Client,
+            client,
             new ConsumerOptions
             {
                 AutoCommit = false,
