@@ -9,6 +9,8 @@ internal sealed class RegistryException(int status, int code, string message) : 
 
     public int Code => code;
 
+    public bool IsInvalidSchema => code == 42201;
+
     public static RegistryException Forbidden(string message) => new(403, 40301, message);
 
     public static RegistryException SubjectNotFound(SubjectName subject) => new(404, 40401, $"Subject '{subject}' not found.");
@@ -73,7 +75,14 @@ internal sealed class RegistryException(int status, int code, string message) : 
 
     public static RegistryException InvalidSubject(string subject) => new(422, 42208, $"The specified subject '{subject}' is not a valid.");
 
-    public static RegistryException TooLarge() => new(422, 42209, "Register operation failed because schema is too large");
+    public static RegistryException AmbiguousSubject(string subject) =>
+        new(422, 42208, $"The specified subject '{subject}' is not valid: it begins with two contexts. Leave out the first ':.:'.");
+
+    public static RegistryException TooLarge(string reason) =>
+        new(422, 42209, $"Register operation failed because schema is too large: {reason}");
+
+    public static RegistryException Unsupported(string setting, string reason) =>
+        new(422, 422, $"This registry does not support {setting}: {reason}");
 
     public static RegistryException InvalidRules(string message) => new(422, 42210, message);
 

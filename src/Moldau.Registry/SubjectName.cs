@@ -37,6 +37,18 @@ internal readonly record struct SubjectName(string Context, string Name)
 
     public bool IsDefaultContext => Context == DefaultContext;
 
+    /// <summary>
+    /// Gets whether <see cref="FullName"/> means another subject, as for <c>:.::.:orders</c>. Records contain full names, so that such a name
+    /// would pass the permissions of one subject and change another one.
+    /// </summary>
+    public bool IsAmbiguous => IsDefaultContext && Name.StartsWith(":.", StringComparison.Ordinal);
+
+    /// <summary>Parses a name in a request.</summary>
+    /// <exception cref="RegistryException">The name is ambiguous.</exception>
+    public static SubjectName Read(string text) =>
+        Parse(text) is { IsAmbiguous: false } subject ? subject : throw RegistryException.AmbiguousSubject(text);
+
+    /// <summary>Parses a name in the topic, which other registries may have written.</summary>
     public static SubjectName Parse(string text)
     {
         if (!text.StartsWith(":.", StringComparison.Ordinal))
@@ -46,11 +58,10 @@ internal readonly record struct SubjectName(string Context, string Name)
     }
 
     /// <summary>Returns the subject that a reference in this one means: without a context, one in the same context.</summary>
-    public SubjectName Find(string reference)
-    {
-        SubjectName found = Parse(reference);
-        return found.IsDefaultContext ? found with { Context = Context } : found;
-    }
+    public SubjectName Find(string reference) => Parse(reference).Within(Context);
+
+    /// <summary>Returns the subject in a context, unless it names one itself.</summary>
+    public SubjectName Within(string context) => IsDefaultContext ? this with { Context = context } : this;
 
     /// <summary>Returns whether schemas, or settings, can have this name.</summary>
     public bool IsValid(bool isSetting) =>

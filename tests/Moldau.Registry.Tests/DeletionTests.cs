@@ -89,7 +89,7 @@ public sealed class DeletionTests
         registry.Restart(isCompacted: true);
         Assert.Equal("""{"compatibilityLevel":"BACKWARD"}""", registry.Ok("GET", "/config"));
         Assert.Equal("[]", registry.Ok("GET", "/subjects?deleted=true"));
-        Assert.Empty(registry.Log);
+        Assert.Contains("lastId", Assert.Single(registry.Log), StringComparison.Ordinal);
     }
 
     [Fact]

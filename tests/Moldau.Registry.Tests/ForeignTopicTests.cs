@@ -69,10 +69,10 @@ public sealed class ForeignTopicTests
         Assert.Equal(400, registry.Fails("PUT", "/config/s", body).Code);
 
     [Fact]
-    public void An_unknown_policy_removes_the_policy()
+    public void An_empty_policy_removes_the_policy()
     {
         registry.Ok("PUT", "/config/s", """{"compatibilityPolicy":"LENIENT"}""");
-        registry.Ok("PUT", "/config/s", """{"normalize":true,"compatibilityPolicy":"nonsense"}""");
+        registry.Ok("PUT", "/config/s", """{"normalize":true,"compatibilityPolicy":""}""");
         Assert.EndsWith("""{"subject":"s","normalize":true}""", registry.Log.Last(), StringComparison.Ordinal);
     }
 

@@ -58,6 +58,12 @@ internal sealed class LoggedRegistry(RegistryOptions? options = null)
         Assert.Null(registry.Replay(record));
     }
 
+    public void AppendIgnored(RegistryRecord record)
+    {
+        log.Add(record);
+        Assert.NotNull(registry.Replay(record));
+    }
+
     /// <summary>Starts again from the records. Compaction has left the last one with each key, and removed tombstones.</summary>
     public void Restart(bool isCompacted)
     {

@@ -36,8 +36,7 @@ internal sealed class ConfigChange(RequestScope scope)
                 values[name] = changed[name] = setting;
         }
 
-        RuleCheck.Check(new SettingTable(changed).ObjectOf("defaultRuleSet"));
-        RuleCheck.Check(new SettingTable(changed).ObjectOf("overrideRuleSet"));
+        Check(new SettingTable(changed), new SettingTable(values).Complete(scope.ConfigOf(subject)));
         scope.CheckWritable(subject);
         scope.Write(
             new RegistryKey(RegistryKeyType.Config, subject.FullName),
@@ -56,6 +55,14 @@ internal sealed class ConfigChange(RequestScope scope)
         scope.CheckWritable(subject);
         scope.Delete(new RegistryKey(RegistryKeyType.Config, subject.FullName));
         return Write(config ?? SettingTable.Empty);
+    }
+
+    private static void Check(SettingTable changed, SettingTable config)
+    {
+        if (changed.TextOf("alias") is { } alias)
+            _ = SubjectName.Read(alias);
+        RuleCheck.Check(changed.ObjectOf("defaultRuleSet"), config);
+        RuleCheck.Check(changed.ObjectOf("overrideRuleSet"), config);
     }
 
     private static bool IsTop(SubjectName subject) => subject.FullName.Length == 0 || subject.Context == SubjectName.GlobalContext;

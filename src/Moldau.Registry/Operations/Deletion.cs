@@ -12,7 +12,7 @@ internal sealed class Deletion(RequestScope scope)
     public int DeleteVersion(SubjectName subject, int version, bool isPermanent)
     {
         IReadOnlyCollection<SchemaEntry> versions = scope.State.VersionsOf(subject);
-        SchemaEntry? found = version == -1 ? versions.LastOrDefault(static entry => !entry.IsDeleted) : scope.State.Find(subject, version);
+        SchemaEntry? found = version == -1 ? scope.State.LatestOf(subject) : scope.State.Find(subject, version);
         if (found is not { } entry)
             throw versions.Count == 0 ? RegistryException.SubjectNotFound(subject) : RegistryException.VersionNotFound(version);
         if (entry.IsDeleted && !isPermanent)

@@ -74,12 +74,7 @@ internal sealed class ModeChange(RequestScope scope)
     {
         if (scope.State.HasSubject(subject, includeDeleted: false))
             throw RegistryException.NotPermitted("Cannot import since found existing subjects");
-        SchemaEntry[] deleted =
-        [
-            .. subject.IsContext
-                ? scope.State.AllVersions.Where(entry => entry.Subject.Context == subject.Context)
-                : scope.State.VersionsOf(subject),
-        ];
+        SchemaEntry[] deleted = [.. scope.State.VersionsIn(subject)];
         scope.Check(RegistryOperation.Delete, deleted.Select(static entry => entry.Subject));
         foreach (SchemaEntry entry in deleted)
         {

@@ -1,6 +1,5 @@
 using Moldau.Registry.State;
 using Moldau.Registry.Storage;
-using Moldau.Schemas;
 using Moldau.Schemas.Compatibility;
 
 namespace Moldau.Registry.Operations;
@@ -9,7 +8,8 @@ namespace Moldau.Registry.Operations;
 /// <param name="Content">The schema.</param>
 /// <param name="Version">The version that it shall have; 0 for the next one, -1 to compare with the latest one only.</param>
 /// <param name="Id">The id that it shall have, from another registry; -1 for any.</param>
-internal sealed record RegistrationRequest(SchemaContent Content, int Version, int Id);
+/// <param name="PropagatesTags">Whether it shall take over the tags of the latest version.</param>
+internal sealed record RegistrationRequest(SchemaContent Content, int Version, int Id, bool PropagatesTags = false);
 
 /// <summary>Registers schemas.</summary>
 internal sealed class Registration(RequestScope scope)
@@ -21,8 +21,8 @@ internal sealed class Registration(RequestScope scope)
     /// <exception cref="RegistryException">The schema is invalid, incompatible or not permitted.</exception>
     public SchemaEntry Register(SubjectName subject, RegistrationRequest request, bool isNormal, bool isForced)
     {
-        RuleCheck.Check(request.Content.RuleSet);
         SettingTable config = scope.ConfigOf(subject);
+        RuleCheck.Check(request.Content.RuleSet, config);
         isNormal |= config.IsTrue("normalize");
         if (FindExisting(subject, request, isNormal) is { } existing)
             return existing;
@@ -32,10 +32,10 @@ internal sealed class Registration(RequestScope scope)
         bool isImport = scope.ModeOf(subject) is ModeNames.Import or ModeNames.Forward;
         int next = versions.Count == 0 ? 1 : versions.Last().Version + 1;
         SchemaContent content = isImport ? request.Content : Complete(config, request, active.LastOrDefault(), next);
-        ParsedSchema schema = scope.Parse(subject, content, isNew: request.Id < 0 && !isImport);
+        SizedSchema schema = isImport ? scope.Parser.Parse(subject, content) : scope.Parser.ParseNew(subject, content, config);
         if (isNormal && !isImport)
-            schema = SchemaSearch.Normalize(schema);
-        content = search.Complete(subject, content) with { Text = schema.Text, TypeName = content.TypeName.ToUpperInvariant() };
+            schema = scope.Parser.Normalize(schema);
+        content = search.Complete(subject, content) with { Text = schema.Schema.Text, TypeName = content.TypeName.ToUpperInvariant() };
         int? knownId = scope.State.Schemas.FindId(subject.Context, content);
         if (request.Version == 0 && Array.FindLast(active, entry => IsMatch(entry, schema, content, request.Id)) is { } same)
             return same;
@@ -55,11 +55,11 @@ internal sealed class Registration(RequestScope scope)
 
     /// <summary>Returns the problems of a schema with earlier versions; nothing if there are none.</summary>
     /// <param name="metadata">The metadata of the schema. A configuration can have only versions compared that share a property of it.</param>
-    public IReadOnlyList<string> FindProblems(SettingTable config, ParsedSchema schema, string? metadata, SchemaEntry[] versions)
+    public IReadOnlyList<string> FindProblems(SettingTable config, SizedSchema schema, string? metadata, SchemaEntry[] versions)
     {
         bool isValidated = config.IsTrue("validateFields");
         IEnumerable<string> problems = isValidated
-            ? ReservedFields.FindProblems(schema, metadata, versions.LastOrDefault()?.Content.Metadata)
+            ? ReservedFields.FindProblems(schema.Schema, metadata, versions.LastOrDefault()?.Content.Metadata)
             : [];
         if (config.TextOf("compatibilityGroup") is { } group)
         {
@@ -68,12 +68,37 @@ internal sealed class Registration(RequestScope scope)
         }
 
         CompatibilityLevel level = scope.LevelOf(config);
-        SchemaVersion[] compared = [.. versions.Select(entry => new SchemaVersion(entry.Version, scope.Parse(entry)))];
         bool isLenient = string.Equals(config.TextOf("compatibilityPolicy"), "LENIENT", StringComparison.OrdinalIgnoreCase);
-        string[] found = [.. problems, .. CompatibilityCheck.FindProblems(level, schema, compared, isLenient)];
+        string[] found = [.. problems, .. Compare(level, schema, versions, isLenient)];
         return found.Length == 0
             ? found
             : [.. found, $"{{validateFields: '{(isValidated ? "true" : "false")}', compatibility: '{LevelNames.NameOf(level)}'}}"];
+    }
+
+    // One version after the other, so that only those are parsed that the level needs.
+    private IReadOnlyList<string> Compare(CompatibilityLevel level, SizedSchema schema, SchemaEntry[] versions, bool isLenient)
+    {
+        int count = level switch
+        {
+            CompatibilityLevel.None => 0,
+            CompatibilityLevel.Backward or CompatibilityLevel.Forward or CompatibilityLevel.Full => 1,
+            _ => versions.Length,
+        };
+        foreach (SchemaEntry entry in Enumerable.Reverse(versions).Take(count))
+        {
+            IReadOnlyList<string> problems = scope.Once(("compare", schema, entry, level, isLenient), schema.Size, () =>
+                CompatibilityCheck.FindProblems(
+                    level,
+                    schema.Schema,
+                    [new SchemaVersion(entry.Version, scope.Parser.Parse(entry).Schema)],
+                    isLenient
+                )
+            );
+            if (problems.Count > 0)
+                return problems;
+        }
+
+        return [];
     }
 
     private SchemaEntry? FindExisting(SubjectName subject, RegistrationRequest request, bool isNormal)
@@ -98,6 +123,8 @@ internal sealed class Registration(RequestScope scope)
     // Without a text, a registration changes the metadata or the rules of the latest version. The configuration can add others.
     private static SchemaContent Complete(SettingTable config, RegistrationRequest request, SchemaEntry? latest, int version)
     {
+        if (request.PropagatesTags && latest is { Content.MayHaveTags: true })
+            throw RegistryException.Unsupported("propagateSchemaTags", "put the tags of the latest version into the new schema");
         SchemaContent content = request.Content;
         if (string.IsNullOrWhiteSpace(content.Text))
         {
@@ -121,10 +148,10 @@ internal sealed class Registration(RequestScope scope)
         };
     }
 
-    private bool IsMatch(SchemaEntry entry, ParsedSchema schema, SchemaContent content, int id) =>
+    private bool IsMatch(SchemaEntry entry, SizedSchema schema, SchemaContent content, int id) =>
         (id < 0 || id == entry.Id) && (entry.Content.Equals(content) || search.IsSame(schema, content, entry));
 
-    private void CheckCompatibility(SubjectName subject, SettingTable config, ParsedSchema schema, string? metadata, SchemaEntry[] versions)
+    private void CheckCompatibility(SubjectName subject, SettingTable config, SizedSchema schema, string? metadata, SchemaEntry[] versions)
     {
         IReadOnlyList<string> problems = FindProblems(config, schema, metadata, versions);
         if (problems.Count > 0)

@@ -3,6 +3,7 @@ using Moldau.Registry.Storage;
 using Moldau.Schemas;
 using Moldau.Schemas.Avro;
 using Moldau.Schemas.Protobuf;
+using Moldau.Schemas.Text;
 
 namespace Moldau.Registry.Operations;
 
@@ -15,6 +16,7 @@ internal static class ReservedFields
     public static IEnumerable<string> FindProblems(ParsedSchema schema, string? metadata, string? earlier)
     {
         string[] reserved = NamesIn(metadata);
+        HashSet<string> fields = reserved.Length == 0 ? [] : [.. FieldsOf(schema)];
         return NamesIn(earlier)
             .Except(reserved)
             .Select(static name =>
@@ -22,7 +24,7 @@ internal static class ReservedFields
             )
             .Concat(
                 reserved
-                    .Where(name => HasField(schema, name))
+                    .Where(fields.Contains)
                     .Select(static name => $"The new schema has field that conflicts with the reserved field {name}.")
             );
     }
@@ -33,14 +35,17 @@ internal static class ReservedFields
             ?.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries)
         ?? [];
 
-    private static bool HasField(ParsedSchema schema, string name) =>
+    private static IEnumerable<string> FieldsOf(ParsedSchema schema) =>
         schema switch
         {
-            ParsedAvroSchema avro => (avro.Schema as AvroRecordSchema)?.Find(name) is not null,
-            ParsedProtoSchema proto => proto.File.Messages.Exists(message => message.AllFields.Any(field => field.Name == name)),
-            _ => JsonElement.Parse(schema.Text) is { ValueKind: JsonValueKind.Object } root
-                && root.TryGetProperty("properties", out JsonElement properties)
-                && properties.ValueKind == JsonValueKind.Object
-                && properties.TryGetProperty(name, out _),
+            ParsedAvroSchema avro => (avro.Schema as AvroRecordSchema)?.Fields.Select(static field => field.Name) ?? [],
+            ParsedProtoSchema proto => proto
+                .File.Messages.SelectMany(static message => message.AllFields)
+                .Select(static field => field.Name),
+            _ => JsonText.Parse(schema.Text) is { ValueKind: JsonValueKind.Object } root
+            && root.TryGetProperty("properties", out JsonElement properties)
+            && properties.ValueKind == JsonValueKind.Object
+                ? properties.EnumerateObject().Select(static property => property.Name)
+                : [],
         };
 }

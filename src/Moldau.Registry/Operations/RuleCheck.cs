@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Moldau.Registry.State;
 using Moldau.Registry.Storage;
 
 namespace Moldau.Registry.Operations;
@@ -12,19 +13,21 @@ internal static class RuleCheck
     private static readonly string[] VersionModes = ["UPGRADE", "DOWNGRADE", "UPDOWN"];
 
     /// <param name="rules">The rules as JSON; null if there are none.</param>
+    /// <param name="config">The configuration of their subject.</param>
     /// <exception cref="RegistryException">A rule is invalid.</exception>
-    public static void Check(string? rules)
+    public static void Check(string? rules, SettingTable config)
     {
         if (rules is null)
             return;
         JsonElement root = JsonElement.Parse(rules);
         HashSet<string?> names = new(StringComparer.Ordinal);
-        CheckList(root, "migrationRules", "Migration", VersionModes, names);
-        CheckList(root, "domainRules", "Domain", DataModes, names);
-        CheckList(root, "encodingRules", "Encoding", DataModes, names);
+        bool isValidated = !config.IsFalse("validateRules");
+        CheckList(root, "migrationRules", "Migration", VersionModes, names, isValidated);
+        CheckList(root, "domainRules", "Domain", DataModes, names, isValidated);
+        CheckList(root, "encodingRules", "Encoding", DataModes, names, isValidated);
     }
 
-    private static void CheckList(JsonElement root, string property, string title, string[] modes, HashSet<string?> names)
+    private static void CheckList(JsonElement root, string property, string title, string[] modes, HashSet<string?> names, bool isValidated)
     {
         if (!root.TryGetProperty(property, out JsonElement list) || list.ValueKind != JsonValueKind.Array)
             return;
@@ -32,11 +35,14 @@ internal static class RuleCheck
         {
             if (rule.ValueKind != JsonValueKind.Object || JsonFields.TextOf(rule, "kind") is not (null or "TRANSFORM" or "CONDITION"))
                 throw RegistryException.BadRequest($"'{property}' has something that is no rule: {rule.GetRawText()}");
+            string mode = JsonFields.TextOf(rule, "mode") ?? "WRITEREAD";
+            // Confluent's registry cannot read a record with an unknown kind or mode.
+            if (!isValidated && (DataModes.Contains(mode) || VersionModes.Contains(mode)))
+                continue;
             string? name = JsonFields.TextOf(rule, "name");
             if (!names.Add(name))
                 throw RegistryException.InvalidRules($"Found rule with duplicate name '{name}'");
             CheckName(name);
-            string mode = JsonFields.TextOf(rule, "mode") ?? "WRITEREAD";
             if (JsonFields.TextOf(rule, "type") is null)
                 throw RegistryException.InvalidRules("Missing rule type");
             bool hasActions = $"{JsonFields.TextOf(rule, "onSuccess")}{JsonFields.TextOf(rule, "onFailure")}".Contains(',');

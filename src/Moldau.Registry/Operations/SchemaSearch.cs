@@ -1,7 +1,5 @@
 using Moldau.Registry.State;
-using Moldau.Registry.Storage;
 using Moldau.Schemas;
-using Moldau.Schemas.Avro;
 
 namespace Moldau.Registry.Operations;
 
@@ -18,17 +16,18 @@ internal sealed class SchemaSearch(RequestScope scope)
     {
         if (string.IsNullOrWhiteSpace(content.Text))
             return null;
-        ParsedSchema schema = scope.Parse(subject, content, isNew: false);
+        SizedSchema schema = scope.Parser.Parse(subject, content);
         if (isNormal)
-            schema = Normalize(schema);
-        content = Complete(subject, content) with { Text = schema.Text };
+            schema = scope.Parser.Normalize(schema);
+        content = Complete(subject, content) with { Text = schema.Schema.Text };
         SchemaEntry[] versions = [.. scope.State.VersionsOf(subject).Where(entry => includeDeleted || !entry.IsDeleted).Reverse()];
-        return Array.Find(versions, entry => entry.Content.Equals(content))
-            ?? Array.Find(versions, entry => IsSame(schema, content, entry))
-            // What a client leaves out is taken from the latest version, as in a registration.
-            ?? Array.Find(versions, entry =>
-                content.Metadata is null && content.RuleSet is null && IsSame(schema, Inherit(content, versions[0]), entry)
-            );
+        SchemaEntry? found = Array.Find(versions, entry => entry.Content.Equals(content))
+            ?? Array.Find(versions, entry => IsSame(schema, content, entry));
+        if (found is not null || versions.Length == 0 || content.Metadata is not null || content.RuleSet is not null)
+            return found;
+        // What a client leaves out is taken from the latest version, as in a registration.
+        SchemaContent completed = Inherit(content, versions[0]);
+        return Array.Find(versions, entry => IsSame(schema, completed, entry));
     }
 
     /// <summary>Returns the content with the versions of its references, where it says "latest".</summary>
@@ -53,39 +52,20 @@ internal sealed class SchemaSearch(RequestScope scope)
             RuleSet = content.RuleSet ?? earlier.Content.RuleSet,
         };
 
-    /// <exception cref="RegistryException">The schema has types that are not defined.</exception>
-    public static ParsedSchema Normalize(ParsedSchema schema)
-    {
-        try
-        {
-            return schema.Normalize();
-        }
-        catch (SchemaException error)
-        {
-            throw RegistryException.InvalidSchema($"Invalid schema, details: {error.Message}");
-        }
-    }
-
     /// <summary>Returns whether a version has a schema, though their texts may differ in an order, or by references that are written out.</summary>
-    public bool IsSame(ParsedSchema schema, SchemaContent content, SchemaEntry entry)
+    public bool IsSame(SizedSchema schema, SchemaContent content, SchemaEntry entry)
     {
         if (
             content.Type != entry.Content.Type
             || content.RuleSet != entry.Content.RuleSet
-            || !ContractText.IsSame(content.Metadata, entry.Content.Metadata, entry.Version)
+            || !content.Versioned.IsSame(entry.Content.Versioned, entry.Version)
         )
             return false;
         bool hasSameReferences = content.References.SequenceEqual(entry.Content.References);
-        if (!hasSameReferences && (content.References.Count > 0 || schema is not ParsedAvroSchema))
+        if (!hasSameReferences && (content.References.Count > 0 || content.Type != SchemaType.Avro))
             return false;
-        ParsedSchema other = scope.Parse(entry);
-        return (schema, other) switch
-        {
-            (ParsedAvroSchema one, ParsedAvroSchema two) => one.IsEquivalentTo(two),
-            _ => schema.Text == other.Text || (schema.Type == SchemaType.Json && schema.Normalize().Text == other.Normalize().Text),
-        };
+        return scope.Parser.FingerprintOf(schema) == scope.Parser.FingerprintOf(entry);
     }
 
-    private int LatestOf(SubjectName subject) =>
-        scope.State.VersionsOf(subject).LastOrDefault(static entry => !entry.IsDeleted)?.Version ?? -1;
+    private int LatestOf(SubjectName subject) => scope.State.LatestOf(subject)?.Version ?? -1;
 }

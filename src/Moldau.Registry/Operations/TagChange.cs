@@ -47,9 +47,12 @@ internal sealed class TagChange(RequestScope scope)
     {
         if (added.Count == 0 && removed.Count == 0)
             return content;
+        SizedSchema parsed = scope.Parser.Parse(subject, content);
+        // Each place is looked for in the whole schema, and its tags are merged with those that it has.
+        long work = (added.Count + removed.Count) * (parsed.Schema.Text.Length + added.Sum(static place => (long)place.Tags.Count));
         try
         {
-            return content with { Text = scope.Parse(subject, content, isNew: false).ChangeTags(added, removed) };
+            return content with { Text = scope.Once(("tags", parsed), work, () => parsed.Schema.ChangeTags(added, removed)) };
         }
         catch (SchemaException error)
         {
@@ -69,8 +72,8 @@ internal sealed class TagChange(RequestScope scope)
             return rules;
         if (rules is not null)
             throw RegistryException.InvalidRules("ruleSet should be omitted if specifying rulesToMerge or rulesToRemove");
-        RuleCheck.Check(merged);
-        string? latest = scope.State.VersionsOf(subject).LastOrDefault(static each => !each.IsDeleted)?.Content.RuleSet;
+        RuleCheck.Check(merged, scope.ConfigOf(subject));
+        string? latest = scope.State.LatestOf(subject)?.Content.RuleSet;
         return ContractText.Merge(latest, merged) is { } all ? Without(all, removed) : null;
     }
 

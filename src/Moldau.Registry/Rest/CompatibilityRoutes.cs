@@ -1,7 +1,6 @@
 using Moldau.Registry.Operations;
 using Moldau.Registry.State;
 using Moldau.Registry.Storage;
-using Moldau.Schemas;
 
 namespace Moldau.Registry.Rest;
 
@@ -12,8 +11,8 @@ internal sealed class CompatibilityRoutes(RequestScope scope, RequestTarget targ
     public string Handle() =>
         (request.Method, target.Path) switch
         {
-            ("POST", [_, _, var subject, "versions"]) => Compare(target.Subject(subject), null),
-            ("POST", [_, _, var subject, "versions", var version]) => Compare(target.Subject(subject), Router.ReadVersion(version)),
+            ("POST", [_, _, _, "versions"]) => Compare(target.Subject, null),
+            ("POST", [_, _, _, "versions", var version]) => Compare(target.Subject, Router.ReadVersion(version)),
             (_, [_, _, _, "versions"] or [_, _, _, "versions", _]) => throw RegistryException.MethodNotAllowed(),
             _ => throw RegistryException.NotFound(),
         };
@@ -31,7 +30,7 @@ internal sealed class CompatibilityRoutes(RequestScope scope, RequestTarget targ
         {
             problems = FindProblems(subject, versions);
         }
-        catch (RegistryException error) when (isVerbose && error.Code == 42201)
+        catch (RegistryException error) when (isVerbose && error.IsInvalidSchema)
         {
             problems = [error.Message];
         }
@@ -46,9 +45,9 @@ internal sealed class CompatibilityRoutes(RequestScope scope, RequestTarget targ
         SchemaContent content = SubjectRoutes.ReadSchema(scope, subject, request).Content;
         if (string.IsNullOrWhiteSpace(content.Text))
             throw RegistryException.InvalidSchema("Empty schema");
-        ParsedSchema schema = scope.Parse(subject, content, isNew: true);
+        SizedSchema schema = scope.Parser.ParseNew(subject, content, config);
         if (target.Flag("normalize") || config.IsTrue("normalize"))
-            schema = SchemaSearch.Normalize(schema);
+            schema = scope.Parser.Normalize(schema);
         return new Registration(scope).FindProblems(config, schema, content.Metadata, versions);
     }
 }

@@ -11,20 +11,22 @@ internal static class RequestPermissions
     /// <exception cref="RegistryException">The sender lacks the permission.</exception>
     public static void Check(RequestScope scope, string method, RequestTarget target)
     {
-        (RegistryOperation Operation, string Subject)? needed = (method, target.Path) switch
+        if (OperationOf(method, target) is { } operation)
+            scope.Check(operation, target.Subject);
+    }
+
+    /// <summary>Returns what a request does with the subject of its target; null if that needs no permission.</summary>
+    public static RegistryOperation? OperationOf(string method, RequestTarget target) =>
+        (method, target.Path) switch
         {
-            ("GET", ["subjects", var subject, ..]) => (RegistryOperation.Read, subject),
+            ("GET", ["subjects", _, ..]) => RegistryOperation.Read,
             // Looks for a schema.
-            ("POST", ["subjects", var subject]) => (RegistryOperation.Read, subject),
-            ("DELETE", ["subjects", var subject, ..]) => (RegistryOperation.Delete, subject),
-            (_, ["subjects", var subject, ..]) => (RegistryOperation.Write, subject),
-            (_, ["compatibility", "subjects", var subject, ..]) => (RegistryOperation.Read, subject),
-            ("GET", ["config" or "mode", .. var rest]) => (RegistryOperation.Read, rest.FirstOrDefault("")),
-            (_, ["config" or "mode", .. var rest]) => (RegistryOperation.Configure, rest.FirstOrDefault("")),
-            ("DELETE", ["contexts", ..]) => (RegistryOperation.Configure, ""),
+            ("POST", ["subjects", _]) => RegistryOperation.Read,
+            ("DELETE", ["subjects", _, ..]) => RegistryOperation.Delete,
+            (_, ["subjects", _, ..]) => RegistryOperation.Write,
+            (_, ["compatibility", "subjects", _, ..]) => RegistryOperation.Read,
+            ("GET", ["config" or "mode", ..]) => RegistryOperation.Read,
+            (_, ["config" or "mode", ..]) or ("DELETE", ["contexts", ..]) => RegistryOperation.Configure,
             _ => null,
         };
-        if (needed is { } found)
-            scope.Check(found.Operation, target.Subject(found.Subject));
-    }
 }

@@ -8,23 +8,30 @@ namespace Moldau.Registry.Rest;
 /// </summary>
 internal sealed class RequestTarget
 {
-    private readonly List<(string Name, string Value)> query = [];
+    private readonly ILookup<string, string> query;
 
+    /// <exception cref="RegistryException">The name of the context or of the subject is invalid.</exception>
     public RequestTarget(string target)
     {
         string[] parts = target.Split('?', 2);
         Path = [.. parts[0].Split('/', StringSplitOptions.RemoveEmptyEntries).Select(Uri.UnescapeDataString)];
-        foreach (string pair in parts.Length > 1 ? parts[1].Split('&', StringSplitOptions.RemoveEmptyEntries) : [])
-        {
-            string[] sides = pair.Split('=', 2);
-            query.Add((Decode(sides[0]), sides.Length > 1 ? Decode(sides[1]) : ""));
-        }
-
+        query = (parts.Length > 1 ? parts[1].Split('&', StringSplitOptions.RemoveEmptyEntries) : [])
+            .Select(static pair => pair.Split('=', 2))
+            .ToLookup(static sides => Decode(sides[0]), static sides => sides.Length > 1 ? Decode(sides[1]) : "", StringComparer.Ordinal);
         if (Path is ["contexts", var context, _, ..])
         {
             Context = Normalize(context);
             Path = Path[2..];
         }
+
+        Subject = Read(
+            Path switch
+            {
+                ["subjects" or "config" or "mode", var name, ..] => name,
+                ["compatibility", "subjects", var name, ..] => name,
+                _ => "",
+            }
+        );
     }
 
     /// <summary>Gets the parts of the path, without those of the context.</summary>
@@ -33,16 +40,28 @@ internal sealed class RequestTarget
     /// <summary>Gets the context that the path names; otherwise the default one.</summary>
     public string Context { get; } = SubjectName.DefaultContext;
 
-    /// <summary>Returns the subject that a part of the path names.</summary>
-    public SubjectName Subject(string part)
+    /// <summary>Gets or sets the subject that the path means; otherwise its context. Permissions and operations both use this one.</summary>
+    public SubjectName Subject { get; set; }
+
+    /// <summary>Returns the subject that a parameter of the query names; otherwise the context of the path.</summary>
+    /// <exception cref="RegistryException">The name is ambiguous.</exception>
+    public SubjectName SubjectIn(string name) => Read(Text(name) ?? "");
+
+    /// <summary>Returns the filter of the parameter <c>subjectPrefix</c>, in which <c>:*:</c> stands for all contexts.</summary>
+    /// <param name="standard">The prefix if the query has none.</param>
+    /// <exception cref="RegistryException">The name is ambiguous.</exception>
+    public Func<SubjectName, bool> SubjectFilter(string standard)
     {
-        SubjectName subject = SubjectName.Parse(part);
-        return subject.IsDefaultContext ? subject with { Context = Context } : subject;
+        string prefix = Text("subjectPrefix") ?? standard;
+        bool isEverywhere = prefix.StartsWith(":*:", StringComparison.Ordinal);
+        SubjectName start = isEverywhere ? new SubjectName("", prefix[3..]) : Read(prefix);
+        return subject =>
+            (isEverywhere || subject.Context == start.Context) && subject.Name.StartsWith(start.Name, StringComparison.Ordinal);
     }
 
-    public string? Text(string name) => query.FirstOrDefault(pair => pair.Name == name) is { Name: not null } found ? found.Value : null;
+    public string? Text(string name) => query[name].FirstOrDefault();
 
-    public IEnumerable<string> Texts(string name) => query.Where(pair => pair.Name == name).Select(static pair => pair.Value);
+    public IEnumerable<string> Texts(string name) => query[name];
 
     public bool Flag(string name) => string.Equals(Text(name), "true", StringComparison.OrdinalIgnoreCase);
 
@@ -62,6 +81,8 @@ internal sealed class RequestTarget
             throw RegistryException.BadRequest($"Context name '{context}' cannot contain a colon");
         return context.StartsWith('.') ? context : "." + context;
     }
+
+    private SubjectName Read(string name) => SubjectName.Read(name).Within(Context);
 
     private int Number(string name, int standard)
     {

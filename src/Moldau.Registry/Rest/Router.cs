@@ -19,7 +19,7 @@ internal sealed class Router(RequestScope scope)
     public string Handle(RegistryRequest request)
     {
         if (request.Body.Length > scope.Options.BodyMax)
-            throw RegistryException.TooLarge();
+            throw RegistryException.TooLarge($"the request has more than {scope.Options.BodyMax} characters");
         RequestTarget target = new(request.Target);
         FollowAlias(target);
         RequestPermissions.Check(scope, request.Method, target);
@@ -29,10 +29,8 @@ internal sealed class Router(RequestScope scope)
             ["subjects", ..] => new SubjectRoutes(scope, target, request).Handle(),
             ["schemas", ..] => new SchemaRoutes(scope, target, request).Handle(),
             ["compatibility", "subjects", ..] => new CompatibilityRoutes(scope, target, request).Handle(),
-            ["config"] => HandleConfig(request, target, target.Subject("")),
-            ["config", var subject] => HandleConfig(request, target, target.Subject(subject)),
-            ["mode"] => HandleMode(request, target, target.Subject("")),
-            ["mode", var subject] => HandleMode(request, target, target.Subject(subject)),
+            ["config"] or ["config", _] => HandleConfig(request, target, target.Subject),
+            ["mode"] or ["mode", _] => HandleMode(request, target, target.Subject),
             ["contexts", ..] => HandleContexts(request, target),
             // Associations of topics and subjects, which this registry does not have.
             ["associations", "resources", _, _] when request.Method == "GET" => "[]",
@@ -82,15 +80,13 @@ internal sealed class Router(RequestScope scope)
     // A subject can be another name of a second one.
     private void FollowAlias(RequestTarget target)
     {
-        int place = Array.IndexOf(target.Path, "subjects") + 1;
-        if (place == 0 || place == target.Path.Length)
+        if (target.Path is not (["subjects", _, ..] or ["compatibility", "subjects", _, ..]))
             return;
-        SubjectName subject = target.Subject(target.Path[place]);
-        if (scope.State.Settings.FindConfig(subject)?.TextOf("alias") is not { Length: > 0 } alias)
+        if (scope.State.Settings.FindConfig(target.Subject)?.TextOf("alias") is not { Length: > 0 } alias)
             return;
         // The answer names the second subject, also if it is a refusal.
-        scope.Check(RegistryOperation.Read, subject);
-        target.Path[place] = subject.Find(alias).FullName;
+        scope.Check(RegistryOperation.Read, target.Subject);
+        target.Subject = SubjectName.Read(alias).Within(target.Subject.Context);
     }
 
     private string HandleConfig(RegistryRequest request, RequestTarget target, SubjectName subject)
@@ -111,7 +107,7 @@ internal sealed class Router(RequestScope scope)
         return request.Method switch
         {
             "GET" => change.Get(subject, target.Flag("defaultToGlobal")),
-            "PUT" => change.Set(subject, JsonFields.TextOf(ReadBody(request), "mode"), target.Flag("force")),
+            "PUT" => change.Set(subject, ReadMode(ReadBody(request)), target.Flag("force")),
             "DELETE" => change.Delete(subject, target.Flag("recursive")),
             _ => throw RegistryException.MethodNotAllowed(),
         };
@@ -122,7 +118,7 @@ internal sealed class Router(RequestScope scope)
         switch (request.Method, target.Path)
         {
             case ("GET", ["contexts"]):
-                return JsonObjectText.TextsOf(target.Page(scope.State.Contexts.Where(MayRead).Prepend(SubjectName.DefaultContext)));
+                return JsonObjectText.TextsOf(target.Page(ListContexts(target.Text("contextPrefix") ?? "")));
             case ("DELETE", ["contexts", var name]):
                 string context = RequestTarget.Normalize(name);
                 if (scope.State.HasSubject(new SubjectName(context, ""), includeDeleted: true))
@@ -134,10 +130,21 @@ internal sealed class Router(RequestScope scope)
         }
     }
 
-    // Without the permission for all contexts, that for a subject in it is enough.
-    private bool MayRead(string context) =>
-        scope.MayRead(new SubjectName(context, ""))
-        || scope.State.AllVersions.Any(entry => entry.Subject.Context == context && scope.MayRead(entry.Subject));
+    private IEnumerable<string> ListContexts(string prefix)
+    {
+        // Without the permission for all contexts, that for a subject in it is enough.
+        IEnumerable<string> readable = scope.State.Contexts;
+        if (scope.State.Contexts.Count > 0 && !scope.MayRead(new SubjectName(SubjectName.DefaultContext, "")))
+            readable = readable.Intersect(
+                scope
+                    .State.AllVersions.Where(entry => !entry.Subject.IsDefaultContext && scope.MayRead(entry.Subject))
+                    .Select(static entry => entry.Subject.Context)
+            );
+        return readable.Prepend(SubjectName.DefaultContext).Where(context => context.StartsWith(prefix, StringComparison.Ordinal));
+    }
+
+    private static string? ReadMode(JsonElement body) =>
+        body.TryGetProperty("mode", out JsonElement mode) && mode.ValueKind != JsonValueKind.Null ? mode.ToString() : null;
 
     private string WriteClusterId()
     {

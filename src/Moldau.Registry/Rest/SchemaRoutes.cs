@@ -1,6 +1,7 @@
 using System.Globalization;
 using Moldau.Registry.State;
 using Moldau.Registry.Storage;
+using Moldau.Schemas;
 using Moldau.Schemas.Avro;
 using Moldau.Schemas.Protobuf;
 
@@ -34,7 +35,8 @@ internal sealed class SchemaRoutes(RequestScope scope, RequestTarget target, Reg
                 FindGlobal(guid)[0],
                 Format(scope, target, FindGlobal(guid)[0]),
                 isNamed: false,
-                lastId: null
+                lastId: null,
+                IsQualified(target)
             ),
             [_, "guids", var guid, "ids"] => JsonObjectText.ArrayOf(
                 FindGlobal(guid)
@@ -44,37 +46,66 @@ internal sealed class SchemaRoutes(RequestScope scope, RequestTarget target, Reg
         };
     }
 
-    /// <summary>Returns the text of a schema in the format that the query asks for.</summary>
-    public static string Format(RequestScope scope, RequestTarget target, SchemaEntry entry) =>
-        target.Text("format")?.ToUpperInvariant() switch
+    /// <summary>Returns the text of a schema in the format that the query asks for. As in Confluent's registry, unknown formats mean the default.</summary>
+    /// <exception cref="RegistryException">The query asks for something that this registry cannot tell about the schema.</exception>
+    public static string Format(RequestScope scope, RequestTarget target, SchemaEntry entry)
+    {
+        if (target.Text("findTags") is { Length: > 0 } && entry.Content.MayHaveTags)
+            throw RegistryException.Unsupported("findTags", "read the tags in the text of the schema");
+        string? format = target.Text("format");
+        return (format?.ToUpperInvariant(), entry.Content.Type) switch
         {
-            "RESOLVED" when scope.Parse(entry) is ParsedAvroSchema avro => avro.ResolvedText,
-            "SERIALIZED" when scope.Parse(entry) is ParsedProtoSchema proto => Convert.ToBase64String(proto.ToDescriptor()),
+            ("RESOLVED", SchemaType.Avro) => ((ParsedAvroSchema)scope.Parser.Parse(entry).Schema).ResolvedText,
+            ("SERIALIZED", SchemaType.Protobuf) => Convert.ToBase64String(
+                ((ParsedProtoSchema)scope.Parser.Parse(entry).Schema).ToDescriptor()
+            ),
+            ("IGNORE_EXTENSIONS", SchemaType.Protobuf) or ("LOGICAL", _) => throw RegistryException.Unsupported(
+                $"format={format}",
+                "leave it out"
+            ),
             _ => entry.Content.Text,
         };
+    }
+
+    /// <summary>Returns whether the query asks for references with the contexts of their subjects.</summary>
+    public static bool IsQualified(RequestTarget target) => target.Text("referenceFormat") == "qualified";
 
     private string List()
     {
-        string prefix = target.Text("subjectPrefix") ?? "";
-        bool isEverywhere = prefix.StartsWith(":*:", StringComparison.Ordinal);
-        SubjectName start = isEverywhere ? new SubjectName("", prefix[3..]) : target.Subject(prefix);
+        foreach (string parameter in (string[])["resourceType", "associationType", "lifecycle"])
+        {
+            if (target.Text(parameter) is { Length: > 0 })
+                throw RegistryException.Unsupported(parameter, "it has no associations");
+        }
+
+        Func<SubjectName, bool> isWanted = target.SubjectFilter("");
+        ILookup<SubjectName, string> aliases = ListAliases(isWanted).ToLookup(static each => each.Meant, static each => each.Alias);
         IEnumerable<SchemaEntry> entries = scope.State.AllVersions.Where(entry =>
-            (isEverywhere || entry.Subject.Context == start.Context)
-            && entry.Subject.Name.StartsWith(start.Name, StringComparison.Ordinal)
+            (isWanted(entry.Subject) || aliases.Contains(entry.Subject))
             && (!entry.IsDeleted || target.Flag("deleted"))
             && scope.MayRead(entry.Subject)
         );
         if (target.Flag("latestOnly"))
             entries = entries.GroupBy(static entry => entry.Subject).Select(static versions => versions.Last());
-        return JsonObjectText.ArrayOf(target.Page(entries).Select(static entry => EntryText.Write(entry)));
+        if (target.Text("ruleType") is { Length: > 0 } type)
+            entries = entries.Where(entry => ContractText.HasRule(entry.Content.RuleSet, type));
+        return JsonObjectText.ArrayOf(target.Page(entries).Select(entry => EntryText.Write(entry, aliases: [.. aliases[entry.Subject]])));
     }
+
+    private IEnumerable<(SubjectName Meant, string Alias)> ListAliases(Func<SubjectName, bool> isWanted) =>
+        from config in target.Flag("aliases") ? scope.State.Settings.Configs.AsEnumerable() : []
+        let subject = SubjectName.Parse(config.Key)
+        let meant = config.Value.TextOf("alias")
+        where meant is { Length: > 0 } && isWanted(subject) && scope.MayRead(subject)
+        select (subject.Find(meant!), config.Key);
 
     private string WriteSchema(SchemaEntry entry) =>
         EntryText.WriteSchema(
             entry,
             Format(scope, target, entry),
             isNamed: true,
-            target.Flag("fetchMaxId") ? scope.State.Schemas.LastId(entry.Subject.Context) : null
+            target.Flag("fetchMaxId") ? scope.State.Schemas.LastId(entry.Subject.Context) : null,
+            IsQualified(target)
         );
 
     private SchemaEntry Find(string id) => FindReadable(id) is [var entry, ..] ? entry : throw RegistryException.SchemaNotFound(id);
@@ -104,7 +135,7 @@ internal sealed class SchemaRoutes(RequestScope scope, RequestTarget target, Reg
     {
         if (!int.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out int id))
             throw RegistryException.NotFound();
-        SubjectName subject = target.Subject(target.Text("subject") ?? "");
+        SubjectName subject = target.SubjectIn("subject");
         IReadOnlyList<SchemaEntry> entries = scope.State.Schemas.Find(subject.Context, id);
         if (subject.IsContext || !subject.IsDefaultContext || entries.Any(entry => entry.Subject == subject))
             return entries;

@@ -14,25 +14,21 @@ internal sealed class SubjectRoutes(RequestScope scope, RequestTarget target, Re
         (request.Method, target.Path) switch
         {
             ("GET", [_]) => JsonObjectText.TextsOf(target.Page(ListSubjects())),
-            ("POST", [_, var subject]) => Find(target.Subject(subject)),
-            ("DELETE", [_, var subject]) => WriteNumbers(
-                new Deletion(scope).DeleteSubject(target.Subject(subject), target.Flag("permanent"))
-            ),
-            ("GET", [_, var subject, "versions"]) => WriteNumbers(target.Page(ListVersions(target.Subject(subject)))),
-            ("POST", [_, var subject, "versions"]) => Register(target.Subject(subject)),
-            ("GET", [_, var subject, "metadata"]) => FindByMetadata(target.Subject(subject)),
-            ("GET", [_, var subject, "versions", var version]) => WriteVersion(FindVersion(subject, version, target.Flag("deleted"))),
-            ("GET", [_, var subject, "versions", var version, "schema"]) => SchemaRoutes.Format(
+            ("POST", [_, _]) => Find(target.Subject),
+            ("DELETE", [_, _]) => WriteNumbers(new Deletion(scope).DeleteSubject(target.Subject, target.Flag("permanent"))),
+            ("GET", [_, _, "versions"]) => WriteNumbers(target.Page(ListVersions(target.Subject))),
+            ("POST", [_, _, "versions"]) => Register(target.Subject),
+            ("GET", [_, _, "metadata"]) => FindByMetadata(target.Subject),
+            ("GET", [_, _, "versions", var version]) => WriteVersion(FindVersion(version, target.Flag("deleted"))),
+            ("GET", [_, _, "versions", var version, "schema"]) => SchemaRoutes.Format(
                 scope,
                 target,
-                FindVersion(subject, version, target.Flag("deleted"))
+                FindVersion(version, target.Flag("deleted"))
             ),
-            ("GET", [_, var subject, "versions", var version, "referencedby"]) => WriteNumbers(
-                target.Page(ListUsers(FindVersion(subject, version, true)))
-            ),
-            ("POST", [_, var subject, "versions", var version, "tags"]) => ChangeTags(FindVersion(subject, version, false)),
-            ("DELETE", [_, var subject, "versions", var version]) =>
-                $"{new Deletion(scope).DeleteVersion(target.Subject(subject), Router.ReadVersion(version), target.Flag("permanent"))}",
+            ("GET", [_, _, "versions", var version, "referencedby"]) => WriteNumbers(target.Page(ListUsers(FindVersion(version, true)))),
+            ("POST", [_, _, "versions", var version, "tags"]) => ChangeTags(FindVersion(version, false)),
+            ("DELETE", [_, _, "versions", var version]) =>
+                $"{new Deletion(scope).DeleteVersion(target.Subject, Router.ReadVersion(version), target.Flag("permanent"))}",
             (_, [_] or [_, _] or [_, _, "versions"] or [_, _, "versions", _]) => throw RegistryException.MethodNotAllowed(),
             _ => throw RegistryException.NotFound(),
         };
@@ -56,14 +52,16 @@ internal sealed class SubjectRoutes(RequestScope scope, RequestTarget target, Re
             throw RegistryException.InvalidSchema($"Invalid schema, details: {error.Message}");
         }
 
-        scope.Check(RegistryOperation.Read, content.References.Select(reference => subject.Find(reference.Subject)));
+        SubjectName[] used = [.. content.References.Select(reference => SubjectName.Read(reference.Subject).Within(subject.Context))];
+        scope.Check(RegistryOperation.Read, used);
         IReadOnlyList<SchemaTags> added = TagFields.Read(body, "schemaTagsToAdd"),
             removed = TagFields.Read(body, "schemaTagsToRemove");
         return new RegistrationRequest(
             new TagChange(scope).Change(subject, content, added, removed),
             // The version is noted in the metadata, because the tags begin with it.
             JsonFields.NumberOf(body, "version") ?? (added.Count + removed.Count > 0 ? -1 : 0),
-            JsonFields.NumberOf(body, "id") ?? -1
+            JsonFields.NumberOf(body, "id") ?? -1,
+            JsonFields.IsTrue(body, "propagateSchemaTags")
         );
     }
 
@@ -71,15 +69,9 @@ internal sealed class SubjectRoutes(RequestScope scope, RequestTarget target, Re
 
     private IEnumerable<string> ListSubjects()
     {
-        string prefix = target.Text("subjectPrefix") ?? (target.Context == SubjectName.DefaultContext ? ":*:" : "");
-        bool isEverywhere = prefix.StartsWith(":*:", StringComparison.Ordinal);
-        SubjectName start = isEverywhere ? new SubjectName("", prefix[3..]) : target.Subject(prefix);
+        Func<SubjectName, bool> isWanted = target.SubjectFilter(target.Context == SubjectName.DefaultContext ? ":*:" : "");
         return scope
-            .State.AllVersions.Where(entry =>
-                (isEverywhere || entry.Subject.Context == start.Context)
-                && entry.Subject.Name.StartsWith(start.Name, StringComparison.Ordinal)
-                && scope.MayRead(entry.Subject)
-            )
+            .State.AllVersions.Where(entry => isWanted(entry.Subject) && scope.MayRead(entry.Subject))
             .GroupBy(static entry => entry.Subject.FullName, static entry => entry.IsDeleted)
             .Where(group => IsListed(group.All(static isDeleted => isDeleted)))
             .Select(static group => group.Key);
@@ -108,7 +100,7 @@ internal sealed class SubjectRoutes(RequestScope scope, RequestTarget target, Re
             target.Flag("normalize"),
             target.Flag("force")
         );
-        return EntryText.WriteRegistered(entry);
+        return EntryText.WriteRegistered(entry, SchemaRoutes.Format(scope, target, entry));
     }
 
     private string ChangeTags(SchemaEntry entry)
@@ -124,10 +116,13 @@ internal sealed class SubjectRoutes(RequestScope scope, RequestTarget target, Re
         RegistrationRequest wanted = ReadSchema(scope, subject, request);
         bool isNormal = target.Flag("normalize") || scope.ConfigOf(subject).IsTrue("normalize");
         SchemaSearch search = new(scope);
-        // A subject without a context is also found in another one.
         SchemaEntry? entry = search.Find(subject, wanted.Content, isNormal, target.Flag("deleted"));
-        foreach (string context in entry is null && subject.IsDefaultContext ? scope.State.Contexts : [])
-            entry ??= search.Find(subject with { Context = context }, wanted.Content, isNormal, target.Flag("deleted"));
+        foreach (SubjectName other in InOtherContexts(subject).TakeWhile(_ => entry is null))
+        {
+            scope.Budget.Spend(request.Body.Length);
+            entry = search.Find(other, wanted.Content, isNormal, target.Flag("deleted"));
+        }
+
         entry ??= new ReducedSearch(scope, isNormal).Find(subject, wanted.Content, target.Flag("deleted"));
         if (entry is null)
             throw scope.State.HasSubject(subject, target.Flag("deleted"))
@@ -141,8 +136,7 @@ internal sealed class SubjectRoutes(RequestScope scope, RequestTarget target, Re
         (string Key, string Value)[] wanted = [.. target.Texts("key").Zip(target.Texts("value"))];
         SchemaEntry? found = scope
             .State.VersionsOf(subject)
-            .Where(entry => (!entry.IsDeleted || target.Flag("deleted")) && HasProperties(entry, wanted))
-            .LastOrDefault();
+            .FindLast(entry => (!entry.IsDeleted || target.Flag("deleted")) && HasProperties(entry, wanted));
         if (found is null)
             throw scope.State.HasSubject(subject, target.Flag("deleted"))
                 ? RegistryException.SchemaNotFound()
@@ -150,20 +144,28 @@ internal sealed class SubjectRoutes(RequestScope scope, RequestTarget target, Re
         return WriteVersion(found);
     }
 
-    private static bool HasProperties(SchemaEntry entry, (string Key, string Value)[] wanted) =>
-        entry.Content.Metadata is { } metadata
-        && JsonElement.Parse(metadata).TryGetProperty("properties", out JsonElement properties)
-        && properties.ValueKind == JsonValueKind.Object
-        && Array.TrueForAll(wanted, pair => properties.TryGetProperty(pair.Key, out JsonElement value) && value.ToString() == pair.Value);
-
-    private SchemaEntry FindVersion(string name, string text, bool includeDeleted)
+    private bool HasProperties(SchemaEntry entry, (string Key, string Value)[] wanted)
     {
-        SubjectName subject = target.Subject(name);
+        if (entry.Content.Metadata is not { } metadata)
+            return false;
+        scope.Budget.Spend(metadata.Length + wanted.Length);
+        return JsonElement.Parse(metadata).TryGetProperty("properties", out JsonElement properties)
+            && properties.ValueKind == JsonValueKind.Object
+            && properties
+                .EnumerateObject()
+                .Select(static property => (property.Name, property.Value.ToString()))
+                .ToHashSet()
+                .IsSupersetOf(wanted);
+    }
+
+    private SchemaEntry FindVersion(string text, bool includeDeleted)
+    {
+        SubjectName subject = target.Subject;
         int version = Router.ReadVersion(text);
-        SchemaEntry? entry = FindVersion(subject, version, includeDeleted);
-        // A subject without a context is also found in another one.
-        foreach (string context in entry is null && subject.IsDefaultContext ? scope.State.Contexts : [])
-            entry ??= FindVersion(subject with { Context = context }, version, includeDeleted);
+        SchemaEntry? entry = InOtherContexts(subject)
+            .Prepend(subject)
+            .Select(each => FindVersion(each, version, includeDeleted))
+            .FirstOrDefault(static found => found is not null);
         return entry
             ?? throw (
                 scope.State.HasSubject(subject, includeDeleted)
@@ -173,9 +175,13 @@ internal sealed class SubjectRoutes(RequestScope scope, RequestTarget target, Re
     }
 
     private SchemaEntry? FindVersion(SubjectName subject, int version, bool includeDeleted) =>
-        version == -1 ? scope.State.VersionsOf(subject).LastOrDefault(static entry => !entry.IsDeleted)
+        version == -1 ? scope.State.LatestOf(subject)
         : scope.State.Find(subject, version) is { } entry && (includeDeleted || !entry.IsDeleted) ? entry
         : null;
+
+    // A subject without a context is also found in another one.
+    private IEnumerable<SubjectName> InOtherContexts(SubjectName subject) =>
+        subject.IsDefaultContext ? scope.State.Contexts.Select(subject.Within).Where(other => !scope.State.VersionsOf(other).IsEmpty) : [];
 
     private IEnumerable<int> ListUsers(SchemaEntry entry) =>
         scope
@@ -185,5 +191,6 @@ internal sealed class SubjectRoutes(RequestScope scope, RequestTarget target, Re
             .Distinct()
             .Order();
 
-    private string WriteVersion(SchemaEntry entry) => EntryText.Write(entry, SchemaRoutes.Format(scope, target, entry));
+    private string WriteVersion(SchemaEntry entry) =>
+        EntryText.Write(entry, SchemaRoutes.Format(scope, target, entry), SchemaRoutes.IsQualified(target));
 }

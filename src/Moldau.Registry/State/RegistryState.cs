@@ -1,24 +1,53 @@
+using System.Collections.Immutable;
 using System.Text.Json;
 using Moldau.Registry.Storage;
 
 namespace Moldau.Registry.State;
 
-/// <summary>Represents the content of the topic. Only <see cref="Replay"/> changes it.</summary>
+/// <summary>Represents the content of the topic. Only <see cref="Replay"/> changes it. Its collections are immutable, so that copies share them.</summary>
 internal sealed class RegistryState
 {
-    private readonly SortedDictionary<string, SortedDictionary<int, SchemaEntry>> subjects = new(StringComparer.Ordinal);
-    private readonly SortedSet<string> contexts = new(StringComparer.Ordinal);
-    private readonly KeyForms forms = new();
+    private static readonly Comparer<SchemaEntry> ByVersion = Comparer<SchemaEntry>.Create(
+        static (one, other) => one.Version.CompareTo(other.Version)
+    );
 
-    public SchemaIndex Schemas { get; } = new();
+    private ImmutableSortedDictionary<string, ImmutableList<SchemaEntry>> subjects = ImmutableSortedDictionary.Create<
+        string,
+        ImmutableList<SchemaEntry>
+    >(StringComparer.Ordinal);
+    private ImmutableSortedSet<string> contexts = ImmutableSortedSet.Create<string>(StringComparer.Ordinal);
+    private ImmutableDictionary<(SubjectName Subject, int Version), SchemaEntry> conflicts = [];
+    private KeyForms forms = new();
 
-    public SettingStore Settings { get; } = new();
+    public SchemaIndex Schemas { get; private init; } = new();
+
+    public SettingStore Settings { get; private init; } = new();
 
     /// <summary>Gets the contexts other than the default one.</summary>
-    public IReadOnlyCollection<string> Contexts => contexts;
+    public IReadOnlySet<string> Contexts => contexts;
 
-    /// <summary>Gets all versions of all subjects, by their full names.</summary>
-    public IEnumerable<SchemaEntry> AllVersions => subjects.Values.SelectMany(static versions => versions.Values);
+    /// <summary>Gets all versions of the subjects that requests can name, by their full names.</summary>
+    public IEnumerable<SchemaEntry> AllVersions =>
+        subjects.Values.Where(static versions => !versions[0].Subject.IsAmbiguous).SelectMany(static versions => versions);
+
+    /// <summary>Gets the versions that were ignored because another schema has their id, as long as they are the last records of their keys.</summary>
+    public IEnumerable<SchemaEntry> Conflicts =>
+        conflicts
+            .Values.Where(static entry => !entry.Subject.IsAmbiguous)
+            .OrderBy(static entry => entry.Subject.FullName, StringComparer.Ordinal)
+            .ThenBy(static entry => entry.Version);
+
+    /// <summary>Returns a copy that changes independently.</summary>
+    public RegistryState Copy() =>
+        new()
+        {
+            subjects = subjects,
+            contexts = contexts,
+            conflicts = conflicts,
+            forms = forms.Copy(),
+            Schemas = Schemas.Copy(),
+            Settings = Settings.Copy(),
+        };
 
     /// <summary>Applies a record.</summary>
     /// <returns>What is wrong with the record, which is then ignored; otherwise null.</returns>
@@ -32,7 +61,7 @@ internal sealed class RegistryState
             RegistryKey key = read.Value;
             // Karapace deletes with an empty value instead of a tombstone.
             byte[]? value = record.Value is { Length: > 0 } ? record.Value : null;
-            forms.Replay(key, record.Key, value is null);
+            forms.Replay(WithFullName(key), record.Key, value is null);
             return value is null ? Remove(key) : Apply(key, value);
         }
         // The latter for text that is no valid Unicode.
@@ -43,19 +72,37 @@ internal sealed class RegistryState
     }
 
     /// <summary>Returns the versions of a subject, also deleted ones, in ascending order.</summary>
-    public IReadOnlyCollection<SchemaEntry> VersionsOf(SubjectName subject) =>
-        subjects.TryGetValue(subject.FullName, out SortedDictionary<int, SchemaEntry>? versions) ? versions.Values : [];
+    public ImmutableList<SchemaEntry> VersionsOf(SubjectName subject) => subjects.GetValueOrDefault(subject.FullName, []);
 
-    public SchemaEntry? Find(SubjectName subject, int version) => subjects.GetValueOrDefault(subject.FullName)?.GetValueOrDefault(version);
+    /// <summary>Returns the last version of a subject that is not deleted; null if there is none.</summary>
+    public SchemaEntry? LatestOf(SubjectName subject) => VersionsOf(subject).FindLast(static entry => !entry.IsDeleted);
+
+    public SchemaEntry? Find(SubjectName subject, int version)
+    {
+        ImmutableList<SchemaEntry> versions = VersionsOf(subject);
+        int place = versions.BinarySearch(new SchemaEntry(subject, version, 0, null!, false), ByVersion);
+        return place < 0 ? null : versions[place];
+    }
+
+    /// <summary>Returns the versions of a subject, or of all subjects of a context, also deleted ones.</summary>
+    public IEnumerable<SchemaEntry> VersionsIn(SubjectName subject) =>
+        subject.IsContext ? AllVersions.Where(entry => entry.Subject.Context == subject.Context) : VersionsOf(subject);
 
     /// <summary>Returns whether there are schemas in a subject, or in any subject of a context.</summary>
     public bool HasSubject(SubjectName subject, bool includeDeleted) =>
-        (subject.IsContext ? AllVersions.Where(entry => entry.Subject.Context == subject.Context) : VersionsOf(subject)).Any(entry =>
-            includeDeleted || !entry.IsDeleted
-        );
+        VersionsIn(subject).Any(entry => includeDeleted || !entry.IsDeleted);
 
     /// <summary>Returns the tombstones that delete a key.</summary>
     public IEnumerable<RegistryRecord> Delete(RegistryKey key) => forms.Delete(key);
+
+    // A record for the subject ":.:orders" is one for "orders", and has to be deleted with it.
+    private static RegistryKey WithFullName(RegistryKey key) =>
+        key.Type == RegistryKeyType.Schema && SubjectName.Parse(key.Subject) is { IsAmbiguous: false } subject
+            ? key with
+            {
+                Subject = subject.FullName,
+            }
+            : key;
 
     private string? Apply(RegistryKey key, byte[] value)
     {
@@ -70,13 +117,16 @@ internal sealed class RegistryState
                 Settings.SetMode(key.Subject, SettingFormat.ReadMode(value));
                 break;
             case RegistryKeyType.Context:
-                contexts.Add(key.Subject);
+                contexts = contexts.Add(key.Subject);
                 break;
             case RegistryKeyType.DeleteSubject:
                 DeleteVersions(SubjectName.Parse(key.Subject), SettingFormat.ReadVersion(value));
                 break;
             case RegistryKeyType.ClearSubject:
                 Clear(SubjectName.Parse(key.Subject));
+                break;
+            case RegistryKeyType.LastId:
+                Schemas.RecordLastId(key.Subject, SettingFormat.ReadLastId(value));
                 break;
         }
 
@@ -88,7 +138,9 @@ internal sealed class RegistryState
         switch (key.Type)
         {
             case RegistryKeyType.Schema:
-                Remove(SubjectName.Parse(key.Subject), key.Version);
+                SubjectName subject = SubjectName.Parse(key.Subject);
+                conflicts = conflicts.Remove((subject, key.Version));
+                Remove(subject, key.Version);
                 break;
             case RegistryKeyType.Config:
                 Settings.SetConfig(key.Subject, null);
@@ -97,7 +149,10 @@ internal sealed class RegistryState
                 Settings.SetMode(key.Subject, null);
                 break;
             case RegistryKeyType.Context:
-                contexts.Remove(key.Subject);
+                contexts = contexts.Remove(key.Subject);
+                break;
+            case RegistryKeyType.LastId:
+                Schemas.RecordLastId(key.Subject, 0);
                 break;
         }
 
@@ -107,41 +162,45 @@ internal sealed class RegistryState
     private string? Register(SchemaEntry entry)
     {
         if (Schemas.FindText(entry.Subject.Context, entry.Id) is { } text && text != entry.Content.Text)
+        {
+            conflicts = conflicts.SetItem((entry.Subject, entry.Version), entry);
             return $"version {entry.Version} of '{entry.Subject}' has the id {entry.Id}, which another schema has";
-        Remove(entry.Subject, entry.Version);
-        if (!subjects.TryGetValue(entry.Subject.FullName, out SortedDictionary<int, SchemaEntry>? versions))
-            subjects[entry.Subject.FullName] = versions = [];
-        versions[entry.Version] = entry;
-        Schemas.Add(entry);
+        }
+
+        conflicts = conflicts.Remove((entry.Subject, entry.Version));
+        Put(entry);
         return null;
+    }
+
+    private void Put(SchemaEntry entry)
+    {
+        Remove(entry.Subject, entry.Version);
+        ImmutableList<SchemaEntry> versions = VersionsOf(entry.Subject);
+        subjects = subjects.SetItem(entry.Subject.FullName, versions.Insert(~versions.BinarySearch(entry, ByVersion), entry));
+        Schemas.Add(entry);
     }
 
     private void Remove(SubjectName subject, int version)
     {
         if (Find(subject, version) is not { } entry)
             return;
-        SortedDictionary<int, SchemaEntry> versions = subjects[subject.FullName];
-        versions.Remove(version);
-        if (versions.Count == 0)
-            subjects.Remove(subject.FullName);
+        ImmutableList<SchemaEntry> versions = VersionsOf(subject);
+        subjects =
+            versions.Count == 1
+                ? subjects.Remove(subject.FullName)
+                : subjects.SetItem(subject.FullName, versions.RemoveAt(versions.BinarySearch(entry, ByVersion)));
         Schemas.Remove(entry);
     }
 
     private void DeleteVersions(SubjectName subject, int last)
     {
-        foreach (SchemaEntry entry in VersionsOf(subject).Where(entry => entry.Version <= last && !entry.IsDeleted).ToArray())
-            Register(entry with { IsDeleted = true });
+        foreach (SchemaEntry entry in VersionsOf(subject).Where(entry => entry.Version <= last && !entry.IsDeleted))
+            Put(entry with { IsDeleted = true });
     }
 
     private void Clear(SubjectName subject)
     {
-        SchemaEntry[] deleted =
-        [
-            .. AllVersions.Where(entry =>
-                entry.IsDeleted && (subject.IsContext ? entry.Subject.Context == subject.Context : entry.Subject == subject)
-            ),
-        ];
-        foreach (SchemaEntry entry in deleted)
+        foreach (SchemaEntry entry in VersionsIn(subject).Where(static entry => entry.IsDeleted))
             Remove(entry.Subject, entry.Version);
     }
 }

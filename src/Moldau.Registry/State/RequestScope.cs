@@ -1,5 +1,4 @@
 using Moldau.Registry.Storage;
-using Moldau.Schemas;
 using Moldau.Schemas.Compatibility;
 
 namespace Moldau.Registry.State;
@@ -8,10 +7,28 @@ namespace Moldau.Registry.State;
 /// <param name="options">The configuration of the registry.</param>
 /// <param name="state">Its content.</param>
 /// <param name="cache">Schemas that were parsed before.</param>
-/// <param name="access">What the sender may do; null: everything.</param>
-internal sealed class RequestScope(RegistryOptions options, RegistryState state, ParsedSchemaCache cache, IRegistryAccess? access)
+/// <param name="pending">The request.</param>
+/// <param name="budget">The work that it may do.</param>
+internal sealed class RequestScope(
+    RegistryOptions options,
+    RegistryState state,
+    ParsedSchemaCache cache,
+    PendingRequest pending,
+    WorkBudget budget
+)
 {
+    // Producers and brokers take batches of 1 MiB by default.
+    private const int RecordBytesMax = (1024 * 1024) - 256;
+
+    private readonly IRegistryAccess? access = pending.Access;
     private readonly List<RegistryRecord> records = [];
+
+    public WorkBudget Budget => budget;
+
+    public SchemaParser Parser => field ??= new SchemaParser(this, cache);
+
+    /// <summary>Gets whether there may be something that the sender may not do.</summary>
+    public bool HasPermissions => access is not null;
 
     public RegistryOptions Options => options;
 
@@ -19,7 +36,14 @@ internal sealed class RequestScope(RegistryOptions options, RegistryState state,
 
     public IReadOnlyList<RegistryRecord> Records => records;
 
-    public void Write(RegistryKey key, byte[] value) => records.Add(new RegistryRecord(KeyFormat.Write(key), value));
+    /// <exception cref="RegistryException">The record is too large.</exception>
+    public void Write(RegistryKey key, byte[] value)
+    {
+        RegistryRecord record = new(KeyFormat.Write(key), value);
+        if (record.Key.Length + value.Length > RecordBytesMax)
+            throw RegistryException.TooLarge($"its record would have more than {RecordBytesMax} bytes");
+        records.Add(record);
+    }
 
     public void Delete(RegistryKey key) => records.AddRange(state.Delete(key));
 
@@ -61,48 +85,14 @@ internal sealed class RequestScope(RegistryOptions options, RegistryState state,
             throw RegistryException.NotPermitted($"Subject {subject} in context {subject.ContextPrefix} is in read-only mode");
     }
 
-    /// <summary>Returns a version that is in the registry, parsed.</summary>
-    /// <exception cref="RegistryException">The schema uses others that the sender may not read.</exception>
-    public ParsedSchema Parse(SchemaEntry entry)
-    {
-        // The cache may have it from another sender.
-        if (access is not null)
-            _ = Resolve(entry.Subject, entry.Content, isNew: false);
-        return cache.Get(entry, () => Parse(entry.Subject, entry.Content, isNew: false));
-    }
-
-    /// <summary>Parses a schema with its references.</summary>
-    /// <exception cref="RegistryException">The schema is invalid, or uses others that the sender may not read.</exception>
-    public ParsedSchema Parse(SubjectName subject, SchemaContent content, bool isNew)
-    {
-        if (content.Type is not { } type)
-            throw RegistryException.InvalidSchema($"Invalid schema type {content.TypeName}. Valid types are AVRO, JSON and PROTOBUF");
-        try
+    /// <summary>Returns the result of a computation, which runs and counts only once, however often the request is handled.</summary>
+    /// <param name="key">The name of the computation with all of its inputs, apart from those that are in the request.</param>
+    /// <param name="work">The work that it takes.</param>
+    /// <param name="compute">The computation.</param>
+    public T Once<T>(object key, long work, Func<T> compute)
+        where T : notnull => pending.Once(key, () =>
         {
-            return ParsedSchema.Parse(type, content.Text, Resolve(subject, content, isNew), isNew);
-        }
-        catch (SchemaException error)
-        {
-            throw Invalid(content, error);
-        }
-    }
-
-    // A parsed schema shows all that it uses, also indirectly: when it is written out, and in the differences from others.
-    private IReadOnlyList<ReferencedSchema> Resolve(SubjectName subject, SchemaContent content, bool isNew)
-    {
-        ReferenceResolver resolver = new(state, isNew);
-        try
-        {
-            IReadOnlyList<ReferencedSchema> used = resolver.Resolve(subject, content);
-            Check(RegistryOperation.Read, resolver.Subjects);
-            return used;
-        }
-        catch (SchemaException error)
-        {
-            throw Invalid(content, error);
-        }
-    }
-
-    private static RegistryException Invalid(SchemaContent content, SchemaException error) =>
-        RegistryException.InvalidSchema($"Invalid schema of type {content.TypeName}, details: {error.Message}");
+            budget.Spend(work);
+            return compute();
+        });
 }

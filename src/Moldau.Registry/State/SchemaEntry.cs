@@ -1,4 +1,4 @@
-using System.Text;
+using Moldau.Registry.Storage;
 using Moldau.Schemas;
 
 namespace Moldau.Registry.State;
@@ -27,6 +27,7 @@ internal sealed record SchemaContent(
 )
 {
     private string? guid;
+    private VersionedMetadata? versioned;
 
     // A copy may have another text, and so another id.
     private SchemaContent(SchemaContent other)
@@ -42,6 +43,15 @@ internal sealed record SchemaContent(
 
     /// <summary>Gets the global id, which is the same in all registries: a hash of the content.</summary>
     public string Guid => guid ??= StoredHash is { } hash ? new System.Guid(hash, bigEndian: true).ToString() : ContentHash.Compute(this);
+
+    /// <summary>Gets the metadata, prepared for comparisons.</summary>
+    public VersionedMetadata Versioned => versioned ??= ContractText.Split(Metadata);
+
+    /// <summary>Gets whether the text may have tags. Protobuf has them in the options <c>field_meta</c> and <c>message_meta</c>.</summary>
+    public bool MayHaveTags =>
+        Type == SchemaType.Protobuf
+            ? Text.Contains("_meta)", StringComparison.Ordinal) && Text.Contains("tags", StringComparison.Ordinal)
+            : Text.Contains("confluent:tags", StringComparison.Ordinal);
 
     /// <summary>Gets the language; null if it is unknown.</summary>
     public SchemaType? Type =>

@@ -1,3 +1,5 @@
+using System.Collections.Immutable;
+
 namespace Moldau.Registry.State;
 
 /// <summary>
@@ -6,27 +8,23 @@ namespace Moldau.Registry.State;
 /// </summary>
 internal sealed class SettingStore
 {
-    private readonly Dictionary<string, SettingTable> configs = new(StringComparer.Ordinal);
-    private readonly SortedDictionary<string, string> modes = new(StringComparer.Ordinal);
+    private ImmutableSortedDictionary<string, SettingTable> configs = ImmutableSortedDictionary.Create<string, SettingTable>(
+        StringComparer.Ordinal
+    );
+    private ImmutableSortedDictionary<string, string> modes = ImmutableSortedDictionary.Create<string, string>(StringComparer.Ordinal);
+
+    /// <summary>Gets the configurations by the full names of their subjects.</summary>
+    public IReadOnlyDictionary<string, SettingTable> Configs => configs;
 
     /// <summary>Gets the modes by the full names of their subjects.</summary>
     public IReadOnlyDictionary<string, string> Modes => modes;
 
-    public void SetConfig(string subject, SettingTable? config)
-    {
-        if (config is null)
-            configs.Remove(subject);
-        else
-            configs[subject] = config;
-    }
+    public SettingStore Copy() => (SettingStore)MemberwiseClone();
 
-    public void SetMode(string subject, string? mode)
-    {
-        if (mode is null)
-            modes.Remove(subject);
-        else
-            modes[subject] = mode;
-    }
+    public void SetConfig(string subject, SettingTable? config) =>
+        configs = config is null ? configs.Remove(subject) : configs.SetItem(subject, config);
+
+    public void SetMode(string subject, string? mode) => modes = mode is null ? modes.Remove(subject) : modes.SetItem(subject, mode);
 
     public SettingTable? FindConfig(SubjectName subject) => configs.GetValueOrDefault(subject.FullName);
 

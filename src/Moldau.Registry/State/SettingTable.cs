@@ -49,6 +49,8 @@ internal sealed record SettingTable(IReadOnlyDictionary<string, JsonElement> Val
 
     public bool IsTrue(string name) => Values.TryGetValue(name, out JsonElement value) && value.ValueKind == JsonValueKind.True;
 
+    public bool IsFalse(string name) => Values.TryGetValue(name, out JsonElement value) && value.ValueKind == JsonValueKind.False;
+
     public SettingTable Complete(SettingTable common)
     {
         Dictionary<string, JsonElement> values = new(Values);

@@ -24,16 +24,18 @@ internal static class ContractText
             ? Merge(metadata, $$$"""{"properties":{"{{{Version}}}":"{{{version.ToString(CultureInfo.InvariantCulture)}}}"}}""")
             : metadata;
 
-    /// <summary>Returns whether a client's metadata is that of a version. It may leave out in which version the metadata came.</summary>
-    public static bool IsSame(string? metadata, string? other, int otherVersion)
-    {
-        string? version = PropertyOf(metadata, Version);
-        string? known = PropertyOf(other, Version);
-        if (version is null == known is null)
-            return metadata == other;
-        return (version is null || version == otherVersion.ToString(CultureInfo.InvariantCulture))
-            && WithoutVersion(metadata) == WithoutVersion(other);
-    }
+    /// <summary>Returns whether a set of rules has one of a type.</summary>
+    public static bool HasRule(string? rules, string type) =>
+        rules is not null
+        && JsonElement
+            .Parse(rules)
+            .EnumerateObject()
+            .Where(static list => list.Value.ValueKind == JsonValueKind.Array)
+            .SelectMany(static list => list.Value.EnumerateArray())
+            .Any(rule => rule.ValueKind == JsonValueKind.Object && JsonFields.TextOf(rule, "type") == type);
+
+    /// <summary>Separates the version from metadata.</summary>
+    public static VersionedMetadata Split(string? metadata) => new(metadata, PropertyOf(metadata, Version), WithoutVersion(metadata));
 
     /// <summary>Merges metadata, or sets of rules. Where both have something of the same name, that of the second one counts.</summary>
     public static string? Merge(string? first, string? second)
@@ -82,4 +84,17 @@ internal static class ContractText
             rest.Remove("properties");
         return rest.Count == 0 ? null : SchemaFormat.Sort(JsonElement.Parse(rest.ToJsonString()));
     }
+}
+
+/// <summary>Represents metadata, prepared for comparisons.</summary>
+/// <param name="Whole">The metadata; null if there is none.</param>
+/// <param name="Version">The version in which it came; null if it does not tell.</param>
+/// <param name="Rest">The metadata without the version.</param>
+internal sealed record VersionedMetadata(string? Whole, string? Version, string? Rest)
+{
+    /// <summary>Returns whether a client's metadata is that of a version. It may leave out in which version the metadata came.</summary>
+    public bool IsSame(VersionedMetadata other, int otherVersion) =>
+        Version is null == other.Version is null
+            ? Whole == other.Whole
+            : (Version is null || Version == otherVersion.ToString(CultureInfo.InvariantCulture)) && Rest == other.Rest;
 }

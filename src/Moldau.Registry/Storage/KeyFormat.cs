@@ -31,6 +31,9 @@ internal static class KeyFormat
         string subject = JsonFields.TextOf(value, type == RegistryKeyType.Context ? "context" : "subject") ?? "";
         if (type == RegistryKeyType.Schema && (subject.Length == 0 || version < 1))
             return false;
+        // The NOOP of Confluent's registry.
+        if (type == RegistryKeyType.LastId && subject.Length == 0)
+            return false;
         key = new RegistryKey(type, subject, type == RegistryKeyType.Schema ? version : 0);
         return true;
     }
@@ -58,6 +61,7 @@ internal static class KeyFormat
             RegistryKeyType.Mode => "MODE",
             RegistryKeyType.Context => "CONTEXT",
             RegistryKeyType.DeleteSubject => "DELETE_SUBJECT",
+            RegistryKeyType.LastId => "NOOP",
             _ => "CLEAR_SUBJECT",
         };
 

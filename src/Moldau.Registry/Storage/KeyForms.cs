@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using System.Text;
 
 namespace Moldau.Registry.Storage;
@@ -9,34 +10,24 @@ namespace Moldau.Registry.Storage;
 internal sealed class KeyForms
 {
     // Only keys with another form than today's.
-    private readonly Dictionary<RegistryKey, HashSet<string>> earlier = [];
+    private ImmutableDictionary<RegistryKey, ImmutableList<string>> earlier = ImmutableDictionary<RegistryKey, ImmutableList<string>>.Empty;
+
+    public KeyForms Copy() => (KeyForms)MemberwiseClone();
 
     public void Replay(RegistryKey key, byte[] data, bool isTombstone)
     {
         if (data.AsSpan().SequenceEqual(KeyFormat.Write(key)))
             return;
         string form = Encoding.UTF8.GetString(data);
-        if (!isTombstone)
-        {
-            if (!earlier.TryGetValue(key, out HashSet<string>? forms))
-                earlier[key] = forms = new HashSet<string>(StringComparer.Ordinal);
-            forms.Add(form);
-        }
-        else if (earlier.TryGetValue(key, out HashSet<string>? forms) && forms.Remove(form) && forms.Count == 0)
-        {
-            earlier.Remove(key);
-        }
+        ImmutableList<string> others = earlier.GetValueOrDefault(key, []).Remove(form);
+        ImmutableList<string> forms = isTombstone ? others : others.Add(form);
+        earlier = forms.IsEmpty ? earlier.Remove(key) : earlier.SetItem(key, forms);
     }
 
     /// <summary>Returns the tombstones that delete a key.</summary>
-    public IEnumerable<RegistryRecord> Delete(RegistryKey key)
-    {
-        if (earlier.TryGetValue(key, out HashSet<string>? forms))
-        {
-            foreach (string form in forms)
-                yield return new RegistryRecord(Encoding.UTF8.GetBytes(form), null);
-        }
-
-        yield return new RegistryRecord(KeyFormat.Write(key), null);
-    }
+    public IEnumerable<RegistryRecord> Delete(RegistryKey key) =>
+        earlier
+            .GetValueOrDefault(key, [])
+            .Select(static form => new RegistryRecord(Encoding.UTF8.GetBytes(form), null))
+            .Append(new RegistryRecord(KeyFormat.Write(key), null));
 }

@@ -13,6 +13,9 @@ internal enum RegistryKeyType
 
     /// <summary>The end of a subject's deleted versions.</summary>
     ClearSubject,
+
+    /// <summary>The highest id that a context has given out. In the topic it is a <c>NOOP</c>, which other registries skip.</summary>
+    LastId,
 }
 
 /// <summary>Represents the meaning of a key.</summary>

@@ -23,7 +23,10 @@ internal static class RequestFields
     {
         string? json = name switch
         {
-            "alias" or "aliasForDeks" or "compatibilityGroup" => JsonObjectText.Quote(ReadText(value, name)),
+            "alias" or "compatibilityGroup" => JsonObjectText.Quote(ReadText(value, name)),
+            "aliasForDeks" => ReadText(value, name).Length == 0
+                ? null
+                : throw RegistryException.Unsupported(name, "it has no keys for encrypted fields"),
             "compatibilityPolicy" => ReadPolicy(value, name),
             "defaultMetadata" or "overrideMetadata" => Sort(ReadMetadata(value, name)),
             "defaultRuleSet" or "overrideRuleSet" => Sort(ReadRuleSet(value, name)),
@@ -32,12 +35,13 @@ internal static class RequestFields
         return json is null ? null : JsonElement.Parse(json);
     }
 
-    // Confluent's registry takes an unknown policy for none, although it refuses an unknown level.
-    private static string? ReadPolicy(JsonElement value, string name)
-    {
-        string policy = ReadText(value, name).ToUpperInvariant();
-        return policy is "STRICT" or "LENIENT" or "LOGICAL" ? JsonObjectText.Quote(policy) : null;
-    }
+    private static string? ReadPolicy(JsonElement value, string name) =>
+        ReadText(value, name).ToUpperInvariant() switch
+        {
+            "" => null,
+            "LOGICAL" => throw RegistryException.Unsupported($"{name}=LOGICAL", "it lacks the checks for Flink and Iceberg. Use STRICT"),
+            _ => JsonObjectText.Quote(ReadChoice(value, name, "STRICT", "LENIENT")),
+        };
 
     private static JsonObject ReadMetadata(JsonElement value, string name)
     {

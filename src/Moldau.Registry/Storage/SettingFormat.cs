@@ -56,6 +56,12 @@ internal static class SettingFormat
     public static int ReadVersion(byte[] data) =>
         JsonFields.NumberOf(JsonFields.ParseObject(data), "version") ?? throw new JsonException("a deletion has no version");
 
+    public static byte[] WriteLastId(int id) => new JsonObjectText().Add("lastId", id).ToBytes();
+
+    /// <exception cref="JsonException">The value is damaged.</exception>
+    public static int ReadLastId(byte[] data) =>
+        JsonFields.NumberOf(JsonFields.ParseObject(data), "lastId") ?? throw new JsonException("the record of the last id has no id");
+
     public static byte[] WriteContext(string context) => new JsonObjectText().Add("tenant", "default").Add("context", context).ToBytes();
 
     public static byte[] WriteSubject(SubjectName subject) => new JsonObjectText().Add("subject", subject.FullName).ToBytes();
