@@ -1,3 +1,4 @@
+using Microsoft.Extensions.Logging;
 using Moldau.Client;
 using Moldau.Client.Admin;
 using Moldau.Client.Clusters;
@@ -7,67 +8,87 @@ using Moldau.Security;
 
 namespace Moldau.Registry.Hosting;
 
-/// <summary>Reads the topic in which a schema registry keeps everything, and follows it. Not thread-safe.</summary>
+/// <summary>
+/// Reads the topic in which a schema registry keeps everything. Begins again if it may have missed tombstones. One caller reads at a time;
+/// the properties are for any thread.
+/// </summary>
 /// <param name="client">The client.</param>
 /// <param name="timeout">How long to wait for the next record.</param>
 /// <param name="options">The configuration of the registry.</param>
-/// <param name="ignored">Called for each damaged record.</param>
+/// <param name="logger">The log.</param>
 /// <param name="bytesMax">How much to read.</param>
 internal sealed class SchemaLog(
     KafkaClient client,
     TimeSpan timeout,
     RegistryOptions options,
-    Action<string> ignored,
+    ILogger logger,
     long bytesMax = long.MaxValue
 )
 {
     public const string Topic = "_schemas";
 
     private static readonly TopicPartition Partition = new(Topic, 0);
-    private static readonly TimeSpan PollTimeout = TimeSpan.FromMilliseconds(200);
 
+    // Short, because a poll does not end early for a marker.
+    private static readonly TimeSpan PollTimeout = TimeSpan.FromMilliseconds(20),
+        // Far less than anybody keeps tombstones, and more than a follower pauses.
+        AwayMin = TimeSpan.FromSeconds(3);
+
+    private volatile TopicView? view;
+    private volatile WriteReceipt? receipt;
     private Consumer? consumer;
-    private Uuid id;
-    private long position;
+    private OffsetGaps gaps = new();
     private long bytes;
 
-    /// <summary>Gets the registry with everything that was read.</summary>
-    public SchemaRegistry Registry { get; private set; } = new(options);
+    // Null while the state is incomplete. By both clocks: the monotonic one stops while a machine is suspended.
+    private (long Timestamp, DateTimeOffset Date)? currentAt;
 
-    /// <summary>Reads what was written since the last call.</summary>
-    /// <param name="cancellation">Stops reading.</param>
-    /// <param name="written">The offset after a committed record, for which to wait.</param>
-    /// <exception cref="KafkaException">The topic cannot be read.</exception>
-    public async Task CatchUpAsync(CancellationToken cancellation, long written = 0)
+    /// <summary>Gets the last view; null until the topic was read to its end once.</summary>
+    public TopicView? View => view;
+
+    /// <summary>Gets or sets where records are noted when they are replayed.</summary>
+    public WriteReceipt? Receipt
     {
-        Uuid found = await FindAsync(cancellation);
-        long end = Math.Max(await EndAsync(cancellation), written);
-        // The topic was deleted and created again. Brokers before Kafka 2.8 have no ids.
-        if (found != id || position > end)
+        get => receipt;
+        set => receipt = value;
+    }
+
+    private TimeProvider Time => client.Scheduler.Time;
+
+    /// <summary>Returns the offset up to which a consumer can read.</summary>
+    /// <exception cref="KafkaException">The topic cannot be read.</exception>
+    public static async Task<long> EndAsync(KafkaClient client, IsolationLevel isolation, CancellationToken cancellation)
+    {
+        ListedOffset end = (await client.Admin.Partitions.ListOffsetsAsync([Partition], OffsetSpec.Latest, isolation, cancellation))[0];
+        return end.Error == ErrorCode.None
+            ? end.Offset
+            : throw new KafkaException(
+                end.Error,
+                $"the topic '{Topic}' cannot be read: {AccessErrors.Explain(end.Error, ApiKey.ListOffsets)}"
+            );
+    }
+
+    /// <summary>Reads what was committed since the last call, up to the first open transaction.</summary>
+    /// <exception cref="KafkaException">The topic cannot be read.</exception>
+    public async Task<TopicView> CatchUpAsync(CancellationToken cancellation)
+    {
+        Uuid id = await FindAsync(cancellation);
+        (long, DateTimeOffset) now = (Time.GetTimestamp(), Time.GetUtcNow());
+        long end = await EndAsync(client, IsolationLevel.ReadCommitted, cancellation);
+        TopicView? last = view;
+        string? doubt = last is null ? null : await FindReplacementAsync(last, id, end, cancellation);
+        SchemaRegistry? registry = null;
+        if (doubt is null && last is not null && currentAt is not null)
         {
-            await CloseAsync();
-            (Registry, id, position, bytes) = (new SchemaRegistry(options), found, 0, 0);
+            registry = await ReadAsync(last.Registry, end, cancellation);
+            doubt = registry is null ? "offsets are missing, which compaction or an aborted change has left" : null;
         }
 
-        long begun = client.Scheduler.Time.GetTimestamp();
-        while (position < end)
-        {
-            if (client.Scheduler.Time.GetElapsedTime(begun) > timeout)
-                throw new KafkaTimeoutException($"the topic '{Topic}' could not be read within {timeout.TotalSeconds:0} s");
-            if (bytes > bytesMax)
-                throw new KafkaException(ErrorCode.PolicyViolation, $"the topic '{Topic}' has more than {bytesMax >> 20} MiB");
-            consumer ??= Open();
-            foreach (ConsumedRecord record in await consumer.PollAsync(PollTimeout, cancellation))
-            {
-                if (Registry.Replay(new RegistryRecord(record.Key.ToArray() ?? [], record.Value.ToArray())) is { } problem)
-                    ignored($"{Partition} at offset {record.Offset}: {problem}");
-                bytes += record.Value.Length;
-                begun = client.Scheduler.Time.GetTimestamp();
-            }
-
-            // It also moves over the markers of transactions.
-            position = consumer.Position(Partition) ?? position;
-        }
+        if (doubt is not null)
+            logger.TopicReadAgain(doubt);
+        registry ??= await ReadAllAsync(last?.TopicId == id ? last?.Registry : null, end, cancellation);
+        currentAt = now;
+        return view = new TopicView(registry, id, gaps.Position);
     }
 
     /// <summary>Closes the consumer. The next record that is read opens another one.</summary>
@@ -96,17 +117,73 @@ internal sealed class SchemaLog(
         };
     }
 
-    private async Task<long> EndAsync(CancellationToken cancellation)
+    // Returns why the topic is not the one that was read; null if it is.
+    private async Task<string?> FindReplacementAsync(TopicView last, Uuid id, long end, CancellationToken cancellation)
     {
-        ListedOffset end = (
-            await client.Admin.Partitions.ListOffsetsAsync([Partition], OffsetSpec.Latest, IsolationLevel.ReadCommitted, cancellation)
-        )[0];
-        return end.Error == ErrorCode.None
-            ? end.Offset
-            : throw new KafkaException(
-                end.Error,
-                $"the topic '{Topic}' cannot be read: {AccessErrors.Explain(end.Error, ApiKey.ListOffsets)}"
-            );
+        if (last.TopicId != id)
+            return "it was deleted and created again";
+        // Brokers before Kafka 2.8 have no ids, and an unclean election truncates a log.
+        bool isShorter = end < last.Position && await EndAsync(client, IsolationLevel.ReadUncommitted, cancellation) < last.Position;
+        return isShorter ? "it has become shorter" : null;
+    }
+
+    private async Task<SchemaRegistry> ReadAllAsync(SchemaRegistry? earlier, long end, CancellationToken cancellation)
+    {
+        (gaps, bytes, currentAt) = (new OffsetGaps(), 0, null);
+        await CloseAsync();
+        SchemaRegistry empty = new(options);
+        if (earlier is not null)
+            empty.KeepIdsOf(earlier);
+        return (await ReadAsync(empty, end, cancellation))!;
+    }
+
+    // Returns a registry with the next records, the same one if there are none, and null if tombstones may be missing.
+    private async Task<SchemaRegistry?> ReadAsync(SchemaRegistry known, long end, CancellationToken cancellation)
+    {
+        // After a failure, the records that were read are lost with the copy.
+        (long Timestamp, DateTimeOffset Date)? since = currentAt;
+        currentAt = null;
+        SchemaRegistry? copy = null;
+        for (long progressAt = Time.GetTimestamp(); gaps.Position < end; )
+        {
+            IReadOnlyList<ConsumedRecord> records = await PollAsync(progressAt, cancellation);
+            bool wasAway = since is { } at && (Time.GetElapsedTime(at.Timestamp) > AwayMin || Time.GetUtcNow() - at.Date > AwayMin);
+            foreach (ConsumedRecord record in records)
+            {
+                if (gaps.SkipTo(record.Offset, wasAway) && since is not null)
+                    return null;
+                Replay(copy ??= known.Copy(), record);
+                progressAt = Time.GetTimestamp();
+            }
+
+            // It also moves over the markers of transactions.
+            if (gaps.SkipTo(consumer!.Position(Partition) ?? gaps.Position, wasAway) && since is not null)
+                return null;
+        }
+
+        return copy ?? known;
+    }
+
+    private async Task<IReadOnlyList<ConsumedRecord>> PollAsync(long progressAt, CancellationToken cancellation)
+    {
+        if (bytes > bytesMax)
+            throw new KafkaException(ErrorCode.PolicyViolation, $"the topic '{Topic}' has more than {bytesMax >> 20} MiB");
+        consumer ??= Open();
+        IReadOnlyList<ConsumedRecord> records = await consumer.PollAsync(PollTimeout, cancellation);
+        // Also with records: after a long pause, the tombstones of those before them may be gone.
+        return Time.GetElapsedTime(progressAt) <= timeout
+            ? records
+            : throw new KafkaTimeoutException($"the topic '{Topic}' could not be read within {timeout.TotalSeconds:0} s");
+    }
+
+    private void Replay(SchemaRegistry registry, ConsumedRecord record)
+    {
+        string? problem = registry.Replay(new RegistryRecord(record.Key.ToArray() ?? [], record.Value.ToArray()));
+        if (problem is not null)
+            logger.SchemaRecordIgnored($"{Partition} at offset {record.Offset}: {problem}");
+        receipt?.Note(record.Offset, problem);
+        gaps.Take();
+        bytes += record.Value.Length;
     }
 
     private Consumer Open()
@@ -122,10 +199,10 @@ internal sealed class SchemaLog(
             }
         );
         opened.Assign([Partition]);
-        if (position == 0)
+        if (gaps.Position == 0)
             opened.Seek(Partition, OffsetSpec.Earliest);
         else
-            opened.Seek(Partition, position);
+            opened.Seek(Partition, gaps.Position);
         return opened;
     }
 }

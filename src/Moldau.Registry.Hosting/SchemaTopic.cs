@@ -1,76 +1,85 @@
 using Microsoft.Extensions.Logging;
 using Moldau.Client;
-using Moldau.Client.Admin;
-using Moldau.Client.Producing;
-using Moldau.Protocol;
+using Moldau.Client.Waiting;
 using Moldau.Protocol.Transport;
+using Moldau.Registry.State;
 
 namespace Moldau.Registry.Hosting;
 
 /// <summary>
-/// Keeps a schema registry in the topic <c>_schemas</c>. Any number of nodes may serve it at the same time. One of them writes at a time:
-/// to write, a node takes the transactional id, reads what the others have written, and only then decides. A node that has lost the id in
-/// the meantime cannot commit, and begins again.
+/// Keeps a schema registry in the topic <c>_schemas</c>. Any number of nodes may serve it at the same time. Requests are handled on immutable
+/// views, without a lock; only the records of changes are written one after the other. Thread-safe.
 /// </summary>
-/// <remarks>Requests are handled one after the other. Used by several threads.</remarks>
-/// <param name="client">The client, which the caller disposes afterwards.</param>
-/// <param name="timeout">How long a request waits for the cluster.</param>
-/// <param name="options">The configuration of the registry.</param>
-/// <param name="scheduler">Runs the background work, and has the clock.</param>
-/// <param name="logger">The log.</param>
-internal sealed class SchemaTopic(KafkaClient client, TimeSpan timeout, RegistryOptions options, IScheduler scheduler, ILogger logger)
-    : IAsyncDisposable
+internal sealed class SchemaTopic : IAsyncDisposable
 {
     /// <summary>The transactional id of all registries. Brokers let no other producer write to the topic.</summary>
     public const string TransactionalId = "moldau-schema-registry";
 
-    private const int ReplicasMax = 3,
-        LongestPauseMs = 250;
+    // Large schemas take a multiple of their size in memory.
+    private const int SlowRequestsMax = 4;
 
-    private readonly SemaphoreSlim gate = new(1);
-    private readonly SchemaLog log = new(client, timeout, options, logger.SchemaRecordIgnored);
+    // How long a request for a known id waits for the newest state.
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(1),
+        ProtectionInterval = TimeSpan.FromSeconds(5),
+        LongestProtectionInterval = TimeSpan.FromMinutes(10);
+
+    private readonly TimeSpan timeout;
+    private readonly IScheduler scheduler;
+    private readonly ILogger logger;
+    private readonly TopicFollower follower;
+    private readonly SchemaWriter writer;
+    private readonly Permits slowRequests = new(SlowRequestsMax);
     private readonly CancellationTokenSource stopping = new();
-    private Task reading = Task.CompletedTask;
-    private bool isCreated;
-    private Producer? producer;
+    private Task[] loops = [];
 
-    /// <summary>Begins to read the topic in the background, if it exists. To call once, before the first request.</summary>
-    public void Start() => reading = scheduler.Start("schema registry", ReadAsync);
+    /// <summary>Initializes a registry.</summary>
+    /// <param name="client">The client, which the caller disposes afterwards.</param>
+    /// <param name="timeout">How long a request waits for the cluster to read, and again to write.</param>
+    /// <param name="options">The configuration of the registry.</param>
+    /// <param name="scheduler">Runs the background work, and has the clock.</param>
+    /// <param name="logger">The log.</param>
+    public SchemaTopic(KafkaClient client, TimeSpan timeout, RegistryOptions options, IScheduler scheduler, ILogger logger)
+    {
+        (this.timeout, this.scheduler, this.logger) = (timeout, scheduler, logger);
+        follower = new TopicFollower(client, timeout, options, scheduler, logger);
+        writer = new SchemaWriter(client, follower, scheduler, logger);
+    }
 
-    /// <summary>Answers a request by the newest state of the topic. When it returns, changes are in the topic.</summary>
+    /// <summary>Begins to follow the topic in the background. To call once, before the first request, which creates the topic.</summary>
+    public void Start() =>
+        loops = [
+            scheduler.Start("schema registry", () => follower.RunAsync(stopping.Token)),
+            scheduler.Start("schema ids", () => ProtectIdsAsync(stopping.Token)),
+        ];
+
+    /// <summary>
+    /// Answers a request by the newest state of the topic. When it returns, changes are in the topic. While the cluster does not answer, known
+    /// schemas are still found by their ids.
+    /// </summary>
     /// <param name="request">The request.</param>
     /// <param name="access">What the sender may do; null: everything.</param>
     /// <param name="cancellation">Stops waiting.</param>
-    /// <exception cref="KafkaException">The topic cannot be read or written.</exception>
+    /// <exception cref="KafkaException">The topic cannot be read or written. A change may take effect all the same.</exception>
     public async Task<RegistryResponse> HandleAsync(RegistryRequest request, IRegistryAccess? access, CancellationToken cancellation)
     {
-        // While the cluster does not answer, requests would pile up, and be carried out long after their senders have given up.
-        if (!await gate.WaitAsync(timeout, cancellation))
-            throw new KafkaTimeoutException($"earlier requests have not ended within {timeout.TotalSeconds:0} s");
-        try
+        PendingRequest pending = new(request, access);
+        bool isLookup = pending.IsLookupByNumber;
+        TopicView? newest = isLookup ? await TryReadAsync(Patience - follower.Silence, cancellation) : null;
+        if (isLookup && newest is null && await FindKnownAsync(pending, cancellation) is { } known)
+            return known;
+        newest ??= await WithinAsync($"the topic '{SchemaLog.Topic}' could not be read", follower.ReadAsync, cancellation);
+        SchemaRegistry registry = newest.Registry;
+        for (long begun = scheduler.Time.GetTimestamp(); ; registry = follower.View!.Registry)
         {
-            await CatchUpAsync(cancellation);
-            RegistryResult result = log.Registry.Handle(request, access);
-            long begun = scheduler.Time.GetTimestamp();
-            while (result.Records.Count > 0)
-            {
-                try
-                {
-                    return await WriteAsync(request, access, cancellation);
-                }
-                catch (KafkaException e) when (HasLostId(e) && scheduler.Time.GetElapsedTime(begun) < timeout)
-                {
-                    await CloseProducerAsync();
-                    // At once, two nodes would take the id from each other again and again.
-                    await scheduler.Delay(TimeSpan.FromMilliseconds(RandomPauseMs()), cancellation);
-                }
-            }
-
-            return result.Response;
-        }
-        finally
-        {
-            gate.Release();
+            RegistryResult result = await DecideAsync(registry, pending, cancellation);
+            // A change in doubt may have undone what a request finds done. Writing settles that first.
+            if (result.Records.Count == 0 && !(writer.IsInDoubt && pending.IsChange && result.Response.Status != 403))
+                return result.Response;
+            SchemaRegistry decided = registry;
+            if (await WriteAsync(now => now == decided ? result : now.TryHandleQuickly(pending), cancellation) is { } written)
+                return written.Response;
+            if (scheduler.Time.GetElapsedTime(begun) > timeout)
+                throw TimedOut("other changes of the subject have not left time for a comparison");
         }
     }
 
@@ -78,131 +87,111 @@ internal sealed class SchemaTopic(KafkaClient client, TimeSpan timeout, Registry
     public async ValueTask DisposeAsync()
     {
         stopping.Cancel();
-        await reading;
-        await gate.WaitAsync();
-        await CloseProducerAsync();
-        await log.CloseAsync();
-        gate.Dispose();
+        // The scheduler has reported a loop that failed.
+        foreach (Task loop in loops)
+            await loop.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+        await writer.DisposeAsync();
+        follower.Dispose();
         stopping.Dispose();
     }
 
-    private async Task ReadAsync()
+    private async Task<TopicView?> TryReadAsync(TimeSpan time, CancellationToken cancellation)
     {
-        await gate.WaitAsync();
+        if (time <= TimeSpan.Zero)
+            return null;
+        using var over = new CancellationTokenSource(time, scheduler.Time);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(over.Token, cancellation);
         try
         {
-            await log.CatchUpAsync(stopping.Token);
+            return await follower.ReadAsync(either.Token);
         }
-        catch (Exception e) when (e is KafkaException or OperationCanceledException)
+        catch (Exception e) when (e is KafkaException or OperationCanceledException && !cancellation.IsCancellationRequested)
         {
-            logger.TopicNotRead(e.Message);
+            return null;
+        }
+    }
+
+    // Returns null if the last view has no such schema: that is no proof that there is none. A refusal is returned, since the caller may know
+    // more permissions than it has passed.
+    private async Task<RegistryResponse?> FindKnownAsync(PendingRequest pending, CancellationToken cancellation) =>
+        follower.View is { } last && (await DecideAsync(last.Registry, pending, cancellation)).Response is { Status: 200 or 403 } response
+            ? response
+            : null;
+
+    // Schemas of senders are parsed on threads for blocking work, and those that take long wait only for each other.
+    private async Task<RegistryResult> DecideAsync(SchemaRegistry registry, PendingRequest pending, CancellationToken cancellation)
+    {
+        const string Threads = "schema registry";
+        RegistryResult? result = null;
+        if (pending.Request.Method == "GET" && pending.Request.Body.Length == 0)
+            result = registry.TryHandleQuickly(pending);
+        else if (pending.Request.Body.Length <= WorkBudget.QuickMax)
+            await scheduler.RunBlockingOn(Threads, () => result = registry.TryHandleQuickly(pending));
+        if (result is not null)
+            return result;
+        await WithinAsync("earlier requests with large schemas have not ended", AcquireAsync, cancellation);
+        try
+        {
+            await scheduler.RunBlockingOn(Threads, () => result = registry.Handle(pending));
+            return result!;
         }
         finally
         {
-            gate.Release();
+            slowRequests.Release(1);
+        }
+
+        async Task<bool> AcquireAsync(CancellationToken token)
+        {
+            await slowRequests.AcquireAsync(1, token);
+            return true;
         }
     }
 
-    private async Task<RegistryResponse> WriteAsync(RegistryRequest request, IRegistryAccess? access, CancellationToken cancellation)
-    {
-        if (producer is null)
-            await CheckCompactionAsync(cancellation);
-        producer ??= new Producer(client, new ProducerOptions { TransactionalId = TransactionalId, Linger = TimeSpan.Zero });
-        await using Transaction transaction = await producer.BeginTransactionAsync(cancellation: cancellation);
-        // Others may have written until this node got the id, but not since.
-        await CatchUpAsync(cancellation);
-        RegistryResult result = log.Registry.Handle(request, access);
-        if (result.Records.Count == 0)
-            return result.Response;
-        Delivery last = default;
-        foreach (RegistryRecord record in result.Records)
-            last = await transaction.EnqueueAsync(
-                new ProducerRecord(SchemaLog.Topic, record.Key, record.Value) { Partition = 0 },
-                cancellation
-            );
-        await transaction.CommitAsync(cancellation);
-        // The coordinator confirms a commit before readers get its records, and the next request has to find them on every node.
-        await log.CatchUpAsync(cancellation, (await last).Offset + 1);
-        return result.Response;
-    }
+    private Task<RegistryResult?> WriteAsync(Func<SchemaRegistry, RegistryResult?> decide, CancellationToken cancellation) =>
+        WithinAsync(
+            $"a change, which may still take effect, could not be written to the topic '{SchemaLog.Topic}' and read back",
+            token => writer.WriteAsync(decide, token),
+            cancellation
+        );
 
-    private async Task CatchUpAsync(CancellationToken cancellation)
+    // Earlier versions and other registries delete schemas without these records, and compaction does not wait for the next change.
+    private async Task ProtectIdsAsync(CancellationToken stopped)
     {
-        long begun = scheduler.Time.GetTimestamp();
-        while (true)
+        Backoff pauses = new(scheduler, ProtectionInterval, LongestProtectionInterval);
+        while (!stopped.IsCancellationRequested)
         {
-            if (!isCreated)
-                await CreateAsync(cancellation);
-            isCreated = true;
             try
             {
-                await log.CatchUpAsync(cancellation);
+                await scheduler.Delay(pauses.Next(), stopped);
+                if (follower.View?.Registry.ProtectIds() is { Count: > 0 })
+                    await WriteAsync(static now => new RegistryResult(now.ProtectIds(), new RegistryResponse(200, "")), stopped);
+                pauses.Reset();
+            }
+            catch (KafkaException e)
+            {
+                logger.IdsNotProtected(e.Message);
+            }
+            catch (OperationCanceledException) when (stopped.IsCancellationRequested)
+            {
                 return;
             }
-            catch (KafkaException e) when (e.Code == ErrorCode.UnknownTopicOrPartition && scheduler.Time.GetElapsedTime(begun) < timeout)
-            {
-                // Somebody has deleted it, or the broker does not know yet that it was created.
-                isCreated = false;
-                await scheduler.Delay(TimeSpan.FromMilliseconds(RandomPauseMs()), cancellation);
-            }
         }
     }
 
-    private async Task CreateAsync(CancellationToken cancellation)
+    // While the cluster does not answer, requests would pile up, and be carried out long after their senders have given up.
+    private async Task<T> WithinAsync<T>(string failure, Func<CancellationToken, Task<T>> work, CancellationToken cancellation)
     {
-        int brokers = (await client.Admin.Cluster.DescribeAsync(cancellation)).Brokers.Count;
-        TopicCreation created = (
-            await client.Admin.Topics.CreateAsync(
-                [
-                    new NewTopic(SchemaLog.Topic, 1, (short)Math.Min(ReplicasMax, brokers))
-                    {
-                        Configs = new Dictionary<string, string> { ["cleanup.policy"] = "compact" },
-                    },
-                ],
-                cancellation: cancellation
-            )
-        )[0];
-        if (created.Error != ErrorCode.TopicAlreadyExists)
-            created.ThrowIfFailed();
-    }
-
-    // Others may have created the topic, for example a client that only asked for it.
-    private async Task CheckCompactionAsync(CancellationToken cancellation)
-    {
-        IReadOnlyList<ConfigEntry> settings;
+        using var over = new CancellationTokenSource(timeout, scheduler.Time);
+        using var any = CancellationTokenSource.CreateLinkedTokenSource(over.Token, cancellation, stopping.Token);
         try
         {
-            settings = await client.Admin.Configs.DescribeAsync(
-                new ConfigResource(ConfigResourceType.Topic, SchemaLog.Topic),
-                cancellation: cancellation
-            );
+            return await work(any.Token);
         }
-        catch (KafkaException e) when (e.Code is ErrorCode.TopicAuthorizationFailed or ErrorCode.UnknownTopicOrPartition)
+        catch (OperationCanceledException) when (over.IsCancellationRequested && !cancellation.IsCancellationRequested)
         {
-            // The registry's user may not see the settings, or the broker does not know yet that the topic was created.
-            return;
+            throw TimedOut(failure);
         }
-
-        if (settings.Any(static setting => setting is { Name: "cleanup.policy", Value: not "compact" }))
-            throw new KafkaException(
-                ErrorCode.PolicyViolation,
-                $"retention would delete the schemas in the topic '{SchemaLog.Topic}': set cleanup.policy=compact for it"
-            );
     }
 
-    private static bool HasLostId(KafkaException failure) => failure is ProducerFencedException or TransactionFailedException;
-
-    private int RandomPauseMs()
-    {
-        Span<byte> random = stackalloc byte[2];
-        scheduler.FillRandom(random);
-        return BitConverter.ToUInt16(random) % LongestPauseMs;
-    }
-
-    private async Task CloseProducerAsync()
-    {
-        if (producer is { } former)
-            await former.DisposeAsync();
-        producer = null;
-    }
+    private KafkaTimeoutException TimedOut(string failure) => new($"{failure} within {timeout.TotalSeconds:0} s");
 }

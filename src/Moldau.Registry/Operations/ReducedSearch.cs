@@ -64,7 +64,7 @@ internal sealed class ReducedSearch(RequestScope scope, bool isNormal)
 
     private ParsedProtoSchema Parse(SubjectName subject, SchemaContent content)
     {
-        ParsedSchema schema = scope.Parse(subject, content, isNew: false);
-        return (ParsedProtoSchema)(isNormal ? SchemaSearch.Normalize(schema) : schema);
+        SizedSchema parsed = scope.Parser.Parse(subject, content);
+        return (ParsedProtoSchema)(isNormal ? scope.Parser.Normalize(parsed) : parsed).Schema;
     }
 }

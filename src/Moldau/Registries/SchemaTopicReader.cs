@@ -1,4 +1,5 @@
 using System.Net;
+using Microsoft.Extensions.Logging.Abstractions;
 using Moldau.Client;
 using Moldau.Client.Schemas;
 using Moldau.Commands.Connecting;
@@ -17,7 +18,7 @@ internal sealed class SchemaTopicReader(IClusterAccess cluster) : HttpMessageHan
     private const long BytesMax = 128 * 1024 * 1024;
 
     private readonly SemaphoreSlim gate = new(1);
-    private readonly SchemaLog log = new(cluster.Client, cluster.Timeout, new RegistryOptions(), static _ => { }, BytesMax);
+    private readonly SchemaLog log = new(cluster.Client, cluster.Timeout, new RegistryOptions(), NullLogger.Instance, BytesMax);
     private volatile bool isCurrent;
 
     /// <summary>Gets the options with which a client asks this topic.</summary>
@@ -41,7 +42,7 @@ internal sealed class SchemaTopicReader(IClusterAccess cluster) : HttpMessageHan
         {
             if (!isCurrent)
                 await CatchUpAsync(cancellationToken);
-            RegistryResponse response = log.Registry.Handle(new RegistryRequest("GET", request.RequestUri!.PathAndQuery)).Response;
+            RegistryResponse response = log.View!.Registry.Handle(new RegistryRequest("GET", request.RequestUri!.PathAndQuery)).Response;
             return new HttpResponseMessage((HttpStatusCode)response.Status) { Content = new StringContent(response.Body) };
         }
         finally
