@@ -5,6 +5,7 @@ using Moldau.Simulation.Tests.Clusters;
 using Moldau.Simulation.Tests.Groups;
 using Moldau.Simulation.Tests.Lies;
 using Moldau.Simulation.Tests.Nodes;
+using Moldau.Simulation.Tests.Registries;
 using Moldau.Simulation.Tests.Transactions;
 using Moldau.Simulation.Tests.Upkeep;
 using Moldau.Simulation.Tests.World;
@@ -125,6 +126,7 @@ internal static class Replay
             ["power-3-1"] = static (seed, lines) => PowerFailureScenario.Play(seed, 3, 1, lines),
             ["power-5-1"] = static (seed, lines) => PowerFailureScenario.Play(seed, 5, 1, lines),
             ["power-5-2"] = static (seed, lines) => PowerFailureScenario.Play(seed, 5, 2, lines),
+            ["registry"] = static (seed, lines) => RegistryScenario.Play(seed, lines),
             ["transactions"] = TransactionScenario.Play,
             ["upkeep"] = UpkeepScenario.Play,
         };
