@@ -1,5 +1,4 @@
 using Microsoft.Extensions.Logging.Abstractions;
-using Moldau.Broker.Partitions;
 using Moldau.Client;
 using Moldau.Registry;
 using Moldau.Registry.Hosting;
@@ -10,10 +9,6 @@ namespace Moldau.Cli.Tests;
 public sealed class SchemaTopicTests(MoldauCli cli)
 {
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
-
-    [Fact]
-    public void Brokers_protect_the_topic_and_the_id_that_the_registry_uses() =>
-        Assert.Equal((RegistryTopic.Name, RegistryTopic.TransactionalId), (SchemaLog.Topic, SchemaTopic.TransactionalId));
 
     [Theory]
     [InlineData(0)]

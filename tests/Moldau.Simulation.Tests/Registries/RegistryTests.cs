@@ -1,3 +1,5 @@
+using Moldau.Broker.Partitions;
+using Moldau.Registry.Hosting;
 using Moldau.Simulation.Tests.Lies;
 using Moldau.Simulation.Tests.Nodes;
 
@@ -25,6 +27,10 @@ public sealed class RegistryTests
         (_, Exception failure) = LieSearch.Find(careless, 3, (seed, lie) => RegistryScenario.Play(seed, isCareless: lie == careless));
         Assert.Contains(careless.Finding, failure.Message, StringComparison.Ordinal);
     }
+
+    [Fact]
+    public void Brokers_protect_the_topic_and_the_id_that_registries_use() =>
+        Assert.Equal((RegistryTopic.Name, RegistryTopic.TransactionalId), (SchemaLog.Topic, SchemaTopic.TransactionalId));
 
     [Fact]
     public void The_same_seed_gives_registries_the_same_trace() => Assert.Equal(RegistryScenario.Play(1), RegistryScenario.Play(1));
