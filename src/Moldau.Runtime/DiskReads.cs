@@ -19,8 +19,12 @@ internal sealed class DiskReads(Func<Action, Task> runBlocking, BufferPool buffe
             }
         });
 
-    /// <summary>Completes when the target has been filled with the region.</summary>
-    public Task ReadAsync(FileRegion region, Memory<byte> target) => RunAsync(region, () => region.ReadInto(target.Span));
+    /// <summary>Fills the target from the beginning of the region: on this thread if the bytes are in the page cache.</summary>
+    public ValueTask FillAsync(FileRegion region, Memory<byte> target) =>
+        region.TryReadCached(target.Span) ? default : new ValueTask(FillFromDiskAsync(region, target));
+
+    // Separate method, so that a cached read allocates no closure.
+    private Task FillFromDiskAsync(FileRegion region, Memory<byte> target) => RunAsync(region, () => region.ReadInto(target.Span));
 
     private Task RunAsync(FileRegion region, Action read) => region.File.RunRead(read) ?? runBlocking(read);
 }

@@ -9,11 +9,11 @@ internal sealed class SocketConnection : TcpConnection
     private readonly SocketBytes bytes;
     private readonly SocketSend send;
 
-    public SocketConnection(Socket socket, BufferPool buffers)
+    public SocketConnection(Socket socket, BufferPool buffers, DiskReads? disk = null)
         : base(socket)
     {
         bytes = new SocketBytes(socket, CountSent);
-        send = new SocketSend(socket, bytes, buffers, disk: null);
+        send = new SocketSend(socket, bytes, buffers, disk);
     }
 
     /// <summary>Gets what is called if the server does not answer; null if the host has no other address.</summary>

@@ -33,7 +33,7 @@ internal sealed class SocketListener(Socket socket, BufferPool buffers, Func<Pol
                 accepted.NoDelay = true;
                 return OperatingSystem.IsLinux()
                     ? new PolledConnection(accepted, buffers, nextLoop(), Disk)
-                    : new SocketConnection(accepted, buffers);
+                    : new SocketConnection(accepted, buffers, Disk);
             }
             catch
             {

@@ -119,16 +119,16 @@ internal sealed class SocketSend(Socket socket, ISocketBytes bytes, BufferPool b
     // Returns false if the region must be read from the disk, which would block this thread.
     private bool TryReadNow(FileRegion region, Span<byte> target)
     {
-        PageCacheRead read = disk is null ? PageCacheRead.Unknown : PageCache.TryRead(region.File.Handle, region.Position, target);
-        if (read == PageCacheRead.Done)
-            return true;
-        if (read == PageCacheRead.Missing && fetched != region)
+        if (disk is null || fetched == region)
+        {
+            region.ReadInto(target);
+        }
+        else if (!region.TryReadCached(target))
         {
             missing = region;
             return false;
         }
 
-        region.ReadInto(target);
         return true;
     }
 
@@ -174,7 +174,11 @@ internal sealed class SocketSend(Socket socket, ISocketBytes bytes, BufferPool b
         int most = SendFile.Serves(region) ? TransportLimits.SendFileRetryBytes : TransportLimits.CopiedRegionBytes;
         int count = Math.Min(region.Length, most);
         using PooledBuffer copy = buffers.Rent(count);
-        region.ReadInto(copy.Span[..count]);
+        // With sendfile, the region has been looked at ahead.
+        if (disk is null || SendFile.Serves(region))
+            region.ReadInto(copy.Span[..count]);
+        else
+            await disk.FillAsync(region, copy.Memory[..count]);
         await bytes.SendAsync(copy.Memory[..count], cancellation);
         return count;
     }

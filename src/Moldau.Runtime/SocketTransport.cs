@@ -74,7 +74,7 @@ public sealed class SocketTransport : ITransport
         catch (Exception e) when (e is SocketException or ArgumentException)
         {
             // Metadata from a server that is not a broker can contain invalid host names and ports.
-            throw new IOException($"cannot connect to {host}:{port}: {e.Message}", e);
+            throw new IOException($"cannot connect to {host}:{port}: {e.Message.TrimEnd('.')}", e);
         }
     }
 

@@ -1,3 +1,5 @@
+using System.Net;
+using System.Net.Sockets;
 using System.Runtime.InteropServices;
 using Microsoft.Win32.SafeHandles;
 using Moldau.Protocol.Transport;
@@ -55,6 +57,28 @@ public sealed partial class ColdRegionTests : IDisposable
         }
     }
 
+    [Theory]
+    [InlineData(1_000)]
+    [InlineData(3_000_000)]
+    public async Task Without_sendfile_a_cold_region_is_first_read_by_another_thread(int regionBytes)
+    {
+        var file = new HandlelessFile(FileBytes);
+        using var listener = new TcpListener(IPAddress.Loopback, 0);
+        listener.Start();
+        using var client = new TcpClient();
+        await client.ConnectAsync((IPEndPoint)listener.LocalEndpoint, Token);
+        var buffers = new BufferPool();
+        var disk = new DiskReads(static _ => throw new InvalidOperationException("the file has threads of its own"), buffers);
+        await using var server = new SocketConnection(await listener.AcceptSocketAsync(Token), buffers, disk);
+
+        Task send = server.SendAsync([new(new byte[10]), new(new FileRegion(file, 100_000, regionBytes))], Token).AsTask();
+        byte[] received = new byte[10 + regionBytes];
+        await Task.WhenAll(send, client.GetStream().ReadExactlyAsync(received, Token).AsTask());
+
+        Assert.Equal(file.Content.AsSpan(100_000, regionBytes), received.AsSpan(10));
+        Assert.Equal(0, file.BlockingReads);
+    }
+
     private DroppableFile Create()
     {
         byte[] content = new byte[FileBytes];
@@ -71,6 +95,41 @@ public sealed partial class ColdRegionTests : IDisposable
 
     [LibraryImport("libc", EntryPoint = "posix_fadvise")]
     private static partial int Advise(SafeFileHandle file, long position, long count, int advice);
+
+    // As the files of Windows, which are never known to be cached.
+    private sealed class HandlelessFile(int bytes) : IRegionFile
+    {
+        private bool mayBlock;
+        private long cachedEnd;
+
+        public byte[] Content { get; } = [.. Enumerable.Range(0, bytes).Select(static i => (byte)(i % 251))];
+
+        public int BlockingReads { get; private set; }
+
+        public SafeFileHandle? Handle => null;
+
+        public int ReadCached(long position, Span<byte> target) => -1;
+
+        public int Read(long position, Span<byte> target)
+        {
+            if (mayBlock)
+                cachedEnd = position + target.Length;
+            else if (position + target.Length > cachedEnd)
+                BlockingReads++;
+            Content.AsSpan((int)position, target.Length).CopyTo(target);
+            return target.Length;
+        }
+
+        public Task? RunRead(Action read) =>
+            Task.Run(() =>
+            {
+                mayBlock = true;
+                read();
+                mayBlock = false;
+            });
+
+        public void Release() { }
+    }
 
     private sealed class DroppableFile(string path, byte[] content) : IRegionFile, IDisposable
     {

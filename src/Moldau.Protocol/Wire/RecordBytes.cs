@@ -81,6 +81,25 @@ public readonly record struct FileRegion(IRegionFile File, long Position, int Le
         }
     }
 
+    /// <summary>Fills the target as <see cref="ReadInto"/> does. Returns false instead of waiting for the disk.</summary>
+    internal bool TryReadCached(Span<byte> target)
+    {
+        int count;
+        try
+        {
+            count = File.ReadCached(Position, target);
+        }
+        catch (IOException failure)
+        {
+            File.ReadFailed(failure);
+            throw;
+        }
+
+        if (count >= 0 && count < target.Length)
+            ReadInto(target);
+        return count >= 0;
+    }
+
     /// <summary>
     /// Reads from the file at a position. The owner of the file learns of a failure: the client that the bytes are sent to cannot be told.
     /// </summary>

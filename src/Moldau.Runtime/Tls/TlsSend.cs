@@ -81,14 +81,8 @@ internal sealed class TlsSend(SslStream encrypted, ConnectionStream stream, Buff
     // What is not in the page cache is read on a thread that may block.
     private ValueTask ReadAsync(FileRegion region, Memory<byte> target)
     {
-        if (
-            disk is not null
-            && PageCache.TryRead(region.File.Handle, region.Position, target.Span) is var read and not PageCacheRead.Unknown
-        )
-        {
-            return read == PageCacheRead.Done ? default : new ValueTask(disk.ReadAsync(region, target));
-        }
-
+        if (disk is not null)
+            return disk.FillAsync(region, target);
         region.ReadInto(target.Span);
         return default;
     }
