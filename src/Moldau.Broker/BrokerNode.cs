@@ -34,9 +34,9 @@ public sealed class BrokerNode
     {
         this.options = options;
         this.transport = transport;
-        this.files = files;
         this.scheduler = scheduler;
         logger = new NodeLogger(loggers.CreateLogger(NodeLogger.Name), options.LogLevel);
+        this.files = ReopeningFileSystem.Over(files, scheduler, logger);
     }
 
     /// <summary>

@@ -19,6 +19,7 @@ public sealed class SimulatedHost
         {
             IgnoresCase = isWindows,
             HoldsOpenFolders = isWindows,
+            HoldsOpenFiles = isWindows,
             HasWindowsNames = isWindows,
         };
         Disk.PowerLost += LosePower;

@@ -92,6 +92,15 @@ internal static class Limits
     /// <summary>Retries of an operation that the system refuses for lack of descriptors: 85 ms in total.</summary>
     public const int ShortageRetries = 5;
 
+    /// <summary>How long an operation waits for a file that another program holds on Windows, such as a virus scanner.</summary>
+    public const int InUseWaitMs = 10_000;
+
+    /// <summary>The longest pause between two attempts during that wait.</summary>
+    public const int InUsePauseMsMax = 250;
+
+    /// <summary>The time after which a delayed deletion is tried again whose file was still held.</summary>
+    public const int InUseDeletionRetryMs = 30_000;
+
     /// <summary>Idle files that are closed at a time if descriptors are missing.</summary>
     public const int DescriptorsReclaimed = 16;
 

@@ -90,6 +90,16 @@ internal static partial class LogMessages
     [LoggerMessage(112, LogLevel.Warning, "{Path} could not be deleted. Delete it by hand if it takes space")]
     public static partial void NotRemoved(ILogger logger, Exception cause, string path);
 
+    [LoggerMessage(150, LogLevel.Information, "{Path} is still in use and is deleted later: {Reason}")]
+    public static partial void RemovalPostponed(ILogger logger, string path, string reason);
+
+    [LoggerMessage(
+        151,
+        LogLevel.Warning,
+        "Another program holds a file in log directory {Directory}, or a permission is missing: {Reason}. Exclude the directory from virus scanners, backups and indexing"
+    )]
+    public static partial void FileInUse(ILogger logger, string directory, string reason);
+
     [LoggerMessage(113, LogLevel.Warning, "{Path} is not the folder of a log and is ignored")]
     public static partial void ForeignFolder(ILogger logger, string path);
 

@@ -38,7 +38,7 @@ public sealed class LogStore
         Options = options;
         producerExpirationMs = options.ProducerExpirationMs;
         ThreadsPerDirectory = options.ThreadsPerDirectory;
-        var retrying = new RetryingFileSystem(files, scheduler);
+        var retrying = new RetryingFileSystem(ReopeningFileSystem.Over(files, scheduler, logger), scheduler);
         Files = retrying;
         Scheduler = scheduler;
         Logger = logger;
@@ -293,7 +293,7 @@ public sealed class LogStore
 
         try
         {
-            if (OutdatedCopies.Occupy(directory, folder) || !FolderClaim.IsFree(Files, directory.Path, partition.ToString(), topicId))
+            if (!FolderClaim.IsFree(directory, partition.ToString(), topicId))
                 throw new FolderTakenException(partition, folder);
             directory.ForgetCheckpoints(partition);
             Files.CreateDirectory(folder);
@@ -403,7 +403,6 @@ public sealed class LogStore
                 {
                     state.Closed = true;
                     string folder = Path.Join(state.Directory.Path, name);
-                    // Closed first, since Windows does not rename a folder with an open file.
                     foreach (LogSegment segment in state.Segments)
                     {
                         segment.Log.Retire();
@@ -420,7 +419,7 @@ public sealed class LogStore
         }
         catch (DiskException held) when (held.Failure == DiskFailure.InUse)
         {
-            // A client still reads from the log. The folder keeps its name until it can be deleted, and is not opened again.
+            // Another program holds a file of the log (Windows). The folder keeps its name until it can be deleted, and is not opened again.
             state.Directory.StaysOnlineAfter(held);
             if (!isStray)
                 state.Directory.DeleteLater(state.Folder, state.Config.FileDeleteDelayMs, isFolder: true);

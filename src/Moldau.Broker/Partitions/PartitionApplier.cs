@@ -327,8 +327,8 @@ internal sealed class PartitionApplier(
         }
         catch (IOException failure)
         {
-            // On Windows, the folder of a deleted topic cannot be renamed while a client reads from it. A new topic with the same name
-            // needs the folder and gets it after the removal.
+            // On Windows, the folder of a deleted topic cannot be renamed while another program holds it. A new topic with the same
+            // name needs the folder and gets it after the removal.
             bool isTransient =
                 failure
                 is FolderTakenException

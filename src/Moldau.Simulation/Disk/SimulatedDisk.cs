@@ -58,11 +58,19 @@ public sealed class SimulatedDisk : IFileSystem
     /// <summary>Whether a folder with an open file in it cannot be renamed, as on Windows.</summary>
     public bool HoldsOpenFolders { get; init; }
 
+    /// <summary>
+    /// Whether an open file cannot be deleted, renamed or replaced. Windows allows some of that, depending on its version and the volume.
+    /// </summary>
+    public bool HoldsOpenFiles { get; init; }
+
     /// <summary>Whether names that Windows 10 forbids are refused: devices, a final dot or blank, characters such as a colon.</summary>
     public bool HasWindowsNames { get; init; }
 
     /// <inheritdoc/>
     public bool ReservesDeviceNames => HasWindowsNames;
+
+    /// <inheritdoc/>
+    public bool PinsOpenFiles => HoldsOpenFiles || HoldsOpenFolders;
 
     internal int Boot { get; private set; }
 
@@ -119,6 +127,7 @@ public sealed class SimulatedDisk : IFileSystem
                 throw new FileNotFoundException($"no file {path}", path);
             (FolderNode folder, string name) = tree.Place(path);
             CheckName(name, path);
+            CheckClosed(found, path);
             Begin(DiskOperationKind.Create, path);
             found = new FileNode { Modified = Now };
             folder.Put(name, found);
@@ -163,8 +172,9 @@ public sealed class SimulatedDisk : IFileSystem
     /// <inheritdoc/>
     public void DeleteFile(string path)
     {
-        if (Looked(path) is not FileNode)
+        if (Looked(path) is not FileNode doomed)
             return;
+        CheckClosed(doomed, path);
         (FolderNode folder, string name) = tree.Place(path);
         Begin(DiskOperationKind.Delete, path);
         folder.Remove(name);
@@ -196,9 +206,9 @@ public sealed class SimulatedDisk : IFileSystem
         (FolderNode target, string newName) = tree.Place(to);
         if (source != target)
             throw new NotSupportedException($"renaming {from} to {to}: a log never moves between folders");
-        if (HoldsOpenFolders && node is FolderNode folder && IsOpen(folder))
-            throw new DiskException(DiskFailure.InUse, from, $"{from}: a file in it is open");
         DiskNode? replaced = target.Find(newName);
+        CheckClosed(node, from);
+        CheckClosed(replaced, to);
         if (replaced is FolderNode || (replaced is not null && node is FolderNode))
             throw new DiskException(DiskFailure.Io, to, $"{to} exists");
         CheckName(newName, to);
@@ -323,6 +333,14 @@ public sealed class SimulatedDisk : IFileSystem
             throw new DiskException(DiskFailure.Io, path, $"{path}: Windows forbids the name {name}");
 
         static bool IsForbidden(char letter) => letter is < ' ' or '<' or '>' or ':' or '"' or '\\' or '|' or '?' or '*';
+    }
+
+    private void CheckClosed(DiskNode? node, string path)
+    {
+        if (HoldsOpenFolders && node is FolderNode folder && IsOpen(folder))
+            throw new DiskException(DiskFailure.InUse, path, $"{path}: a file in it is open");
+        if (HoldsOpenFiles && node is FileNode file && openFiles.ContainsKey(file))
+            throw new DiskException(DiskFailure.InUse, path, $"{path} is open");
     }
 
     private void BeginOpening(string path)

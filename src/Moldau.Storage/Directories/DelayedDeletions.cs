@@ -1,16 +1,17 @@
+using Microsoft.Extensions.Logging;
 using Moldau.Storage.Files;
 
 namespace Moldau.Storage.Directories;
 
 /// <summary>
-/// Deletes files and folders after a delay, measured by <see cref="LogDirectory.UptimeMs"/>. They have been renamed already. Thread-safe.
+/// Deletes files and folders after a delay, measured by <see cref="LogDirectory.UptimeMs"/>. They have been renamed already,
+/// except for a folder that another program held on Windows. Thread-safe.
 /// </summary>
-/// <param name="files">The file system.</param>
-/// <param name="flushNames">Makes the new names of folders durable.</param>
-internal sealed class DelayedDeletions(IFileSystem files, Action flushNames)
+internal sealed class DelayedDeletions(LogDirectory directory, IFileSystem files, ILogger logger)
 {
     private readonly Lock gate = new();
     private readonly PriorityQueue<(string Path, bool IsFolder), long> due = new();
+    private readonly HashSet<string> folders = new(StringComparer.OrdinalIgnoreCase);
 
     /// <summary>Gets the time of the next deletion; <see cref="long.MaxValue"/> if there is none.</summary>
     public long NextDueMs
@@ -26,46 +27,72 @@ internal sealed class DelayedDeletions(IFileSystem files, Action flushNames)
     public void Add(string path, bool isFolder, long atMs)
     {
         lock (gate)
+        {
             due.Enqueue((path, isFolder), atMs);
+            if (isFolder)
+                folders.Add(path);
+        }
+    }
+
+    /// <summary>Returns whether a folder is going to be deleted.</summary>
+    public bool HasFolder(string path)
+    {
+        lock (gate)
+            return folders.Contains(path);
     }
 
     /// <summary>
     /// Deletes everything that is due; <see cref="long.MaxValue"/> deletes everything. A file that cannot be deleted does not endanger the
-    /// log: it is reported and left.
-    /// Returns whether anything was deleted.
+    /// log: it is reported and left, or tried again later if it is in use. Returns whether anything was deleted.
     /// </summary>
-    public bool Run(long nowMs, Action<string, IOException> report)
+    public bool Run(long nowMs)
     {
         bool any = false;
-        while (true)
+        List<(string Path, bool IsFolder)> inUse = [];
+        while (TryTake(nowMs, out (string Path, bool IsFolder) entry))
         {
-            (string Path, bool IsFolder) entry;
-            lock (gate)
-            {
-                if (!due.TryPeek(out entry, out long at) || at > nowMs)
-                    return any;
-                due.Dequeue();
-            }
-
             try
             {
-                if (entry.IsFolder)
-                {
-                    // Otherwise a power failure could bring back the folder of a log under its old name, but without the first segments.
-                    flushNames();
-                    files.DeleteDirectory(entry.Path);
-                }
-                else
-                {
-                    files.DeleteFile(entry.Path);
-                }
-
+                Delete(entry.Path, entry.IsFolder);
                 any = true;
+            }
+            catch (DiskException held) when (held.Failure == DiskFailure.InUse)
+            {
+                LogMessages.RemovalPostponed(logger, entry.Path, held.Message);
+                inUse.Add(entry);
+                continue;
             }
             catch (IOException failure)
             {
-                report(entry.Path, failure);
+                LogMessages.NotRemoved(logger, failure, entry.Path);
             }
+
+            lock (gate)
+                folders.Remove(entry.Path);
+        }
+
+        foreach ((string path, bool isFolder) in inUse)
+            Add(path, isFolder, directory.UptimeMs + Limits.InUseDeletionRetryMs);
+        return any;
+    }
+
+    private bool TryTake(long nowMs, out (string Path, bool IsFolder) entry)
+    {
+        lock (gate)
+            return due.TryPeek(out entry, out long at) && at <= nowMs && due.TryDequeue(out entry, out _);
+    }
+
+    private void Delete(string path, bool isFolder)
+    {
+        if (isFolder)
+        {
+            // Otherwise a power failure could bring back the folder of a log under its old name, but without the first segments.
+            directory.FlushRemovalsOrThrow();
+            files.DeleteDirectory(path);
+        }
+        else
+        {
+            files.DeleteFile(path);
         }
     }
 }

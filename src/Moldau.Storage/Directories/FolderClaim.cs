@@ -13,14 +13,17 @@ internal static class FolderClaim
 {
     /// <summary>
     /// Returns true if the folder does not exist, or if it was left by an earlier creation of the same log: it has the same name and topic
-    /// id, and no records.
+    /// id, and no records. A folder that waits for its removal is not free: the new log would be removed with it.
     /// </summary>
-    public static bool IsFree(IFileSystem files, string directory, string name, Uuid topicId)
+    public static bool IsFree(LogDirectory directory, string name, Uuid topicId)
     {
-        string folder = Path.Join(directory, name);
+        IFileSystem files = directory.Files;
+        string folder = Path.Join(directory.Path, name);
+        if (OutdatedCopies.Occupy(directory, folder) || directory.Deletions.HasFolder(folder))
+            return false;
         if (!files.DirectoryExists(folder))
             return true;
-        return files.ListDirectories(directory).Contains(name) && BelongsTo(files, folder, topicId) && !HasRecords(files, folder);
+        return files.ListDirectories(directory.Path).Contains(name) && BelongsTo(files, folder, topicId) && !HasRecords(files, folder);
     }
 
     private static bool BelongsTo(IFileSystem files, string folder, Uuid topicId)

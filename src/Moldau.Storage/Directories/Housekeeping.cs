@@ -114,9 +114,7 @@ internal sealed class Housekeeping
             await directory.RunBlocking(() => Guarded(() => OutdatedCopies.Discard(store, directory)));
         long now = directory.UptimeMs;
         if (directory.Deletions.NextDueMs <= now)
-            await directory.RunBlocking(() =>
-                directory.Deletions.Run(now, (path, failure) => LogMessages.NotRemoved(store.Logger, failure, path))
-            );
+            await directory.RunBlocking(() => directory.Deletions.Run(now));
         foreach (Job job in jobs)
         {
             if (directory.IsOffline || stopping)

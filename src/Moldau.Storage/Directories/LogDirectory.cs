@@ -33,7 +33,7 @@ public sealed class LogDirectory
         Path = path;
         readThreads = $"reads from {path}";
         Id = id;
-        Deletions = new DelayedDeletions(store.Files, FlushRemovalsOrThrow);
+        Deletions = new DelayedDeletions(this, store.Files, store.Logger);
         Space = new VolumeSpace(store.Files, path);
         Commits = new GroupCommit(this);
         Housekeeping = new Housekeeping(store, this);
@@ -214,7 +214,11 @@ public sealed class LogDirectory
             case DiskFailure.Exhausted or DiskFailure.InUse:
                 long now = UptimeMs,
                     logged = Interlocked.Read(ref shortageLoggedMs);
-                if (now >= logged + Limits.ShortageMessageMs && Interlocked.CompareExchange(ref shortageLoggedMs, now, logged) == logged)
+                if (now < logged + Limits.ShortageMessageMs || Interlocked.CompareExchange(ref shortageLoggedMs, now, logged) != logged)
+                    return true;
+                if (cause is DiskException { Failure: DiskFailure.InUse })
+                    LogMessages.FileInUse(Logger, Path, cause.Message);
+                else
                     LogMessages.Shortage(Logger, Path, cause.Message);
                 return true;
             default:
@@ -247,7 +251,7 @@ public sealed class LogDirectory
     internal Task RunBlocking(Action work) => Scheduler.RunBlockingOn(Path, work);
 
     /// <summary>Deletes all removed files without their delay. Blocking. Returns whether there were any.</summary>
-    internal bool ReclaimSpace() => Deletions.Run(long.MaxValue, (path, cause) => LogMessages.NotRemoved(Logger, cause, path));
+    internal bool ReclaimSpace() => Deletions.Run(long.MaxValue);
 
     /// <summary>Counts appended bytes. Wakes the background loop if a restart would have to read too many of them.</summary>
     internal void Appended(int bytes)

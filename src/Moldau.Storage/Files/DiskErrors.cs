@@ -1,3 +1,5 @@
+using System.Runtime.InteropServices;
+
 namespace Moldau.Storage.Files;
 
 /// <summary>Translates exceptions of the file system into <see cref="DiskException"/>. A missing file keeps its own exception.</summary>
@@ -12,6 +14,12 @@ internal static class DiskErrors
     private const int WouldBlock = 11; // EAGAIN
     private const int WouldBlockMac = 35;
     private const int WindowsSharing = unchecked((int)0x80070020);
+    private const int WindowsLocked = unchecked((int)0x80070021);
+    private const int WindowsNotEmpty = unchecked((int)0x80070091);
+    private const int WindowsDeletePending = unchecked((int)0x8007012F);
+    private const int WindowsMapped = unchecked((int)0x800704C8);
+    private const int WindowsNoFile = unchecked((int)0x80070002);
+    private const int WindowsError = unchecked((int)0x80070000); // makes an HRESULT of an error code
     private const int WindowsQuota = unchecked((int)0x8007050F);
     private const int NoMemory = 12; // ENOMEM, ENFILE and EMFILE: the same on Linux and macOS
     private const int SystemFileTableFull = 23;
@@ -43,17 +51,31 @@ internal static class DiskErrors
             exception
         );
 
-    /// <summary>Translates the exception of a rename. Windows reports an open file in the folder as a missing permission.</summary>
-    public static DiskException FromRename(Exception exception, string path) =>
-        OperatingSystem.IsWindows() && (exception is UnauthorizedAccessException || exception.HResult is WindowsSharing or WindowsDenied)
+    /// <summary>Translates the exception of a deletion. Windows reports some files that are held open as a missing permission.</summary>
+    public static DiskException FromDeletion(Exception exception, string path) =>
+        OperatingSystem.IsWindows() && exception.HResult is WindowsDenied or WindowsNotEmpty
             ? new(DiskFailure.InUse, path, Describe(exception, path), exception)
             : From(exception, path);
+
+    /// <summary>Translates the error code of a rename on Windows, which reports an open file as a missing permission.</summary>
+    public static IOException FromWindowsRename(int error, string from, string to) =>
+        (WindowsError | error) == WindowsNoFile
+            ? new FileNotFoundException($"no file or folder {from}", from)
+            : FromWindows(error, from, $"rename to {to}", (WindowsError | error) == WindowsDenied ? DiskFailure.InUse : DiskFailure.Io);
+
+    /// <summary>Translates an error code of Windows.</summary>
+    public static DiskException FromWindows(int error, string path, string call, DiskFailure otherwise) =>
+        new(
+            otherwise == DiskFailure.Flush ? otherwise : KindOf(WindowsError | error, otherwise),
+            path,
+            $"{path}: {call}: {Marshal.GetPInvokeErrorMessage(error)}"
+        );
 
     /// <summary>Translates an error number of the C library.</summary>
     public static DiskException FromErrno(int errno, string path, string call, DiskFailure otherwise)
     {
         DiskFailure failure = otherwise == DiskFailure.Flush ? otherwise : KindOf(errno, otherwise);
-        return new(failure, path, $"{path}: {call}: {System.Runtime.InteropServices.Marshal.GetPInvokeErrorMessage(errno)}");
+        return new(failure, path, $"{path}: {call}: {Marshal.GetPInvokeErrorMessage(errno)}");
     }
 
     /// <summary>Runs a file system call and translates its exceptions.</summary>
@@ -90,6 +112,7 @@ internal static class DiskErrors
     private static DiskFailure KindOf(int code, DiskFailure otherwise) =>
         IsFull(code) ? DiskFailure.Full
         : IsExhausted(code) ? DiskFailure.Exhausted
+        : code is WindowsSharing or WindowsLocked or WindowsDeletePending or WindowsMapped ? DiskFailure.InUse
         : otherwise;
 
     private static bool IsFull(int code) =>

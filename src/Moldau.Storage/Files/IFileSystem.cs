@@ -16,6 +16,12 @@ public interface IFileSystem
     /// <summary>Gets whether no file or folder can have one of the <see cref="DeviceNames"/>, as on Windows before version 11.</summary>
     bool ReservesDeviceNames => false;
 
+    /// <summary>
+    /// Gets whether open files cannot be deleted or replaced, nor their folders renamed, as on Windows. A node uses such a file system
+    /// through <see cref="ReopeningFileSystem"/>.
+    /// </summary>
+    bool PinsOpenFiles => false;
+
     /// <summary>Opens a file. Throws <see cref="FileNotFoundException"/> if it is absent and the mode does not create it.</summary>
     IFile Open(string path, FileOpen mode);
 
@@ -145,6 +151,6 @@ public enum DiskFailure
     /// <summary>EACCES, EPERM: the user of the node lacks a permission.</summary>
     Denied,
 
-    /// <summary>A folder with an open file cannot be renamed (Windows). Not a failure of the disk: the operation had no effect.</summary>
+    /// <summary>A file is held open (Windows). Not a failure of the disk: the operation had no effect.</summary>
     InUse,
 }

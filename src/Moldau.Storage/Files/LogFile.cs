@@ -103,13 +103,6 @@ internal sealed class LogFile(FileHandleCache cache, string path)
         }
     }
 
-    /// <summary>Closes the file if it is idle. The next use opens it again, by its path at that time.</summary>
-    public void CloseIdle()
-    {
-        lock (gate)
-            open?.CloseIdle();
-    }
-
     /// <summary>Runs a read that waits for the disk.</summary>
     internal Task? RunRead(Action read) => cache.RunRead(Path, read);
 
@@ -138,6 +131,9 @@ internal sealed class OpenFile(Lock gate, LogFile owner, IFile file) : IRegionFi
 
     /// <inheritdoc/>
     public int Read(long position, Span<byte> target) => file.Read(position, target);
+
+    /// <inheritdoc/>
+    public int ReadCached(long position, Span<byte> target) => file.ReadCached(position, target);
 
     /// <inheritdoc/>
     public Task? RunRead(Action read) => owner.RunRead(read);
@@ -171,16 +167,6 @@ internal sealed class OpenFile(Lock gate, LogFile owner, IFile file) : IRegionFi
             file.Dispose();
     }
 
-    /// <summary>Closes the file if it is idle. The caller holds the lock.</summary>
-    internal void CloseIdle()
-    {
-        if (closing || holds > 0)
-            return;
-        closing = true;
-        owner.Closed();
-        file.Dispose();
-    }
-
     /// <summary>
     /// Closes the file if it is idle and was not used since the last call, unless another thread holds its lock. Returns whether the cache
     /// can forget it, also because its owner has closed it.
@@ -199,7 +185,8 @@ internal sealed class OpenFile(Lock gate, LogFile owner, IFile file) : IRegionFi
                 return false;
             }
 
-            CloseIdle();
+            owner.Closed();
+            CloseWhenFree();
             return true;
         }
         finally

@@ -11,6 +11,12 @@ public sealed class PhysicalFileSystem : IFileSystem
         OperatingSystem.IsWindows() && Path.GetFullPath(@"C:\aux.events-0").StartsWith(@"\\.\", StringComparison.Ordinal);
 
     /// <inheritdoc/>
+    public bool PinsOpenFiles => OperatingSystem.IsWindows();
+
+    // Windows runs the calls on an ordinary handle one after the other: an append would wait for a flush, or for a read from the disk.
+    private static FileOptions Options => OperatingSystem.IsWindows() ? FileOptions.Asynchronous : FileOptions.None;
+
+    /// <inheritdoc/>
     public IFile Open(string path, FileOpen mode)
     {
         try
@@ -23,7 +29,10 @@ public sealed class PhysicalFileSystem : IFileSystem
         }
         catch (Exception failure) when (DiskErrors.IsUntranslated(failure))
         {
-            throw DiskErrors.From(failure, path);
+            // On Windows the name of a deleted file stays taken while another program has it open.
+            throw mode == FileOpen.CreateEmpty && File.Exists(path)
+                ? DiskErrors.FromDeletion(failure, path)
+                : DiskErrors.From(failure, path);
         }
     }
 
@@ -44,14 +53,14 @@ public sealed class PhysicalFileSystem : IFileSystem
     public void CreateDirectory(string path) => DiskErrors.Translate(path, () => Directory.CreateDirectory(path));
 
     /// <inheritdoc/>
-    public void DeleteFile(string path) => DiskErrors.Translate(path, () =>
+    public void DeleteFile(string path) => Delete(path, () =>
         {
             if (File.Exists(path))
                 File.Delete(path);
         });
 
     /// <inheritdoc/>
-    public void DeleteDirectory(string path) => DiskErrors.Translate(path, () =>
+    public void DeleteDirectory(string path) => Delete(path, () =>
         {
             if (Directory.Exists(path))
                 Directory.Delete(path, recursive: true);
@@ -62,14 +71,16 @@ public sealed class PhysicalFileSystem : IFileSystem
     {
         try
         {
-            if (Directory.Exists(from))
+            if (OperatingSystem.IsWindows())
+                WindowsFiles.Rename(from, to);
+            else if (Directory.Exists(from))
                 Directory.Move(from, to);
             else
                 File.Move(from, to, overwrite: true);
         }
         catch (Exception failure) when (DiskErrors.IsUntranslated(failure))
         {
-            throw DiskErrors.FromRename(failure, from);
+            throw DiskErrors.From(failure, from);
         }
     }
 
@@ -91,15 +102,22 @@ public sealed class PhysicalFileSystem : IFileSystem
 
     /// <inheritdoc/>
     public long FreeBytes(string directory) =>
-        DiskErrors.Translate(directory, () => new DriveInfo(Path.GetFullPath(directory)).AvailableFreeSpace);
+        OperatingSystem.IsWindows()
+            ? WindowsFiles.Space(directory).FreeBytes
+            : DiskErrors.Translate(directory, () => new DriveInfo(Path.GetFullPath(directory)).AvailableFreeSpace);
 
     /// <inheritdoc/>
-    public long TotalBytes(string directory) => DiskErrors.Translate(directory, () => new DriveInfo(Path.GetFullPath(directory)).TotalSize);
+    public long TotalBytes(string directory) =>
+        OperatingSystem.IsWindows()
+            ? WindowsFiles.Space(directory).TotalBytes
+            : DiskErrors.Translate(directory, () => new DriveInfo(Path.GetFullPath(directory)).TotalSize);
 
     /// <inheritdoc/>
     public void FlushDirectory(string directory)
     {
-        if (!OperatingSystem.IsWindows())
+        if (OperatingSystem.IsWindows())
+            WindowsFiles.FlushDirectory(directory);
+        else
             UnixFiles.FlushDirectory(directory);
     }
 
@@ -111,14 +129,27 @@ public sealed class PhysicalFileSystem : IFileSystem
             path,
             mode == FileOpen.OpenOrCreate ? FileMode.OpenOrCreate : FileMode.Open,
             mode == FileOpen.Read ? FileAccess.Read : FileAccess.ReadWrite,
-            FileShare.ReadWrite | FileShare.Delete
+            FileShare.ReadWrite | FileShare.Delete,
+            Options
         );
 
     // Not truncated: a region of the old file may still be on its way to a client.
     private static Microsoft.Win32.SafeHandles.SafeFileHandle CreateNew(string path)
     {
         File.Delete(path);
-        return File.OpenHandle(path, FileMode.CreateNew, FileAccess.ReadWrite, FileShare.ReadWrite | FileShare.Delete);
+        return File.OpenHandle(path, FileMode.CreateNew, FileAccess.ReadWrite, FileShare.ReadWrite | FileShare.Delete, Options);
+    }
+
+    private static void Delete(string path, Action delete)
+    {
+        try
+        {
+            delete();
+        }
+        catch (Exception failure) when (DiskErrors.IsUntranslated(failure))
+        {
+            throw DiskErrors.FromDeletion(failure, path);
+        }
     }
 
     private static string[] Names(string[] paths)

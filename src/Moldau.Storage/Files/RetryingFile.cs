@@ -13,6 +13,8 @@ internal sealed class RetryingFile(RetryingFileSystem owner, IFile file) : IFile
 
     public int Read(long position, Span<byte> target) => file.Read(position, target);
 
+    public int ReadCached(long position, Span<byte> target) => file.ReadCached(position, target);
+
     public void Write(long position, ReadOnlySpan<byte> source)
     {
         for (int attempt = 0; ; attempt++)

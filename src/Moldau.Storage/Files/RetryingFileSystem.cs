@@ -75,10 +75,9 @@ internal sealed class RetryingFileSystem(IFileSystem files, IScheduler scheduler
     {
         if (failure.Failure == DiskFailure.Full)
             return attempt == 0 && ReclaimSpace(failure.Path);
-        if (failure.Failure is not (DiskFailure.Exhausted or DiskFailure.InUse) || attempt == Limits.ShortageRetries)
+        if (failure.Failure != DiskFailure.Exhausted || attempt == Limits.ShortageRetries)
             return false;
-        if (failure.Failure == DiskFailure.Exhausted)
-            ReclaimDescriptors();
+        ReclaimDescriptors();
         // Pauses of 1, 4, 16 and 64 ms: the caller may be a socket thread whose connections hold the missing descriptors.
         if (attempt > 0)
             scheduler.Pause(TimeSpan.FromMilliseconds(1 << (2 * (attempt - 1))));

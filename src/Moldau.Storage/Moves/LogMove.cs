@@ -147,7 +147,7 @@ public sealed class LogMove
     {
         string name = Log.Partition.ToString(),
             folder = Path.Join(Target.Path, name);
-        if (OutdatedCopies.Occupy(Target, folder) || !FolderClaim.IsFree(Target.Files, Target.Path, name, Log.TopicId))
+        if (!FolderClaim.IsFree(Target, name, Log.TopicId))
             throw new FolderTakenException(Log.Partition, folder);
         if (!Target.HasRoomFor(bytes))
             throw new DiskException(DiskFailure.Full, Target.Path, $"{Target.Path}: no space for the log");

@@ -115,7 +115,6 @@ internal static class LogSwap
         string left = Path.Join(source.Directory.Path, FolderNames.Deleted(source.Partition, store.Unique()));
         string arrived = Path.Join(target.Directory.Path, source.Partition.ToString());
         RenameAway(source, left);
-        CloseIdle(target);
         try
         {
             target.Files.Rename(target.Folder, arrived);
@@ -157,21 +156,13 @@ internal static class LogSwap
         }
     }
 
-    // Windows does not rename a folder with an open file.
-    private static void CloseIdle(LogState log)
-    {
-        foreach (LogSegment segment in log.Segments)
-            segment.Log.CloseIdle();
-    }
-
     private static void RenameAway(LogState source, string left)
     {
-        CloseIdle(source);
         try
         {
             source.Files.Rename(source.Folder, left);
         }
-        // Missing resources, or a file that a client reads from (Windows), fail the move and not the directory.
+        // Missing resources, or a file that another program holds (Windows), fail the move and not the directory.
         catch (IOException broken) when (!source.Directory.StaysOnlineAfter(broken))
         {
             throw new SourceFailedException(broken);
@@ -194,7 +185,6 @@ internal static class LogSwap
     // the log has.
     private static void RestoreName(LogState source, string left)
     {
-        CloseIdle(source);
         try
         {
             source.Files.Rename(left, source.Folder);

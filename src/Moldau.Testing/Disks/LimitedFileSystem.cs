@@ -20,6 +20,8 @@ internal sealed class LimitedFileSystem(IFileSystem inner) : IFileSystem
 
     public bool ReservesDeviceNames => inner.ReservesDeviceNames;
 
+    public bool PinsOpenFiles => inner.PinsOpenFiles;
+
     public IFile Open(string path, FileOpen mode)
     {
         if (mode == FileOpen.CreateEmpty || (mode == FileOpen.OpenOrCreate && !inner.FileExists(path)))

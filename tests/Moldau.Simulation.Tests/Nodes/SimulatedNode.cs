@@ -23,10 +23,10 @@ internal sealed class SimulatedNode
     private BrokerNode? node;
     private string? failedDirectory; // the last one that the node has reported
 
-    public SimulatedNode(SimulatedWorld world, string name = Name)
+    public SimulatedNode(SimulatedWorld world, string name = Name, bool isWindows = false)
     {
         this.world = world;
-        Host = world.AddHost(name);
+        Host = world.AddHost(name, isWindows);
         random = world.Random.Fork();
         loggers = world.Trace.Lines is null ? NullLoggerFactory.Instance : new TraceLoggers(world, Host);
     }

@@ -37,11 +37,11 @@ internal sealed class UpkeepScenario
     private readonly List<Task> working = [];
     private bool isQuiet;
 
-    private UpkeepScenario(SimulatedWorld world, Lie lie)
+    private UpkeepScenario(SimulatedWorld world, Lie lie, bool isWindows)
     {
         this.world = world;
         this.lie = lie;
-        node = new SimulatedNode(world) { Inspecting = InspectDisk };
+        node = new SimulatedNode(world, isWindows: isWindows) { Inspecting = InspectDisk };
         node.Host.Disk.Lie = lie.Disk;
         NodeProperties.DrawUpkeep(node.Properties, world.Random);
         faults = new NodeFaults(world, node, clients);
@@ -53,11 +53,11 @@ internal sealed class UpkeepScenario
     public static ulong Play(ulong seed, Action<string>? lines = null) => Play(seed, Lie.None, lines).Hash;
 
     /// <summary>Plays it with a lie under the node; also returns how many records were cleaned away.</summary>
-    public static (ulong Hash, int Cleaned) Play(ulong seed, Lie lie, Action<string>? lines = null)
+    public static (ulong Hash, int Cleaned) Play(ulong seed, Lie lie, Action<string>? lines = null, bool isWindows = false)
     {
         using SimulatedWorld world = new(seed);
         world.Trace.Lines = lines;
-        UpkeepScenario scenario = new(world, lie);
+        UpkeepScenario scenario = new(world, lie, isWindows);
         world.Run(scenario.RunAsync, TimeSpan.FromMinutes(45));
         return (world.Trace.Hash, scenario.tables.Sum(static table => table.CleanedCount));
     }

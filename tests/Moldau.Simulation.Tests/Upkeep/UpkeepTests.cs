@@ -31,6 +31,12 @@ public sealed class UpkeepTests
     }
 
     [Fact]
+    public void Nothing_is_lost_on_a_disk_with_the_rules_of_Windows() =>
+        Assert.Empty(
+            Seeds.PlayAll(NodeTests.FirstSeed, SeedCount / 2, static seed => UpkeepScenario.Play(seed, Lie.None, isWindows: true))
+        );
+
+    [Fact]
     public void The_same_seed_gives_the_same_trace()
     {
         for (ulong seed = 1; seed <= 5; seed++)

@@ -107,7 +107,7 @@ public sealed class OtherSystemsTests
     }
 
     [Fact]
-    public async Task A_log_in_use_is_deleted_later_where_folders_with_open_files_cannot_be_renamed()
+    public async Task A_log_in_use_is_deleted_and_recreated_where_folders_with_open_files_cannot_be_renamed()
     {
         var disk = new SimulatedDisk(1) { HoldsOpenFolders = true };
         await using TestStore store = await TestStore.Open(disk, "/data");
@@ -117,9 +117,48 @@ public sealed class OtherSystemsTests
         LogReadResult read = log.Read(Offset.Zero, 1000, log.LogEndOffset, atLeastOneBatch: true);
         Assert.True(store.Logs.Delete(log.Partition));
         Assert.Empty(store.Failures);
+        Assert.False(log.Directory.ReclaimSpace());
+        Assert.Equal(0, store.Logs.Create(log.Partition, new Uuid(7, 7), LogConfig.Default).LogEndOffset.Value);
         Assert.Equal(read.SizeInBytes, LogReading.Bytes(read).Length);
-        log.Directory.ReclaimSpace();
-        Assert.Empty(disk.ListDirectories("/data"));
+        Assert.True(log.Directory.ReclaimSpace());
+        Assert.Equal(["t-0"], disk.ListDirectories("/data"));
+    }
+
+    [Fact]
+    public async Task A_folder_that_another_program_held_is_deleted_before_a_new_log_gets_it()
+    {
+        var disk = new SimulatedDisk(1) { HoldsOpenFolders = true, HoldsOpenFiles = true };
+        await using TestStore store = await TestStore.Open(disk, "/data");
+        PartitionLog log = store.Create("t");
+        using (disk.Open("/data/t-0/00000000000000000000.log", FileOpen.Read))
+        {
+            Assert.True(store.Logs.Delete(log.Partition));
+            Assert.False(log.Directory.ReclaimSpace());
+            Assert.Throws<FolderTakenException>(() => store.Create("t"));
+        }
+
+        Assert.True(log.Directory.ReclaimSpace());
+        store.Create("t");
+        Assert.Empty(store.Failures);
+    }
+
+    [Fact]
+    public async Task Only_records_that_were_just_written_are_read_without_a_thread_for_the_disk_on_Windows()
+    {
+        await using TestStore store = await TestStore.Open(new SimulatedDisk(1) { HoldsOpenFiles = true }, "/data");
+        PartitionLog log = store.Create("t");
+        log.AppendAsLeader(TestBatch.Of(5, "old"), Client);
+        Assert.NotEmpty(LogReading.Bytes(Read(mayWait: false)));
+        store.Time.Advance(TimeSpan.FromMilliseconds(Limits.RecentMs));
+        Assert.True(Read(mayWait: false).NeedsDisk);
+
+        FileRegion old = Read(mayWait: true).Records.Region!.Value;
+        log.AppendAsLeader(TestBatch.Of(5, "new"), Client);
+        Assert.Equal(-1, old.File.ReadCached(0, new byte[10]));
+        Assert.Equal(10, old.File.ReadCached(old.Length, new byte[10]));
+        old.File.Release();
+
+        LogReadResult Read(bool mayWait) => log.Read(Offset.Zero, 1000, log.LogEndOffset, atLeastOneBatch: true, mayWait);
     }
 
     [Fact]

@@ -2,7 +2,7 @@ using Moldau.Storage.Files;
 
 namespace Moldau.Storage.Tests.Files;
 
-/// <summary>Tests the system calls that make the name of a new file durable, for both systems.</summary>
+/// <summary>Tests the system calls that make the name of a new file durable, for each system.</summary>
 public sealed class FolderFlushTests
 {
     private const int NotSupported = 45,
@@ -44,11 +44,31 @@ public sealed class FolderFlushTests
         Assert.Equal(["open /data/t-0", "F_FULLFSYNC", "close"], calls.Made);
     }
 
+    [Theory]
+    [InlineData(0, true)]
+    [InlineData(1, false)] // ERROR_INVALID_FUNCTION, the answer of a network share
+    [InlineData(50, false)] // ERROR_NOT_SUPPORTED
+    public void On_windows_a_folder_is_flushed_if_its_file_system_can(int error, bool isFlushed)
+    {
+        var calls = new Calls { FlushAnswer = error };
+        Assert.Equal(isFlushed, FolderFlush.TryRunOnWindows("/data/t-0", calls));
+        Assert.Equal(["open /data/t-0", "fsync", "close"], calls.Made);
+    }
+
+    [Fact]
+    public void On_windows_an_error_of_the_device_fails_the_flush()
+    {
+        var calls = new Calls { FlushAnswer = 1117 }; // ERROR_IO_DEVICE
+        Assert.Equal(DiskFailure.Flush, Assert.Throws<DiskException>(() => FolderFlush.TryRunOnWindows("/data/t-0", calls)).Failure);
+    }
+
     private sealed class Calls : IFolderCalls
     {
         public List<string> Made { get; } = [];
 
         public int FullFlushAnswer { get; init; }
+
+        public int FlushAnswer { get; init; }
 
         public int Open(string directory, out int descriptor)
         {
@@ -59,7 +79,7 @@ public sealed class FolderFlushTests
 
         public int FullFlush(int descriptor) => Make("F_FULLFSYNC", descriptor, FullFlushAnswer);
 
-        public int Flush(int descriptor) => Make("fsync", descriptor, 0);
+        public int Flush(int descriptor) => Make("fsync", descriptor, FlushAnswer);
 
         public void Close(int descriptor) => Make("close", descriptor, 0);
 

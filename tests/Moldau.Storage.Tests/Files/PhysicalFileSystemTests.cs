@@ -78,7 +78,6 @@ public sealed class PhysicalFileSystemTests : IDisposable
     [Fact]
     public void Flushing_an_absent_folder_is_a_disk_failure()
     {
-        Assert.SkipWhen(OperatingSystem.IsWindows(), "folders are not flushed on Windows");
         Assert.Throws<DiskException>(() => files.FlushDirectory(At("none")));
         files.FlushDirectory(folder);
     }

@@ -17,7 +17,7 @@ internal sealed record LifeImage(DiskOperation Operation, SimulatedDisk Disk, Li
 /// reproducible, so that it can be
 /// interrupted at each of its disk operations.
 /// </summary>
-internal sealed class StoreLife(ulong seed, DiskLie? lie = null)
+internal sealed class StoreLife(ulong seed, DiskLie? lie = null, bool isWindows = false)
 {
     public const string Directories = "/one,/two";
 
@@ -35,7 +35,13 @@ internal sealed class StoreLife(ulong seed, DiskLie? lie = null)
     private TestStore? store;
     private LogMove? move;
 
-    public SimulatedDisk Disk { get; } = new(seed) { Lie = lie ?? DiskLie.None };
+    public SimulatedDisk Disk { get; } =
+        new(seed)
+        {
+            Lie = lie ?? DiskLie.None,
+            HoldsOpenFiles = isWindows,
+            HoldsOpenFolders = isWindows,
+        };
 
     public List<LifeImage> Images { get; } = [];
 
@@ -44,6 +50,12 @@ internal sealed class StoreLife(ulong seed, DiskLie? lie = null)
 
     /// <summary>Gets the failed directories and their causes.</summary>
     public Dictionary<string, Exception> Failures { get; } = [];
+
+    /// <summary>Gets or sets what is done with the store after each step.</summary>
+    public Action<LogStore>? Stepped { get; set; }
+
+    /// <summary>Gets or sets what is done before the store closes.</summary>
+    public Action? Closing { get; set; }
 
     /// <summary>Whether the store is open, and neither opening nor closing.</summary>
     public bool IsOpen { get; private set; }
@@ -70,7 +82,11 @@ internal sealed class StoreLife(ulong seed, DiskLie? lie = null)
         {
             await OpenAsync();
             for (int step = 0; step < steps; step++)
+            {
                 await StepAsync(step);
+                Stepped?.Invoke(store!.Logs);
+            }
+
             move?.Cancel();
             await CloseAsync();
         }
@@ -100,6 +116,7 @@ internal sealed class StoreLife(ulong seed, DiskLie? lie = null)
 
     private async Task CloseAsync()
     {
+        Closing?.Invoke();
         now = store!.Time.GetUtcNow();
         Promises();
         NoteFailures();
@@ -178,7 +195,7 @@ internal sealed class StoreLife(ulong seed, DiskLie? lie = null)
             case 18:
                 now += TimeSpan.FromSeconds(15);
                 store!.Time.Advance(TimeSpan.FromSeconds(15));
-                Did("remove", directory => directory.Deletions.Run(directory.UptimeMs, static (_, _) => { }));
+                Did("remove", directory => directory.Deletions.Run(directory.UptimeMs));
                 break;
             case 12 or 19 or 20 when !log.Directory.IsOffline:
                 log.Roll();

@@ -1,3 +1,4 @@
+using Microsoft.Extensions.Logging.Abstractions;
 using Moldau.Broker;
 using Moldau.Protocol.Transport;
 using Moldau.Starting;
@@ -8,12 +9,12 @@ namespace Moldau.Commands.Storage;
 /// <summary>Provides the file system, scheduler and configuration for commands that work on the directories of a stopped node.</summary>
 internal static class OfflineNode
 {
-    public static PhysicalFileSystem Files { get; } = new();
-
 #pragma warning disable RS0030 // The composition root chooses the clock.
     public static ThreadPoolScheduler Scheduler { get; } =
         new(TimeProvider.System, static (loop, e) => Environment.FailFast($"{loop}: {e.Message}", e));
 #pragma warning restore RS0030
+
+    public static IFileSystem Files { get; } = ReopeningFileSystem.Over(new PhysicalFileSystem(), Scheduler, NullLogger.Instance);
 
     public static NodeOptions Load(string configFile) => new StartSettings(configFile, null, null, []).Load().Options;
 }
