@@ -76,8 +76,8 @@ internal sealed partial class ProfileStore
         string path = PathOf(name);
         if (!File.Exists(path))
             throw Unknown(name);
-        if (!OperatingSystem.IsWindows() && (File.GetUnixFileMode(path) & (UnixFileMode.GroupRead | UnixFileMode.OtherRead)) != 0)
-            Terminal.Warning($"{path} can be read by other users, who may find a password in it: chmod 600 {path}");
+        if (PrivateFiles.RepairOf(path) is { } repair)
+            Terminal.Warning($"{path} can be read by other users, who may find a password in it: {repair}");
         try
         {
             return PropertiesText.Parse(PropertiesText.Decode(File.ReadAllBytes(path))).ToDictionary(StringComparer.Ordinal);
