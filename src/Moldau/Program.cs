@@ -1,5 +1,7 @@
+using System.Runtime.Versioning;
 using Moldau.Commands;
 using Moldau.Protocol.Transport;
+using Moldau.Starting;
 
 namespace Moldau;
 
@@ -7,8 +9,17 @@ internal static class Program
 {
     public static Task<int> Main(string[] args)
     {
+        if (OperatingSystem.IsWindows())
+            return RunOnWindowsAsync(args);
         // .NET reads this variable when the first socket is created.
         Environment.SetEnvironmentVariable(SocketTransport.InlineCompletionsVariable, "1");
         return MoldauCommands.RunAsync(args);
     }
+
+    // Requests run on the thread pool here, which replaces threads that a disk has caught. The threads that wait for sockets are not replaced.
+    [SupportedOSPlatform("windows")]
+    private static Task<int> RunOnWindowsAsync(string[] args) =>
+        args is ["start", ..] && WindowsService.TryRun(() => MoldauCommands.RunAsync(args)) is { } exitCode
+            ? Task.FromResult(exitCode)
+            : MoldauCommands.RunAsync(args);
 }

@@ -9,6 +9,9 @@ internal static partial class LogMessages
     [LoggerMessage(1, LogLevel.Information, "{Signal}: stopping; a second signal ends the process at once")]
     public static partial void StopRequested(this ILogger logger, PosixSignal signal);
 
+    [LoggerMessage(20, LogLevel.Information, "Windows stops the service")]
+    public static partial void ServiceStopRequested(this ILogger logger);
+
     [LoggerMessage(2, LogLevel.Information, "The web console is at {Url}")]
     public static partial void ServingConsole(this ILogger logger, string url);
 

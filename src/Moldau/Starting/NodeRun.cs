@@ -5,7 +5,7 @@ using Moldau.Output;
 
 namespace Moldau.Starting;
 
-/// <summary>Runs a node in this process until a signal stops it.</summary>
+/// <summary>Runs a node in this process until a signal stops it, or Windows its service.</summary>
 internal static class NodeRun
 {
     public static async Task<int> RunAsync(NodeConfiguration configuration, LogLevel minimumLevel, LogFormat format, bool quiet)
@@ -15,6 +15,10 @@ internal static class NodeRun
         using var host = new ServerProcess(minimumLevel, format: format);
         ILogger logger = host.Loggers.CreateLogger("Moldau");
         using var signals = new StopSignals();
+        bool isService = OperatingSystem.IsWindows() && WindowsService.IsService;
+        using CancellationTokenRegistration serviceStop = OperatingSystem.IsWindows()
+            ? WindowsService.StopRequested.Register(signals.Request)
+            : default;
         await using var pages = new NodePages(configuration.Options, host.Time, logger);
         BrokerNode node = host.Nodes.Create(configuration.Options, host.Loggers);
         var progress = new RecoveryProgressLine(Terminal.IsInteractive && !quiet ? Console.Error : null, host.Time);
@@ -31,13 +35,18 @@ internal static class NodeRun
         pages.Serve(node, host.Time, logger);
         var notice = new SystemdNotifier(Environment.GetEnvironmentVariable("NOTIFY_SOCKET"));
         notice.Ready();
-        if (!quiet)
+        if (OperatingSystem.IsWindows())
+            WindowsService.Ready();
+        if (!quiet && !isService)
             StartBanner.Write(Console.Out, node, configuration.Options, SinceProcessStart(), pages);
         Task ended = await Task.WhenAny(signals.First, node.Completion);
         if (ended == signals.First)
         {
             notice.Stopping();
-            logger.StopRequested(signals.First.Result);
+            if (isService)
+                logger.ServiceStopRequested();
+            else
+                logger.StopRequested(signals.First.Result);
             // Their client would wait for a node that is gone.
             await pages.DisposeAsync();
             await node.StopAsync();

@@ -26,6 +26,13 @@ internal sealed class StopSignals : IDisposable
     /// <summary>Gets a token that is cancelled by the first signal.</summary>
     public CancellationToken Token => source.Token;
 
+    /// <summary>Requests a stop as a first SIGTERM does.</summary>
+    public void Request()
+    {
+        if (first.TrySetResult(PosixSignal.SIGTERM))
+            source.Cancel();
+    }
+
     public void Dispose()
     {
         foreach (PosixSignalRegistration registration in registrations)
