@@ -3,7 +3,7 @@
 #
 #   ./test.sh                        a program that cannot be brought is skipped, with a line that says so
 #   ./test.sh --full                 also Moldau.Compat (foreign clients, Apache Kafka's tools, a browser), the category "full", and twice the seeds
-#   ./test.sh --long                 all that, the category "long", and twenty times the seeds
+#   ./test.sh --long                 all that, the category "long" (also Windows under Wine, arm64 under qemu), and twenty times the seeds
 #   MOLDAU_REQUIRE_CLIENTS=1 ./test.sh    a skipped test is a failure, unless it needs ../shared, or what this machine does not allow
 #   ./test.sh --no-install           brings nothing, uses what is there
 set -u
@@ -31,6 +31,9 @@ bring_debian() {
     for program in kcat chromium; do command -v $program >/dev/null 2>&1 || missing+=($program); done
     /usr/bin/python3 -I -c 'import kafka' >/dev/null 2>&1 || missing+=(python3-kafka)
     /usr/bin/python3 -I -c 'import confluent_kafka, requests, jsonschema' >/dev/null 2>&1 || missing+=(python3-confluent-kafka python3-requests python3-jsonschema)
+  fi
+  if [[ $long = 1 && $(uname -m) = x86_64 ]]; then
+    for package in wine wine64 qemu-user libc6-arm64-cross libstdc++6-arm64-cross; do dpkg -s $package >/dev/null 2>&1 || missing+=($package); done
   fi
   export DEBIAN_FRONTEND=noninteractive
   if [ ${#missing[@]} -gt 0 ]; then

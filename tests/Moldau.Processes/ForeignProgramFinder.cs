@@ -90,6 +90,18 @@ public static class ForeignProgramFinder
             "run ./test.sh --full as root on Debian, which unpacks it in artifacts/nginx"
         );
 
+    /// <summary>The folder with Debian's C libraries for arm64.</summary>
+    public const string Arm64Root = "/usr/aarch64-linux-gnu";
+
+    public static ForeignProgram Wine { get; } = new("wine", OnPath("wine"), "apt-get install wine wine64, on x64");
+
+    public static ForeignProgram QemuArm64 { get; } =
+        new(
+            "qemu for arm64",
+            File.Exists($"{Arm64Root}/lib/libstdc++.so.6") ? OnPath("qemu-aarch64") : null,
+            "apt-get install qemu-user libc6-arm64-cross libstdc++6-arm64-cross"
+        );
+
     public static ForeignProgram Chromium { get; } = new("chromium", OnPath("chromium"), "apt-get install chromium");
 
     public static ForeignProgram Zsh { get; } = new("zsh", OnPath("zsh"), "apt-get install zsh");
