@@ -2,7 +2,7 @@ using Moldau.Processes;
 
 namespace Moldau.Cli.Tests.Platforms;
 
-/// <summary>Runs the program for Linux on arm64, as it is published, under qemu.</summary>
+/// <summary>Runs the program for Linux on arm64 under qemu.</summary>
 [Trait("category", "long")]
 public sealed class Arm64Tests : IDisposable
 {
@@ -12,7 +12,8 @@ public sealed class Arm64Tests : IDisposable
     public async Task A_node_keeps_its_records_over_a_kill_and_stops_cleanly()
     {
         Assert.SkipUnless(ForeignProgramFinder.QemuArm64.IsHere, ForeignProgramFinder.QemuArm64.Absence);
-        string executable = Path.Combine(await CrossPublishing.FolderAsync("src/Moldau", "linux-arm64"), "moldau");
+        // Trimming would remove the precompiled code of the runtime, and keeps the same as for x64.
+        string executable = Path.Combine(await CrossPublishing.FolderAsync("src/Moldau", "linux-arm64", isTrimmed: false), "moldau");
         var moldau = new EmulatedProgram(
             [ForeignProgramFinder.QemuArm64.Path!, "-L", ForeignProgramFinder.Arm64Root, executable],
             new Dictionary<string, string>(),

@@ -5,7 +5,7 @@ namespace Moldau.Cli.Tests.Platforms;
 
 /// <summary>
 /// Publishes projects for other platforms into <c>artifacts/platforms</c>, each once in a test run. <c>MOLDAU_PLATFORMS</c> names a folder
-/// of that layout to use instead.
+/// of that layout to use instead, such as one with the programs of a release. These are precompiled too, which would take minutes here.
 /// </summary>
 internal static class CrossPublishing
 {
@@ -16,15 +16,15 @@ internal static class CrossPublishing
     private static readonly SemaphoreSlim Turn = new(1);
 
     /// <summary>Returns the folder of the published project, which brings its runtime.</summary>
-    public static Task<string> FolderAsync(string project, string platform)
+    public static Task<string> FolderAsync(string project, string platform, bool isTrimmed)
     {
         string name = $"{Path.GetFileName(project)}-{platform}";
         return Environment.GetEnvironmentVariable("MOLDAU_PLATFORMS") is { Length: > 0 } given
             ? Task.FromResult(Path.Combine(given, name))
-            : Published.GetOrAdd(name, _ => new(() => PublishAsync(project, platform, name))).Value;
+            : Published.GetOrAdd(name, _ => new(() => PublishAsync(project, platform, isTrimmed, name))).Value;
     }
 
-    private static async Task<string> PublishAsync(string project, string platform, string name)
+    private static async Task<string> PublishAsync(string project, string platform, bool isTrimmed, string name)
     {
         string root = Path.Combine(RepositoryFolder.Root, "artifacts", "platforms"),
             folder = Path.Combine(root, name);
@@ -43,6 +43,9 @@ internal static class CrossPublishing
             "--artifacts-path",
             Path.Combine(root, "build"),
             "-p:RunAnalyzersDuringBuild=false",
+            "-p:PublishReadyToRun=false",
+            "-p:PublishReadyToRunComposite=false",
+            $"-p:PublishTrimmed={isTrimmed}",
         ];
         Dictionary<string, string> environment = new()
         {

@@ -28,11 +28,11 @@ public sealed class WinePrefix : IAsyncDisposable
     public string PathOf(string name) => Path.Combine(folder, name);
 
     /// <summary>Publishes a project for Windows and returns its executable. Skips the test without Wine.</summary>
-    public async Task<string> PublishAsync(string project, string executable)
+    public async Task<string> PublishAsync(string project, string executable, bool isTrimmed)
     {
         Assert.SkipUnless(ForeignProgramFinder.Wine.IsHere, ForeignProgramFinder.Wine.Absence);
         await (booted ??= BootAsync());
-        return Path.Combine(await CrossPublishing.FolderAsync(project, "win-x64"), executable);
+        return Path.Combine(await CrossPublishing.FolderAsync(project, "win-x64", isTrimmed), executable);
     }
 
     /// <summary>Returns a program of Wine, or one that was published.</summary>

@@ -5,7 +5,7 @@ using static Moldau.Cli.Tests.Platforms.EmulatedProgram;
 
 namespace Moldau.Cli.Tests.Platforms;
 
-/// <summary>Runs the program for Windows, as it is published, under Wine.</summary>
+/// <summary>Runs the program for Windows, trimmed as in a release, under Wine.</summary>
 [Trait("category", "long")]
 [UnsupportedOSPlatform("windows")]
 public sealed class WineTests(WinePrefix wine) : IClassFixture<WinePrefix>
@@ -95,9 +95,9 @@ public sealed class WineTests(WinePrefix wine) : IClassFixture<WinePrefix>
     [Fact]
     public async Task A_service_that_cannot_start_reports_its_exit_code_and_logs_the_reason()
     {
-        await StartServiceAsync("broken", await PublishAsync(), @"--config C:\missing.properties");
+        await StartServiceAsync("broken", await PublishAsync(), "--set num.partitions=many");
         Assert.Matches(@"SERVICE_EXIT_CODE +: 3 ", await ServiceStateAsync("broken", "STOPPED"));
-        Assert.Contains("missing.properties", ServiceLog("broken"), StringComparison.Ordinal);
+        Assert.Contains("num.partitions", ServiceLog("broken"), StringComparison.Ordinal);
     }
 
     // Wine keeps an access list as the mode of the file.
@@ -118,7 +118,7 @@ public sealed class WineTests(WinePrefix wine) : IClassFixture<WinePrefix>
     [Fact]
     public async Task The_xUnit_example_passes_with_TestKafka()
     {
-        EmulatedProgram tests = wine.Program(await wine.PublishAsync("examples/Shop.XUnit", "Shop.XUnit.exe"));
+        EmulatedProgram tests = wine.Program(await wine.PublishAsync("examples/Shop.XUnit", "Shop.XUnit.exe", isTrimmed: false));
         Finished run = (await tests.RunAsync(["--no-ansi", "--no-progress"])).Succeeded();
         Assert.Matches(@"succeeded: [1-9]", run.Output);
     }
@@ -156,7 +156,7 @@ public sealed class WineTests(WinePrefix wine) : IClassFixture<WinePrefix>
         );
     }
 
-    private Task<string> PublishAsync() => wine.PublishAsync("src/Moldau", "moldau.exe");
+    private Task<string> PublishAsync() => wine.PublishAsync("src/Moldau", "moldau.exe", isTrimmed: true);
 
     private async Task StartServiceAsync(string name, string executable, string options)
     {
