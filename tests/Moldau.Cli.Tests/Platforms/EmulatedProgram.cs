@@ -13,6 +13,16 @@ internal sealed class EmulatedProgram(string[] launcher, IReadOnlyDictionary<str
     /// <summary>The limit of every wait. Emulators are slow, and the machine is busy.</summary>
     public static readonly TimeSpan Patience = TimeSpan.FromMinutes(5);
 
+    private static readonly string[] LongTimeouts =
+    [
+        "--timeout",
+        "120",
+        "-X",
+        "socket.connection.setup.timeout.ms=120000",
+        "-X",
+        "request.timeout.ms=90000",
+    ];
+
     public override string Name => $"moldau under {Path.GetFileName(launcher[0])}";
 
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
@@ -63,7 +73,7 @@ internal sealed class EmulatedProgram(string[] launcher, IReadOnlyDictionary<str
     /// <summary>Runs a command against a node, and returns the lines of its output.</summary>
     public async Task<string[]> AskAsync(NodeSetup node, string command, string? input = null)
     {
-        string[] arguments = [.. command.Split(' '), "--bootstrap", node.Bootstrap, "--timeout", "120"];
+        string[] arguments = [.. command.Split(' '), "--bootstrap", node.Bootstrap, .. LongTimeouts];
         return [.. (await RunAsync(arguments, input)).Succeeded().Lines.Select(static line => line.TrimEnd('\r'))];
     }
 
