@@ -14,7 +14,8 @@ public enum Acknowledgement : sbyte
 
     /// <summary>
     /// The record is still being handled, and its lock begins again. The consumer renews locks by itself, so that this is needed only for a
-    /// record that takes longer than <see cref="ShareConsumerOptions.PollIntervalMax"/>.
+    /// record that takes longer than <see cref="ShareConsumerOptions.PollIntervalMax"/>, or that is kept beyond the next poll without
+    /// <see cref="ShareConsumerOptions.RenewAcrossPolls"/>.
     /// </summary>
     Renew = 4,
 }

@@ -20,14 +20,18 @@ internal sealed class AcquiredPartition(TopicIdPartition id, TopicPartition name
     // The offsets that the caller has got and not acknowledged, with the time since when it works on them; null after their last renewal.
     private readonly Dictionary<long, long?> open = [];
 
+    // The offsets that were handed out since the last call of Leave, and those before it whose next renewal is their last.
+    private readonly List<long> recent = [];
+    private readonly List<long> left = [];
+
     public TopicIdPartition Id => id;
 
     public TopicPartition Name => name;
 
     public ShareLeader Leader => leader;
 
-    /// <summary>Gets or sets when the locks of the records end, as a timestamp of the clock.</summary>
-    public long LockedUntil { get; set; } = lockedUntil;
+    /// <summary>Gets when the locks of the records end, as a timestamp of the clock.</summary>
+    public long LockedUntil { get; private set; } = lockedUntil;
 
     /// <summary>Gets or sets why the leader has refused for good to renew the locks.</summary>
     public ErrorCode RenewalRefusal { get; set; }
@@ -59,6 +63,7 @@ internal sealed class AcquiredPartition(TopicIdPartition id, TopicPartition name
     {
         SharedRecord record = returned is { Count: > 0 } ? returned.Pop() : waiting.Dequeue();
         open[record.Offset] = now;
+        recent.Add(record.Offset);
         return record;
     }
 
@@ -67,6 +72,31 @@ internal sealed class AcquiredPartition(TopicIdPartition id, TopicPartition name
     {
         if (open.Remove(record.Offset))
             (returned ??= new()).Push(record);
+    }
+
+    /// <summary>
+    /// Notes that the caller asks for further records. The locks of those that it has not acknowledged are renewed once more, so that it
+    /// has a whole lock for them however long they have waited.
+    /// </summary>
+    public void Leave()
+    {
+        foreach (long offset in recent)
+        {
+            if (open.ContainsKey(offset))
+                left.Add(offset);
+        }
+
+        recent.Clear();
+    }
+
+    /// <summary>Notes that the leader has renewed the locks of <see cref="Kept"/>.</summary>
+    /// <param name="until">When they end now, as a timestamp of the clock.</param>
+    public void MarkRenewed(long until)
+    {
+        LockedUntil = until;
+        foreach (long offset in left.Where(open.ContainsKey))
+            open[offset] = null;
+        left.Clear();
     }
 
     /// <summary>Stops renewing the locks of records on which the caller has worked since a time or longer.</summary>

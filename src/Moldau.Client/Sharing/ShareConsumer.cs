@@ -12,9 +12,9 @@ namespace Moldau.Client.Sharing;
 
 /// <summary>
 /// Reads records as a member of a share group (KIP-932), whose members work on the same partitions like on a queue. Each record is locked
-/// for the consumer that gets it, which renews the lock in the background for up to <see cref="ShareConsumerOptions.PollIntervalMax"/>. A record
-/// that is not acknowledged before its lock ends is delivered again. Takes one call at a time; a call during another one throws an
-/// <see cref="InvalidOperationException"/>.
+/// for the consumer that gets it, which renews the lock in the background until the caller asks for further records, for up to
+/// <see cref="ShareConsumerOptions.PollIntervalMax"/>. A record that is not acknowledged before its lock ends is delivered again. Takes one
+/// call at a time; a call during another one throws an <see cref="InvalidOperationException"/>.
 /// </summary>
 /// <remarks>
 /// With <see cref="AcknowledgementMode.Implicit"/>, the loop of <see cref="ReadAsync"/> accepts a record when the caller requests the next
@@ -115,7 +115,7 @@ public sealed class ShareConsumer : IAsyncDisposable
     public async Task<IReadOnlyList<SharedRecord>> PollAsync(TimeSpan timeout, CancellationToken cancellation = default)
     {
         using CallGuard.Scope call = calls.Enter();
-        AcceptDelivered();
+        MoveOn();
         List<SharedRecord> records = [];
         if (!await WaitAsync(new Deadline(cluster.Scheduler.Time, timeout), cancellation))
             return records;
@@ -263,7 +263,7 @@ public sealed class ShareConsumer : IAsyncDisposable
     {
         using CallGuard.Scope call = calls.Enter();
         membership.MarkActive();
-        AcceptDelivered();
+        MoveOn();
         fetcher.SendDue();
         SharedRecord record;
         while (!fetcher.TryTake(out record))
@@ -310,6 +310,14 @@ public sealed class ShareConsumer : IAsyncDisposable
     {
         if (options.AcknowledgementMode == AcknowledgementMode.Implicit && delivered.Count > 0)
             fetcher.AcceptAll(delivered);
+    }
+
+    // The caller asks for further records.
+    private void MoveOn()
+    {
+        AcceptDelivered();
+        if (options is { AcknowledgementMode: AcknowledgementMode.Explicit, RenewAcrossPolls: false } && delivered.Count > 0)
+            fetcher.Leave(delivered);
         delivered.Clear();
     }
 

@@ -16,6 +16,13 @@ public sealed record ShareConsumerOptions
     /// <summary>Gets how records are acknowledged (<c>share.acknowledgement.mode</c>). Default implicit.</summary>
     public AcknowledgementMode AcknowledgementMode { get; init; }
 
+    /// <summary>
+    /// Gets whether locks are still renewed after the caller has asked for further records, for callers that handle records in parallel
+    /// with <see cref="AcknowledgementMode.Explicit"/>. Default false: a record that is not acknowledged by then is renewed once more, and
+    /// is delivered again when that lock ends.
+    /// </summary>
+    public bool RenewAcrossPolls { get; init; }
+
     /// <summary>Gets how many records are acquired at once (<c>share.acquire.mode</c>). Default whole batches.</summary>
     public AcquireMode AcquireMode { get; init; }
 

@@ -150,6 +150,16 @@ internal sealed class ShareFetcher(
         }
     }
 
+    /// <inheritdoc cref="AcquiredPartition.Leave"/>
+    public void Leave(IReadOnlyCollection<AcquiredPartition> delivered)
+    {
+        lock (gate)
+        {
+            foreach (AcquiredPartition partition in delivered)
+                partition.Leave();
+        }
+    }
+
     /// <summary>Throws the permanent error that the last responses contained, once.</summary>
     public void ThrowFailure()
     {
@@ -329,7 +339,7 @@ internal sealed class ShareFetcher(
         {
             ErrorCode reason = refusals.FirstOrDefault(each => each.Partition == partition.Id).Reason;
             if (reason == ErrorCode.None)
-                partition.LockedUntil = locks.EndOf(result.SentAt);
+                partition.MarkRenewed(locks.EndOf(result.SentAt));
             else if (IsRepeatable(result, reason))
                 isSettled = false;
             else

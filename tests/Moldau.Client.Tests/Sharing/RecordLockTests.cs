@@ -16,6 +16,8 @@ public sealed class RecordLockTests
 
     private static readonly ShareConsumerOptions Explicit = new() { GroupId = "g", AcknowledgementMode = AcknowledgementMode.Explicit };
 
+    private static readonly ShareConsumerOptions InParallel = Explicit with { RenewAcrossPolls = true };
+
     public static MatrixTheoryData<AcknowledgementMode, int, double, int> Workloads =>
         new([AcknowledgementMode.Implicit, AcknowledgementMode.Explicit], [1, 4], [3.2, 10], [1, 4]);
 
@@ -73,6 +75,28 @@ public sealed class RecordLockTests
             Assert.Equal([1, 1, 1, 1], deliveries);
         });
 
+    [Theory, InlineData(0), InlineData(0.3), InlineData(2.5)]
+    public void A_record_without_an_acknowledgement_comes_again_one_lock_after_the_next_poll(double locksBeforePoll) =>
+        Run(
+            async (cluster, shares, wait, client) =>
+            {
+                cluster.Topics["a"].Partitions[0].Append(2);
+                await using ShareConsumer consumer = Member(client, Explicit with { PollRecordsMax = 1 });
+                Assert.Single(await consumer.PollAsync(10 * Second));
+                await consumer.CommitAsync();
+                await wait(shares.LockDuration * locksBeforePoll);
+                SharedRecord handled = Assert.Single(await consumer.PollAsync(10 * Second));
+                await wait(shares.LockDuration * 0.95);
+                Assert.Equal(2, shares.Locked);
+                await wait(shares.LockDuration * 0.5);
+                Assert.Equal(1, shares.Locked);
+                consumer.Acknowledge(handled);
+                await consumer.CommitAsync();
+                SharedRecord again = Assert.Single(await consumer.PollAsync(10 * Second));
+                Assert.Equal((0, 2), (again.Offset, again.DeliveryCount));
+            }
+        );
+
     [Theory, InlineData(500), InlineData(20_000)]
     public void Fetches_of_a_caller_that_polls_all_the_time_do_not_hold_up_renewals(int fetchWaitMs) =>
         Run(
@@ -82,7 +106,7 @@ public sealed class RecordLockTests
                 cluster.Topics["a"].Partitions[0].Append();
                 await using ShareConsumer consumer = Member(
                     client,
-                    Explicit with
+                    InParallel with
                     {
                         FetchWaitMax = TimeSpan.FromMilliseconds(fetchWaitMs),
                     }
@@ -103,7 +127,7 @@ public sealed class RecordLockTests
             async (cluster, _, _, client) =>
             {
                 cluster.Topics["a"].Partitions[0].Append();
-                await using ShareConsumer consumer = Member(client, Explicit with { PollIntervalMax = 100 * Second });
+                await using ShareConsumer consumer = Member(client, InParallel with { PollIntervalMax = 100 * Second });
                 SharedRecord record = Assert.Single(await consumer.PollAsync(10 * Second));
                 Assert.Empty(await consumer.PollAsync(90 * Second));
                 if (renews)
