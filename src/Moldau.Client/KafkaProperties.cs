@@ -120,13 +120,7 @@ public sealed class KafkaProperties
 
     /// <summary>Returns the security options.</summary>
     /// <exception cref="FormatException">A property has an invalid value.</exception>
-    public ClientSecurity ToSecurity()
-    {
-        CheckStoreType("ssl.truststore.type");
-        CheckStoreType("ssl.keystore.type");
-        // An empty ssl.endpoint.identification.algorithm has a meaning of its own, so that empty values are not left out.
-        return ClientSecurity.FromProperties(values.GetValueOrDefault);
-    }
+    public ClientSecurity ToSecurity() => ApplyKeysTo(new ClientSecurity());
 
     /// <summary>Returns options in which the properties replace values. <c>bootstrap.servers</c> is left to the caller.</summary>
     /// <exception cref="FormatException">A property has an invalid value.</exception>
@@ -134,7 +128,7 @@ public sealed class KafkaProperties
         options with
         {
             ClientId = this["client.id"] ?? options.ClientId,
-            Security = ToSecurity(),
+            Security = ApplyKeysTo(options.Security),
             RequestTimeout = GetTime("request.timeout.ms") ?? options.RequestTimeout,
             OperationTimeout = GetTime("default.api.timeout.ms") ?? options.OperationTimeout,
             ConnectTimeout = GetTime("socket.connection.setup.timeout.ms") ?? options.ConnectTimeout,
@@ -208,6 +202,19 @@ public sealed class KafkaProperties
             CheckCrcs = GetFlag("check.crcs") ?? options.CheckCrcs,
             PollIntervalMax = GetTime("max.poll.interval.ms", minimum: 1) ?? options.PollIntervalMax,
         };
+
+    private ClientSecurity ApplyKeysTo(ClientSecurity security)
+    {
+        // An empty ssl.endpoint.identification.algorithm has a meaning of its own, so that empty values are not left out.
+        ClientSecurity result = security.With(values.GetValueOrDefault);
+        // The format of a file or text is recognized by its content. Without one, other types stand for stores of the system or of a
+        // device, such as PKCS11. Of these, the client has only the authorities of the system.
+        if (result is { UsesTls: true, Tls: { TrustStoreLocation: null, TrustStoreCertificates: null, TrustedCertificates: null } })
+            CheckStoreType("ssl.truststore.type", "Windows-ROOT", "KeychainStore", "KeychainStore-ROOT");
+        if (result is { UsesTls: true, Tls: { KeyStoreLocation: null, KeyStoreKey: null, Certificate: null } })
+            CheckStoreType("ssl.keystore.type");
+        return result;
+    }
 
     private ProducerOptions ApplyKeysTo(ProducerOptions options) =>
         options with
@@ -324,8 +331,12 @@ public sealed class KafkaProperties
             .ToArray();
     }
 
-    // These formats are recognized by the content of a store. Others, such as PKCS11 and Windows-MY, cannot be read.
-    private void CheckStoreType(string key) => GetChoice(key, ("PEM", true), ("PKCS12", true), ("JKS", true));
+    private void CheckStoreType(string key, params string[] ofSystem)
+    {
+        string[] known = ["PEM", "PKCS12", "JKS", .. ofSystem];
+        if (this[key] is { } type && !Array.Exists(known, type.Spells))
+            throw new KafkaPropertyException(key, type, "expected PEM, PKCS12 or JKS: export the store to a file in one of these formats");
+    }
 
     // Java clients need this class for access tokens. Moldau does the same without it.
     private static bool IsBuiltIn(string name, string value) =>

@@ -8,6 +8,26 @@ namespace Moldau.Client.Tests;
 
 public sealed class KafkaPropertiesTests
 {
+    private static readonly ClientOptions Secured = ClientOptions.For("any:1") with
+    {
+        Security = new ClientSecurity
+        {
+            Protocol = SecurityProtocol.SaslSsl,
+            Tls = new TlsOptions
+            {
+                TrustStoreCertificates = "ca",
+                KeyStoreLocation = "own.pem",
+                Protocols = ["TLSv1.3"],
+            },
+            Sasl = new SaslOptions
+            {
+                Mechanism = "PLAIN",
+                UserName = "alice",
+                Password = "a",
+            },
+        },
+    };
+
     [Theory]
     [InlineData("acks", "2")]
     [InlineData("auto.offset.reset", "by_duration:1 hour")]
@@ -67,6 +87,36 @@ public sealed class KafkaPropertiesTests
             static first => Assert.IsType<CooperativeStickyAssignor>(first),
             static second => Assert.IsType<RangeAssignor>(second)
         );
+    }
+
+    [Theory]
+    [InlineData("client.id", "shop")]
+    [InlineData("security.protocol", "")]
+    [InlineData("ssl.keystore.password", "secret")]
+    [InlineData("sasl.mechanism", "PLAIN")]
+    public void Security_that_the_properties_do_not_name_is_kept(string name, string value)
+    {
+        ClientSecurity result = Of((name, value)).ApplyTo(Secured).Security;
+        Assert.Equal(SecurityProtocol.SaslSsl, result.Protocol);
+        Assert.Equal(("ca", "own.pem"), (result.Tls.TrustStoreCertificates, result.Tls.KeyStoreLocation));
+        Assert.Equal(["TLSv1.3"], result.Tls.Protocols);
+        Assert.Equal(Secured.Security.Sasl, result.Sasl);
+    }
+
+    [Fact]
+    public void Stores_and_logins_of_the_properties_replace_those_in_another_form()
+    {
+        ClientSecurity result = Of(
+                ("ssl.truststore.location", "ca.crt"),
+                ("ssl.keystore.certificate.chain", "chain"),
+                ("ssl.keystore.key", "key"),
+                ("sasl.jaas.config", "org.apache.kafka.common.security.plain.PlainLoginModule required username=bob password=b;")
+            )
+            .ApplyTo(Secured)
+            .Security;
+        Assert.Equal(("ca.crt", "key"), (result.Tls.TrustStoreLocation, result.Tls.KeyStoreKey));
+        Assert.Null(result.Tls.TrustStoreCertificates ?? result.Tls.KeyStoreLocation ?? result.Sasl.UserName);
+        Assert.Equal((SecurityProtocol.SaslSsl, "PLAIN"), (result.Protocol, result.Sasl.Mechanism));
     }
 
     private static KafkaProperties Of(params (string Name, string Value)[] properties) =>

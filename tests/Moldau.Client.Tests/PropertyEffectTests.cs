@@ -14,6 +14,7 @@ public sealed class PropertyEffectTests
         Consumer = "consumer",
         Share = "share",
         Consumers = "consumer share",
+        Tls = "security.protocol=SSL",
         OAuth = "sasl.mechanism=OAUTHBEARER";
 
     // These are no options: callers read the first one, and the others are checked.
@@ -79,9 +80,17 @@ public sealed class PropertyEffectTests
     [Theory, InlineData("ssl.truststore.type"), InlineData("ssl.keystore.type")]
     public void A_type_of_store_that_cannot_be_read_is_refused(string name)
     {
-        Assert.All(["PEM", "pkcs12", "JKS"], type => Assert.Equal(Apply(), Apply($"{name}={type}")));
-        Assert.Throws<KafkaPropertyException>(() => Apply($"{name}=PKCS11"));
+        Assert.All(["PEM", "pkcs12", "JKS"], type => Assert.Equal(Apply(Tls), Apply(Tls, $"{name}={type}")));
+        Assert.Throws<KafkaPropertyException>(() => Apply(Tls, $"{name}=PKCS11"));
     }
+
+    [Theory]
+    [InlineData("ssl.keystore.type=PKCS11", null, null)]
+    [InlineData("ssl.keystore.type=PFX", Tls, "ssl.keystore.location=a.pfx")]
+    [InlineData("ssl.truststore.type=JCEKS", Tls, "ssl.truststore.location=a.jks")]
+    [InlineData("ssl.truststore.type=Windows-ROOT", Tls, null)]
+    public void Another_type_of_store_is_accepted_where_it_does_not_matter(string type, string? protocol, string? store) =>
+        Assert.Equal(Apply(protocol, store), Apply(protocol, store, type));
 
     [Theory]
     [InlineData("security.protocol", "Plaintext=PLAINTEXT Ssl=SSL SaslPlaintext=SASL_PLAINTEXT SaslSsl=SASL_SSL")]

@@ -23,21 +23,23 @@ public sealed record ClientSecurity
     /// <summary>Reads the names that Kafka's clients use, such as <c>security.protocol</c> and <c>ssl.truststore.location</c>.</summary>
     /// <param name="get">Returns the value of a property; null if the property is missing.</param>
     /// <exception cref="FormatException">A property has an invalid value. The message names the property.</exception>
-    public static ClientSecurity FromProperties(Func<string, string?> get)
-    {
-        SecurityProtocol protocol = ProtocolOf(get("security.protocol"));
-        return new ClientSecurity
-        {
-            Protocol = protocol,
-            Tls = TlsOptions.FromProperties(get),
-            Sasl = SaslOptions.FromProperties(get),
-        };
-    }
+    public static ClientSecurity FromProperties(Func<string, string?> get) => new ClientSecurity().With(get);
 
-    private static SecurityProtocol ProtocolOf(string? name) =>
+    /// <summary>Returns options in which Kafka's properties replace values.</summary>
+    /// <inheritdoc cref="FromProperties"/>
+    internal ClientSecurity With(Func<string, string?> get) =>
+        new()
+        {
+            Protocol = ProtocolOf(get("security.protocol")) ?? Protocol,
+            Tls = Tls.With(get),
+            Sasl = Sasl.With(get),
+        };
+
+    private static SecurityProtocol? ProtocolOf(string? name) =>
         name switch
         {
-            _ when string.IsNullOrWhiteSpace(name) || name.Spells("PLAINTEXT") => SecurityProtocol.Plaintext,
+            _ when string.IsNullOrWhiteSpace(name) => null,
+            _ when name.Spells("PLAINTEXT") => SecurityProtocol.Plaintext,
             _ when name.Spells("SSL") => SecurityProtocol.Ssl,
             _ when name.Spells("SASL_PLAINTEXT") => SecurityProtocol.SaslPlaintext,
             _ when name.Spells("SASL_SSL") => SecurityProtocol.SaslSsl,

@@ -81,27 +81,35 @@ public sealed record SaslOptions
     /// <summary>Returns the mechanism. The login is a secret.</summary>
     public override string ToString() => Mechanism;
 
-    /// <summary>Reads Kafka's properties.</summary>
+    /// <summary>
+    /// Returns options in which Kafka's properties replace values. A login replaces the former one, in whatever form it was given.
+    /// </summary>
     /// <param name="get">Returns the value of a property; null if the property is missing.</param>
     /// <exception cref="FormatException">A property has an invalid value.</exception>
-    internal static SaslOptions FromProperties(Func<string, string?> get)
+    internal SaslOptions With(Func<string, string?> get)
     {
         string? Text(string key) => get(key) is { Length: > 0 } text ? text : null;
-        var options = new SaslOptions
+        SaslOptions options = this with
         {
-            Mechanism = get("sasl.mechanism")?.Trim() is { Length: > 0 } mechanism ? mechanism : SaslMechanisms.Gssapi,
-            JaasConfig = Text("sasl.jaas.config"),
-            TokenEndpoint = Text("sasl.oauthbearer.token.endpoint.url"),
-            Scope = Text("sasl.oauthbearer.scope"),
-            TokenLogin = TokenLoginOptions.FromProperties(get),
+            Mechanism = get("sasl.mechanism")?.Trim() is { Length: > 0 } mechanism ? mechanism : Mechanism,
+            Scope = Text("sasl.oauthbearer.scope") ?? Scope,
+            TokenLogin = TokenLoginOptions.FromProperties(get, TokenLogin),
         };
+        JaasEntry? login = null;
+        if (Text("sasl.jaas.config") is { } module)
+        {
+            options = options with { JaasConfig = module, UserName = null, Password = null, IsToken = false };
+            login = options.ReadLogin();
+        }
+
+        if (Text("sasl.oauthbearer.token.endpoint.url") is { } endpoint)
+            options = options with { TokenEndpoint = endpoint, TokenProvider = null };
         if (options.Mechanism == SaslMechanisms.OAuthBearer)
             options = options with
             {
-                UserName = Text("sasl.oauthbearer.client.credentials.client.id"),
-                Password = Text("sasl.oauthbearer.client.credentials.client.secret"),
+                UserName = Text("sasl.oauthbearer.client.credentials.client.id") ?? options.UserName,
+                Password = Text("sasl.oauthbearer.client.credentials.client.secret") ?? options.Password,
             };
-        JaasEntry? login = options.ReadLogin();
         return (Text("sasl.kerberos.service.name") ?? login?.Option("serviceName")) is { } service
             ? options with
             {

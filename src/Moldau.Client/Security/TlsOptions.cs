@@ -66,26 +66,33 @@ public sealed record TlsOptions
     public override string ToString() =>
         $"truststore {TrustStoreLocation ?? "(none)"}, keystore {KeyStoreLocation ?? Certificate?.Subject ?? "(none)"}";
 
-    /// <summary>Reads Kafka's properties.</summary>
+    /// <summary>
+    /// Returns options in which Kafka's properties replace values. A store replaces the former one, in whatever form it was given.
+    /// </summary>
     /// <param name="get">Returns the value of a property; null if the property is missing.</param>
     /// <exception cref="FormatException">A property has an invalid value.</exception>
-    internal static TlsOptions FromProperties(Func<string, string?> get)
+    internal TlsOptions With(Func<string, string?> get)
     {
         string? Text(string key) => get(key) is { Length: > 0 } text ? text : null;
         string[]? Names(string key) => Text(key)?.Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
-        return new TlsOptions
+        TlsOptions trust = (Text("ssl.truststore.location") ?? Text("ssl.truststore.certificates")) is null ? this : new();
+        TlsOptions own = (Text("ssl.keystore.location") ?? Text("ssl.keystore.certificate.chain")) is null ? this : new();
+        return this with
         {
-            TrustStoreLocation = Text("ssl.truststore.location"),
-            TrustStorePassword = Text("ssl.truststore.password"),
-            TrustStoreCertificates = Text("ssl.truststore.certificates"),
-            KeyStoreLocation = Text("ssl.keystore.location"),
-            KeyStorePassword = Text("ssl.keystore.password"),
-            KeyPassword = Text("ssl.key.password"),
-            KeyStoreCertificateChain = Text("ssl.keystore.certificate.chain"),
-            KeyStoreKey = Text("ssl.keystore.key"),
-            ChecksHostName = get("ssl.endpoint.identification.algorithm") is not { } algorithm || ReadsHttps(algorithm),
-            Protocols = TlsVersions.UpTo(Names("ssl.enabled.protocols"), Text("ssl.protocol")),
-            CipherSuites = Names("ssl.cipher.suites") ?? [],
+            TrustStoreLocation = Text("ssl.truststore.location") ?? trust.TrustStoreLocation,
+            TrustStorePassword = Text("ssl.truststore.password") ?? trust.TrustStorePassword,
+            TrustStoreCertificates = Text("ssl.truststore.certificates") ?? trust.TrustStoreCertificates,
+            TrustedCertificates = trust.TrustedCertificates,
+            KeyStoreLocation = Text("ssl.keystore.location") ?? own.KeyStoreLocation,
+            KeyStorePassword = Text("ssl.keystore.password") ?? own.KeyStorePassword,
+            KeyPassword = Text("ssl.key.password") ?? own.KeyPassword,
+            KeyStoreCertificateChain = Text("ssl.keystore.certificate.chain") ?? own.KeyStoreCertificateChain,
+            KeyStoreKey = Text("ssl.keystore.key") ?? own.KeyStoreKey,
+            Certificate = own.Certificate,
+            CertificateIssuers = own.CertificateIssuers,
+            ChecksHostName = get("ssl.endpoint.identification.algorithm") is { } algorithm ? ReadsHttps(algorithm) : ChecksHostName,
+            Protocols = TlsVersions.UpTo(Names("ssl.enabled.protocols") ?? Protocols, Text("ssl.protocol")),
+            CipherSuites = Names("ssl.cipher.suites") ?? CipherSuites,
         };
     }
 

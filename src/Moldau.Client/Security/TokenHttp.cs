@@ -32,7 +32,7 @@ internal sealed class TokenHttp : IDisposable
             return;
         try
         {
-            TlsOptions tls = TlsOptions.FromProperties(login.Option);
+            TlsOptions tls = new TlsOptions().With(login.Option);
             var secured = new TlsClient(StoreContents.Read(tls.StoreProperty, File.ReadAllBytes).Parse(), tls.Protocols, tls.CipherSuites);
             handler.SslOptions = secured.OptionsFor(endpoint.IdnHost, tls.ChecksHostName, now, found => problem = found);
         }

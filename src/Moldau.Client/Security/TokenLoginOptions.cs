@@ -39,8 +39,9 @@ internal sealed record TokenLoginOptions
 
     /// <summary>Reads Kafka's properties.</summary>
     /// <param name="get">Returns the value of a property; null if the property is missing.</param>
+    /// <param name="defaults">The values of missing properties; null for those of Kafka.</param>
     /// <exception cref="FormatException">A property has an invalid value.</exception>
-    public static TokenLoginOptions FromProperties(Func<string, string?> get)
+    public static TokenLoginOptions FromProperties(Func<string, string?> get, TokenLoginOptions? defaults = null)
     {
         double? Number(string key, double most) =>
             get(key)?.Trim() is not { Length: > 0 } text ? null
@@ -50,12 +51,12 @@ internal sealed record TokenLoginOptions
         TimeSpan? Time(string key, int unitMs = 1) =>
             Number(key, int.MaxValue) is { } number ? TimeSpan.FromMilliseconds(Math.Min(number * unitMs, LongestMs)) : null;
         // As in Java, 0 is no limit of its own.
-        TimeSpan? Limit(string key) => Time(key) is { Ticks: > 0 } time ? time : null;
-        var defaults = new TokenLoginOptions();
+        TimeSpan? Limit(string key, TimeSpan? former) => (Time(key) ?? former) is { Ticks: > 0 } time ? time : null;
+        defaults ??= new TokenLoginOptions();
         return new TokenLoginOptions
         {
-            ConnectTimeout = Limit("sasl.login.connect.timeout.ms"),
-            ReadTimeout = Limit("sasl.login.read.timeout.ms"),
+            ConnectTimeout = Limit("sasl.login.connect.timeout.ms", defaults.ConnectTimeout),
+            ReadTimeout = Limit("sasl.login.read.timeout.ms", defaults.ReadTimeout),
             RetryBackoff = Time("sasl.login.retry.backoff.ms") ?? defaults.RetryBackoff,
             RetryBackoffMax = Time("sasl.login.retry.backoff.max.ms") ?? defaults.RetryBackoffMax,
             RefreshWindowFactor = Number("sasl.login.refresh.window.factor", 1) ?? defaults.RefreshWindowFactor,
