@@ -54,6 +54,27 @@ public sealed class ProtobufSerdeTests : IDisposable
         Assert.DoesNotContain(server.Requests, static request => request.Contains("/versions", StringComparison.Ordinal));
     }
 
+    // The requests of Confluent's serializer for .NET.
+    [Theory, InlineData(false), InlineData(true)]
+    public async Task Messages_are_found_whose_files_were_registered_as_descriptors(bool normalizes)
+    {
+        Register("address.proto", Address.Descriptor.File.SerializedData, "");
+        Register(
+            "orders-value",
+            Order.Descriptor.File.SerializedData,
+            """{"name":"address.proto","subject":"address.proto","version":1}"""
+        );
+        using SchemaRegistryClient finding = new(registry.Options with { AutoRegister = false, Normalize = normalizes });
+        Assert.Equal([0, 0, 0, 0, 2, 0], await finding.Protobuf<Order>().WriteAsync(new Order()));
+
+        void Register(string subject, ByteString file, string references) =>
+            server.Send(
+                "POST",
+                $"/subjects/{subject}/versions?normalize={normalizes}",
+                $$"""{"schemaType":"PROTOBUF","schema":"{{file.ToBase64()}}","references":[{{references}}]}"""
+            );
+    }
+
     [Fact]
     public async Task Messages_are_found_whose_files_were_registered_as_text_in_their_normal_form()
     {

@@ -101,6 +101,32 @@ public sealed class FailedRecordTests
             }
         );
 
+    [Fact]
+    public void The_sender_leaves_the_records_of_a_transaction_that_begins_while_it_reads_the_failure_of_the_last() =>
+        Play(
+            async (at, client) =>
+            {
+                await at.Transaction.ProduceAsync(Record("first"));
+                await at.Transaction.CommitAsync();
+                Transaction failed = await at.Producer.BeginTransactionAsync();
+                Transaction? next = null;
+                bool wasAtOnce = false;
+                var failure = new ObservedException(() => wasAtOnce = BeginNextAsync().IsCompletedSuccessfully);
+                await Assert.ThrowsAsync<ObservedException>(() => failed.AddAsync(0, (_, _, _) => throw failure, default).AsTask());
+                await at.Cluster.Delay(TimeSpan.FromSeconds(1));
+                Assert.True(wasAtOnce);
+                await next!.CommitAsync();
+                Assert.Equal(["first", "next"], await ReadCommittedAsync(client));
+
+                async Task BeginNextAsync()
+                {
+                    await failed.AbortAsync();
+                    next = await at.Producer.BeginTransactionAsync();
+                    await next.EnqueueAsync(Record("next"));
+                }
+            }
+        );
+
     private static void Play(Func<Attempt, KafkaClient, Task> scenario) => Run(ownEpochs: true, async (cluster, client) =>
         {
             await using var producer = new Producer(client, Options);
@@ -113,6 +139,22 @@ public sealed class FailedRecordTests
         await using Transaction next = await producer.BeginTransactionAsync();
         await next.EnqueueAsync(Record("next"));
         await next.CommitAsync();
+    }
+
+    // The sender is the first to read the message. The action stands for another thread that runs at that moment.
+    private sealed class ObservedException(Action reading) : Exception
+    {
+        private bool wasRead;
+
+        public override string Message
+        {
+            get
+            {
+                if (!Interlocked.Exchange(ref wasRead, true))
+                    reading();
+                return "failed";
+            }
+        }
     }
 
     private sealed record Attempt(SimulatedCluster Cluster, Producer Producer, Transaction Transaction)
