@@ -38,11 +38,13 @@ internal static class Limits
     /// <summary>Maximum number of responses in one send.</summary>
     public const int ResponsesPerSend = 64;
 
+    /// <summary>Maximum number of connections to the HTTP server for metrics and health. Further ones wait, or displace idle ones.</summary>
+    public const int HttpConnections = 512;
+
     /// <summary>
-    /// Maximum number of connections to the HTTP server for metrics and health. For a further one, the one that has been idle for longest
-    /// is closed.
+    /// How long an HTTP server has to have waited for a client before another one may take its place. Longer than a request is on its way.
     /// </summary>
-    public const int HttpConnections = 64;
+    public static readonly TimeSpan HttpDisplacementTime = TimeSpan.FromSeconds(1);
 
     /// <summary>Maximum size of the head of an HTTP request. Prometheus and browsers send less than 1 KiB.</summary>
     public const int HttpHeadBytes = 8 * 1024;

@@ -49,7 +49,8 @@ public sealed class DependencyRuleTests
         ],
         ["Moldau.Aspire.Hosting"] = [],
         ["Moldau.Hosting"] = ["Moldau.Broker"],
-        ["Moldau.Testing"] = ["Moldau.Broker", "Moldau.Client", "Moldau.Hosting", "Moldau.Simulation"],
+        ["Moldau.Web"] = ["Moldau.Broker", "Moldau.Client", "Moldau.Registry", "Moldau.Registry.Hosting"],
+        ["Moldau.Testing"] = ["Moldau.Broker", "Moldau.Client", "Moldau.Hosting", "Moldau.Simulation", "Moldau.Web"],
         ["Moldau"] =
         [
             "Moldau.Broker",
@@ -58,6 +59,7 @@ public sealed class DependencyRuleTests
             "Moldau.Hosting",
             "Moldau.Registry",
             "Moldau.Registry.Hosting",
+            "Moldau.Web",
         ],
     };
 

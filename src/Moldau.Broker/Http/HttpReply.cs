@@ -1,21 +1,29 @@
-using System.Globalization;
 using System.Text;
 using Moldau.Protocol;
-using Moldau.Protocol.Transport;
 
 namespace Moldau.Broker.Http;
 
 /// <summary>
-/// Sends the response to one request: complete, or in parts whose number is not known at the beginning. A response to HEAD has no body.
+/// Sends the response to one request: complete, or in parts whose number is not known at the beginning. A response to HEAD has no body. All
+/// methods throw an <see cref="IOException"/> when the client has gone.
 /// </summary>
-internal sealed class HttpReply(IConnection connection, HttpRequest request)
+internal abstract class HttpReply(bool isHead)
 {
-    private const string PlainText = "text/plain; charset=utf-8";
+    private const string PlainText = "text/plain; charset=utf-8",
+        NoStore = "Cache-Control: no-store";
 
     private bool isInParts;
 
     /// <summary>Gets whether the response has begun, so that its status cannot be changed.</summary>
     public bool HasBegun { get; private set; }
+
+    /// <summary>Gets or sets whether the connection is closed after the response.</summary>
+    public bool ClosesConnection { get; set; }
+
+    /// <summary>
+    /// Gets or sets whether the client has logged in, or need not. Only then a long download keeps its place in a full server.
+    /// </summary>
+    public bool IsForUser { get; set; }
 
     /// <summary>Sends a response of a few lines.</summary>
     public Task SendAsync(int status, string text, params ReadOnlySpan<string> headers) =>
@@ -29,8 +37,7 @@ internal sealed class HttpReply(IConnection connection, HttpRequest request)
     public Task SendAsync(int status, string contentType, ReadOnlyMemory<byte> body, params ReadOnlySpan<string> headers)
     {
         HasBegun = true;
-        string length = string.Create(CultureInfo.InvariantCulture, $"Content-Length: {body.Length}\r\n");
-        return WriteAsync(Head(status, contentType, length, headers), HasBody ? body : ReadOnlyMemory<byte>.Empty);
+        return WriteHeadAsync(status, [$"Content-Type: {contentType}", .. headers, NoStore], body.Length, isHead ? default : body);
     }
 
     /// <summary>Sends the client to another address, to which it sends a GET.</summary>
@@ -47,61 +54,29 @@ internal sealed class HttpReply(IConnection connection, HttpRequest request)
     public Task BeginAsync(string contentType, params ReadOnlySpan<string> headers)
     {
         HasBegun = isInParts = true;
-        return WriteAsync(Head(200, contentType, request.TakesChunks ? "Transfer-Encoding: chunked\r\n" : "", headers));
+        return WriteHeadAsync(200, [$"Content-Type: {contentType}", .. headers, NoStore], length: null, default);
     }
 
     /// <summary>Sends the next part, which may be empty.</summary>
     public Task SendPartAsync(ReadOnlyMemory<byte> part)
     {
         Invariant.That(isInParts);
-        if (part.IsEmpty || !HasBody)
-            return Task.CompletedTask;
-        if (!request.TakesChunks)
-            return WriteAsync(part);
-        return WriteAsync(
-            Encoding.ASCII.GetBytes(string.Create(CultureInfo.InvariantCulture, $"{part.Length:x}\r\n")),
-            part,
-            "\r\n"u8.ToArray()
-        );
+        return part.IsEmpty || isHead ? Task.CompletedTask : WritePartAsync(part);
     }
 
     /// <summary>Ends a response that was sent in parts.</summary>
-    public Task EndAsync() => HasBody && request.TakesChunks ? WriteAsync("0\r\n\r\n"u8.ToArray()) : Task.CompletedTask;
+    public Task EndAsync() => isHead ? Task.CompletedTask : WriteEndAsync();
 
-    private bool HasBody => request.Method != "HEAD";
+    /// <summary>Writes the head, and the body if it is complete.</summary>
+    /// <param name="status">The status code.</param>
+    /// <param name="headers">The header lines, without those about the length and the connection.</param>
+    /// <param name="length">The length of the body; null if parts follow.</param>
+    /// <param name="body">The bytes that follow the head.</param>
+    protected abstract Task WriteHeadAsync(int status, string[] headers, int? length, ReadOnlyMemory<byte> body);
 
-    private byte[] Head(int status, string contentType, string length, ReadOnlySpan<string> headers)
-    {
-        var head = new StringBuilder();
-        head.Append(CultureInfo.InvariantCulture, $"HTTP/1.1 {status} {ReasonOf(status)}\r\nContent-Type: {contentType}\r\n{length}");
-        foreach (string header in headers)
-            head.Append(header).Append("\r\n");
-        head.Append("Cache-Control: no-store\r\nConnection: ").Append(request.KeepsAlive ? "keep-alive" : "close").Append("\r\n\r\n");
-        return Encoding.ASCII.GetBytes(head.ToString());
-    }
+    /// <summary>Writes a part that is not empty.</summary>
+    protected abstract Task WritePartAsync(ReadOnlyMemory<byte> part);
 
-    private async Task WriteAsync(params ReadOnlyMemory<byte>[] parts) =>
-        await connection.SendAsync(
-            [.. parts.Where(static part => !part.IsEmpty).Select(static part => new WireSegment(part))],
-            CancellationToken.None
-        );
-
-    private static string ReasonOf(int status) =>
-        status switch
-        {
-            200 => "OK",
-            303 => "See Other",
-            400 => "Bad Request",
-            401 => "Unauthorized",
-            403 => "Forbidden",
-            404 => "Not Found",
-            405 => "Method Not Allowed",
-            409 => "Conflict",
-            413 => "Content Too Large",
-            422 => "Unprocessable Content",
-            431 => "Request Header Fields Too Large",
-            500 => "Internal Server Error",
-            503 => "Service Unavailable",
-            _ => "Error",
-        };
+    /// <summary>Writes the end of the parts.</summary>
+    protected abstract Task WriteEndAsync();
 }

@@ -1,43 +1,69 @@
-using System.Globalization;
-using System.Text;
-
 namespace Moldau.Broker.Http;
 
 /// <summary>Represents an HTTP request.</summary>
-/// <param name="Method">The method: <c>GET</c>.</param>
-/// <param name="Path">The path without the query, as it was sent.</param>
-/// <param name="KeepsAlive">Whether the client may send another request on the connection.</param>
-/// <param name="TakesChunks">Whether the client knows chunked bodies (HTTP/1.1).</param>
-internal sealed record HttpRequest(string Method, string Path, bool KeepsAlive, bool TakesChunks)
+internal sealed record HttpRequest
 {
-    private IReadOnlyList<KeyValuePair<string, string>> headers = [];
+    private readonly IReadOnlyList<KeyValuePair<string, string>> headers;
 
-    /// <summary>Gets the query without the question mark, as it was sent; empty if there is none.</summary>
-    public string Query { get; init; } = "";
-
-    /// <summary>Gets the body.</summary>
-    public ReadOnlyMemory<byte> Body { get; init; }
-
-    /// <summary>Gets whether the body comes in chunks, so that its length is not known.</summary>
-    public bool IsInChunks => Header("transfer-encoding") is not null;
-
-    /// <summary>Gets the length of the body, which follows the head; -1 if it is no number.</summary>
-    public long BodyLength =>
-        Header("content-length") is not { } length ? 0
-        : long.TryParse(length, NumberStyles.None, CultureInfo.InvariantCulture, out long bytes) ? bytes
-        : -1;
-
-    /// <summary>Returns the value of a header; null if it is missing. Of several with this name, it is the first.</summary>
-    public string? Header(string name)
+    /// <summary>Initializes a request.</summary>
+    /// <param name="method">The method: <c>GET</c>.</param>
+    /// <param name="target">The target as it was sent: a path with its query, or a whole URL.</param>
+    /// <param name="version">The version: <c>HTTP/1.1</c>.</param>
+    /// <param name="headers">The header lines.</param>
+    public HttpRequest(string method, string target, string version, IReadOnlyList<KeyValuePair<string, string>> headers)
     {
-        foreach ((string each, string value) in headers)
+        (Method, IsVersion10, this.headers) = (method, version == "HTTP/1.0", headers);
+        Host = Header("host");
+        // The host of an absolute target replaces that of the header: RFC 9112, section 3.2.2.
+        if (IsAbsolute(target))
         {
-            if (each.Equals(name, StringComparison.OrdinalIgnoreCase))
-                return value;
+            string rest = target[(target.IndexOf("//", StringComparison.Ordinal) + 2)..];
+            int end = rest.AsSpan().IndexOfAny('/', '?');
+            (Host, target) = end < 0 ? (rest, "") : (rest[..end], rest[end..]);
         }
 
-        return null;
+        string[] parts = target.Split('?', 2);
+        (Path, Query) = (parts[0].Length > 0 ? parts[0] : "/", parts.Length > 1 ? parts[1] : "");
     }
+
+    /// <summary>Gets the method: <c>GET</c>.</summary>
+    public string Method { get; }
+
+    /// <summary>Gets the path without the query, as it was sent: neither decoded nor normalized.</summary>
+    public string Path { get; }
+
+    /// <summary>Gets the query without the question mark, as it was sent; empty if there is none.</summary>
+    public string Query { get; }
+
+    /// <summary>Gets the host and port that the client has asked for; null if it has named none.</summary>
+    public string? Host { get; }
+
+    /// <summary>Gets whether the client speaks HTTP/1.0, which has no chunks.</summary>
+    public bool IsVersion10 { get; }
+
+    /// <summary>Gets the body, once it has been read.</summary>
+    public ReadOnlyMemory<byte> Body { get; init; }
+
+    /// <summary>Gets whether a body follows the head.</summary>
+    public bool HasBody => Header("transfer-encoding") is not null || Header("content-length")?.TrimStart('0') is { Length: > 0 };
+
+    /// <summary>Returns whether a target is a whole URL, as clients send it to proxies.</summary>
+    public static bool IsAbsolute(string target) =>
+        target.StartsWith("http://", StringComparison.OrdinalIgnoreCase)
+        || target.StartsWith("https://", StringComparison.OrdinalIgnoreCase);
+
+    /// <summary>Returns the value of a header; null if it is missing. Of several with this name, it is the first.</summary>
+    public string? Header(string name) => Headers(name).FirstOrDefault();
+
+    /// <summary>Returns the values of all header lines with a name.</summary>
+    public IEnumerable<string> Headers(string name) =>
+        headers.Where(each => each.Key.Equals(name, StringComparison.OrdinalIgnoreCase)).Select(static each => each.Value);
+
+    /// <summary>Returns the elements of a header whose value is a list, from all of its lines and in lower case.</summary>
+    public string[] Elements(string name) =>
+        string.Join(',', Headers(name))
+            .ToLowerInvariant()
+            .Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
 
     /// <summary>Returns the value of a cookie; null if it is missing.</summary>
     public string? Cookie(string name) =>
@@ -46,38 +72,4 @@ internal sealed record HttpRequest(string Method, string Path, bool KeepsAlive, 
             .Where(pair => pair.StartsWith($"{name}=", StringComparison.Ordinal))
             .Select(pair => pair[(name.Length + 1)..])
             .FirstOrDefault();
-
-    /// <summary>Returns the length of a request's head with the empty line at its end; -1 if the end has not arrived.</summary>
-    public static int FindEnd(ReadOnlySpan<byte> received)
-    {
-        int end = received.IndexOf("\r\n\r\n"u8);
-        return end < 0 ? -1 : end + 4;
-    }
-
-    /// <summary>Parses a head. Returns null if it is no request of HTTP/1.0 or 1.1.</summary>
-    public static HttpRequest? Parse(ReadOnlySpan<byte> head)
-    {
-        string[] lines = Encoding.Latin1.GetString(head).Split("\r\n");
-        string[] first = lines[0].Split(' ');
-        if (first is not [{ Length: > 0 } method, ['/', ..] target, "HTTP/1.1" or "HTTP/1.0"])
-            return null;
-        List<KeyValuePair<string, string>> headers = [];
-        foreach (string line in lines.AsSpan(1))
-        {
-            int colon = line.IndexOf(':');
-            if (colon > 0)
-                headers.Add(new(line[..colon], line[(colon + 1)..].Trim()));
-        }
-
-        bool isCurrent = first[2] == "HTTP/1.1";
-        int question = target.IndexOf('?');
-        var request = new HttpRequest(method, question < 0 ? target : target[..question], KeepsAlive: false, isCurrent)
-        {
-            Query = question < 0 ? "" : target[(question + 1)..],
-            headers = headers,
-        };
-        // Without chunks, the end of the connection is that of the response.
-        bool isLast = string.Equals(request.Header("connection"), "close", StringComparison.OrdinalIgnoreCase);
-        return request with { KeepsAlive = isCurrent && !isLast };
-    }
 }

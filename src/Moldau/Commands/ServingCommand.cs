@@ -6,7 +6,6 @@ using Moldau.Client;
 using Moldau.Client.Security;
 using Moldau.Metadata.Configuration;
 using Moldau.Output;
-using Moldau.Protocol.Transport;
 using Moldau.Security.Sasl;
 using Moldau.Starting;
 using Moldau.Web;
@@ -148,11 +147,7 @@ internal static class ServingCommand
                 "--login needs a cluster whose users log in: add -X security.protocol=SASL_SSL, or SASL_PLAINTEXT where connections are not encrypted"
             );
         ListenerTls? tls = isEncrypted ? ReadCertificate(session, logger) : null;
-        return new WebAddress(new SocketTransport().Listen(address.Host, address.Port))
-        {
-            Logins = hasLogins ? new WebLogins() : null,
-            Tls = tls,
-        };
+        return new WebAddress(WebAddress.Listen(address.Host, address.Port)) { Logins = hasLogins ? new WebLogins() : null, Tls = tls };
     }
 
     private static ListenerTls ReadCertificate(Session session, ILogger logger)

@@ -15,16 +15,6 @@ internal static partial class LogMessages
     [LoggerMessage(2, LogLevel.Information, "The web console is at {Url}")]
     public static partial void ServingConsole(this ILogger logger, string url);
 
-    [LoggerMessage(
-        3,
-        LogLevel.Error,
-        "The web console or the schema registry failed to answer a request. Clients of the node are not affected. This is a bug: please report it"
-    )]
-    public static partial void WebFailed(this ILogger logger, Exception failure);
-
     [LoggerMessage(4, LogLevel.Information, "The schema registry is at {Url}")]
     public static partial void ServingSchemas(this ILogger logger, string url);
-
-    [LoggerMessage(5, LogLevel.Warning, "The schema registry cannot answer: {Reason}")]
-    public static partial void SchemasUnavailable(this ILogger logger, string reason);
 }

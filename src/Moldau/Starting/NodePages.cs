@@ -5,7 +5,6 @@ using Moldau.Broker.Requests.Connections;
 using Moldau.Client;
 using Moldau.Hosting;
 using Moldau.Metadata.Configuration;
-using Moldau.Protocol.Transport;
 using Moldau.Web;
 using Moldau.Web.Schemas;
 
@@ -105,7 +104,7 @@ internal sealed class NodePages : IAsyncDisposable
         {
             return new Place(
                 options,
-                new WebAddress(new SocketTransport().Listen(options.Address.Host, options.Address.Port))
+                new WebAddress(WebAddress.Listen(options.Address.Host, options.Address.Port))
                 {
                     Tls = tls,
                     Logins = options.HasLogins ? new WebLogins(options.TakesPasswords, options.OpenId) : null,

@@ -45,12 +45,3 @@ internal sealed class PageRequest(HttpRequest request, Visitor visitor)
     public string Required(string name) =>
         this[name] is { Length: > 0 } text ? text : throw new PageException(400, $"'{name}' is missing.");
 }
-
-/// <summary>Thrown when a page cannot be shown. The message is for the reader.</summary>
-/// <param name="status">The status code of the response.</param>
-/// <param name="message">What is wrong, and what to do.</param>
-internal sealed class PageException(int status, string message) : Exception(message)
-{
-    /// <summary>Gets the status code of the response.</summary>
-    public int Status => status;
-}

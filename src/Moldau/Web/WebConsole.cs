@@ -4,11 +4,11 @@ using Moldau.Client;
 using Moldau.Output;
 using Moldau.Protocol;
 using Moldau.Security;
-using Moldau.Starting;
 using Moldau.Web.Alerts;
 using Moldau.Web.Markup;
 using Moldau.Web.Pages;
 using Moldau.Web.Producing;
+using Moldau.Web.Serving;
 using Moldau.Web.Visitors;
 
 namespace Moldau.Web;
@@ -30,15 +30,10 @@ internal sealed class WebConsole : IAsyncDisposable
         "Cross-Origin-Resource-Policy: same-origin",
     ];
 
-    private static readonly HttpLimits Limits = new()
-    {
-        Methods = ["GET", "HEAD", "POST"],
-        Connections = 100,
-        // The address of older records names an offset for each partition.
-        HeadBytes = 64 * 1024,
-        BodyBytes = 1024 * 1024,
-        AnswerTime = TimeSpan.FromMinutes(30),
-    };
+    private const int FormBytes = 1024 * 1024;
+
+    private static readonly string[] Methods = ["GET", "HEAD", "POST"];
+    private static readonly TimeSpan AnswerTime = TimeSpan.FromMinutes(30);
 
     private readonly WebServer server;
     private readonly Visitor everybody;
@@ -57,10 +52,10 @@ internal sealed class WebConsole : IAsyncDisposable
         this.logger = logger;
         this.node = node;
         options = options with { ClientId = "moldau-console" };
-        server = new WebServer(address, options, time, logger, Limits, AnswerAsync);
-        everybody = new Visitor(user: null, server.Cluster, server.Scheduler);
+        server = new WebServer(address, new WebSite("console", Methods, AnswerTime, AnswerAsync), time, logger);
+        everybody = new Visitor(user: null, options, server.Scheduler, server.Stopping);
         if (address.Logins is not null)
-            logins = new LoginDesk(address, options, server.Scheduler, SendPageAsync, server.Cluster.Cancellation);
+            logins = new LoginDesk(address, options, server.Scheduler, SendPageAsync, server.Stopping);
         server.Start();
     }
 
@@ -74,29 +69,29 @@ internal sealed class WebConsole : IAsyncDisposable
         if (logins is not null)
             await logins.DisposeAsync();
         await everybody.DisposeAsync();
-        await server.DisposeAsync();
     }
 
-    private async Task AnswerAsync(HttpRequest request, HttpReply reply)
+    private async Task AnswerAsync(HttpRequest request, RequestBody body, HttpReply reply)
     {
         if (TopicEndpoint.IsMeant(request))
         {
-            await TopicEndpoint.AnswerAsync(request, reply, () =>
+            await TopicEndpoint.AnswerAsync(request, body, reply, () =>
                 logins is null ? Task.FromResult<Visitor?>(everybody) : logins.FindByHeaderAsync(request)
             );
             return;
         }
 
         Visitor? visitor = logins is null ? everybody : logins.Find(request);
+        reply.IsForUser = visitor is not null;
         var html = new Html { Reader = visitor?.User, FormToken = visitor?.FormToken ?? "" };
         try
         {
             if (await ConsoleAssets.TrySendAsync(request.Path, reply))
                 return;
-            if (logins is not null && await logins.TryAnswerAsync(request, reply, html, visitor))
+            if (logins is not null && await logins.TryAnswerAsync(request, body, reply, html, visitor))
                 return;
             if (request.Method == "POST")
-                await ActAsync(request, reply, visitor!);
+                await ActAsync(request with { Body = await body.ReadAsync(FormBytes) }, reply, visitor!);
             else
                 await ShowAsync(request, reply, html, visitor!);
         }
@@ -157,8 +152,9 @@ internal sealed class WebConsole : IAsyncDisposable
                 return (404, missing.Message.Replace(missing.Code.KafkaName(), "no such topic or partition", StringComparison.Ordinal));
             case KafkaException kafka:
                 return (StatusOf(kafka.Code), Failures.Explain(failure)!.Value.Message);
-            case OperationCanceledException when server.Cluster.Cancellation.IsCancellationRequested:
+            case OperationCanceledException when server.Stopping.IsCancellationRequested:
                 return (503, "The console is being stopped.");
+            // The connection is closed.
             case IOException:
                 return null;
             default:

@@ -34,8 +34,7 @@ public sealed class HangingDiskTests
                     listener,
                     new MonitoringEndpoint(metrics, health, () => hanging.RunBlocking(static () => { }), hanging).AnswerAsync,
                     world.Driver.Scheduler,
-                    NullLogger.Instance,
-                    new HttpLimits()
+                    NullLogger.Instance
                 );
                 server.Start();
                 var http = new HttpClientOfWorld(world.Driver.Transport, "driver", listener.Local.Port);

@@ -1,4 +1,3 @@
-using System.Text;
 using Microsoft.Extensions.Logging.Abstractions;
 using Moldau.Broker.Http;
 using Moldau.Protocol.Transport;
@@ -17,7 +16,7 @@ public sealed class HttpServerTests
             {
                 Task<string>[] hanging =
                 [
-                    .. Enumerable.Range(0, Limits.HttpConnections).Select(_ => http.SendAsync("GET /hangs HTTP/1.1\r\n\r\n")),
+                    .. Enumerable.Range(0, Limits.HttpConnections).Select(_ => http.SendAsync("GET /hangs HTTP/1.1\r\nHost: a\r\n\r\n")),
                 ];
                 await world.Driver.Scheduler.Delay(Limits.HttpAnswerTime + TimeSpan.FromSeconds(1));
                 foreach (Task<string> request in hanging)
@@ -35,7 +34,7 @@ public sealed class HttpServerTests
                 for (int i = 0; i < Limits.HttpConnections; i++)
                 {
                     // The first ones are answered last.
-                    silent.Add(http.SendAsync(i < 2 ? "GET /slow HTTP/1.1\r\n\r\n" : ""));
+                    silent.Add(http.SendAsync(i < 2 ? "GET /slow HTTP/1.1\r\nHost: a\r\n\r\n" : ""));
                     await world.Driver.Scheduler.Delay(TimeSpan.FromMilliseconds(10));
                 }
 
@@ -46,42 +45,36 @@ public sealed class HttpServerTests
             }
         );
 
-    [Theory]
-    [InlineData("POST /echo HTTP/1.1\r\nContent-Length: 5\r\n\r\nhello", "200 OK", "hello")]
-    [InlineData("POST /echo?a=1 HTTP/1.1\r\n\r\n", "200 OK", "a=1")]
-    [InlineData("POST /echo HTTP/1.1\r\nContent-Length: 11\r\n\r\n", "413 Content Too Large", "the body has more than 10 bytes\n")]
-    [InlineData("POST /echo HTTP/1.1\r\nTransfer-Encoding: chunked\r\n\r\n3\r\nhel\r\n2;x=y\r\nlo\r\n0\r\n\r\n", "200 OK", "hello")]
-    [InlineData(
-        "POST /echo HTTP/1.1\r\nTransfer-Encoding: chunked\r\n\r\n6\r\nhello \r\n6\r\nthere!\r\n",
-        "413 Content Too Large",
-        "the body has more than 10 bytes\n"
-    )]
-    [InlineData("POST /echo HTTP/1.1\r\nTransfer-Encoding: chunked\r\n\r\nffffffff\r\n", "400 Bad Request", "the body is damaged\n")]
-    [InlineData("POST /echo HTTP/1.1\r\nTransfer-Encoding: chunked\r\n\r\n3\r\nhello\r\n", "400 Bad Request", "the body is damaged\n")]
-    [InlineData("POST /echo HTTP/1.1\r\nContent-Length: -5\r\n\r\n", "400 Bad Request", "the body is damaged\n")]
-    [InlineData("PUT /echo HTTP/1.1\r\n\r\n", "405 Method Not Allowed", "only GET, POST are served here\n")]
-    public void Bodies_are_read_up_to_the_limit(string request, string status, string body) =>
+    [Fact]
+    public void More_clients_than_connections_are_all_served() =>
         Run(
             async (_, http) =>
             {
-                string answer = await http.SendAsync(request.Replace(" HTTP/1.1\r\n", " HTTP/1.1\r\nConnection: close\r\n"));
-                Assert.StartsWith($"HTTP/1.1 {status}\r\n", answer);
-                Assert.EndsWith($"\r\n\r\n{body}", answer);
-            },
-            new HttpLimits { Methods = ["GET", "POST"], BodyBytes = 10 }
+                // Each answer takes longer than a connection may be idle.
+                Task<(int, string)>[] requests =
+                [
+                    .. Enumerable.Range(0, Limits.HttpConnections + 150).Select(_ => http.GetAsync("/slower")),
+                ];
+                foreach (Task<(int, string)> request in requests)
+                    Assert.Equal((200, "answered"), await request);
+            }
         );
 
     [Fact]
-    public void Where_bodies_are_not_served_only_GET_is() =>
+    public void Clients_that_never_finish_their_requests_do_not_keep_others_out() =>
         Run(
-            async (_, http) =>
-                Assert.StartsWith(
-                    "HTTP/1.1 405 ",
-                    await http.SendAsync("POST /echo HTTP/1.1\r\nConnection: close\r\nContent-Length: 5\r\n\r\nhello")
-                )
+            async (world, http) =>
+            {
+                Task<string>[] slow = [.. Enumerable.Range(0, Limits.HttpConnections + 150).Select(_ => http.SendAsync("GET / HT"))];
+                await world.Driver.Scheduler.Delay(TimeSpan.FromMilliseconds(200));
+                long start = world.Driver.Scheduler.Time.GetTimestamp();
+                Assert.Equal((200, "answered"), await http.GetAsync("/"));
+                Assert.InRange(world.Driver.Scheduler.Time.GetElapsedTime(start), TimeSpan.Zero, 2 * Limits.HttpDisplacementTime);
+                Assert.InRange(slow.Count(static each => each.IsCompleted), 1, 151);
+            }
         );
 
-    private static void Run(Func<SimulatedWorld, HttpClientOfWorld, Task> scenario, HttpLimits? limits = null)
+    private static void Run(Func<SimulatedWorld, HttpClientOfWorld, Task> scenario)
     {
         using var world = new SimulatedWorld(1);
         world.Run(async () =>
@@ -91,8 +84,7 @@ public sealed class HttpServerTests
                 listener,
                 (request, reply) => AnswerAsync(world, request, reply),
                 world.Driver.Scheduler,
-                NullLogger.Instance,
-                limits ?? new HttpLimits()
+                NullLogger.Instance
             );
             server.Start();
             await scenario(world, new HttpClientOfWorld(world.Driver.Transport, Host, listener.Local.Port));
@@ -106,7 +98,8 @@ public sealed class HttpServerTests
             await new TaskCompletionSource().Task;
         if (request.Path == "/slow")
             await world.Driver.Scheduler.Delay(TimeSpan.FromSeconds(1));
-        string text = request.Path == "/echo" ? request.Query + Encoding.UTF8.GetString(request.Body.Span) : "answered";
-        await reply.SendAsync(200, text);
+        if (request.Path == "/slower")
+            await world.Driver.Scheduler.Delay(5 * Limits.HttpDisplacementTime);
+        await reply.SendAsync(200, "answered");
     }
 }

@@ -150,10 +150,10 @@ public sealed class MonitoringTests
             {
                 HttpClientOfWorld http = Http(world);
                 Assert.StartsWith("HTTP/1.1 400 ", await http.SendAsync("nonsense\r\n\r\n"));
-                Assert.StartsWith("HTTP/1.1 405 ", await http.SendAsync("POST /metrics HTTP/1.1\r\nContent-Length: 1\r\n\r\nx"));
+                Assert.StartsWith("HTTP/1.1 405 ", await http.SendAsync("POST /metrics HTTP/1.1\r\nHost: a\r\nContent-Length: 1\r\n\r\nx"));
                 Assert.StartsWith("HTTP/1.1 431 ", await http.SendAsync($"GET / HTTP/1.1\r\nX: ".PadRight(Limits.HttpHeadBytes, 'x')));
                 Assert.Equal("", await http.SendAsync("GET /metrics HT"));
-                string head = await http.SendAsync("HEAD /metrics HTTP/1.1\r\nConnection: close\r\n\r\n");
+                string head = await http.SendAsync("HEAD /metrics HTTP/1.1\r\nHost: a\r\nConnection: close\r\n\r\n");
                 Assert.EndsWith("\r\n\r\n", head);
                 string old = await http.SendAsync("GET /health/live HTTP/1.0\r\n\r\n");
                 Assert.EndsWith("\r\n\r\nlive\n", old);

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Text;
+using Moldau.Cli.Tests.Http;
 using Moldau.Web;
 using Moldau.Web.Pages;
 
@@ -459,6 +460,32 @@ public sealed class ConsoleAccessTests(LoginNode node) : IClassFixture<LoginNode
         using HttpResponseMessage answer = await program.SendAsync(request, TestContext.Current.CancellationToken);
         Assert.Equal(status, answer.StatusCode);
         Assert.Contains(expected, await answer.Content.ReadAsStringAsync(TestContext.Current.CancellationToken), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("/topics/sent", 401, "WWW-Authenticate: Basic realm=")]
+    [InlineData("/create-topic", 403, "Connection: close")]
+    [InlineData("/login", 413, "Connection: close")]
+    public async Task A_stranger_is_answered_before_his_body_is_read(string path, int expected, string header)
+    {
+        using RawHttp stranger = await RawHttp.SendAsync(
+            new Uri(node.Url).Port,
+            $"POST {path} HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\nContent-Length: 1000000\r\n\r\n{{"
+        );
+        (int status, string head, _) = await stranger.ReadAsync();
+        Assert.Equal(expected, status);
+        Assert.Contains(header, head, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_user_who_logs_in_again_and_again_does_not_end_the_logins_of_others()
+    {
+        using var admin = new Browser(node.Url, "admin");
+        await admin.LogInAsync(LoginNode.Password);
+        using var eve = new Browser(node.Url, "eve");
+        for (int i = 0; i < WebLimits.Logins; i++)
+            await eve.LogInAsync(LoginNode.Password, next: "login");
+        Assert.Contains("<span>admin</span>", await admin.PageAsync("topics"), StringComparison.Ordinal);
     }
 
     [Fact]

@@ -20,6 +20,7 @@ internal sealed class IdentityProvider : IDisposable
     private readonly TimeSpan lifetime;
     private string challenge = "";
     private int granted;
+    private int described;
 
     public IdentityProvider(string user, TimeSpan lifetime)
     {
@@ -34,6 +35,9 @@ internal sealed class IdentityProvider : IDisposable
 
     /// <summary>Gets how many access tokens it has given.</summary>
     public int Granted => Volatile.Read(ref granted);
+
+    /// <summary>Gets how often it was asked for its endpoints.</summary>
+    public int Described => Volatile.Read(ref described);
 
     public void Dispose() => listener.Close();
 
@@ -55,6 +59,7 @@ internal sealed class IdentityProvider : IDisposable
             switch (context.Request.Url!.AbsolutePath)
             {
                 case "/realm/.well-known/openid-configuration":
+                    Interlocked.Increment(ref described);
                     await SendAsync(response, new { authorization_endpoint = Url + "login", token_endpoint = Url + "token" });
                     break;
                 case "/realm/login":

@@ -34,6 +34,17 @@ public sealed class OpenIdTests : IDisposable
             (await RunAsync("topic", "create", topic)).Succeeded();
         (await RunAsync("acl", "add", "alice", "describe", "topic:hers")).Succeeded();
 
+        // Logins that strangers begin and never end take nothing from Alice, and are not passed on to the provider.
+        using (var anonymous = new HttpClient(new SocketsHttpHandler { AllowAutoRedirect = false, UseCookies = false }))
+        {
+            for (int i = 0; i < 1100; i++)
+            {
+                using HttpResponseMessage begun = await anonymous.GetAsync($"{url}open-id", TestContext.Current.CancellationToken);
+                Assert.Equal(HttpStatusCode.SeeOther, begun.StatusCode);
+            }
+        }
+
+        Assert.InRange(provider.Described, 1, 100);
         using var alice = new Browser(url);
         Assert.Contains("Log in at 127.0.0.1", await alice.PageAsync("topics"), StringComparison.Ordinal);
         string page = await alice.PageAsync("open-id?next=topics");
@@ -51,6 +62,8 @@ public sealed class OpenIdTests : IDisposable
         (HttpStatusCode status, string refused) = await stranger.OpenAsync("logged-in?code=42&state=guessed");
         Assert.Equal(HttpStatusCode.Forbidden, status);
         Assert.Contains("was not begun in this browser", refused, StringComparison.Ordinal);
+        // She has the cookie of an attempt, whose state this is not.
+        Assert.Equal(HttpStatusCode.Forbidden, (await alice.OpenAsync("logged-in?code=42&state=guessed")).Status);
 
         Task<Finished> RunAsync(params string[] arguments) =>
             ChildProcess.RunAsync(

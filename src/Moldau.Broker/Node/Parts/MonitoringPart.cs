@@ -42,8 +42,7 @@ internal sealed class MonitoringPart(NodeContext node, NodeRoles roles, LifeSign
             listener,
             new MonitoringEndpoint(Metrics, health, RefreshAsync, node.Scheduler).AnswerAsync,
             node.Scheduler,
-            node.Logger,
-            new HttpLimits()
+            node.Logger
         );
         server.Start();
         // Requests are summed up only for a node that is scraped.

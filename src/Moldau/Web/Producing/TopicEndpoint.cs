@@ -1,21 +1,29 @@
+using System.Globalization;
 using System.Text.Encodings.Web;
 using System.Text.Json;
 using Moldau.Broker.Http;
 using Moldau.Client;
-using Moldau.Client.Producing;
 using Moldau.Output;
+using Moldau.Web.Serving;
 using Moldau.Web.Visitors;
 
 namespace Moldau.Web.Producing;
 
 /// <summary>
-/// Takes records from programs that have no Kafka client: <c>POST /topics/NAME</c>, as Confluent's REST proxy does. They are written as the user
-/// whose name and password come with the request.
+/// Takes records from programs that have no Kafka client: <c>POST /topics/NAME</c> and <c>/topics/NAME/partitions/N</c>, as Confluent's
+/// REST proxy does. They are written as the user whose name and password come with the request.
 /// </summary>
 internal static class TopicEndpoint
 {
     private const string Prefix = "/topics/",
         AnswerType = "application/vnd.kafka.v2+json";
+
+    // The largest record in Base64.
+    private const int BodyBytes = Visitor.RecordBytesMax / 10 * 14;
+
+    // The error codes of a record that was not written.
+    private const int Final = 1,
+        Retriable = 2;
 
     // Messages are read in terminals, too.
     private static readonly JsonWriterOptions JsonOptions = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
@@ -26,22 +34,24 @@ internal static class TopicEndpoint
 
     /// <summary>Writes the records, and answers when all of them are stored or refused.</summary>
     /// <param name="request">The request.</param>
+    /// <param name="body">The body, which is read after the login.</param>
     /// <param name="reply">The reply.</param>
     /// <param name="find">Returns who has sent the request; null if he has not said it.</param>
-    public static async Task AnswerAsync(HttpRequest request, HttpReply reply, Func<Task<Visitor?>> find)
+    public static async Task AnswerAsync(HttpRequest request, RequestBody body, HttpReply reply, Func<Task<Visitor?>> find)
     {
         try
         {
-            string topic = Uri.UnescapeDataString(request.Path[Prefix.Length..]);
-            IReadOnlyList<ProducerRecord> records = ProducedRecords.Read(topic, request.Header("content-type"), request.Body);
             if (await find() is not { } visitor)
                 throw new ProducingException(401, 40101, "the request needs a user of the cluster and his password (HTTP Basic)");
-            Outcome[] written = await Task.WhenAll(records.Select(record => WriteAsync(visitor, record)));
+            reply.IsForUser = true;
+            (string topic, int? partition) = TargetOf(request.Path);
+            var records = new ProducedRecords(topic, partition, request.Header("content-type"));
+            RecordOutcome[] written = await RecordOutcome.WriteAsync(visitor, records.Read(await body.ReadAsync(BodyBytes)));
             await SendAsync(reply, 200, json =>
             {
                 json.WriteStartArray("offsets");
-                foreach (Outcome each in written)
-                    each.Write(json);
+                foreach (RecordOutcome each in written)
+                    Write(json, each);
                 json.WriteEndArray();
                 json.WriteNull("key_schema_id");
                 json.WriteNull("value_schema_id");
@@ -59,20 +69,26 @@ internal static class TopicEndpoint
         {
             await SendErrorAsync(reply, 503, 50302, Failures.Explain(e)!.Value.Message);
         }
+        catch (Exception e) when (e is OperationCanceledException or ObjectDisposedException)
+        {
+            await SendErrorAsync(reply, 503, 50302, "the login or the console has ended; some of the records may have been written");
+        }
     }
 
-    private static async Task<Outcome> WriteAsync(Visitor visitor, ProducerRecord record)
-    {
-        try
+    private static (string Topic, int? Partition) TargetOf(string path) =>
+        path[Prefix.Length..].TrimEnd('/').Split('/') switch
         {
-            DeliveryReport report = await visitor.Producer.ProduceAsync(record, visitor.Cluster.Cancellation);
-            return new Outcome(report.Partition.Partition, report.Offset, null);
-        }
-        catch (KafkaException e)
-        {
-            return new Outcome(null, null, e);
-        }
-    }
+            [{ Length: > 0 } topic] => (Uri.UnescapeDataString(topic), null),
+            [{ Length: > 0 } topic, "partitions", var number] => int.TryParse(
+                number,
+                NumberStyles.None,
+                CultureInfo.InvariantCulture,
+                out int partition
+            )
+                ? (Uri.UnescapeDataString(topic), partition)
+                : throw new ProducingException(404, 40402, $"'{number}' is not the number of a partition"),
+            _ => throw new ProducingException(404, 404, "records are sent to /topics/NAME or /topics/NAME/partitions/NUMBER"),
+        };
 
     private static Task SendErrorAsync(HttpReply reply, int status, int code, string message) => SendAsync(reply, status, json =>
         {
@@ -90,34 +106,27 @@ internal static class TopicEndpoint
             json.WriteEndObject();
         }
 
-        return reply.SendAsync(status, AnswerType, body.ToArray());
+        return reply.SendAsync(status, AnswerType, body.GetBuffer().AsMemory(0, (int)body.Length));
     }
 
-    /// <summary>Represents what has become of a record.</summary>
-    private sealed record Outcome(int? Partition, long? Offset, KafkaException? Failure)
+    private static void Write(Utf8JsonWriter json, RecordOutcome outcome)
     {
-        private const int Final = 1,
-            Retriable = 2;
-
-        public void Write(Utf8JsonWriter json)
+        json.WriteStartObject();
+        if (outcome.Failure is not { } failure)
         {
-            json.WriteStartObject();
-            if (Failure is null)
-            {
-                json.WriteNumber("partition", Partition!.Value);
-                json.WriteNumber("offset", Offset!.Value);
-                json.WriteNull("error_code");
-                json.WriteNull("error");
-            }
-            else
-            {
-                json.WriteNull("partition");
-                json.WriteNull("offset");
-                json.WriteNumber("error_code", Failure.IsRetriable ? Retriable : Final);
-                json.WriteString("error", Failure.Message);
-            }
-
-            json.WriteEndObject();
+            json.WriteNumber("partition", outcome.Report.Partition.Partition);
+            json.WriteNumber("offset", outcome.Report.Offset);
+            json.WriteNull("error_code");
+            json.WriteNull("error");
         }
+        else
+        {
+            json.WriteNull("partition");
+            json.WriteNull("offset");
+            json.WriteNumber("error_code", failure.IsRetriable ? Retriable : Final);
+            json.WriteString("error", failure.Message);
+        }
+
+        json.WriteEndObject();
     }
 }

@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using System.Text;
+using Moldau.Client;
 using Moldau.Client.Producing;
 using Moldau.Commands.Connecting;
 using Moldau.Protocol.Transport;
@@ -7,30 +8,41 @@ using Moldau.Protocol.Transport;
 namespace Moldau.Web.Visitors;
 
 /// <summary>Represents somebody who uses the web console. The cluster decides what his client may see and change.</summary>
-internal sealed class Visitor : IAsyncDisposable
+internal sealed class Visitor : IClusterUser
 {
-    private const int SecretBytes = 32;
+    /// <summary>
+    /// Maximum size of a record. Topics have their own limit; brokers take requests of 100 MiB unless they are configured otherwise.
+    /// </summary>
+    public const int RecordBytesMax = 100_000_000;
 
+    private static readonly ProducerOptions Producing = new() { RequestBytesMax = RecordBytesMax, BufferBytes = RecordBytesMax };
+
+    private readonly ServerAccess cluster;
     private readonly Lazy<Producer> producer;
 
     /// <summary>Initializes a visitor.</summary>
     /// <param name="user">The name with which he has logged in; null where there are no logins.</param>
-    /// <param name="cluster">His access to the cluster.</param>
+    /// <param name="options">How to connect to the cluster as him.</param>
     /// <param name="scheduler">Runs what is measured for him.</param>
-    public Visitor(string? user, IClusterAccess cluster, IScheduler scheduler)
+    /// <param name="ending">Cancelled when he has left, or the console stops.</param>
+    public Visitor(string? user, ClientOptions options, IScheduler scheduler, CancellationToken ending)
     {
-        (User, Cluster) = (user, cluster);
+        User = user;
+        cluster = new ServerAccess(options, scheduler.Time, ending);
         Trends = new ClusterTrends(scheduler);
         GroupAges = new GroupAges(cluster, scheduler);
-        FormToken = NewSecret(scheduler);
-        producer = new Lazy<Producer>(() => new Producer(cluster.Client));
+        FormToken = Secret.New(scheduler);
+        producer = new Lazy<Producer>(() => new Producer(cluster.Client, Producing));
     }
 
     /// <summary>Gets the name with which he has logged in; null where there are no logins.</summary>
     public string? User { get; }
 
     /// <summary>Gets his access to the cluster.</summary>
-    public IClusterAccess Cluster { get; }
+    public IClusterAccess Cluster => cluster;
+
+    /// <inheritdoc/>
+    public KafkaClient Client => cluster.Client;
 
     /// <summary>Gets the producer of his records. It begins with the first one.</summary>
     public Producer Producer => producer.Value;
@@ -48,14 +60,11 @@ internal sealed class Visitor : IAsyncDisposable
     public bool HasSent(string token) =>
         CryptographicOperations.FixedTimeEquals(Encoding.UTF8.GetBytes(token), Encoding.UTF8.GetBytes(FormToken));
 
-    /// <summary>Closes the producer.</summary>
-    public ValueTask DisposeAsync() => producer.IsValueCreated ? producer.Value.DisposeAsync() : default;
-
-    /// <summary>Returns a text that nobody can guess.</summary>
-    public static string NewSecret(IScheduler scheduler)
+    /// <summary>Closes the producer and the client.</summary>
+    public async ValueTask DisposeAsync()
     {
-        byte[] secret = new byte[SecretBytes];
-        scheduler.FillRandom(secret);
-        return Convert.ToHexStringLower(secret);
+        if (producer.IsValueCreated)
+            await producer.Value.DisposeAsync();
+        await cluster.DisposeAsync();
     }
 }

@@ -9,10 +9,14 @@ namespace Moldau.Web.Schemas;
 /// <see cref="LearnAsync"/> asks the brokers, and the request is handled again.
 /// </summary>
 /// <param name="permissions">The permissions of the sender.</param>
-internal sealed class RequestAccess(SubjectPermissions permissions) : IRegistryAccess
+/// <param name="age">How long ago the brokers may have confirmed a permission.</param>
+internal sealed class RequestAccess(SubjectPermissions permissions, TimeSpan age) : IRegistryAccess
 {
     private readonly Dictionary<string, IReadOnlyList<AclOperation>> known = new(StringComparer.Ordinal);
     private readonly HashSet<string> unknown = new(StringComparer.Ordinal);
+
+    /// <summary>Gets whether the registry has asked for a permission that is not known.</summary>
+    public bool HasQuestions => unknown.Count > 0;
 
     /// <inheritdoc/>
     public bool Allows(RegistryPermission permission)
@@ -22,7 +26,7 @@ internal sealed class RequestAccess(SubjectPermissions permissions) : IRegistryA
         if (known.TryGetValue(topic, out IReadOnlyList<AclOperation>? allowed))
             return allowed.Contains(operation);
         // Only the brokers refuse, so that a permission counts as soon as somebody has given it.
-        if (permissions.Find(topic)?.Contains(operation) == true)
+        if (permissions.Find(topic, age)?.Contains(operation) == true)
             return true;
         unknown.Add(topic);
         return false;
@@ -45,19 +49,14 @@ internal sealed class RequestAccess(SubjectPermissions permissions) : IRegistryA
         return $"User {permissions.User} lacks the permission {operation} for {resource}. To give it: moldau acl add {Quote(permissions.User)} {operation} {Quote(resource)}";
     }
 
-    /// <summary>Asks the brokers what was not known. Returns whether the request has to be handled again.</summary>
-    /// <exception cref="KafkaException">No broker responds, or the login has ended.</exception>
-    public async Task<bool> LearnAsync(CancellationToken cancellation)
+    /// <summary>Asks the brokers what was not known.</summary>
+    /// <exception cref="KafkaException">No broker responds.</exception>
+    /// <exception cref="PageException">The login has ended.</exception>
+    public async Task LearnAsync(CancellationToken cancellation)
     {
-        if (unknown.Count == 0)
-            return false;
         foreach ((string topic, IReadOnlyList<AclOperation> allowed) in await permissions.AskAsync(unknown, cancellation))
             known[topic] = allowed;
-        // A topic without an answer is one that the user must not know.
-        foreach (string topic in unknown)
-            known.TryAdd(topic, []);
         unknown.Clear();
-        return true;
     }
 
     // For a shell.

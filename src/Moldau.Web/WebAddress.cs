@@ -18,6 +18,11 @@ internal sealed record WebAddress(IListener Listener)
     /// <summary>Gets the URL without a path.</summary>
     public string Url => string.Create(CultureInfo.InvariantCulture, $"{(Tls is null ? "http" : "https")}://{Host}:{Listener.Local.Port}");
 
+    /// <summary>Binds an address. Its connections leave the file descriptors that the process needs for files.</summary>
+    /// <exception cref="IOException">The address is in use.</exception>
+    public static IListener Listen(string host, int port) =>
+        new SocketTransport { Descriptors = DescriptorBudget.OfProcess() }.Listen(host, port);
+
     private string Host =>
         Listener.Local.Address is var address && (address.Equals(IPAddress.Any) || address.Equals(IPAddress.IPv6Any)) ? Dns.GetHostName()
         : address.AddressFamily == System.Net.Sockets.AddressFamily.InterNetworkV6 ? $"[{address}]"

@@ -11,14 +11,14 @@ namespace Moldau.Web.Visitors;
 /// <param name="Id">The same for the same login, which cannot be read from it.</param>
 /// <param name="User">The name of the user, as far as it is known.</param>
 /// <param name="Identify">Adds the login to the options of a client.</param>
-/// <param name="EndsAt">Until when the cluster need not check it again.</param>
-internal sealed record SentLogin(string Id, string User, Func<SaslOptions, SaslOptions> Identify, DateTimeOffset EndsAt)
+/// <param name="ExpiresAt">When its access token expires; null if it has none, or that cannot be read.</param>
+internal sealed record SentLogin(string Id, string User, Func<SaslOptions, SaslOptions> Identify, DateTimeOffset? ExpiresAt)
 {
     private const string Basic = "Basic ",
         Bearer = "Bearer ";
 
-    // Then the cluster is asked again: passwords change, and only the identity provider can read some tokens.
-    private static readonly TimeSpan UncheckedTime = TimeSpan.FromMinutes(5);
+    // What the client is told about a token that only the identity provider can read. It is checked again long before.
+    private static readonly TimeSpan UnknownLifetime = TimeSpan.FromHours(1);
 
     /// <summary>Reads the login of a request. Returns null if it has none.</summary>
     /// <exception cref="PageException">The header is damaged, or its token has expired.</exception>
@@ -26,9 +26,10 @@ internal sealed record SentLogin(string Id, string User, Func<SaslOptions, SaslO
     {
         if (request.Header("authorization") is not { } header)
             return null;
-        string id = Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(header)));
+        // No cookie has a semicolon, so that passwords cannot be tried with cookies, which have no pause after a failure.
+        string id = $";{Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(header)))}";
         DateTimeOffset now = time.GetUtcNow();
-        return header.StartsWith(Basic, StringComparison.OrdinalIgnoreCase) ? ReadPassword(id, header[Basic.Length..], now)
+        return header.StartsWith(Basic, StringComparison.OrdinalIgnoreCase) ? ReadPassword(id, header[Basic.Length..])
             : header.StartsWith(Bearer, StringComparison.OrdinalIgnoreCase) ? ReadToken(id, header[Bearer.Length..].Trim(), now)
             : null;
     }
@@ -48,7 +49,7 @@ internal sealed record SentLogin(string Id, string User, Func<SaslOptions, SaslO
             return sasl with { UserName = user, Password = password, JaasConfig = null };
         };
 
-    private static SentLogin ReadPassword(string id, string encoded, DateTimeOffset now)
+    private static SentLogin ReadPassword(string id, string encoded)
     {
         byte[] pair = new byte[encoded.Length];
         if (!Convert.TryFromBase64String(encoded, pair, out int length))
@@ -57,24 +58,24 @@ internal sealed record SentLogin(string Id, string User, Func<SaslOptions, SaslO
         int colon = text.IndexOf(':', StringComparison.Ordinal);
         if (colon <= 0)
             throw new PageException(400, "The header Authorization has no user.");
-        return new SentLogin(id, text[..colon], WithPassword(text[..colon], text[(colon + 1)..]), now + UncheckedTime);
+        return new SentLogin(id, text[..colon], WithPassword(text[..colon], text[(colon + 1)..]), ExpiresAt: null);
     }
 
     private static SentLogin ReadToken(string id, string token, DateTimeOffset now)
     {
         if (token.Length == 0 || !token.All(static letter => letter is > ' ' and <= '~'))
             throw new PageException(400, "The header Authorization is damaged.");
-        DateTimeOffset endsAt = TokenClaims.ExpiryOf(token) is { } expiry
+        DateTimeOffset? expiresAt = TokenClaims.ExpiryOf(token) is { } expiry
             ? DateTimeOffset.FromUnixTimeMilliseconds(Math.Clamp(expiry, 0, DateTimeOffset.MaxValue.ToUnixTimeMilliseconds()))
-            : now + UncheckedTime;
-        if (endsAt <= now)
+            : null;
+        if (expiresAt <= now)
             throw new PageException(403, "The access token has expired.");
-        var access = new OAuthToken(token, endsAt);
+        var access = new OAuthToken(token, expiresAt ?? now + UnknownLifetime);
         return new SentLogin(
             id,
             TokenClaims.TextOf(token, "sub") ?? "the user of the token",
             sasl => sasl with { Mechanism = SaslMechanisms.OAuthBearer, JaasConfig = null, TokenProvider = _ => Task.FromResult(access) },
-            endsAt
+            expiresAt
         );
     }
 }

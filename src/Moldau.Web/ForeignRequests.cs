@@ -12,13 +12,13 @@ internal static class ForeignRequests
     /// <param name="request">The request.</param>
     /// <param name="url">The address that is served.</param>
     public static string? Refusal(HttpRequest request, string url) =>
-        !IsLocal(request.Header("host")) ? $"This is {url}, and not '{request.Header("host")}'.\n"
-        : IsFromOtherPage(request, IsLocal) ? $"Pages of other servers may not send requests to {url}.\n"
+        !IsLocal(request.Host) ? $"This is {url}, and not '{request.Host}'."
+        : IsFromOtherPage(request, IsLocal) ? $"Pages of other servers may not send requests to {url}."
         : null;
 
     /// <summary>Returns whether a page of another server has sent a form, or a script of it a request.</summary>
     public static bool IsFromOtherPage(HttpRequest request) =>
-        IsFromOtherPage(request, page => page.Equals(request.Header("host"), StringComparison.OrdinalIgnoreCase));
+        IsFromOtherPage(request, page => page.Equals(request.Host, StringComparison.OrdinalIgnoreCase));
 
     private static bool IsFromOtherPage(HttpRequest request, Func<string, bool> isOwn)
     {

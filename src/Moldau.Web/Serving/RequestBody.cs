@@ -1,0 +1,88 @@
+using Microsoft.AspNetCore.Http;
+
+namespace Moldau.Web.Serving;
+
+/// <summary>
+/// Reads the body of a request when the site asks for it, which is after the login. Only then a client that expects 100 (Continue) gets it.
+/// The body keeps its place in memory until it is disposed.
+/// </summary>
+/// <param name="source">The body as Kestrel reads it.</param>
+/// <param name="length">The size that the client has announced; null if it sends chunks.</param>
+/// <param name="connection">The connection.</param>
+/// <param name="places">The places for bodies.</param>
+/// <param name="late">Cancelled when the time for the answer is over.</param>
+internal sealed class RequestBody(Stream source, long? length, KestrelConnection connection, BodyPlaces places, CancellationToken late)
+    : IDisposable
+{
+    private const int FirstBytes = 4 * 1024;
+
+    private SemaphoreSlim? place;
+
+    /// <summary>Gets whether the body has been read to its end.</summary>
+    public bool IsRead { get; private set; }
+
+    /// <summary>Reads the body; empty if there is none. To call once.</summary>
+    /// <param name="limit">The maximum size.</param>
+    /// <exception cref="PageException">The body is too large, damaged or too slow.</exception>
+    /// <exception cref="IOException">The client has gone.</exception>
+    public async Task<ReadOnlyMemory<byte>> ReadAsync(int limit)
+    {
+        try
+        {
+            return await ReceiveAsync(limit);
+        }
+        catch (BadHttpRequestException e)
+        {
+            throw new PageException(e.StatusCode, $"The body cannot be read: {e.Message}");
+        }
+        catch (OperationCanceledException e)
+        {
+            throw new IOException("the connection was closed before the end of the body", e);
+        }
+    }
+
+    /// <inheritdoc/>
+    public void Dispose()
+    {
+        place?.Release();
+        place = null;
+    }
+
+    private async Task<ReadOnlyMemory<byte>> ReceiveAsync(int limit)
+    {
+        if (length > limit)
+            throw TooLarge(limit);
+        // One more byte shows that chunks exceed the limit.
+        int most = (int?)length ?? limit + 1,
+            count = 0;
+        byte[] body = new byte[Math.Min(most, FirstBytes)];
+        while (count < most)
+        {
+            if (count == body.Length)
+                Array.Resize(ref body, await NextSizeAsync(count, most));
+            int read = await source.ReadAsync(body.AsMemory(count), CancellationToken.None);
+            if (read == 0)
+                break;
+            count += read;
+        }
+
+        IsRead = count <= limit;
+        return IsRead ? body.AsMemory(0, count) : throw TooLarge(limit);
+    }
+
+    // Announcing a size takes no memory and no place: the bytes of a small body have to arrive first.
+    private async Task<int> NextSizeAsync(int size, int most)
+    {
+        int next = length is not null && size >= WebLimits.SmallBodyBytes ? most : (int)Math.Min(4L * size, most);
+        if (next <= WebLimits.SmallBodyBytes + 1 || places.For(next) == place)
+            return next;
+        connection.SetInUse(true);
+        SemaphoreSlim larger = places.For(next);
+        await larger.WaitAsync(late);
+        place?.Release();
+        place = larger;
+        return next;
+    }
+
+    private static PageException TooLarge(int limit) => new(413, $"The body has more than {limit} bytes.");
+}

@@ -1,0 +1,18 @@
+using Moldau.Client;
+
+namespace Moldau.Web.Visitors;
+
+/// <summary>Represents what a site keeps for somebody who has logged in.</summary>
+internal interface IClusterUser : IAsyncDisposable
+{
+    /// <summary>Gets the client that connects as this user.</summary>
+    KafkaClient Client { get; }
+}
+
+/// <summary>Creates what a site keeps for somebody who logs in.</summary>
+/// <param name="name">The name of the user.</param>
+/// <param name="options">How to connect as this user.</param>
+/// <param name="earlier">What was kept for the same login until it had to be checked again; null for a new login.</param>
+/// <param name="ending">Cancelled when the login has ended.</param>
+internal delegate TUser UserFactory<TUser>(string name, ClientOptions options, TUser? earlier, CancellationToken ending)
+    where TUser : class, IClusterUser;
