@@ -19,6 +19,7 @@ public sealed class TestKafka : IAsyncDisposable
     private readonly RequestFaults faults;
     private readonly TestNodes nodes;
     private readonly RecordExchange records;
+    private TestRegistry? registry;
 
     private TestKafka(TestKafkaOptions options)
     {
@@ -44,6 +45,12 @@ public sealed class TestKafka : IAsyncDisposable
     /// </summary>
     public string BootstrapServers => nodes.BootstrapServers;
 
+    /// <summary>Gets the address of the schema registry (<c>schema.registry.url</c>), which has the REST API of Confluent's.</summary>
+    /// <exception cref="InvalidOperationException"><see cref="TestKafkaOptions.SchemaRegistry"/> is not set.</exception>
+    public string SchemaRegistryUrl =>
+        registry?.Url
+        ?? throw new InvalidOperationException("this cluster has no schema registry: start it with TestKafkaOptions.SchemaRegistry = true");
+
     /// <summary>Gets the clock of the nodes, which <see cref="AdvanceAsync"/> moves.</summary>
     public TestClock Clock { get; } = new();
 
@@ -66,6 +73,8 @@ public sealed class TestKafka : IAsyncDisposable
         try
         {
             await kafka.nodes.StartAllAsync();
+            if (options.SchemaRegistry)
+                kafka.registry = new TestRegistry(kafka.BootstrapServers, options);
             return kafka;
         }
         catch
@@ -187,6 +196,8 @@ public sealed class TestKafka : IAsyncDisposable
         faults.Clear();
         try
         {
+            if (registry is not null)
+                await registry.DisposeAsync();
             await records.DisposeAsync();
         }
         finally

@@ -17,6 +17,9 @@ public sealed record TestKafkaOptions
     /// <summary>Gets the number of nodes, from 1 to 5. Default 1.</summary>
     public int Nodes { get; init; } = 1;
 
+    /// <summary>Gets whether the cluster has a schema registry, at <see cref="TestKafka.SchemaRegistryUrl"/>. Default false.</summary>
+    public bool SchemaRegistry { get; init; }
+
     /// <summary>
     /// Gets the folder for the data, which stays there for the next start. Default: the data is in memory and disappears with the test.
     /// </summary>
