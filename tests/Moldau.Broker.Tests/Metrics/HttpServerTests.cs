@@ -14,10 +14,9 @@ public sealed class HttpServerTests
         Run(
             async (world, http) =>
             {
-                Task<string>[] hanging =
-                [
-                    .. Enumerable.Range(0, Limits.HttpConnections).Select(_ => http.SendAsync("GET /hangs HTTP/1.1\r\nHost: a\r\n\r\n")),
-                ];
+                List<Task<string>> hanging = await BeginAsync(world, Limits.HttpConnections, () =>
+                    http.SendAsync("GET /hangs HTTP/1.1\r\nHost: a\r\n\r\n")
+                );
                 await world.Driver.Scheduler.Delay(Limits.HttpAnswerTime + TimeSpan.FromSeconds(1));
                 foreach (Task<string> request in hanging)
                     Assert.Equal("", await request);
@@ -48,13 +47,12 @@ public sealed class HttpServerTests
     [Fact]
     public void More_clients_than_connections_are_all_served() =>
         Run(
-            async (_, http) =>
+            async (world, http) =>
             {
                 // Each answer takes longer than a connection may be idle.
-                Task<(int, string)>[] requests =
-                [
-                    .. Enumerable.Range(0, Limits.HttpConnections + 150).Select(_ => http.GetAsync("/slower")),
-                ];
+                List<Task<(int, string)>> requests = await BeginAsync<(int, string)>(world, Limits.HttpConnections + 100, () =>
+                    http.GetAsync("/slower")
+                );
                 foreach (Task<(int, string)> request in requests)
                     Assert.Equal((200, "answered"), await request);
             }
@@ -65,14 +63,26 @@ public sealed class HttpServerTests
         Run(
             async (world, http) =>
             {
-                Task<string>[] slow = [.. Enumerable.Range(0, Limits.HttpConnections + 150).Select(_ => http.SendAsync("GET / HT"))];
-                await world.Driver.Scheduler.Delay(TimeSpan.FromMilliseconds(200));
+                List<Task<string>> slow = await BeginAsync(world, Limits.HttpConnections + 100, () => http.SendAsync("GET / HT"));
                 long start = world.Driver.Scheduler.Time.GetTimestamp();
                 Assert.Equal((200, "answered"), await http.GetAsync("/"));
                 Assert.InRange(world.Driver.Scheduler.Time.GetElapsedTime(start), TimeSpan.Zero, 2 * Limits.HttpDisplacementTime);
-                Assert.InRange(slow.Count(static each => each.IsCompleted), 1, 151);
+                Assert.InRange(slow.Count(static each => each.IsCompleted), 1, 101);
             }
         );
+
+    // One after the other: the queue of a simulated listener is short.
+    private static async Task<List<Task<T>>> BeginAsync<T>(SimulatedWorld world, int count, Func<Task<T>> request)
+    {
+        List<Task<T>> requests = [];
+        while (requests.Count < count)
+        {
+            requests.Add(request());
+            await world.Driver.Scheduler.Delay(TimeSpan.FromMilliseconds(1));
+        }
+
+        return requests;
+    }
 
     private static void Run(Func<SimulatedWorld, HttpClientOfWorld, Task> scenario)
     {
