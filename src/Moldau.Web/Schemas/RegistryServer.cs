@@ -156,11 +156,18 @@ internal sealed class RegistryServer : IAsyncDisposable
             "The request needs a user of the cluster: name and password (basic.auth.user.info), or an access token (bearer.auth.token)."
         );
 
-    // What deserializers ask. The path may begin with a context.
-    private static bool ReadsById(HttpRequest request) =>
-        request.Method is "GET" or "HEAD"
-        && request.Path.Split('/', StringSplitOptions.RemoveEmptyEntries) is var parts
-        && (parts is ["contexts", _, .. var rest] ? rest : parts) is ["schemas", "ids" or "guids", _] or ["schemas", "ids", _, "schema"];
+    // What deserializers ask: a schema by its id, and the versions that it refers to. The path may begin with a context.
+    private static bool ReadsById(HttpRequest request)
+    {
+        string[] parts = request.Path.Split('/', StringSplitOptions.RemoveEmptyEntries);
+        return request.Method is "GET" or "HEAD"
+            && (parts is ["contexts", _, .. var rest] ? rest : parts) switch
+            {
+                ["schemas", "ids" or "guids", _, ..] => true,
+                ["subjects", _, "versions", var version, .. [] or ["schema"]] => version.All(char.IsAsciiDigit),
+                _ => false,
+            };
+    }
 
     private static RegistryResponse Refuse(int status, string message) =>
         new(status, $$"""{"error_code":{{status}}01,"message":"{{JsonEncodedText.Encode(message)}}"}""");

@@ -54,7 +54,10 @@ public sealed class RegistryOutageTests : IDisposable
         time.Leap(TimeSpan.FromMinutes(1));
         Assert.Equal("200", await GetAsync(("alice:a", id)));
         time.Leap(TimeSpan.FromMinutes(10));
-        Assert.Equal("200 200", await GetAsync(("alice:a", id), ("alice:a", $"{id}/schema")));
+        Assert.Equal(
+            "200 200 200",
+            await GetAsync(("alice:a", id), ("alice:a", "/subjects/orders-value/versions/1"), ("alice:a", $"{id}/schema"))
+        );
         Assert.Equal(
             "500 500 500 500 500",
             await GetAsync(("alice:a", other), ("alice:a", "/subjects"), ("alice:guessed", id), ("eve:e", id), ("bob:b", id))
