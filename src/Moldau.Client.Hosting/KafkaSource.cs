@@ -144,6 +144,8 @@ internal sealed class KafkaSource : IAsyncDisposable
             {
                 GroupId = worker.Group,
                 AcknowledgementMode = AcknowledgementMode.Explicit,
+                // The worker polls while its handlers run.
+                RenewAcrossPolls = true,
             }
         );
         return options.AcknowledgementMode == AcknowledgementMode.Explicit
