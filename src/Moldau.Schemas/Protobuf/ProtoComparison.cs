@@ -15,16 +15,22 @@ internal sealed class ProtoComparison(ProtoTypeTable oldTypes, ProtoTypeTable ne
     {
         if ((old.Package ?? "") != (changed.Package ?? ""))
             Add("PACKAGE_CHANGED", "");
-        CompareMessages(old.Messages, changed.Messages.Concat(changed.Groups), "", oldTypes.Package, newTypes.Package);
+        CompareMessages((old.Messages, old.Groups), changed.Messages.Concat(changed.Groups), "", oldTypes.Package, newTypes.Package);
         return found;
     }
 
-    // The message of a group counts as declared, since the reduced form of a descriptor declares it.
-    private void CompareMessages(List<ProtoMessage> old, IEnumerable<ProtoMessage> changed, string path, string oldScope, string newScope)
+    // The message of a group counts as declared, since the text of a descriptor can declare it. It may be removed with its field.
+    private void CompareMessages(
+        (List<ProtoMessage> Declared, IEnumerable<ProtoMessage> Groups) old,
+        IEnumerable<ProtoMessage> changed,
+        string path,
+        string oldScope,
+        string newScope
+    )
     {
         Dictionary<string, ProtoMessage> byName = changed.ToDictionary(static message => message.Name, StringComparer.Ordinal);
-        steps.Spend(old.Count + byName.Count);
-        foreach (ProtoMessage message in old)
+        steps.Spend(old.Declared.Count + byName.Count);
+        foreach (ProtoMessage message in old.Declared.Concat(old.Groups.Where(group => byName.ContainsKey(group.Name))))
         {
             string place = Join(path, message.Name);
             if (byName.TryGetValue(message.Name, out ProtoMessage? other))
@@ -76,7 +82,7 @@ internal sealed class ProtoComparison(ProtoTypeTable oldTypes, ProtoTypeTable ne
                 );
         }
 
-        CompareMessages(old.Messages, changed.Messages.Concat(changed.Groups), path, oldScope, newScope);
+        CompareMessages((old.Messages, old.Groups), changed.Messages.Concat(changed.Groups), path, oldScope, newScope);
     }
 
     private static Dictionary<int, string> OneOfsOf(ProtoMessage message) =>

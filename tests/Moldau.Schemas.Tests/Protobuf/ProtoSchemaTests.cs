@@ -120,6 +120,14 @@ public sealed class ProtoSchemaTests
         Assert.Contains($".{type} a = 1;", Parse($"import '{import}'; message A {{ {type} a = 1; }}").Normalize().Text);
 
     [Fact]
+    public void The_fields_of_a_group_are_compared()
+    {
+        ParsedSchema old = Parse("message A { optional group G = 1 { optional int32 a = 1; } }");
+        Assert.Single(Parse("message A { optional group G = 1 { optional string a = 1; } }").FindDifferences(old));
+        Assert.Empty(Parse("message A {}").FindDifferences(old));
+    }
+
+    [Fact]
     public void An_edition_that_was_stored_as_syntax_is_the_same_schema() =>
         Assert.Equal("edition = \"2023\";\n\nmessage A {}\n", Parse("syntax = \"2023\";\n\nmessage A {}\n").Text);
 
