@@ -54,6 +54,12 @@ public sealed class GrowthTests
                 $$"""{"type":"array","items":[{{Each(n, """{"type":"record","name":"R#","fields":[]}""")}}]}""",
                 $"[{Each(n, """{"R#":{}}""")}]"
             ),
+        ["namesakes in two Avro unions"] = static n =>
+            Assert.Empty(
+                ParsedSchema
+                    .Parse(SchemaType.Avro, $"[{Each(n, """{"type":"fixed","name":"a#.F","size":1}""")}]")
+                    .FindDifferences(ParsedSchema.Parse(SchemaType.Avro, $"[{Each(n, """{"type":"fixed","name":"b#.F","size":1}""")}]"))
+            ),
         ["absent Protobuf fields"] = static n =>
             Decode(
                 $"message M {{ repeated M m = 1; {Each(n, "optional int32 f# = 10000#;", "")} }}",
@@ -170,6 +176,53 @@ public sealed class GrowthTests
 
     [Fact]
     public void A_thousand_nulls_are_decoded() => RoundTrip(Nulls, $"[{Each(1000, "null")}]");
+
+    [Fact]
+    public void Many_numbers_find_their_type_in_a_union() =>
+        Assert.NotNull(AvroJson.Read(AvroSchema.Parse("""{"type":"array","items":["int","long","double"]}"""), $"[{Each(10_000, "1.5")}]"));
+
+    [Fact]
+    public void An_error_deep_in_JSON_does_not_overflow_the_stack()
+    {
+        AvroSchema schema = AvroSchema.Parse(Record("""{"name":"a","type":"R"}"""));
+        string json = $"{Each(990, "{\"a\":", "")}1{new string('}', 990)}";
+        AssertShortError("R.a: expected R instead of 1", OnStackOf(2048, () => AvroJson.Read(schema, json)));
+    }
+
+    [Fact]
+    public void An_error_deep_in_a_value_does_not_overflow_the_stack()
+    {
+        var schema = (AvroRecordSchema)AvroSchema.Parse(Record("""{"name":"a","type":"R"}"""));
+        object value = Enumerable.Range(0, 990).Aggregate((object)1, (inner, _) => new AvroRecord(schema) { [0] = inner });
+        AssertShortError(
+            "R.a: expected 'R' instead of the value 1",
+            OnStackOf(2048, () => AvroEncoder.Encode(schema, value, new ArrayBufferWriter<byte>()))
+        );
+    }
+
+    // A long chain of types leaves as little of the stack.
+    [Fact]
+    public void A_deep_property_does_not_overflow_the_rest_of_the_stack()
+    {
+        AvroSchema schema = AvroSchema.Parse($$"""{"type":"int","a":{{Each(990, "{\"a\":", "")}}1{{new string('}', 991)}}""");
+        Assert.IsType<SchemaException>(OnStackOf(192, () => AvroPrinter.Print(schema)));
+    }
+
+    private static void AssertShortError(string end, Exception? error)
+    {
+        string message = Assert.IsType<SchemaDataException>(error).Message;
+        Assert.EndsWith(end, message);
+        Assert.InRange(message.Length, 0, 2100);
+    }
+
+    private static Exception? OnStackOf(int kibibytes, Action act)
+    {
+        Exception? error = null;
+        Thread thread = new(() => error = Xunit.Record.Exception(act), kibibytes * 1024);
+        thread.Start();
+        thread.Join();
+        return error;
+    }
 
     private static void Use(SchemaType type, string text)
     {

@@ -66,6 +66,19 @@ internal static class AvroBranches
         return string.Join(", ", shown);
     }
 
+    /// <summary>
+    /// Returns an error with the field in which it occurred. Throw it after the catch block: that runs on top of the stack of the first
+    /// exception, so that one throw from it for each level of a deep value overflows the stack.
+    /// </summary>
+    public static SchemaDataException InField(AvroRecordSchema schema, AvroField field, SchemaDataException error)
+    {
+        // Each level copies the message.
+        const int CharsMax = 2000;
+        return error.Message.Length <= CharsMax ? new SchemaDataException($"{schema.Name.Name}.{field.Name}: {error.Message}", error)
+            : error.Message.StartsWith('…') ? error
+            : new SchemaDataException($"…: {error.Message}", error);
+    }
+
     public static T Expect<T>(AvroSchema schema, object? value) => value is T expected ? expected : throw Unexpected(schema, value);
 
     private static bool IsExact(AvroSchema schema, object? value) =>

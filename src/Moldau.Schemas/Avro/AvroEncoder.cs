@@ -64,14 +64,18 @@ public static class AvroEncoder
     {
         foreach (AvroField field in schema.Fields)
         {
+            SchemaDataException failure;
             try
             {
                 Encode(field.Schema, ValueOf(record, schema, field), target);
+                continue;
             }
             catch (SchemaDataException error)
             {
-                throw new SchemaDataException($"{schema.Name.Name}.{field.Name}: {error.Message}", error);
+                failure = error;
             }
+
+            throw AvroBranches.InField(schema, field, failure);
         }
     }
 

@@ -107,7 +107,9 @@ internal sealed class AvroJsonReader(long stepsMax)
                 .EnumerateObject()
                 .All(each => ((AvroRecordSchema)schema).Find(NameOf(each)) is not null),
             (_, JsonValueKind.Number or JsonValueKind.String) when schema.LogicalType is not null => true,
-            (AvroType.Int or AvroType.Long or AvroType.Float or AvroType.Double, JsonValueKind.Number) => true,
+            (AvroType.Int, JsonValueKind.Number) => value.TryGetInt32(out _),
+            (AvroType.Long, JsonValueKind.Number) => value.TryGetInt64(out _),
+            (AvroType.Float or AvroType.Double, JsonValueKind.Number) => true,
             (AvroType.String or AvroType.Bytes or AvroType.Fixed, JsonValueKind.String) => true,
             (AvroType.Float or AvroType.Double, JsonValueKind.String) => IsSpecial(value.GetString()),
             (AvroType.Enum, JsonValueKind.String) => ((AvroEnumSchema)schema).Positions.ContainsKey(Counted(value.GetString()!)),
@@ -137,18 +139,22 @@ internal sealed class AvroJsonReader(long stepsMax)
 
         foreach (AvroField field in schema.Fields)
         {
+            SchemaDataException failure;
             try
             {
                 record[field.Position] =
                     contents[field.Position] is { } content ? Read(field.Schema, content)
                     : field.Default is { } standIn ? ReadDefault(field.Schema, standIn)
                     : throw new SchemaDataException("the field is missing and has no default");
+                continue;
             }
             catch (SchemaDataException error)
             {
-                steps.Spend(FailureSteps + (error.Message.Length / 16));
-                throw new SchemaDataException($"{schema.Name.Name}.{field.Name}: {error.Message}", error);
+                failure = error;
             }
+
+            steps.Spend(FailureSteps + (failure.Message.Length / 16));
+            throw AvroBranches.InField(schema, field, failure);
         }
 
         return record;

@@ -28,12 +28,24 @@ internal sealed class AvroUnionIndex(IReadOnlyList<AvroSchema> branches)
     {
         if (writer is AvroNamedSchema && Find(writer.FullName) is { } same)
             yield return branches[same];
-        foreach (
-            int index in writer is AvroNamedSchema named
-                ? FindName(named.Name.Name).Union(FindAlias(named.FullName)).Order()
-                : Unnamed.AsEnumerable()
-        )
+        foreach (int index in writer is AvroNamedSchema named ? Merge(FindName(named.Name.Name), FindAlias(named.FullName)) : Unnamed)
             yield return branches[index];
+    }
+
+    // Both are in order. Callers mostly stop at the first position, and count steps only for those that they get.
+    private static IEnumerable<int> Merge(IEnumerable<int> first, IEnumerable<int> second)
+    {
+        using IEnumerator<int> others = second.GetEnumerator();
+        bool hasOther = others.MoveNext();
+        foreach (int index in first)
+        {
+            for (; hasOther && others.Current < index; hasOther = others.MoveNext())
+                yield return others.Current;
+            yield return index;
+        }
+
+        for (; hasOther; hasOther = others.MoveNext())
+            yield return others.Current;
     }
 
     private IEnumerable<int> FindAlias(string fullName) =>

@@ -67,6 +67,8 @@ internal static class JsonText
     /// <param name="hasDecimals">Whether numbers with a fraction keep their digits, instead of becoming the nearest double.</param>
     public static void Append(StringBuilder target, JsonElement value, bool sorted = false, bool hasDecimals = false)
     {
+        // The caller can be deep in a chain of types already.
+        SchemaLimits.CheckStack();
         switch (value.ValueKind)
         {
             case JsonValueKind.Object:
