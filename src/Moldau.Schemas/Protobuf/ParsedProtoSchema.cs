@@ -99,11 +99,10 @@ public sealed class ParsedProtoSchema : ParsedSchema
         List<ProtoMessage> messages = File.Messages;
         foreach (int index in indexes)
         {
-            ProtoMessage message = (
-                messages.ElementAtOrDefault(index) is { Index: null } usual ? usual : messages.Find(each => each.Index == index)
-            ) ?? throw new SchemaDataException($"the schema has no message at the position {string.Join('.', indexes)}");
-            name = ProtoTypeTable.Join(name, message.Name);
-            messages = message.Messages;
+            if (index < 0 || index >= messages.Count)
+                throw new SchemaDataException($"the schema has no message at the position {string.Join('.', indexes)}");
+            name = ProtoTypeTable.Join(name, messages[index].Name);
+            messages = messages[index].Messages;
         }
 
         return name;
@@ -125,7 +124,7 @@ public sealed class ParsedProtoSchema : ParsedSchema
             int index = messages.FindIndex(message => message.Name == name);
             if (index < 0)
                 throw new SchemaDataException($"the schema has no message '{fullName}'");
-            indexes.Add(messages[index].Index ?? index);
+            indexes.Add(index);
             messages = messages[index].Messages;
         }
 

@@ -20,30 +20,44 @@ internal static class ProtoDescriptorSyntax
             Rewrite(message.Messages, inner, ProtoTypeTable.Join(scope, message.Name), types);
         }
 
-        HashSet<ProtoMessage> declared = [.. messages];
+        int kept = CountKept(messages, fieldLists.SelectMany(static fields => fields), scope, types);
+        HashSet<ProtoMessage> implied = [.. messages.Skip(kept)];
         foreach (List<ProtoField> fields in fieldLists)
         {
             for (int i = 0; i < fields.Count; i++)
-                fields[i] = Rewrite(fields[i], types.Find(fields[i].Type, scope), declared);
+                fields[i] = Rewrite(fields[i], types.Find(fields[i].Type, scope), implied);
         }
 
-        // The sender of a descriptor counts entries and groups when it names the message of a record.
-        for (int i = 0, kept = 0; i < messages.Count; i++)
-        {
-            if (declared.Contains(messages[i]) && kept++ != i)
-                messages[i].Index = i;
-        }
-
-        messages.RemoveAll(message => !declared.Contains(message));
+        messages.RemoveRange(kept, messages.Count - kept);
     }
 
-    /// <param name="declared">The messages beside the field. The one that the field implies is removed.</param>
-    private static ProtoField Rewrite(ProtoField field, ProtoType? type, HashSet<ProtoMessage> declared)
+    // A record names its message by a position. The sender of a descriptor counts entries and groups, whereas Confluent's deserializer
+    // counts the messages that the text declares. So entries and groups stay messages if another message follows, or is inside them.
+    private static int CountKept(List<ProtoMessage> messages, IEnumerable<ProtoField> fields, string scope, ProtoTypeTable types)
     {
-        if (field.Label == "repeated" && type is { MapType: { } map, Message: { } entry } && declared.Remove(entry))
-            return field with { Label = null, Type = map };
-        if (field.IsDelimited && type?.Message is { } group && declared.Remove(group))
-            return field with { Type = "group", Name = group.Name, Group = group };
+        HashSet<ProtoMessage?> implied = [.. fields.Select(field => ImpliedBy(field, types.Find(field.Type, scope)))];
+        return messages.FindLastIndex(message => !implied.Contains(message) || message.Messages.Count > 0) + 1;
+    }
+
+    private static ProtoMessage? ImpliedBy(ProtoField field, ProtoType? type) =>
+        field.IsDelimited || (field.Label == "repeated" && type?.MapType is not null) ? type?.Message : null;
+
+    /// <param name="implied">The messages beside the field that the text need not declare. That of the field is removed.</param>
+    private static ProtoField Rewrite(ProtoField field, ProtoType? type, HashSet<ProtoMessage> implied)
+    {
+        if (ImpliedBy(field, type) is { } message && implied.Remove(message))
+            return field.IsDelimited
+                ? field with
+                {
+                    Type = "group",
+                    Name = message.Name,
+                    Group = message,
+                }
+                : field with
+                {
+                    Label = null,
+                    Type = type!.MapType!,
+                };
         int index =
             field.Type == "bytes" ? field.Options.FindIndex(static option => option is { IsExtension: false, Name: "default" }) : -1;
         if (index >= 0)

@@ -23,7 +23,7 @@ internal sealed class ProtoDescriptorWriter(ProtoFile file, ProtoTypeTable types
         ProtoOutput output = new ProtoOutput().AddText(1, "default").AddText(2, file.Package);
         foreach (string import in file.Imports.Concat(file.PublicImports))
             output.AddText(3, import);
-        foreach (ProtoMessage message in Arrange(file.Messages, file.Groups))
+        foreach (ProtoMessage message in file.Messages.Concat(file.Groups))
             output.AddPart(4, WriteMessage(message, scope));
         foreach (ProtoEnum choice in file.Enums)
             output.AddPart(5, WriteEnum(choice, scope));
@@ -42,21 +42,6 @@ internal sealed class ProtoDescriptorWriter(ProtoFile file, ProtoTypeTable types
         foreach (string import in file.OptionImports)
             output.AddText(15, import);
         return [.. output.Bytes];
-    }
-
-    // Records name their message by its position, so that the declared ones come first, unless they say where they stand.
-    private static List<ProtoMessage> Arrange(List<ProtoMessage> declared, IEnumerable<ProtoMessage> implied)
-    {
-        Queue<ProtoMessage> rest = new(implied);
-        List<ProtoMessage> all = [];
-        foreach (ProtoMessage message in declared)
-        {
-            while (all.Count < message.Index && rest.TryDequeue(out ProtoMessage? next))
-                all.Add(next);
-            all.Add(message);
-        }
-
-        return [.. all, .. rest];
     }
 
     private ProtoOutput WriteMessage(ProtoMessage message, string around)
@@ -80,7 +65,8 @@ internal sealed class ProtoDescriptorWriter(ProtoFile file, ProtoTypeTable types
         }
 
         IEnumerable<ProtoMessage> entries = message.Fields.Select(static field => field.MapEntry()).OfType<ProtoMessage>();
-        foreach (ProtoMessage nested in Arrange(message.Messages, entries.Concat(message.Groups)))
+        // Records name their message by its position, so that the declared ones come first.
+        foreach (ProtoMessage nested in message.Messages.Concat(entries).Concat(message.Groups))
             output.AddPart(3, WriteMessage(nested, scope));
         foreach (ProtoEnum choice in message.Enums)
             output.AddPart(4, WriteEnum(choice, scope));

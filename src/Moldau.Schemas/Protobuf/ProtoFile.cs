@@ -41,9 +41,6 @@ internal sealed class ProtoMessage(string name)
     public List<ProtoMessage> Messages { get; } = [];
     public List<ProtoEnum> Enums { get; } = [];
 
-    /// <summary>Gets the position by which records name the message, if that is not its position among the declared messages.</summary>
-    public int? Index { get; set; }
-
     public IEnumerable<ProtoMessage> Groups => ProtoField.GroupsOf(AllFields, Extends);
 
     /// <summary>Gets whether the message is an entry of a map, as compilers represent it.</summary>

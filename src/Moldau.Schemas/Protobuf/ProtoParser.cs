@@ -28,9 +28,8 @@ internal sealed class ProtoParser
 
     private void ReadDeclaration()
     {
-        int? index = tokens.Index;
         string word = tokens.IsString ? "" : tokens.Next();
-        if (TryReadType(word, index, file.Messages, file.Enums))
+        if (TryReadType(word, file.Messages, file.Enums))
             return;
         switch (word)
         {
@@ -76,13 +75,13 @@ internal sealed class ProtoParser
     }
 
     /// <summary>Reads a message or an enum if a word begins one.</summary>
-    private bool TryReadType(string word, int? index, List<ProtoMessage> messages, List<ProtoEnum> enums)
+    private bool TryReadType(string word, List<ProtoMessage> messages, List<ProtoEnum> enums)
     {
         string? visibility = file.IsEdition && word is "export" or "local" && tokens.Token is "message" or "enum" ? word : null;
         switch (visibility is null ? word : tokens.Next())
         {
             case "message":
-                messages.Add(new ProtoMessage(ReadName()) { Visibility = visibility, Index = index });
+                messages.Add(new ProtoMessage(ReadName()) { Visibility = visibility });
                 ReadBody(messages[^1]);
                 return true;
             case "enum":
@@ -112,11 +111,10 @@ internal sealed class ProtoParser
 
     private void ReadMember(ProtoMessage message)
     {
-        int? index = tokens.Index;
         string word = tokens.Next();
         // Fields can have types that are called like keywords.
         bool isName = tokens.Token.Length > 0 && (char.IsAsciiLetter(tokens.Token[0]) || tokens.Token[0] == '_');
-        if (isName && TryReadType(word, index, message.Messages, message.Enums))
+        if (isName && TryReadType(word, message.Messages, message.Enums))
             return;
         switch (word)
         {

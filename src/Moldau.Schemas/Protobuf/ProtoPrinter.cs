@@ -86,8 +86,6 @@ internal sealed class ProtoPrinter
 
     private void WriteMessage(ProtoMessage message, string scope)
     {
-        if (message.Index is { } index && normal is null)
-            lines.WriteLine($"{ProtoTokenizer.IndexComment}{index}");
         lines.Write($"{Prefix(message.Visibility)}message {message.Name}");
         WriteBody(message, Enter(scope, message.Name));
     }

@@ -1,4 +1,3 @@
-using System.Globalization;
 using System.Text;
 
 namespace Moldau.Schemas.Protobuf;
@@ -6,13 +5,7 @@ namespace Moldau.Schemas.Protobuf;
 /// <summary>Splits the text of a .proto file into words, numbers, strings and signs.</summary>
 internal sealed class ProtoTokenizer(string text)
 {
-    /// <summary>Begins the comment before a message that has its <see cref="ProtoMessage.Index"/>.</summary>
-    public const string IndexComment = "// message index in records: ";
-
     private int position;
-
-    /// <summary>Gets the number in an <see cref="IndexComment"/> before the token.</summary>
-    public int? Index { get; private set; }
 
     /// <summary>Gets the token; empty at the end of the file.</summary>
     public string Token { get; private set; } = "";
@@ -27,7 +20,6 @@ internal sealed class ProtoTokenizer(string text)
     public string Next()
     {
         string last = Token;
-        Index = null;
         SkipBlanks();
         IsString = false;
         if (position >= text.Length)
@@ -155,22 +147,12 @@ internal sealed class ProtoTokenizer(string text)
             if (char.IsWhiteSpace(rest[0]) || rest[0] == '\uFEFF')
                 position++;
             else if (rest.StartsWith("//"))
-                SkipComment(rest.IndexOfAny('\n', '\r') is >= 0 and var end ? rest[..end] : rest);
+                position += rest.IndexOfAny('\n', '\r') is >= 0 and var end ? end : rest.Length;
             else if (rest.StartsWith("/*"))
                 position = rest[2..].IndexOf("*/") is >= 0 and var end ? position + end + 4 : throw Error("a comment has no end");
             else
                 return;
         }
-    }
-
-    private void SkipComment(ReadOnlySpan<char> comment)
-    {
-        position += comment.Length;
-        if (
-            comment.StartsWith(IndexComment)
-            && int.TryParse(comment[IndexComment.Length..], NumberStyles.None, CultureInfo.InvariantCulture, out int index)
-        )
-            Index = index;
     }
 
     private string ReadString(char quote)
