@@ -4,21 +4,30 @@ namespace Moldau.Starting;
 
 /// <summary>
 /// Handles SIGINT, SIGTERM and SIGHUP. The first signal requests a stop; a second SIGINT or SIGTERM ends the process at once. A second
-/// SIGHUP does not, because
-/// a closing terminal may send two. Under nohup SIGHUP stays ignored.
+/// SIGHUP does not, because a closing terminal may send two. Under nohup SIGHUP stays ignored. On Windows SIGHUP is a closed console and
+/// SIGTERM a shutdown. The process ends when their handler returns, so the handler waits until this object is disposed.
 /// </summary>
 internal sealed class StopSignals : IDisposable
 {
     private readonly TaskCompletionSource<PosixSignal> first = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource disposed = new();
     private readonly PosixSignalRegistration[] registrations;
     private readonly CancellationTokenSource source = new();
+    private readonly bool isWindows;
 
-    public StopSignals() =>
-        registrations = [
+    public StopSignals()
+        : this(OperatingSystem.IsWindows()) { }
+
+    internal StopSignals(bool isWindows)
+    {
+        this.isWindows = isWindows;
+        registrations =
+        [
             .. new[] { PosixSignal.SIGINT, PosixSignal.SIGTERM, PosixSignal.SIGHUP }.Select(signal =>
                 PosixSignalRegistration.Create(signal, Handle)
             ),
         ];
+    }
 
     /// <summary>Gets a task that completes with the first signal.</summary>
     public Task<PosixSignal> First => first.Task;
@@ -35,17 +44,23 @@ internal sealed class StopSignals : IDisposable
 
     public void Dispose()
     {
+        // First: Windows does not remove a handler while it runs.
+        disposed.TrySetResult();
         foreach (PosixSignalRegistration registration in registrations)
             registration.Dispose();
         source.Dispose();
     }
 
-    private void Handle(PosixSignalContext context)
+    internal void Handle(PosixSignalContext context)
     {
         context.Cancel = true;
-        if (first.TrySetResult(context.Signal))
+        bool isFirst = first.TrySetResult(context.Signal);
+        if (isFirst)
             source.Cancel();
-        else if (context.Signal != PosixSignal.SIGHUP)
+        // Windows limits this wait. A service gets the signal of a shutdown after the request to stop.
+        if (isWindows && context.Signal != PosixSignal.SIGINT)
+            disposed.Task.GetAwaiter().GetResult();
+        else if (!isFirst && context.Signal != PosixSignal.SIGHUP)
             Environment.Exit(context.Signal == PosixSignal.SIGINT ? ExitCode.Interrupted : ExitCode.Terminated);
     }
 }
