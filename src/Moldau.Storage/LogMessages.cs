@@ -100,6 +100,13 @@ internal static partial class LogMessages
     )]
     public static partial void FileInUse(ILogger logger, string directory, string reason);
 
+    [LoggerMessage(
+        152,
+        LogLevel.Warning,
+        "{Directory} cannot be flushed: its file system has no such flush, or the user may not write it. Renames are written through from now on, but a power failure may lose new files in such folders. Use a local NTFS volume"
+    )]
+    public static partial void FolderNotFlushed(ILogger logger, string directory);
+
     [LoggerMessage(113, LogLevel.Warning, "{Path} is not the folder of a log and is ignored")]
     public static partial void ForeignFolder(ILogger logger, string path);
 

@@ -63,6 +63,9 @@ public sealed class SimulatedDisk : IFileSystem
     /// </summary>
     public bool HoldsOpenFiles { get; init; }
 
+    /// <summary>Whether <see cref="TryFlushDirectory"/> flushes nothing, as on a network share of Windows.</summary>
+    public bool LacksFolderFlush { get; init; }
+
     /// <summary>Whether names that Windows 10 forbids are refused: devices, a final dot or blank, characters such as a colon.</summary>
     public bool HasWindowsNames { get; init; }
 
@@ -260,6 +263,14 @@ public sealed class SimulatedDisk : IFileSystem
         {
             folder.Flush();
         }
+    }
+
+    /// <inheritdoc/>
+    public bool TryFlushDirectory(string directory)
+    {
+        if (!LacksFolderFlush)
+            FlushDirectory(directory);
+        return !LacksFolderFlush;
     }
 
     /// <inheritdoc/>

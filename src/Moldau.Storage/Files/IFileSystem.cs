@@ -67,6 +67,13 @@ public interface IFileSystem
     /// <summary>Makes the names in a folder durable. Blocking.</summary>
     void FlushDirectory(string directory);
 
+    /// <summary>Flushes as <see cref="FlushDirectory"/> does. Returns false if Windows cannot flush the folder.</summary>
+    bool TryFlushDirectory(string directory)
+    {
+        FlushDirectory(directory);
+        return true;
+    }
+
     /// <summary>
     /// Locks a folder (Kafka's <c>.lock</c>) until the result is disposed. Throws <see cref="DiskFailure.Taken"/> if another process, which
     /// may be Apache Kafka, or this

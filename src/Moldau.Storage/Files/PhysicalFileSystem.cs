@@ -113,12 +113,15 @@ public sealed class PhysicalFileSystem : IFileSystem
             : DiskErrors.Translate(directory, () => new DriveInfo(Path.GetFullPath(directory)).TotalSize);
 
     /// <inheritdoc/>
-    public void FlushDirectory(string directory)
+    public void FlushDirectory(string directory) => _ = TryFlushDirectory(directory);
+
+    /// <inheritdoc/>
+    public bool TryFlushDirectory(string directory)
     {
         if (OperatingSystem.IsWindows())
-            WindowsFiles.FlushDirectory(directory);
-        else
-            UnixFiles.FlushDirectory(directory);
+            return WindowsFiles.TryFlushDirectory(directory);
+        UnixFiles.FlushDirectory(directory);
+        return true;
     }
 
     /// <inheritdoc/>

@@ -16,6 +16,7 @@ public sealed class ReopeningFileSystem : IFileSystem
     private readonly IScheduler scheduler;
     private readonly ILogger logger;
     private long deletions;
+    private bool hasWarnedOfFlush;
 
     internal ReopeningFileSystem(IFileSystem files, IScheduler scheduler, ILogger logger) =>
         (this.files, this.scheduler, this.logger) = (files, scheduler, logger);
@@ -102,7 +103,11 @@ public sealed class ReopeningFileSystem : IFileSystem
     public long TotalBytes(string directory) => files.TotalBytes(directory);
 
     /// <inheritdoc/>
-    public void FlushDirectory(string directory) => RetryWhileInUse(() => files.FlushDirectory(directory));
+    public void FlushDirectory(string directory)
+    {
+        if (!RetryWhileInUse(() => files.TryFlushDirectory(directory)) && !Interlocked.Exchange(ref hasWarnedOfFlush, true))
+            LogMessages.FolderNotFlushed(logger, directory);
+    }
 
     /// <inheritdoc/>
     public IDisposable Lock(string path) => files.Lock(path);

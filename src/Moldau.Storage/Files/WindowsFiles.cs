@@ -15,12 +15,14 @@ internal static partial class WindowsFiles
     private static volatile bool writesRenamesThrough;
 
     /// <summary>
-    /// Makes the names in a folder durable. If a file system cannot do that, all later renames of the process are written through.
+    /// Makes the names in a folder durable. Returns false if that is not possible: all later renames of the process are written through.
     /// </summary>
-    public static void FlushDirectory(string directory)
+    public static bool TryFlushDirectory(string directory)
     {
-        if (!FolderFlush.TryRunOnWindows(directory, new FolderCalls()))
-            writesRenamesThrough = true;
+        if (FolderFlush.TryRunOnWindows(directory, new FolderCalls()))
+            return true;
+        writesRenamesThrough = true;
+        return false;
     }
 
     /// <summary>Renames a file or folder. An existing file of the new name is replaced.</summary>

@@ -62,6 +62,8 @@ internal sealed class LimitedFileSystem(IFileSystem inner) : IFileSystem
 
     public void FlushDirectory(string directory) => inner.FlushDirectory(directory);
 
+    public bool TryFlushDirectory(string directory) => inner.TryFlushDirectory(directory);
+
     public IDisposable Lock(string path) => inner.Lock(path);
 
     private void CheckSpace(string path)

@@ -3,6 +3,7 @@ using Microsoft.Extensions.Time.Testing;
 using Moldau.Protocol;
 using Moldau.Protocol.Transport;
 using Moldau.Simulation.Disk;
+using Moldau.Storage.Files;
 using Moldau.Storage.Segments;
 
 namespace Moldau.Storage.Tests.Directories;
@@ -50,6 +51,20 @@ public sealed class StoreSettingsTests
             log.AppendAsLeader(TestBatch.Sized(400), Client);
         log.SetHighWatermark(log.LogEndOffset);
         Assert.True(log.DeleteOldSegments() > 0);
+    }
+
+    [Theory]
+    [InlineData(false, 0)]
+    [InlineData(true, 1)]
+    public void Folders_that_Windows_cannot_flush_are_reported_once(bool lacksFlush, int warnings)
+    {
+        var disk = new SimulatedDisk(1) { HoldsOpenFiles = true, LacksFolderFlush = lacksFlush };
+        var lines = new Lines();
+        IFileSystem files = ReopeningFileSystem.Over(disk, new InlineScheduler(new FakeTimeProvider()), lines);
+        files.CreateDirectory("/data");
+        files.FlushDirectory("/data");
+        files.FlushDirectory("/data");
+        Assert.Equal(warnings, lines.Text.Count(static line => line.StartsWith("/data cannot be flushed", StringComparison.Ordinal)));
     }
 
     [Fact]
