@@ -19,7 +19,7 @@ internal sealed class ReducedSearch(RequestScope scope, bool isNormal)
         if (content.Type != SchemaType.Protobuf || string.IsNullOrWhiteSpace(content.Text))
             return null;
         content = new SchemaSearch(scope).Complete(subject, content);
-        ParsedProtoSchema schema = Parse(subject, content);
+        SizedSchema schema = Parse(subject, content);
         try
         {
             return scope
@@ -37,11 +37,15 @@ internal sealed class ReducedSearch(RequestScope scope, bool isNormal)
         }
     }
 
-    private bool IsStoredAs(ParsedProtoSchema schema, SchemaContent content, SchemaEntry entry) =>
+    private bool IsStoredAs(SizedSchema schema, SchemaContent content, SchemaEntry entry) =>
         entry.Content.Type == SchemaType.Protobuf
-        && (entry.Content.Text == schema.ReducedText || entry.Content.Text == schema.Text)
+        && HasText(schema, entry.Content.Text)
         && content.References.Count == entry.Content.References.Count
         && content.References.Zip(entry.Content.References).All(pair => IsSameImport(entry.Subject, pair.First, pair.Second));
+
+    private bool HasText(SizedSchema schema, string text) =>
+        text == schema.Schema.Text
+        || text == scope.Once(("reduced", schema), schema.Size, () => ((ParsedProtoSchema)schema.Schema).ReducedText);
 
     // Another client may have registered an import again, in its whole form. Look-ups of the import then yield that version.
     private bool IsSameImport(SubjectName user, SchemaReference sent, SchemaReference stored)
@@ -58,13 +62,16 @@ internal sealed class ReducedSearch(RequestScope scope, bool isNormal)
             return false;
         if (!compared.TryAdd((whole, reduced), false))
             return compared[(whole, reduced)];
-        string descriptor = Convert.ToBase64String(Parse(subject, whole.Content).ToDescriptor());
+        SizedSchema parsed = Parse(subject, whole.Content);
+        // For each pair, although the schema is parsed only once.
+        scope.Budget.Spend(parsed.Size);
+        string descriptor = Convert.ToBase64String(((ParsedProtoSchema)parsed.Schema).ToDescriptor());
         return compared[(whole, reduced)] = IsStoredAs(Parse(subject, whole.Content with { Text = descriptor }), whole.Content, reduced);
     }
 
-    private ParsedProtoSchema Parse(SubjectName subject, SchemaContent content)
+    private SizedSchema Parse(SubjectName subject, SchemaContent content)
     {
         SizedSchema parsed = scope.Parser.Parse(subject, content);
-        return (ParsedProtoSchema)(isNormal ? scope.Parser.Normalize(parsed) : parsed).Schema;
+        return isNormal ? scope.Parser.Normalize(parsed) : parsed;
     }
 }

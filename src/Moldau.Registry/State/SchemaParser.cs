@@ -52,7 +52,7 @@ internal sealed class SchemaParser(RequestScope scope, ParsedSchemaCache cache)
                 _ = Resolve(entry.Subject, entry.Content, isNew: false);
             return cache.FingerprintOf(entry, stored => FingerprintOf(Parse(stored).Schema));
         }
-        catch (RegistryException error) when (error.IsInvalidSchema)
+        catch (Exception error) when (error is SchemaException or RegistryException { IsInvalidSchema: true })
         {
             return "";
         }
