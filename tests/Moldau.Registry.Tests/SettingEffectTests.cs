@@ -74,14 +74,15 @@ public sealed class SettingEffectTests
     [InlineData("GET /subjects/gone/versions", "deleted=true deletedOnly=true", "")]
     [InlineData("GET /subjects/gone/versions?deleted=true", "deletedAsNegative=true", "")]
     [InlineData("GET /subjects/:.lab:user/versions/1", "format=resolved referenceFormat=qualified", "format=logical")]
-    [InlineData("GET /subjects/proto/versions/1", "format=serialized", "format=ignore_extensions")]
-    [InlineData("GET /subjects/tagged/versions/1", "", "findTags=PII")]
+    [InlineData("GET /subjects/proto/versions/1", "format=serialized", "")]
+    [InlineData("GET /subjects/tagged/versions/1", "findTags=PII", "")]
     [InlineData("GET /subjects/ruled/metadata", "key=a&value=c", "")]
     [InlineData(
         "GET /schemas",
-        "subjectPrefix=j deleted=true latestOnly=true aliases=true ruleType=CEL",
-        "resourceType=topic associationType=key lifecycle=STRONG"
+        "subjectPrefix=j deleted=true latestOnly=true aliases=true ruleType=CEL resourceType=topic associationType=key lifecycle=STRONG",
+        ""
     )]
+    [InlineData("GET /schemas?resourceType=topic", "lifecycle=NONE", "")]
     [InlineData("GET /schemas/ids/1", "fetchMaxId=true subject=:.lab:", "")]
     [InlineData("GET /schemas/ids/2?subject=:.lab:", "format=resolved referenceFormat=qualified", "")]
     [InlineData("GET /contexts", "contextPrefix=.l offset=1 limit=1", "")]
@@ -108,14 +109,58 @@ public sealed class SettingEffectTests
             );
     }
 
-    [Fact]
-    public void Tags_are_not_dropped_when_a_client_asks_to_propagate_them()
+    [Theory]
+    [InlineData(
+        "AVRO",
+        """{"type":"record","name":"T","namespace":"n","fields":[{"name":"a","type":["null",{"type":"record","name":"U","fields":[{"name":"b","type":"int"@}]}]}#]}""",
+        """,{"name":"gone","type":"int"@}""",
+        "n.U.b"
+    )]
+    [InlineData(
+        "JSON",
+        """{"type":"object","properties":{"a":{"type":"array","items":{"type":"object","properties":{"b":{"type":"string"@}}}}#}}""",
+        ""","gone":{"type":"string"@}""",
+        "object.a.array.object.b"
+    )]
+    [InlineData(
+        "PROTOBUF",
+        """syntax = "proto3"; package n; import "confluent/meta.proto"; message T { message U { int32 b = 1@; } # }""",
+        "int32 gone = 1@;",
+        "T.U.b"
+    )]
+    public void Tags_are_propagated_to_the_fields_that_stay_and_found_there(string type, string schema, string gone, string path)
     {
-        LoggedRegistry registry = Filled();
-        const string Asked = "\"propagateSchemaTags\":true";
-        registry.Ok("POST", "/subjects/s/versions", LoggedRegistry.Body("\"long\"", more: Asked));
-        string untagged = LoggedRegistry.Body("""{"type":"record","name":"T","fields":[]}""", more: Asked);
-        Assert.Equal(422, registry.Fails("POST", "/subjects/tagged/versions", untagged).Code);
+        LoggedRegistry registry = new();
+        registry.Ok("PUT", "/config", """{"compatibility":"NONE"}""");
+        string tag = type == "PROTOBUF" ? """ [(confluent.field_meta).tags = "PII"]""" : ""","confluent:tags":["PII"]""";
+        registry.Register("s", schema.Replace("#", gone, StringComparison.Ordinal).Replace("@", tag, StringComparison.Ordinal), type);
+        string untagged = LoggedRegistry.Body(string.Concat(schema.Split('#', '@')), type, "\"propagateSchemaTags\":true");
+        registry.Ok("POST", "/subjects/s/versions", untagged);
+        // Each serializer registers when it starts.
+        registry.Ok("POST", "/subjects/s/versions", untagged);
+        Assert.Equal("[1,2]", registry.Ok("GET", "/subjects/s/versions"));
+        foreach (string target in (string[])["/subjects/s/versions/latest?findTags=other,PII", "/schemas/ids/2?findTags=*"])
+            Assert.Equal(
+                $$"""[{"schemaEntity":{"entityPath":"{{path}}","entityType":"sr_field"},"tags":["PII"]}]""",
+                registry.Send("GET", target).Body.GetProperty("schemaTags").ToString()
+            );
+        Assert.DoesNotContain("schemaTags", registry.Ok("GET", "/schemas/ids/2?findTags=other"), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Protobuf_is_served_without_extensions_on_request()
+    {
+        const string Start = """syntax = "proto2"; import "google/protobuf/descriptor.proto"; import "confluent/meta.proto";""",
+            Kept = """deprecated = true, (confluent.field_meta).tags = "PII" """,
+            Extension = "extend google.protobuf.FieldOptions { optional int32 x = 50000; }";
+        LoggedRegistry registry = new();
+        registry.Register("plain", $$"""{{Start}} message M { optional int32 a = 1 [{{Kept}}]; }""", "PROTOBUF");
+        registry.Register(
+            "extended",
+            $$"""{{Start}} {{Extension}} message M { optional int32 a = 1 [{{Kept}}, (x) = 1]; extensions 5 to 9; }""",
+            "PROTOBUF"
+        );
+        Assert.Equal(registry.Ok("GET", "/schemas/ids/1/schema"), registry.Ok("GET", "/schemas/ids/2/schema?format=ignore_extensions"));
     }
 
     [Fact]

@@ -121,10 +121,8 @@ internal sealed class Registration(RequestScope scope)
     }
 
     // Without a text, a registration changes the metadata or the rules of the latest version. The configuration can add others.
-    private static SchemaContent Complete(SettingTable config, RegistrationRequest request, SchemaEntry? latest, int version)
+    private SchemaContent Complete(SettingTable config, RegistrationRequest request, SchemaEntry? latest, int version)
     {
-        if (request.PropagatesTags && latest is { Content.MayHaveTags: true })
-            throw RegistryException.Unsupported("propagateSchemaTags", "put the tags of the latest version into the new schema");
         SchemaContent content = request.Content;
         if (string.IsNullOrWhiteSpace(content.Text))
         {
@@ -134,7 +132,7 @@ internal sealed class Registration(RequestScope scope)
         }
 
         if (latest is not null)
-            content = SchemaSearch.Inherit(content, latest);
+            content = SchemaSearch.Inherit(request.PropagatesTags ? new TagChange(scope).Propagate(latest, content) : content, latest);
         string? metadata = ContractText.Merge(config.ObjectOf("defaultMetadata"), content.Metadata);
         string? rules = ContractText.Merge(config.ObjectOf("defaultRuleSet"), content.RuleSet);
         return content with

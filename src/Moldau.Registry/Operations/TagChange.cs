@@ -48,8 +48,7 @@ internal sealed class TagChange(RequestScope scope)
         if (added.Count == 0 && removed.Count == 0)
             return content;
         SizedSchema parsed = scope.Parser.Parse(subject, content);
-        // Each place is looked for in the whole schema, and its tags are merged with those that it has.
-        long work = (added.Count + removed.Count) * (parsed.Schema.Text.Length + added.Sum(static place => (long)place.Tags.Count));
+        long work = WorkOf(parsed, added, removed.Count);
         try
         {
             return content with { Text = scope.Once(("tags", parsed), work, () => parsed.Schema.ChangeTags(added, removed)) };
@@ -59,6 +58,36 @@ internal sealed class TagChange(RequestScope scope)
             throw RegistryException.InvalidSchema(error.Message);
         }
     }
+
+    /// <summary>Returns a schema with the tags of an earlier version, on the records and fields that it still has.</summary>
+    /// <exception cref="RegistryException">One of the two is invalid.</exception>
+    public SchemaContent Propagate(SchemaEntry earlier, SchemaContent content)
+    {
+        if (earlier.Content.Type != content.Type || TagSearch.Find(scope, earlier) is not { Count: > 0 } tags)
+            return content;
+        SizedSchema parsed = scope.Parser.Parse(earlier.Subject, content);
+        string text = scope.Once(("propagate", parsed, earlier), 2 * WorkOf(parsed, tags, 0), () =>
+            parsed.Schema.ChangeTags([.. tags.Where(place => Has(parsed.Schema, place))], [])
+        );
+        return content with { Text = text };
+    }
+
+    private static bool Has(ParsedSchema schema, SchemaTags place)
+    {
+        try
+        {
+            _ = schema.ChangeTags([place], []);
+            return true;
+        }
+        catch (SchemaException)
+        {
+            return false;
+        }
+    }
+
+    // Each place is looked for in the whole schema, and its tags are merged with those that it has.
+    private static long WorkOf(SizedSchema parsed, IReadOnlyList<SchemaTags> added, int removed) =>
+        (added.Count + removed) * (parsed.Schema.Text.Length + added.Sum(static place => (long)place.Tags.Count));
 
     // Rules can be given as a whole, or as changes to those of the latest version.
     private string? RulesOf(SubjectName subject, string? rules, JsonElement request)

@@ -11,7 +11,14 @@ internal static class EntryText
     /// <param name="text">The text of the schema, if the client asked for another form than the registered one.</param>
     /// <param name="isQualified">Whether references name the contexts of their subjects.</param>
     /// <param name="aliases">Other names of the subject.</param>
-    public static string Write(SchemaEntry entry, string? text = null, bool isQualified = false, string[]? aliases = null) =>
+    /// <param name="tags">The tags that the client asked for, as JSON.</param>
+    public static string Write(
+        SchemaEntry entry,
+        string? text = null,
+        bool isQualified = false,
+        string[]? aliases = null,
+        string? tags = null
+    ) =>
         AddContent(
                 new JsonObjectText()
                     .Add("subject", entry.Subject.FullName)
@@ -22,6 +29,7 @@ internal static class EntryText
                 text,
                 isQualified
             )
+            .AddJson("schemaTags", tags)
             .AddJson("aliases", aliases is { Length: > 0 } ? JsonObjectText.TextsOf(aliases) : null)
             .ToString();
 
@@ -37,12 +45,15 @@ internal static class EntryText
 
     /// <summary>Writes a schema that was found by its id.</summary>
     /// <param name="isNamed">Whether to write the subject, which is one of several.</param>
-    public static string WriteSchema(SchemaEntry entry, string text, bool isNamed, int? lastId, bool isQualified)
+    public static string WriteSchema(SchemaEntry entry, string text, bool isNamed, int? lastId, bool isQualified, string? tags = null)
     {
         JsonObjectText target = new();
         if (isNamed)
             target.Add("subject", entry.Subject.FullName).Add("version", entry.Version);
-        return AddContent(target.Add("guid", entry.Content.Guid), entry, text, isQualified).Add("maxId", lastId).ToString();
+        return AddContent(target.Add("guid", entry.Content.Guid), entry, text, isQualified)
+            .AddJson("schemaTags", tags)
+            .Add("maxId", lastId)
+            .ToString();
     }
 
     private static JsonObjectText AddContent(JsonObjectText target, SchemaEntry entry, string? text, bool isQualified) =>

@@ -50,8 +50,6 @@ internal sealed class SchemaRoutes(RequestScope scope, RequestTarget target, Reg
     /// <exception cref="RegistryException">The query asks for something that this registry cannot tell about the schema.</exception>
     public static string Format(RequestScope scope, RequestTarget target, SchemaEntry entry)
     {
-        if (target.Text("findTags") is { Length: > 0 } && entry.Content.MayHaveTags)
-            throw RegistryException.Unsupported("findTags", "read the tags in the text of the schema");
         string? format = target.Text("format");
         return (format?.ToUpperInvariant(), entry.Content.Type) switch
         {
@@ -59,10 +57,8 @@ internal sealed class SchemaRoutes(RequestScope scope, RequestTarget target, Reg
             ("SERIALIZED", SchemaType.Protobuf) => Convert.ToBase64String(
                 ((ParsedProtoSchema)scope.Parser.Parse(entry).Schema).ToDescriptor()
             ),
-            ("IGNORE_EXTENSIONS", SchemaType.Protobuf) or ("LOGICAL", _) => throw RegistryException.Unsupported(
-                $"format={format}",
-                "leave it out"
-            ),
+            ("IGNORE_EXTENSIONS", SchemaType.Protobuf) => ProtoExtensions.Remove(scope.Parser.Parse(entry).Schema.Text),
+            ("LOGICAL", _) => throw RegistryException.Unsupported($"format={format}", "leave it out"),
             _ => entry.Content.Text,
         };
     }
@@ -72,12 +68,10 @@ internal sealed class SchemaRoutes(RequestScope scope, RequestTarget target, Reg
 
     private string List()
     {
-        foreach (string parameter in (string[])["resourceType", "associationType", "lifecycle"])
-        {
-            if (target.Text(parameter) is { Length: > 0 })
-                throw RegistryException.Unsupported(parameter, "it has no associations");
-        }
-
+        // No subject has an association here, and only the lifecycle NONE asks for such subjects.
+        bool isFiltered = (target.Text("resourceType") ?? target.Text("associationType") ?? target.Text("lifecycle")) is not null;
+        if (isFiltered && !target.Texts("lifecycle").Contains("NONE"))
+            return "[]";
         Func<SubjectName, bool> isWanted = target.SubjectFilter("");
         ILookup<SubjectName, string> aliases = ListAliases(isWanted).ToLookup(static each => each.Meant, static each => each.Alias);
         IEnumerable<SchemaEntry> entries = scope.State.AllVersions.Where(entry =>
@@ -105,7 +99,8 @@ internal sealed class SchemaRoutes(RequestScope scope, RequestTarget target, Reg
             Format(scope, target, entry),
             isNamed: true,
             target.Flag("fetchMaxId") ? scope.State.Schemas.LastId(entry.Subject.Context) : null,
-            IsQualified(target)
+            IsQualified(target),
+            TagFields.Find(scope, target, entry)
         );
 
     private SchemaEntry Find(string id) => FindReadable(id) is [var entry, ..] ? entry : throw RegistryException.SchemaNotFound(id);

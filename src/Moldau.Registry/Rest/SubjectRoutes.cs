@@ -192,5 +192,10 @@ internal sealed class SubjectRoutes(RequestScope scope, RequestTarget target, Re
             .Order();
 
     private string WriteVersion(SchemaEntry entry) =>
-        EntryText.Write(entry, SchemaRoutes.Format(scope, target, entry), SchemaRoutes.IsQualified(target));
+        EntryText.Write(
+            entry,
+            SchemaRoutes.Format(scope, target, entry),
+            SchemaRoutes.IsQualified(target),
+            tags: TagFields.Find(scope, target, entry)
+        );
 }

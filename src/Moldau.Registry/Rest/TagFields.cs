@@ -1,10 +1,12 @@
 using System.Text.Json;
+using Moldau.Registry.Operations;
+using Moldau.Registry.State;
 using Moldau.Registry.Storage;
 using Moldau.Schemas.Tags;
 
 namespace Moldau.Registry.Rest;
 
-/// <summary>Reads the tags that a request adds to a schema, or removes from it.</summary>
+/// <summary>Reads the tags that a request adds to a schema or removes from it, and writes those that it asks for.</summary>
 internal static class TagFields
 {
     /// <param name="body">The body of the request.</param>
@@ -18,6 +20,26 @@ internal static class TagFields
             ? [.. list.EnumerateArray().Select(item => ReadItem(item, property))]
             : throw Malformed(property);
     }
+
+    /// <summary>Returns the places that have one of the tags in the parameter <c>findTags</c>, as JSON; null if there are none.</summary>
+    /// <exception cref="RegistryException">The schema is invalid.</exception>
+    public static string? Find(RequestScope scope, RequestTarget target, SchemaEntry entry)
+    {
+        HashSet<string> wanted = [.. target.Texts("findTags").SelectMany(static list => list.Split(','))];
+        if (wanted.Count == 0)
+            return null;
+        SchemaTags[] found = [.. TagSearch.Find(scope, entry).Where(place => wanted.Contains("*") || wanted.Overlaps(place.Tags))];
+        return found.Length == 0 ? null : JsonObjectText.ArrayOf(found.Select(WriteItem));
+    }
+
+    private static string WriteItem(SchemaTags place) =>
+        new JsonObjectText()
+            .AddJson(
+                "schemaEntity",
+                new JsonObjectText().Add("entityPath", place.Path).Add("entityType", place.IsField ? "sr_field" : "sr_record").ToString()
+            )
+            .AddJson("tags", JsonObjectText.TextsOf(place.Tags))
+            .ToString();
 
     // {"schemaEntity":{"entityPath":"Order.number","entityType":"sr_field"},"tags":["PII"]}
     private static SchemaTags ReadItem(JsonElement item, string property)
