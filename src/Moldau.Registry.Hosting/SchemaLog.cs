@@ -86,7 +86,13 @@ internal sealed class SchemaLog(
 
         if (doubt is not null)
             logger.TopicReadAgain(doubt);
-        registry ??= await ReadAllAsync(last?.TopicId == id ? last?.Registry : null, end, cancellation);
+        if (registry is null)
+        {
+            registry = await ReadAllAsync(last?.TopicId == id ? last?.Registry : null, end, cancellation);
+            // A long reading is no absence: the marker of any change during it would start the next one, without end.
+            now = (Time.GetTimestamp(), Time.GetUtcNow());
+        }
+
         currentAt = now;
         return view = new TopicView(registry, id, gaps.Position);
     }

@@ -125,6 +125,26 @@ public sealed class SchemaTopicTests : IDisposable
         });
 
     [Fact]
+    public void A_change_after_a_long_reading_does_not_start_another_one() =>
+        Run(async registry =>
+        {
+            await RegisterAsync(registry, "a", "A");
+            await using KafkaClient client = cluster.Connect();
+            SimulatedRegistry logger = new(world, "reader", cluster.Nodes.Servers);
+            SchemaLog reader = new(client, 30 * Second, new RegistryOptions(), logger);
+            foreach (SimulatedNode node in cluster.Nodes.Nodes)
+                world.Network.Slow(world.Driver.Host, node.Host, 1.2 * Second);
+            await reader.CatchUpAsync(CancellationToken.None);
+            foreach (SimulatedNode node in cluster.Nodes.Nodes)
+                world.Network.Slow(world.Driver.Host, node.Host, TimeSpan.Zero);
+            await RegisterAsync(registry, "b", "B");
+            TopicView read = await reader.CatchUpAsync(CancellationToken.None);
+            await reader.CloseAsync();
+            Assert.Equal("""["a","b"]""", read.Registry.Handle(new RegistryRequest("GET", "/subjects")).Response.Body);
+            Assert.Empty(logger.Logged);
+        });
+
+    [Fact]
     public void The_id_of_a_schema_that_another_registry_has_deleted_is_not_given_again() =>
         Run(async registry =>
         {
