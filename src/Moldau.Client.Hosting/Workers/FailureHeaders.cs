@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text;
 using Moldau.Client.Consuming;
+using Moldau.Client.Telemetry;
 using Moldau.Protocol.Batches;
 
 namespace Moldau.Client.Hosting.Workers;
@@ -36,7 +37,7 @@ internal static class FailureHeaders
             string name = header.KeyText;
             if (isRetried && name.StartsWith(Prefix, StringComparison.Ordinal))
                 earlier[name[Prefix.Length..]] = Encoding.UTF8.GetString(header.Value.Span);
-            else if (!RecordTrace.IsContext(header))
+            else if (!TraceContext.IsPart(header))
                 own.Add(header);
         }
 

@@ -20,10 +20,9 @@ internal sealed class HandlerCaller<TKey, TValue>(
     public async Task CallAsync(WorkSlot slot, List<ConsumedRecord<TKey, TValue>> records)
     {
         WorkItem<ConsumedRecord>? single = slot.Items.Count == 1 ? slot.Items[0] : null;
-        using RecordProcessing processing = single?.TraceParent is { } parent
-            ? consumer.Untyped.BeginProcessing(RecordTrace.WithParent(single.Record, parent))
+        using RecordProcessing processing = single is { TraceParent: not null }
+            ? consumer.Untyped.BeginProcessing(RecordTrace.ForRetry(single))
             : consumer.BeginProcessing(records);
-        using IDisposable? context = single is null ? null : RecordTrace.Continue(single);
         try
         {
             await (settings.TimeLimit is { } limit ? CallWithinAsync(limit, slot, records) : CallInScopeAsync(records, slot.Cancellation));

@@ -37,6 +37,9 @@ internal readonly record struct TraceContext(ActivityContext Parent, string? Bag
         return false;
     }
 
+    /// <summary>Returns whether a header is part of the context.</summary>
+    public static bool IsPart(RecordHeader header) => FieldOf(header) != Field.None;
+
     /// <summary>Reads the context of a record. Of repeated headers, the last one counts.</summary>
     public static TraceContext Read(RecordHeaders headers) => IsIn(headers) ? Read(headers.ToArray()) : default;
 

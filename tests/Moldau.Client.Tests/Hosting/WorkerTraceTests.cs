@@ -51,6 +51,15 @@ public sealed class WorkerTraceTests
         Assert.Equal(trace, Assert.Single(sends, static each => each.OperationName == "send failed").TraceId);
     }
 
+    [Fact]
+    public void A_record_with_only_baggage_has_it_in_all_attempts()
+    {
+        (List<Activity?> attempts, ConsumedRecord dead) = Fail(("baggage", "tenant=blue"));
+        Assert.Equal(["blue", "blue", "blue", "blue"], attempts.Select(static attempt => attempt?.GetBaggageItem("tenant")));
+        Assert.Single(attempts.Select(static attempt => attempt!.TraceId).Distinct());
+        Assert.Equal(["tenant=blue"], HeadersOf(dead, "baggage"));
+    }
+
     private static ActivityListener Listen(ActivitySamplingResult sampling, Action<Activity>? started = null)
     {
         var listener = new ActivityListener
