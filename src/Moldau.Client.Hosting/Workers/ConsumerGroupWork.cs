@@ -34,16 +34,17 @@ internal sealed class ConsumerGroupWork<TKey, TValue> : IWorkerGroup<TKey, TValu
         (this.settings, this.dispatcher, this.logger) = (settings, dispatcher, logger);
         time = source.Client.Scheduler.Time;
         commitInterval = options.AutoCommitInterval;
+        string[] retryTopics = [.. settings.RetryTopics.Select(static stage => stage.Topic)];
         Reader = new Consumer<TKey, TValue>(
             source.Client,
             options with
             {
                 AutoCommit = false,
                 // Their records are committed in the original topic already, and would be lost if the worker began after them.
-                TopicsFromStart = [.. settings.RetryTopics.Select(static stage => stage.Topic)],
+                TopicsFromStart = retryTopics,
                 FirstInWork = dispatcher.FirstOpen,
             },
-            source.Serdes
+            source.Serdes.WithCopies(settings.Topic, retryTopics)
         );
         consumer = Reader.Untyped;
         failed = new FailedRecords(source, settings, logger);
@@ -51,6 +52,8 @@ internal sealed class ConsumerGroupWork<TKey, TValue> : IWorkerGroup<TKey, TValu
     }
 
     public Consumer<TKey, TValue> Reader { get; }
+
+    public string? PauseReason => damaged.PauseReason;
 
     public void Subscribe(CancellationToken hurry)
     {
@@ -79,6 +82,7 @@ internal sealed class ConsumerGroupWork<TKey, TValue> : IWorkerGroup<TKey, TValu
             await damaged.HandleAsync(e, hurry);
         }
 
+        damaged.EndPauseIfPassed();
         (List<TopicPartition> pause, List<TopicPartition> resume) = dispatcher.Add(records);
         foreach (TopicPartition partition in pause)
             consumer.Pause(partition);

@@ -13,6 +13,9 @@ internal interface IWorkerGroup<TKey, TValue>
     /// <summary>Gets the consumer that deserializes and traces the records.</summary>
     Consumer<TKey, TValue> Reader { get; }
 
+    /// <summary>Gets why the polls wait for a dependency that has failed; null if they do not.</summary>
+    string? PauseReason { get; }
+
     /// <summary>Joins the group.</summary>
     /// <param name="hurry">Is cancelled when the host does not wait any longer.</param>
     void Subscribe(CancellationToken hurry);

@@ -87,8 +87,8 @@ internal sealed class RecordProcessor<TKey, TValue>(
     private async Task<bool> TrySkipUnreadableAsync(WorkSlot slot, WorkItem<ConsumedRecord> item, Exception failure)
     {
         FailureKind kind = settings.Rules.KindOf(failure);
-        // A bad record causes a SerializationException. Other errors of the client are those of a registry, which refuses the login for example.
-        if (kind == FailureKind.Retriable && failure is KafkaException and not SerializationException)
+        // A bad record causes a SerializationException. All others come from a service that the deserializer needs, such as a registry.
+        if (kind == FailureKind.Retriable && failure is not SerializationException)
             kind = FailureKind.Outage;
         if (kind == FailureKind.Outage || failure is not SerializationException)
         {

@@ -36,6 +36,8 @@ internal sealed class ShareGroupWork<TKey, TValue> : IWorkerGroup<TKey, TValue>
 
     public Consumer<TKey, TValue> Reader { get; }
 
+    public string? PauseReason => null;
+
     public void Subscribe(CancellationToken hurry) => consumer.Subscribe([settings.Topic]);
 
     public async Task PollAsync(CancellationToken hurry)

@@ -60,7 +60,7 @@ internal sealed class WorkerService<TKey, TValue> : BackgroundService, IHostedLi
             : new ConsumerGroupWork<TKey, TValue>(settings, options, source, dispatcher, logger);
         var caller = new HandlerCaller<TKey, TValue>(settings, group.Reader, services, call, clock);
         processor = new RecordProcessor<TKey, TValue>(settings, dispatcher, group, caller, client.Scheduler, logger);
-        watch = new WorkerWatch(settings, dispatcher, pause, clock, logger);
+        watch = new WorkerWatch(settings, dispatcher, () => pause.Reason ?? group.PauseReason, clock, logger);
         source.Workers.Enqueue(watch);
     }
 

@@ -8,8 +8,13 @@ using Moldau.Protocol.Transport;
 namespace Moldau.Client.Hosting.Workers;
 
 /// <summary>Shows in the log, the health check and the metrics that a worker makes no progress. Thread-safe.</summary>
-internal sealed class WorkerWatch(WorkerSettings settings, WorkDispatcher dispatcher, WorkPause pause, TimeProvider clock, ILogger logger)
-    : IDisposable
+internal sealed class WorkerWatch(
+    WorkerSettings settings,
+    WorkDispatcher dispatcher,
+    Func<string?> pauseReason,
+    TimeProvider clock,
+    ILogger logger
+) : IDisposable
 {
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1),
         DefaultWarning = TimeSpan.FromSeconds(30);
@@ -39,7 +44,7 @@ internal sealed class WorkerWatch(WorkerSettings settings, WorkDispatcher dispat
         );
     }
 
-    private bool IsPaused => pause.IsActive;
+    private bool IsPaused => pauseReason() is not null;
 
     private TimeSpan? Limit => settings.TimeLimit + CancelledTime;
 
@@ -62,7 +67,7 @@ internal sealed class WorkerWatch(WorkerSettings settings, WorkDispatcher dispat
         string worker = $"the worker of group '{settings.Group}' for topic '{settings.Topic}'";
         if (failure is { } reason)
             yield return (HealthStatus.Unhealthy, $"{worker} has stopped: {reason.Message}");
-        else if (pause.Reason is { } cause)
+        else if (pauseReason() is { } cause)
             yield return (HealthStatus.Degraded, $"{worker} is paused: {cause}");
         if (Hung() is [var (call, time), ..] hung)
             yield return (

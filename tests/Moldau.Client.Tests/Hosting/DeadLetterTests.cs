@@ -139,7 +139,7 @@ public sealed class DeadLetterTests
     }
 
     // Its checksum is wrong then.
-    private static void DamageOrder1(ApiKey api, byte[] response)
+    internal static void DamageOrder1(ApiKey api, byte[] response)
     {
         if (api == ApiKey.Fetch && response.AsSpan().IndexOf("""{"number":1,"""u8) is >= 0 and var at)
             response[at] ^= 1;

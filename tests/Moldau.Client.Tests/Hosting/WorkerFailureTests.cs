@@ -62,12 +62,18 @@ public sealed class WorkerFailureTests
             Assert.Equal(0, await CountAsync(client, "failed"));
         });
 
-    [Theory, InlineData(true, 503), InlineData(false, 503), InlineData(true, 401)]
-    public void An_outage_of_a_deserializer_pauses_the_worker(bool failsInPrepare, int status) =>
+    [Theory, InlineData(true, "client"), InlineData(false, "client"), InlineData(true, "http"), InlineData(true, "cancelled")]
+    public void An_outage_of_a_deserializer_pauses_the_worker(bool failsInPrepare, string kind) =>
         SimulatedCluster.Run(async cluster =>
         {
             await using KafkaClient client = cluster.Client();
-            var serde = new RegistrySerde(failsInPrepare, status);
+            Exception outage = kind switch
+            {
+                "client" => new KafkaTimeoutException("no answer"),
+                "http" => new HttpRequestException("no answer"),
+                _ => new TaskCanceledException("no answer"),
+            };
+            var serde = new FailingSerde(failsInPrepare, outage);
             await using var workers = new SimulatedWorkers(cluster) { WorkerSerdes = SerdeSet.Default.With(serde) };
             await PrepareAsync(client, 10);
             await using var worker = new RunningWorker(
@@ -77,7 +83,7 @@ public sealed class WorkerFailureTests
                 static worker => worker.InParallel(3).DeadLetters("failed")
             );
             await cluster.Delay(60 * Second);
-            Assert.Contains($"status {status}", (await workers.HealthAsync()).Description, StringComparison.Ordinal);
+            Assert.Contains("no answer", (await workers.HealthAsync()).Description, StringComparison.Ordinal);
             serde.IsDown = false;
             await workers.UntilAsync(() => worker.Done.Count == 10);
             Assert.Equal(0, await CountAsync(client, "failed"));
@@ -110,6 +116,38 @@ public sealed class WorkerFailureTests
             Assert.Equal(HealthStatus.Healthy, (await workers.HealthAsync()).Status);
             await worker.StopAsync();
             Assert.Equal(1, await SimulatedCluster.CommittedAsync(client, "billing", "orders"));
+        });
+
+    [Theory, InlineData("written"), InlineData("undamaged")]
+    public void A_dead_letter_for_damaged_records_that_cannot_be_written_shows_as_a_pause(string end) =>
+        SimulatedCluster.Run(async cluster =>
+        {
+            await using KafkaClient client = cluster.Client();
+            using var log = new LogCollector();
+            await using var workers = new SimulatedWorkers(cluster, log) { Properties = { ["Kafka:delivery.timeout.ms"] = "5000" } };
+            await PrepareAsync(client, 3);
+            Uuid id = (await client.Admin.Topics.DescribeAsync(["failed"]))[0].Id;
+            cluster.Relay.Answer = api => api == ApiKey.Produce ? NotEnoughReplicas(id) : null;
+            cluster.Relay.Damage = DeadLetterTests.DamageOrder1;
+            await using var worker = new RunningWorker(
+                cluster,
+                workers,
+                static (_, _) => Task.CompletedTask,
+                static worker => worker.DeadLetters("failed")
+            );
+            await cluster.Delay(60 * Second);
+            HealthCheckResult paused = await workers.HealthAsync();
+            Assert.Equal(HealthStatus.Degraded, paused.Status);
+            Assert.Matches("is paused: .*NOT_ENOUGH_REPLICAS", paused.Description);
+            Assert.Contains(log.Lines, static line => line.Contains("paused at orders-0, offset 1", StringComparison.Ordinal));
+            Assert.Equal(1, await SimulatedCluster.CommittedAsync(client, "billing", "orders"));
+            if (end == "written")
+                cluster.Relay.Answer = static _ => null;
+            else
+                cluster.Relay.Damage = static (_, _) => { };
+            await workers.UntilAsync(() => worker.Done.Contains(2));
+            Assert.Equal(end == "written" ? [0, 2] : [0, 1, 2], worker.Done);
+            Assert.Equal(HealthStatus.Healthy, (await workers.HealthAsync()).Status);
         });
 
     [Theory, InlineData("classic"), InlineData("consumer")]
@@ -303,26 +341,19 @@ public sealed class WorkerFailureTests
         return response;
     }
 
-    private sealed class RegistrySerde(bool failsInPrepare, int status) : ISerde<Order>
+    private sealed class FailingSerde(bool failsInPrepare, Exception failure) : ISerde<Order>
     {
         private readonly ISerde<Order> json = SimulatedWorkers.Serdes.Get<Order>();
 
         public bool IsDown { get; set; } = true;
 
-        private KafkaException Failure => new RegistryException(status);
-
         public void Serialize(Order value, IBufferWriter<byte> target, SerializationContext context) =>
             json.Serialize(value, target, context);
 
         public Order Deserialize(ReadOnlyMemory<byte> data, SerializationContext context) =>
-            IsDown ? throw Failure : json.Deserialize(data, context);
+            IsDown ? throw failure : json.Deserialize(data, context);
 
         public ValueTask PrepareAsync(ReadOnlyMemory<byte> data, SerializationContext context, CancellationToken cancellation) =>
-            IsDown && failsInPrepare ? ValueTask.FromException(Failure) : ValueTask.CompletedTask;
-    }
-
-    private sealed class RegistryException(int status) : KafkaException(ErrorCode.UnknownServerError, $"status {status}")
-    {
-        public override bool IsRetriable => status >= 500;
+            IsDown && failsInPrepare ? ValueTask.FromException(failure) : ValueTask.CompletedTask;
     }
 }
