@@ -101,6 +101,7 @@ public sealed class GroupShard : ICoordinatorShard
         var result = new CoordinatorResult(nowMs);
         foreach (IGroupProtocol protocol in directory.Protocols)
             protocol.OnLoaded(result);
+        result.SetTimer(new EarlyExpirationTimer(), config.OffsetsRetentionCheckIntervalMs / 10);
         result.SetTimer(new ExpirationTimer(), config.OffsetsRetentionCheckIntervalMs);
         return result;
     }
@@ -118,6 +119,12 @@ public sealed class GroupShard : ICoordinatorShard
     public CoordinatorResult OnTimer(long nowMs, TimerKey timer)
     {
         var result = new CoordinatorResult(nowMs);
+        if (timer is EarlyExpirationTimer)
+        {
+            expiry.ExpireEarly(result);
+            return result;
+        }
+
         if (timer is ExpirationTimer)
         {
             expiry.Expire(result);

@@ -75,6 +75,33 @@ public sealed class ExpiryTests
     }
 
     [Theory]
+    [InlineData("classic")]
+    [InlineData("consumer")]
+    [InlineData("streams")]
+    public void Offsets_expire_although_the_coordinator_is_loaded_more_often_than_it_checks(string type)
+    {
+        ShardDriver current = Emptied(type);
+        current.Advance(Retention - Check);
+        foreach (long offset in (long[])[1, 1, 1, 1, 1, -1])
+        {
+            current = current.Reload();
+            current.Advance(Check / 5);
+            Assert.Equal(offset, new GroupClient(current, "g").Fetch().CommittedOffset);
+        }
+
+        Assert.Equal("", current.Durable());
+    }
+
+    [Fact]
+    public void An_empty_group_without_offsets_stays_for_a_whole_interval_after_a_load()
+    {
+        group.Leave((group.Settle()[0], null));
+        ShardDriver loaded = driver.Reload();
+        loaded.Advance(Check - 1);
+        Assert.Equal(ErrorCode.None, (ErrorCode)new GroupClient(loaded, "g").Describe().ErrorCode);
+    }
+
+    [Theory]
     [InlineData(-1)]
     [InlineData(long.MaxValue)]
     public void Retention_counts_from_the_load_if_the_records_have_no_usable_time(long timestampMs)

@@ -8,10 +8,16 @@ namespace Moldau.Coordinators.Groups.Offsets;
 /// </summary>
 internal sealed class OffsetExpiry(GroupConfig config, OffsetStore store, GroupDirectory directory)
 {
-    public void Expire(CoordinatorResult result)
+    /// <summary>Checks all groups.</summary>
+    public void Expire(CoordinatorResult result) => Expire(directory.Ids(), result);
+
+    /// <summary>Checks the groups that have offsets. Empty groups without any stay as long as they do in Kafka.</summary>
+    public void ExpireEarly(CoordinatorResult result) => Expire(directory.Ids().Where(id => store.Committed.Offsets(id).Any()), result);
+
+    private void Expire(IEnumerable<string> groupIds, CoordinatorResult result)
     {
         result.IsAtomic = false;
-        foreach (string groupId in directory.Ids())
+        foreach (string groupId in groupIds)
         {
             IGroup group = directory.Find(groupId)!;
             if (ExpireAll(group, result) && group.ExpiresWithOffsets)
