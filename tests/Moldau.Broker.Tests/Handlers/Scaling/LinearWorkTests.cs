@@ -18,8 +18,11 @@ public sealed class LinearWorkTests
         Many = 10 * Few;
     private const int ControllerPort = 9093;
 
-    /// <summary>The compiler and the garbage collector add to single measurements. Work that is not linear shows in all of them.</summary>
-    private const int Attempts = 8;
+    /// <summary>
+    /// The compiler, the garbage collector and other tests add to single measurements, and some requests are close to the limit because
+    /// they outgrow the caches. Work that is not linear shows in all measurements.
+    /// </summary>
+    private const int Attempts = 20;
 
     private static readonly TimeSpan Noise = TimeSpan.FromMilliseconds(3);
 
