@@ -48,7 +48,17 @@ internal sealed class DeadLetterQueue(
         }
 
         // If it was cancelled, the next leader copies them.
-        if (reason is not null && !cancellation.IsCancellationRequested && ShouldLog())
+        if (reason is not null && !cancellation.IsCancellationRequested)
+            Report(source, dead, reason);
+    }
+
+    /// <summary>Logs records that were deleted from their partition before their copying began.</summary>
+    public void ReportDeleted(HostedSharePartition source, DeliveryBatch dead) =>
+        Report(source, dead, "they were deleted from the partition before they could be copied");
+
+    private void Report(HostedSharePartition source, DeliveryBatch dead, string reason)
+    {
+        if (ShouldLog())
             logger.DeadLettersNotCopied(source.Key.GroupId, source.Log.Name.ToString(), dead.FirstOffset, dead.LastOffset, reason);
     }
 

@@ -41,7 +41,8 @@ internal sealed class HostedSharePartition(
     private ITimer? expiry;
     private long expiresAtMs = long.MaxValue;
     private bool isReading,
-        isContended;
+        isContended,
+        isWithheld;
     private volatile bool hasEnded;
 
     public SharePartitionKey Key => key;
@@ -81,6 +82,7 @@ internal sealed class HostedSharePartition(
         long askedMs = NowMs;
         LoadedSharePartition loaded = await loader.LoadAsync(key, log, leaderEpoch);
         IReadOnlyList<DeliveryBatch> dead = [];
+        IReadOnlyList<DeliveryBatch> deleted = [];
         lock (gate)
         {
             LoadError = loaded.Error;
@@ -90,20 +92,23 @@ internal sealed class HostedSharePartition(
             {
                 (partition, lease) = (loaded.Partition, new ShareStateLease(loaded.State));
                 lease.Renew(lease.Saved, askedMs, NowMs);
-                dead = partition!.TakeDeadLetters();
+                deleted = partition!.LogStartMoved(log.Log.LogStartOffset);
+                dead = partition.TakeDeadLetters();
             }
         }
 
+        ReportDeleted(deleted);
         // The start may be later than in the state, from which the lag is computed.
         Changed();
         CopyDeadLetters(dead);
     }
 
     /// <summary>
-    /// Has the coordinator confirm the state if the lease needs that. Completes when it has answered, or has kept fetches waiting for too long.
+    /// Has the coordinator confirm the state if the lease needs that. Completes at once unless there are records that need the answer, and
+    /// otherwise when it is there, or has kept fetches waiting for too long.
     /// </summary>
     public Task ConfirmAsync() =>
-        Confirm() is { } running && running.AskedMs + ConfirmationWaitMs - NowMs is > 0 and var leftMs
+        Confirm() is { } running && IsLeaseEnding() && HasRecords() && running.AskedMs + ConfirmationWaitMs - NowMs is > 0 and var leftMs
             ? running.Outcome.EndsWithinAsync(TimeSpan.FromMilliseconds(leftMs), scheduler)
             : Task.CompletedTask;
 
@@ -120,7 +125,8 @@ internal sealed class HostedSharePartition(
         {
             if (HasEnded || partition?.FindWork(demand.Records, group.Limits) is not { } found || found.First >= reader.End)
                 return ShareRead.Nothing;
-            if (lease!.IsOver(NowMs))
+            isWithheld = lease!.IsOver(NowMs);
+            if (isWithheld)
                 return ShareRead.Nothing;
             isContended |= isReading;
             if (isReading)
@@ -260,14 +266,35 @@ internal sealed class HostedSharePartition(
 
     private void LogStartMoved(long logStart)
     {
+        IReadOnlyList<DeliveryBatch> deleted;
         lock (gate)
-            partition!.LogStartMoved(logStart);
+            deleted = partition!.LogStartMoved(logStart);
+        ReportDeleted(deleted);
+    }
+
+    private void ReportDeleted(IReadOnlyList<DeliveryBatch> dead)
+    {
+        foreach (DeliveryBatch batch in dead)
+            deadLetters.ReportDeleted(this, batch);
     }
 
     private void Changed()
     {
         Save();
         Watchers.Wake();
+    }
+
+    private bool IsLeaseEnding()
+    {
+        lock (gate)
+            return lease!.IsEnding(NowMs);
+    }
+
+    private bool HasRecords()
+    {
+        ShareSettings group = settings.Of(key.GroupId);
+        lock (gate)
+            return partition!.FindWork(1, group.Limits)?.First < new ShareLogReader(log, group).End;
     }
 
     // Returns the confirmation that is running, and begins one if necessary; null if the lease needs none.
@@ -299,9 +326,11 @@ internal sealed class HostedSharePartition(
         }
         finally
         {
+            bool wakes;
             lock (gate)
             {
-                confirmation = null;
+                // A fetch that is woken reads all of its partitions, and most confirmations are those of idle ones.
+                (confirmation, wakes, isWithheld) = (null, isWithheld, false);
                 if (answer.State is { } state)
                     lease!.Renew((state.StartOffset, state.CompleteCount), askedMs, NowMs);
             }
@@ -309,7 +338,8 @@ internal sealed class HostedSharePartition(
             if (!GoesOnAfter(answer.Error))
                 End();
             outcome.SetResult(answer.Error);
-            Watchers.Wake();
+            if (wakes)
+                Watchers.Wake();
         }
 
         bool IsSame(ShareState summary)
@@ -325,7 +355,7 @@ internal sealed class HostedSharePartition(
     // The coordinator would accept the write for a new state with the same epoch, and move its start.
     private async Task<ErrorCode> WriteAsync(ShareWrite write)
     {
-        if (Confirm() is { } running && await running.Outcome is not ErrorCode.None and var refusal)
+        if (IsLeaseEnding() && Confirm() is { } running && await running.Outcome is not ErrorCode.None and var refusal)
             return refusal;
         long askedMs = NowMs;
         lock (gate)

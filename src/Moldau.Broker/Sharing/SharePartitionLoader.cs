@@ -98,7 +98,6 @@ internal sealed class SharePartitionLoader(
         }
 
         var partition = new SharePartition(start, state.Batches);
-        partition.LogStartMoved(log.Log.LogStartOffset);
         return new LoadedSharePartition(ErrorCode.None, partition, state with { StartOffset = start });
     }
 }

@@ -13,8 +13,11 @@ namespace Moldau.Broker.Sharing;
 /// <param name="loaded">The state as the coordinator had it after the load.</param>
 internal sealed class ShareStateLease(ShareState loaded)
 {
-    /// <summary>How long before its end a lease is renewed, so that it does not end during the fetch that has checked it.</summary>
+    /// <summary>How long before its end a lease is not relied on, so that it does not end during the fetch that has checked it.</summary>
     private const int MarginMs = 100;
+
+    /// <summary>How long before its end a fetch begins to renew a lease, so that the next ones need not wait for that.</summary>
+    private const int AheadMs = 300;
 
     // What the coordinator has at least, and the highest start that it was sent. One state never goes back.
     private (long Start, int Complete) saved = (loaded.StartOffset, loaded.CompleteCount);
@@ -28,7 +31,9 @@ internal sealed class ShareStateLease(ShareState loaded)
 
     public bool IsOver(long nowMs) => nowMs >= endMs;
 
-    public bool NeedsRenewal(long nowMs) => IsOver(nowMs + MarginMs);
+    public bool IsEnding(long nowMs) => IsOver(nowMs + MarginMs);
+
+    public bool NeedsRenewal(long nowMs) => IsOver(nowMs + AheadMs);
 
     /// <summary>Called before a write is sent. It may take effect even if it seems to fail.</summary>
     public void Sending(ShareWrite write) => sentStart = Math.Max(sentStart, write.StartOffset);

@@ -223,10 +223,19 @@ public sealed class SharePartition
 
     /// <summary>Called when records have been deleted from the log.</summary>
     /// <param name="logStart">The offset of the first record in the log.</param>
-    public void LogStartMoved(long logStart)
+    /// <returns>Those of them that were due for the dead letter queue, and are not being copied yet.</returns>
+    public IReadOnlyList<DeliveryBatch> LogStartMoved(long logStart)
     {
+        List<DeliveryBatch> dead =
+        [
+            .. ranges
+                .Between(StartOffset, logStart - 1)
+                .Where(static range => range is { Outcome: DeliveryState.Archiving, IsCopying: false })
+                .Select(static range => new DeliveryBatch(range.First, range.Last, range.Outcome, range.Deliveries)),
+        ];
         ranges.MoveStart(logStart);
         PassCompleted();
+        return dead;
     }
 
     /// <summary>Returns the records that have to be copied to the dead letter queue, each once.</summary>

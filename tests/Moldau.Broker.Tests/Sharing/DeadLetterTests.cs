@@ -1,5 +1,6 @@
 using System.Text;
 using Moldau.Broker.Tests.Node;
+using Moldau.Coordinators.Sharing;
 using Moldau.Protocol;
 using Moldau.Protocol.Batches;
 using Moldau.Protocol.Compression;
@@ -133,6 +134,31 @@ public sealed class DeadLetterTests
                 Assert.Equal(["key, value (deleted by retention or compaction)", null], (await CopiesAsync(world, 2)).Select(OmittedOf));
             }
         );
+
+    [Fact]
+    public void Records_that_a_former_leader_has_not_copied_are_logged_if_they_were_deleted()
+    {
+        var log = new LoggedLines();
+        Run(
+            async (world, topic) =>
+            {
+                await world.ProduceAsync("a", "b", "c");
+                RawClient client = await world.ConnectAsync();
+                var write = new WriteShareGroupStateRequest { GroupId = "g", Topics = [new() { TopicId = topic, Partitions = [new()] }] };
+                write.Topics[0].Partitions[0].StateBatches.Add(new() { LastOffset = 2, DeliveryState = (sbyte)DeliveryState.Archiving });
+                Assert.Equal(0, (await client.AskAsync(write, 0)).Results[0].Partitions[0].ErrorCode);
+                await client.AskAsync(
+                    new DeleteRecordsRequest { TimeoutMs = 5000, Topics = [new() { Name = "t", Partitions = [new() { Offset = 2 }] }] },
+                    2
+                );
+                ShareMember member = await ShareMember.ConnectAsync(world, "one");
+                Assert.Equal("", ShareMember.Acquired(await member.FetchAsync(topic, 1000)));
+                Assert.Equal("2", OffsetOf(Assert.Single(await CopiesAsync(world, 1))));
+                Assert.Contains("records 0 to 1 of t-0", Assert.Single(log.Of(3000)), StringComparison.Ordinal);
+            },
+            log
+        );
+    }
 
     [Fact]
     public void A_position_without_a_copy_does_not_look_like_a_tombstone() =>

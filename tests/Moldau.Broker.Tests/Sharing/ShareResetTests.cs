@@ -90,6 +90,57 @@ public sealed class ShareResetTests
             }
         );
 
+    [Fact]
+    public void Fetches_renew_the_lease_before_it_ends() =>
+        Run(
+            async (group, member) =>
+            {
+                await group.Scheduler.Delay(TimeSpan.FromSeconds(2));
+                await member.FetchAsync(group.Topic);
+                await group.Scheduler.Delay(TimeSpan.FromMilliseconds(750));
+                await member.FetchAsync(group.Topic);
+                await group.Scheduler.Delay(TimeSpan.FromMilliseconds(100));
+                group.CutOffLeader();
+                await group.ProduceAsync(5);
+                await group.Scheduler.Delay(TimeSpan.FromMilliseconds(300));
+                Assert.Equal("10-14 x1", ShareMember.Acquired(await member.FetchAsync(group.Topic)));
+            }
+        );
+
+    [Fact]
+    public void A_partition_without_records_does_not_keep_a_fetch_waiting_for_the_coordinator() =>
+        Run(
+            async (group, member) =>
+            {
+                await group.Scheduler.Delay(TimeSpan.FromSeconds(2));
+                group.CutOffLeader();
+                long begun = group.Scheduler.Time.GetTimestamp();
+                await member.FetchAsync(group.Topic);
+                Assert.InRange(group.Scheduler.Time.GetElapsedTime(begun).TotalMilliseconds, 0, 250);
+            }
+        );
+
+    [Fact]
+    public void Records_wait_for_a_late_confirmation_and_no_longer() =>
+        Run(
+            async (group, member) =>
+            {
+                await group.ProduceAsync(5);
+                await group.Scheduler.Delay(TimeSpan.FromSeconds(2));
+                bool isRemote =
+                    group.World.Node(group.LeaderId).Services.Metadata.Image.Topics.Find("__share_group_state")!.Partition(0)!.Leader
+                    != group.LeaderId;
+                group.CutOffLeader();
+                Task<string> waiting = group.FetchAsync(member);
+                await group.Scheduler.Delay(TimeSpan.FromMilliseconds(700));
+                Assert.Equal(!isRemote, waiting.IsCompleted);
+                group.World.World.Network.Heal();
+                await group.Scheduler.Delay(TimeSpan.FromMilliseconds(250));
+                Assert.True(waiting.IsCompleted);
+                Assert.Equal("10-14 x1", await waiting);
+            }
+        );
+
     private static void Run(Func<Group, ShareMember, Task> scenario) =>
         ClusterWorld.Run(
             1,
@@ -104,6 +155,7 @@ public sealed class ShareResetTests
                     Assert.Equal("0-9 x1", await group.FetchAsync(member));
                     Assert.Equal(ErrorCode.None, await member.AcknowledgeAsync(group.Topic, 0, 9));
                     await scenario(group, member);
+                    world.World.Network.Heal();
                 }
             },
             ("share.coordinator.state.topic.num.partitions", "1"),
@@ -111,8 +163,10 @@ public sealed class ShareResetTests
         );
 
     /// <summary>Represents a group with a topic of the same name.</summary>
-    private sealed record Group(string Id, Uuid Topic, RawClient Leader, RawClient Coordinator, Protocol.Transport.IScheduler Scheduler)
+    private sealed record Group(string Id, Uuid Topic, RawClient Leader, RawClient Coordinator, ClusterWorld World, int LeaderId)
     {
+        public Protocol.Transport.IScheduler Scheduler => World.World.Driver.Scheduler;
+
         public static async Task<Group> CreateAsync(ClusterWorld world, int leader)
         {
             string id = $"g{leader}";
@@ -139,7 +193,13 @@ public sealed class ShareResetTests
                 found = await client.AskAsync(new FindCoordinatorRequest { CoordinatorKeys = [id] }, 4);
             } while (found.Coordinators[0].ErrorCode != 0);
             await world.World.Driver.Scheduler.Delay(TimeSpan.FromSeconds(1));
-            return new Group(id, topic, client, await world.ConnectAsync(found.Coordinators[0].NodeId), world.World.Driver.Scheduler);
+            return new Group(id, topic, client, await world.ConnectAsync(found.Coordinators[0].NodeId), world, leader);
+        }
+
+        public void CutOffLeader()
+        {
+            foreach (int other in Enumerable.Range(1, 3).Where(id => id != LeaderId))
+                World.World.Network.Block(World.Machines[other - 1], World.Machines[LeaderId - 1]);
         }
 
         public async Task ProduceAsync(int records)
