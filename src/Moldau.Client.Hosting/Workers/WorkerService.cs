@@ -64,9 +64,12 @@ internal sealed class WorkerService<TKey, TValue> : BackgroundService, IHostedLi
         source.Workers.Enqueue(watch);
     }
 
-    /// <summary>Checks that the handler can be created, before the host starts any service.</summary>
-    /// <exception cref="InvalidOperationException">It cannot, for another reason than an outage.</exception>
-    public async Task StartingAsync(CancellationToken cancellationToken)
+    /// <inheritdoc/>
+    public Task StartingAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    /// <summary>Checks that the handler can be created, and starts. Not earlier: it may need services that start before the worker.</summary>
+    /// <exception cref="InvalidOperationException">It cannot be created, for another reason than an outage.</exception>
+    public override async Task StartAsync(CancellationToken cancellationToken)
     {
         try
         {
@@ -81,6 +84,8 @@ internal sealed class WorkerService<TKey, TValue> : BackgroundService, IHostedLi
                     e.InnerException
                 );
         }
+
+        await base.StartAsync(cancellationToken);
     }
 
     /// <inheritdoc/>
