@@ -54,6 +54,28 @@ public sealed class ProtobufSerdeTests : IDisposable
         Assert.DoesNotContain(server.Requests, static request => request.Contains("/versions", StringComparison.Ordinal));
     }
 
+    [Fact]
+    public async Task A_nested_message_is_placed_by_the_schema_that_the_registry_serves()
+    {
+        await registry.Protobuf<Order.Types.Line>().WriteAsync(new Order.Types.Line());
+        Assert.Contains(server.Requests, static request => request.Contains("schemas/ids/2", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task A_failure_to_get_a_token_is_an_outage_of_the_registry()
+    {
+        using SchemaRegistryClient client = new(
+            registry.Options with
+            {
+                Token = static _ => throw new InvalidOperationException("expired"),
+                Retries = 0,
+            }
+        );
+        Assert.True(
+            (await Assert.ThrowsAsync<SchemaRegistryException>(() => client.Protobuf<Order>().WriteAsync(new Order()))).IsRetriable
+        );
+    }
+
     // The requests of Confluent's serializer for .NET.
     [Theory, InlineData(false), InlineData(true)]
     public async Task Messages_are_found_whose_files_were_registered_as_descriptors(bool normalizes)

@@ -100,7 +100,18 @@ internal sealed class RegistryHttp : IDisposable
     private async ValueTask<AuthenticationHeaderValue?> AuthorizeAsync(Uri address)
     {
         if (options.Token is { } token)
-            return new AuthenticationHeaderValue("Bearer", await token(CancellationToken.None));
+        {
+            try
+            {
+                return new AuthenticationHeaderValue("Bearer", await token(CancellationToken.None));
+            }
+            catch (Exception error)
+            {
+                // Otherwise it would count as a fault of the record that needs the schema.
+                throw new SchemaRegistryException(null, 0, $"there is no token for the schema registry: {error.Message}", error);
+            }
+        }
+
         string? login = options.User is { } user ? $"{user}:{options.Password}" : null;
         if (login is null && address.UserInfo.Length > 0)
             login = Uri.UnescapeDataString(address.UserInfo);

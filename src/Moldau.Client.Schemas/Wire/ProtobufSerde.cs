@@ -23,6 +23,9 @@ internal sealed class ProtobufSerde<T>(SchemaRegistryClient registry) : Registry
 
     protected override bool NeedsWriterSchema => false;
 
+    // The place of a nested message depends on the entries of maps before it, which a normal form leaves out.
+    protected override bool NeedsStoredSchema => descriptor.ContainingType is not null;
+
     protected override ParsedSchema SchemaOf(T value) => schema;
 
     protected override async Task<IReadOnlyList<SchemaReference>> FindReferencesAsync(CancellationToken cancellation) =>

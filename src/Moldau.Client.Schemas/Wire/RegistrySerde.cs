@@ -51,6 +51,9 @@ internal abstract class RegistrySerde<T>(SchemaRegistryClient registry) : ISerde
     /// <summary>Gets whether values can only be read with the schema with which they were written.</summary>
     protected abstract bool NeedsWriterSchema { get; }
 
+    /// <summary>Gets whether values are written by the form in which the registry has stored their schema.</summary>
+    protected virtual bool NeedsStoredSchema => false;
+
     /// <summary>Returns the schema of a value. The same schema is the same object.</summary>
     protected abstract ParsedSchema SchemaOf(T value);
 
@@ -80,7 +83,7 @@ internal abstract class RegistrySerde<T>(SchemaRegistryClient registry) : ISerde
             int id = options.AutoRegister
                 ? await registry.RegisterAsync(subject, schema, references, cancellation)
                 : await registry.FindIdAsync(subject, schema, references, cancellation);
-            found = new RegisteredSchema(id, schema, references);
+            found = NeedsStoredSchema ? await registry.GetAsync(id, cancellation) : new RegisteredSchema(id, schema, references);
         }
 
         if (written.Count >= Limits.CachedSchemas)
