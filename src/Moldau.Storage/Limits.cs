@@ -9,6 +9,21 @@ internal static class Limits
     /// <summary>Logs of one directory that are flushed concurrently. This fills a device queue; more would only add threads.</summary>
     public const int ConcurrentFlushes = 8;
 
+    /// <summary>Bytes of a log that one round copies to the journal. More are flushed in place, which then costs less than the copy.</summary>
+    public const int JournalEntryBytesMax = 128 * 1024;
+
+    /// <summary>The size from which a frame of the journal takes no more entries.</summary>
+    public const int JournalFrameBytes = 4 * 1024 * 1024;
+
+    /// <summary>The maximum size of a journal file that is read: half of the largest journal, and the frames that exceed it.</summary>
+    public const int JournalFileBytesMax = 1024 * 1024 * 1024;
+
+    /// <summary>The share of a volume that its journal takes at most: a 32nd.</summary>
+    public const int JournalShare = 32;
+
+    /// <summary>The time for which the journal is used after the flushes of two logs have met.</summary>
+    public const int JournalSharedMs = 1000;
+
     /// <summary>
     /// Logs of one directory that are opened concurrently. Opening reads the page cache and computes checksums, so more than the number of
     /// cores do not help.

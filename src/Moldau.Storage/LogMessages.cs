@@ -213,6 +213,28 @@ internal static partial class LogMessages
     )]
     public static partial void DiskHangs(ILogger logger, string directory, long seconds);
 
+    [LoggerMessage(
+        131,
+        LogLevel.Information,
+        "{Directory}: the journal had records of {Logs} logs, of which the segments lacked {Bytes} bytes"
+    )]
+    public static partial void JournalReplayed(ILogger logger, string directory, int logs, long bytes);
+
+    [LoggerMessage(
+        132,
+        LogLevel.Warning,
+        "{Directory}: another program has opened {Logs} logs since the crash that left the journal, such as {Example}. The journal is not replayed into them, "
+            + "and after a power failure they may lack acknowledged records"
+    )]
+    public static partial void JournalStale(ILogger logger, string directory, int logs, TopicPartition example);
+
+    [LoggerMessage(
+        133,
+        LogLevel.Information,
+        "{Directory}: the journal of {Bytes} bytes fills faster than its logs are flushed, so that some appends wait for a flush of their own log. moldau.journal.bytes sets its size"
+    )]
+    public static partial void JournalFull(ILogger logger, string directory, long bytes);
+
     [LoggerMessage(129, LogLevel.Information, "The disk of log directory {Directory} answers again")]
     public static partial void DiskAnswers(ILogger logger, string directory);
 

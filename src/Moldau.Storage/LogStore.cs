@@ -296,6 +296,7 @@ public sealed class LogStore
             if (!FolderClaim.IsFree(directory, partition.ToString(), topicId))
                 throw new FolderTakenException(partition, folder);
             directory.ForgetCheckpoints(partition);
+            directory.Journal.Forget(partition);
             Files.CreateDirectory(folder);
             PartitionMetadataFile.Write(Files, folder, topicId);
             var state = new LogState(directory, partition, topicId, folder, config)
@@ -348,6 +349,8 @@ public sealed class LogStore
         try
         {
             found.Directory.ThrowIfFailed();
+            // Opening deletes its mark.
+            found.Directory.Journal.Forget(partition);
             return StoreOpening.Open(this, found, config, Scheduler.Time.GetUtcNow().ToUnixTimeMilliseconds());
         }
         catch (IOException broken)
@@ -398,6 +401,9 @@ public sealed class LogStore
         LogState state = log.State;
         try
         {
+            // Its folder is kept for its records, and no journal is replayed into it.
+            if (isStray && state.Durable != state.Flushed)
+                LogFlush.Run(state, FlushScope.All);
             lock (state.SwapGate)
                 lock (state.Gate)
                 {
@@ -479,7 +485,12 @@ public sealed class LogStore
         await Task.WhenAll(directories.Select(static directory => directory.Housekeeping.StopAsync()));
         directories.ForEach(static directory => directory.Watch.Stop());
         foreach (LogDirectory directory in directories)
+        {
+            await directory.JournalRounds.CloseAsync();
+            await directory.Journal.Release.StopAsync();
             await directory.Commits.CloseAsync();
+        }
+
         foreach (LogMove move in Moves)
             move.Abandon();
         await StoreClosing.RunAsync(this, clean, brokerEpoch);

@@ -76,8 +76,8 @@ public sealed class PartitionLog
     /// <summary>Gets the offset of the next record.</summary>
     public Offset LogEndOffset => (Offset)log.End.Offset;
 
-    /// <summary>Gets the offset below which everything is durable. Also Kafka's recovery point.</summary>
-    public Offset FlushedOffset => (Offset)log.Flushed.Offset;
+    /// <summary>Gets the offset below which everything is durable, in the segments or in the journal.</summary>
+    public Offset FlushedOffset => (Offset)log.Durable.Offset;
 
     /// <summary>Gets the high watermark, as last set by the broker.</summary>
     public Offset HighWatermark => (Offset)log.HighWatermark;
@@ -516,7 +516,11 @@ public sealed class PartitionLog
             Request(now, FlushScope.Rolled);
     }
 
-    private static void Request(LogState log, FlushScope scope) => log.Directory.Commits.Request(log.Ticket, scope);
+    private static void Request(LogState log, FlushScope scope)
+    {
+        if (scope != FlushScope.All || !log.Directory.JournalRounds.TryRequest(log))
+            log.Directory.Commits.Request(log.Ticket, scope);
+    }
 
     // The state is replaced when the log is moved.
     internal HeldLog Hold() => Hold(static state => state.Gate);

@@ -10,9 +10,9 @@ namespace Moldau.Storage.Tests;
 /// <summary>
 /// Runs all work on the caller's stack, so that a step is complete when it returns. Time passes only when the test advances it.
 /// </summary>
-internal sealed class InlineScheduler(FakeTimeProvider time) : IScheduler
+internal sealed class InlineScheduler(FakeTimeProvider time, ulong seed = 1) : IScheduler
 {
-    private ulong random = 1;
+    private ulong random = seed;
 
     public TimeProvider Time => time;
 
@@ -74,7 +74,9 @@ internal sealed class TestStore : IAsyncDisposable, ILogListener
         DateTimeOffset? now = null,
         Func<TopicPartition, LogConfig?>? configOf = null,
         long producerExpirationMs = 86_400_000,
-        bool waitsForMetadata = false
+        bool waitsForMetadata = false,
+        int journalBytes = 0,
+        ulong seed = 1
     )
     {
         var time = new FakeTimeProvider(now ?? Epoch);
@@ -86,8 +88,11 @@ internal sealed class TestStore : IAsyncDisposable, ILogListener
             ConfigOf = configOf,
             ProducerExpirationMs = producerExpirationMs,
             WaitsForMetadata = waitsForMetadata,
+            // Without threads, the flushes of two logs never meet.
+            JournalBytes = journalBytes,
+            JournalsLoneLogs = true,
         };
-        LogStore logs = await LogStore.OpenAsync(options, files, new InlineScheduler(time), NullLogger.Instance);
+        LogStore logs = await LogStore.OpenAsync(options, files, new InlineScheduler(time, seed), NullLogger.Instance);
         return new TestStore(logs, time);
     }
 

@@ -17,6 +17,7 @@ internal static class StorageOptions
             MetadataDirectory = forPartitions.Contains(node.MetadataLogDir) ? null : node.MetadataLogDir,
             WaitsForMetadata = true,
             FlushPolicy = node.Durability,
+            JournalBytes = values.Get(MoldauKeys.JournalBytes),
             DefaultConfig = TopicSettings.OfNode(node.FileValues()),
             ThreadsPerDirectory = ThreadsPerDirectory(values),
             InitialTaskDelayMs = values.Get(LogKeys.LogInitialTaskDelayMs),

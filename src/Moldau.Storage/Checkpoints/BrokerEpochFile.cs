@@ -9,6 +9,10 @@ namespace Moldau.Storage.Checkpoints;
 /// registered since. It is written only if replicas count what is flushed, so that after a crash the directories still have every
 /// acknowledged record. Kafka ignores the file.
 /// </summary>
+/// <remarks>
+/// Version 1 has another name for the epoch than version 0. Programs that know no journal therefore cannot read it, and do not claim that
+/// they have lost nothing.
+/// </remarks>
 /// <param name="BrokerEpoch">The broker epoch; -1 if no registration was answered since records may have been lost.</param>
 /// <param name="Runs">The incarnation ids: first that of the registration, then those of later runs.</param>
 /// <param name="Directories">The ids of the directories with partitions that were online.</param>
@@ -22,7 +26,7 @@ internal sealed record BrokerEpochFile(long BrokerEpoch, IReadOnlyList<Uuid> Run
             files,
             directory,
             Name,
-            $"{{\"version\":0,\"brokerEpoch\":{BrokerEpoch},\"runs\":[{Text(Runs)}],\"directories\":[{Text(Directories)}]}}"
+            $"{{\"version\":1,\"epoch\":{BrokerEpoch},\"runs\":[{Text(Runs)}],\"directories\":[{Text(Directories)}]}}"
         );
 
     /// <summary>
@@ -36,7 +40,7 @@ internal sealed record BrokerEpochFile(long BrokerEpoch, IReadOnlyList<Uuid> Run
                 return null;
             using JsonDocument json = JsonDocument.Parse(text);
             return new BrokerEpochFile(
-                json.RootElement.GetProperty("brokerEpoch").GetInt64(),
+                json.RootElement.GetProperty(json.RootElement.GetProperty("version").GetInt32() == 0 ? "brokerEpoch" : "epoch").GetInt64(),
                 Ids(json.RootElement.GetProperty("runs")),
                 Ids(json.RootElement.GetProperty("directories"))
             );

@@ -36,6 +36,8 @@ internal sealed class SegmentSwap(LogState log, LogSegment[] old, LogSegment[] c
         lock (log.SwapGate)
         {
             int at = Find();
+            lock (log.FlushGate)
+                log.Directory.Journal.Leave(log);
             Prepare();
             IsCommitted = true;
             lock (log.Gate)

@@ -120,7 +120,7 @@ internal sealed class DiskWatch(LogStore store, LogDirectory directory)
     {
         long now = directory.UptimeMs,
             begun = now;
-        TimeSpan flush = TimeSpan.Zero;
+        TimeSpan flush = directory.JournalRounds.BegunAt is > 0 and var round ? store.Scheduler.Time.GetElapsedTime(round) : TimeSpan.Zero;
         lock (gate)
         {
             foreach (long creation in creations)

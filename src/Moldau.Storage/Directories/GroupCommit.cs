@@ -4,7 +4,7 @@ using Moldau.Storage.Logs;
 namespace Moldau.Storage.Directories;
 
 /// <summary>
-/// Flushes the logs of a directory together, without a timer. A round flushes all logs that were requested during the previous round, some
+/// Flushes the logs of a directory in place and together, without a timer. A round flushes all logs that were requested during the previous round, some
 /// of them concurrently. Each log
 /// is queued at most once, so the number of logs bounds the queue. After a failure nothing is flushed again.
 /// </summary>
@@ -15,8 +15,11 @@ internal sealed class GroupCommit(LogDirectory directory)
     private List<FlushTicket> round = [];
     private Task running = Task.CompletedTask;
     private readonly CancellationTokenSource closing = new();
-    private bool isRunning,
-        closed;
+    private volatile bool isRunning;
+    private bool closed;
+
+    /// <summary>Gets whether a round is in progress.</summary>
+    public bool IsRunning => isRunning;
 
     /// <summary>Requests the flush of a log. Never blocks.</summary>
     public void Request(FlushTicket log, FlushScope scope)
@@ -91,8 +94,7 @@ internal sealed class GroupCommit(LogDirectory directory)
                 log.Asked = null;
             }
 
-            isRunning = round.Count > 0;
-            return isRunning;
+            return isRunning = round.Count > 0;
         }
     }
 
@@ -100,14 +102,7 @@ internal sealed class GroupCommit(LogDirectory directory)
     private async Task RetryAsync(FlushTicket log)
     {
         Request(log, log.Covered);
-        try
-        {
-            await directory.Scheduler.Delay(TimeSpan.FromMilliseconds(Limits.ShortagePauseMs), closing.Token);
-        }
-        catch (OperationCanceledException)
-        {
-            // The rest is flushed when the log is closed.
-        }
+        await directory.PauseAfterShortageAsync(closing.Token);
     }
 
     // The only place that handles a failed flush: the directory goes offline.

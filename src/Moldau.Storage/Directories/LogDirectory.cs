@@ -4,6 +4,7 @@ using Moldau.Protocol.Transport;
 using Moldau.Storage.Checkpoints;
 using Moldau.Storage.Directories;
 using Moldau.Storage.Files;
+using Moldau.Storage.Journaling;
 using Moldau.Storage.Logs;
 
 namespace Moldau.Storage;
@@ -36,6 +37,8 @@ public sealed class LogDirectory
         Deletions = new DelayedDeletions(this, store.Files, store.Logger);
         Space = new VolumeSpace(store.Files, path);
         Commits = new GroupCommit(this);
+        Journal = new Journal(this, store.Options.JournalBytes);
+        JournalRounds = new JournalRounds(this, store.Options.JournalsLoneLogs);
         Housekeeping = new Housekeeping(store, this);
         Watch = new DiskWatch(store, this);
     }
@@ -104,6 +107,10 @@ public sealed class LogDirectory
     internal DelayedDeletions Deletions { get; }
 
     internal GroupCommit Commits { get; }
+
+    internal Journal Journal { get; }
+
+    internal JournalRounds JournalRounds { get; }
 
     /// <summary>Gets the free space of the volume.</summary>
     internal VolumeSpace Space { get; }
@@ -225,6 +232,22 @@ public sealed class LogDirectory
                 return false;
         }
     }
+
+    /// <summary>Waits before a flush is repeated that lacked space or descriptors, unless the store closes.</summary>
+    internal async Task PauseAfterShortageAsync(CancellationToken closing)
+    {
+        try
+        {
+            await Scheduler.Delay(TimeSpan.FromMilliseconds(Limits.ShortagePauseMs), closing);
+        }
+        catch (OperationCanceledException)
+        {
+            // The rest is flushed when the logs are closed.
+        }
+    }
+
+    /// <summary>Returns a random number.</summary>
+    internal UInt128 Unique() => store.Unique();
 
     /// <summary>Returns whether a number of bytes may be appended. If not, the background loop is woken to free space.</summary>
     internal bool HasRoomFor(int bytes, SpaceUse use = SpaceUse.Records)

@@ -41,6 +41,9 @@ internal static class OffsetCheckpoints
                     StraySnapshots.Clear(state, state.Flushed.Offset);
             }
         }
+
+        // A recovery point covers only what is flushed in place. The next checkpoint then has what is in the journal now.
+        directory.Journal.Turn();
     }
 
     /// <summary>Writes the start offsets of logs that do not start with their first segment.</summary>
@@ -182,7 +185,7 @@ internal static class OffsetCheckpoints
         {
             OffsetCheckpointFile.RecoveryPoint => RecoveryPoint(log),
             // A follower may fetch ahead of its flushes. After a power cut, the records would be missed: see LastRun.
-            OffsetCheckpointFile.HighWatermark => log.FlushOnAppend ? Math.Min(log.HighWatermark, log.Flushed.Offset) : log.HighWatermark,
+            OffsetCheckpointFile.HighWatermark => log.FlushOnAppend ? Math.Min(log.HighWatermark, log.Durable.Offset) : log.HighWatermark,
             OffsetCheckpointFile.Cleaner => log.CleanedTo >= 0 ? log.CleanedTo : null,
             // While a power cut can still bring back removed segments, the start offset is needed to keep their records deleted.
             _ => log.LogStartOffset > log.Segments[0].BaseOffset || log.Removals != log.RemovalsFlushed ? log.LogStartOffset : null,

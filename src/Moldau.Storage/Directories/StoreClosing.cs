@@ -1,4 +1,5 @@
 using Moldau.Storage.Checkpoints;
+using Moldau.Storage.Journaling;
 using Moldau.Storage.Logs;
 using Moldau.Storage.Segments;
 
@@ -14,8 +15,9 @@ internal static class StoreClosing
         await Task.WhenAll(store.AllDirectories.Select(directory => CloseAllAsync(directory, logs, clean, store.ThreadsPerDirectory)));
         foreach (LogDirectory directory in store.AllDirectories)
         {
-            if (!directory.IsOffline)
-                await directory.RunBlocking(() => Mark(store, directory, clean, brokerEpoch));
+            directory.Journal.Close();
+            if (clean && !directory.IsOffline)
+                await directory.RunBlocking(() => Mark(store, directory, logs, brokerEpoch));
             directory.FolderLock?.Dispose();
         }
     }
@@ -71,13 +73,14 @@ internal static class StoreClosing
         }
     }
 
-    private static void Mark(LogStore store, LogDirectory directory, bool clean, long brokerEpoch)
+    private static void Mark(LogStore store, LogDirectory directory, PartitionLog[] logs, long brokerEpoch)
     {
         try
         {
-            if (!clean)
-                return;
             directory.FlushNames();
+            directory.Journal.Delete();
+            foreach (PartitionLog log in logs.Where(log => log.Directory == directory))
+                JournalMark.Delete(log.State);
             OffsetCheckpoints.WriteAll(directory, store);
             if (store.Untouched.AreClean(directory))
                 CleanShutdownFile.Write(store.Files, directory.Path, brokerEpoch);

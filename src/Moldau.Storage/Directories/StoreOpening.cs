@@ -2,6 +2,7 @@ using Moldau.Protocol;
 using Moldau.Storage.Checkpoints;
 using Moldau.Storage.Files;
 using Moldau.Storage.Inspection;
+using Moldau.Storage.Journaling;
 using Moldau.Storage.Logs;
 using Moldau.Storage.Recovery;
 using Moldau.Storage.Segments;
@@ -36,6 +37,7 @@ internal sealed class StoreOpening(LogStore store, IProgress<RecoveryProgress>? 
 
         if (store.Options.MetadataDirectory is { } metadata)
             Directories.Add(Prepare(metadata, hasMetadataOnly: true));
+        await ReplayJournalsAsync();
         NoteOffline();
         closed.AddRange(work.Where(static log => log.IsFuture));
         new InterruptedMoves(store).Resolve(work);
@@ -58,6 +60,12 @@ internal sealed class StoreOpening(LogStore store, IProgress<RecoveryProgress>? 
                     : directory.IsNew ? "in a new directory"
                     : "after an unclean stop"
             );
+    }
+
+    private Task ReplayJournalsAsync()
+    {
+        ILookup<TopicPartition, FoundLog> logs = work.Where(static log => !log.IsFuture).ToLookup(static log => log.Partition);
+        return Task.WhenAll(Directories.Where(static each => !each.IsOffline).Select(each => new JournalReplay(each, logs).RunAsync()));
     }
 
     // The metadata may name another directory for a log that was being moved. An empty log would be created there.

@@ -1,3 +1,5 @@
+using Moldau.Storage.Journaling;
+
 namespace Moldau.Storage.Logs;
 
 /// <summary>
@@ -11,9 +13,22 @@ internal sealed class FlushTicket
 
     public FlushTicket(LogState log, PartitionLog owner)
     {
-        Owner = owner;
-        Run = () => LogFlush.Run(log, Covered);
+        (Log, Owner) = (log, owner);
+        Run = () =>
+        {
+            JournalMark.CreateIfWanted(log);
+            LogFlush.Run(log, Covered);
+        };
     }
+
+    /// <summary>Gets the state of the log in this directory.</summary>
+    public LogState Log { get; }
+
+    /// <summary>Gets or sets whether the log is queued for the journal. Guarded by the lock of its rounds.</summary>
+    public bool WaitsForJournal { get; set; }
+
+    /// <summary>Gets or sets what the last round of the journal has done for the log.</summary>
+    public JournalOutcome Outcome { get; set; }
 
     /// <summary>Gets the log that is passed to the listener.</summary>
     public PartitionLog Owner { get; }

@@ -20,6 +20,7 @@ internal static class GuardedTruncation
         // No flush may finish in between and raise the flushed offset again.
         lock (state.FlushGate)
         {
+            log.Locked(static _ => true, beforehand: () => state.Directory.Journal.Leave(state));
             // A damaged index would fail the truncation, and take the directory offline.
             log.Locked(
                 static _ => true,

@@ -58,6 +58,18 @@ internal static class LogFlush
         }
     }
 
+    /// <summary>
+    /// Flushes a log whose entries in the journal are about to become void. Blocking. A flush skips a segment that retention removes
+    /// meanwhile, and a power cut must not bring that one back without its last records: the removal is flushed too.
+    /// </summary>
+    /// <exception cref="IOException">The flush failed.</exception>
+    public static void RunForJournal(LogState log)
+    {
+        Run(log, FlushScope.All);
+        if (log.Removals != log.RemovalsFlushed)
+            Run(log, FlushScope.All);
+    }
+
     private static void Execute(LogState log, Plan plan)
     {
         // Before the records: without it nobody knows to which topic they belong.

@@ -164,7 +164,7 @@ internal static class LogReader
         LogSegment segment = segments[index];
         if (index + 1 < segments.Length && upperBound >= segments[index + 1].BaseOffset)
             return segment.Size;
-        LogMark flushed = log.Flushed;
+        LogMark flushed = log.Durable;
         LogMark? mark =
             upperBound >= end.Offset ? end
             : upperBound == flushed.Offset ? flushed

@@ -2,6 +2,7 @@ using Moldau.Protocol;
 using Moldau.Storage.Directories;
 using Moldau.Storage.Epochs;
 using Moldau.Storage.Files;
+using Moldau.Storage.Journaling;
 using Moldau.Storage.Producers;
 using Moldau.Storage.Segments;
 
@@ -18,6 +19,7 @@ internal sealed class LogState(LogDirectory directory, TopicPartition partition,
     private volatile LogSegment[] segments = [];
     private volatile LogMark end = new(0, 0, 0);
     private volatile LogMark flushed = new(0, 0, 0);
+    private volatile LogMark? journaled;
     private long logStartOffset,
         highWatermark,
         lastStableOffset,
@@ -93,12 +95,25 @@ internal sealed class LogState(LogDirectory directory, TopicPartition partition,
         set => end = value;
     }
 
-    /// <summary>Gets or sets the offset below which everything is durable.</summary>
+    /// <summary>Gets or sets the offset below which everything is durable in the files of the log.</summary>
     public LogMark Flushed
     {
         get => flushed;
         set => flushed = value;
     }
+
+    /// <summary>Gets or sets the end of the log's last entry in the journal; null if it has none since it was last truncated.</summary>
+    public LogMark? Journaled
+    {
+        get => journaled;
+        set => journaled = value;
+    }
+
+    /// <summary>Gets the offset below which everything survives a power cut, in the files of the log or in the journal.</summary>
+    public LogMark Durable => flushed is var inPlace && journaled is { } later && later.Offset > inPlace.Offset ? later : inPlace;
+
+    /// <summary>Gets or sets whether the log has the mark of the journal.</summary>
+    public MarkState Mark { get; set; }
 
     public long LogStartOffset
     {

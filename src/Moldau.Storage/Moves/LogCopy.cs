@@ -162,6 +162,8 @@ internal sealed class LogCopy
 
     private void Begin(LogState source)
     {
+        // The log may have been here before.
+        target.Journal.Forget(source.Partition);
         target.Files.CreateDirectory(folder);
         PartitionMetadataFile.Write(target.Files, folder, source.TopicId);
         State.NamesUnflushed = State.TopicIdUnflushed = State.Touched = true;

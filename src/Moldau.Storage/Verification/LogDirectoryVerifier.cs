@@ -66,6 +66,7 @@ public static class LogDirectoryVerifier
     {
         List<RawFinding> findings = [];
         List<(string Path, DirectoryCheck Check)> checks = [];
+        files = JournalCheck.Replay(files, directories, findings);
         foreach (string directory in directories)
         {
             var check = new DirectoryCheck(files, directory, findings);

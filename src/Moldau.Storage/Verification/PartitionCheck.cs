@@ -3,6 +3,7 @@ using Moldau.Storage.Checkpoints;
 using Moldau.Storage.Epochs;
 using Moldau.Storage.Files;
 using Moldau.Storage.Inspection;
+using Moldau.Storage.Journaling;
 using Moldau.Storage.Segments;
 
 namespace Moldau.Storage.Verification;
@@ -139,6 +140,8 @@ internal sealed class PartitionCheck(IFileSystem files, string folder, List<RawF
 
     private void CheckFile(string name, long[] segments)
     {
+        if (JournalMark.HasName(name))
+            return;
         string path = Path.Join(folder, name);
         DataFileKind kind = DataFileNames.KindOf(name);
         if (DataFileNames.LeftoverSuffix(name) is { } leftover)

@@ -7,13 +7,20 @@ namespace Moldau.Testing.Nodes;
 /// <summary>Derives the configuration of the nodes of a test.</summary>
 internal static class NodeSettings
 {
+    private static readonly KeyValuePair<string, string>[] WithoutJournal = [new("moldau.journal.bytes", "0")];
+
     /// <summary>Returns the options of a node of a <see cref="TestKafka"/>.</summary>
     /// <exception cref="KafkaServerException">A key of the test is invalid.</exception>
     public static NodeOptions Of(int node, IReadOnlyList<NodeAddress> addresses, TestKafkaOptions options) =>
         Of(
             node,
             addresses,
-            [.. ForMovedClock(), new("log.dirs", Path.GetFullPath($"node{node}", Path.GetFullPath(options.DataDirectory ?? "/kafka")))],
+            // In memory a flush costs nothing, and a journal would only take space.
+            [
+                .. ForMovedClock(),
+                .. options.DataDirectory is null ? WithoutJournal : [],
+                new("log.dirs", Path.GetFullPath($"node{node}", Path.GetFullPath(options.DataDirectory ?? "/kafka"))),
+            ],
             options.Configuration
         );
 

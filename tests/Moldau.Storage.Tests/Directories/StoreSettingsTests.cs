@@ -126,9 +126,8 @@ public sealed class StoreSettingsTests
         scheduler.Works.Clear();
         logs.ThreadsPerDirectory = threads + 1;
         await logs.CloseAsync(clean: false);
-        // Each directory also gets its mark.
         Assert.Equal(
-            [("/one", threads + 2), ("/two", threads + 2)],
+            [("/one", threads + 1), ("/two", threads + 1)],
             scheduler.Works.CountBy(static device => device).Select(static count => (count.Key, count.Value)).Order()
         );
     }

@@ -17,7 +17,7 @@ internal sealed record LifeImage(DiskOperation Operation, SimulatedDisk Disk, Li
 /// reproducible, so that it can be
 /// interrupted at each of its disk operations.
 /// </summary>
-internal sealed class StoreLife(ulong seed, DiskLie? lie = null, bool isWindows = false)
+internal sealed class StoreLife(ulong seed, DiskLie? lie = null, bool isWindows = false, int journalBytes = 0)
 {
     public const string Directories = "/one,/two";
 
@@ -110,7 +110,7 @@ internal sealed class StoreLife(ulong seed, DiskLie? lie = null, bool isWindows 
 
     private async Task OpenAsync()
     {
-        store = await TestStore.Open(Disk, Directories, Small, now: now, configOf: ConfigOf);
+        store = await TestStore.Open(Disk, Directories, Small, now: now, configOf: ConfigOf, journalBytes: journalBytes);
         IsOpen = true;
     }
 

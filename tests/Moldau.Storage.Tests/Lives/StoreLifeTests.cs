@@ -17,6 +17,9 @@ public sealed class StoreLifeTests
     private const int Steps = 180;
     private const int Shards = 4;
 
+    // So small that its files take turns every few appends.
+    private const int JournalBytes = 2400;
+
     private static readonly string[] Everything =
     [
         "checkpoint",
@@ -50,24 +53,17 @@ public sealed class StoreLifeTests
 
     [Theory]
     [MemberData(nameof(AllShards))]
-    public async Task After_a_power_cut_at_any_operation_everything_acknowledged_is_there(int shard)
-    {
-        foreach (LifeImage image in await RecordAsync(shard))
-        {
-            for (ulong fate = 0; fate < 2; fate++)
-            {
-                SimulatedDisk disk = image.Disk.Clone((ulong)image.Operation.Number * 31 + fate);
-                disk.PowerCut();
-                await LifeAudit.AssertRecoversAsync(disk, image.Promises, $"power cut at {image.Operation}, fate {fate}");
-            }
-        }
-    }
+    public Task After_a_power_cut_at_any_operation_everything_acknowledged_is_there(int shard) => CutPowerAsync(shard, journalBytes: 0);
+
+    [Theory]
+    [MemberData(nameof(AllShards))]
+    public Task With_the_journal_a_power_cut_at_any_operation_loses_nothing(int shard) => CutPowerAsync(shard, JournalBytes);
 
     [Theory]
     [MemberData(nameof(AllShards))]
     public async Task After_a_kill_at_any_operation_everything_acknowledged_is_there(int shard)
     {
-        foreach (LifeImage image in await RecordAsync(shard))
+        foreach (LifeImage image in await RecordAsync(shard, JournalBytes))
         {
             SimulatedDisk disk = image.Disk.Clone(1);
             disk.Kill();
@@ -82,7 +78,7 @@ public sealed class StoreLifeTests
         int failed = 0;
         for (int at = 1 + shard; ; at += Shards)
         {
-            var life = new StoreLife(Seed);
+            var life = new StoreLife(Seed, journalBytes: JournalBytes);
             DiskOperation? struck = null;
             int operation = 0;
             life.Disk.Faults.Rule = candidate =>
@@ -121,7 +117,7 @@ public sealed class StoreLifeTests
     {
         for (int at = 1 + shard; ; at += 5 * Shards)
         {
-            var life = new StoreLife(Seed);
+            var life = new StoreLife(Seed, journalBytes: JournalBytes);
             int opened = 0;
             string refused = "";
             life.Disk.Faults.Opening = path =>
@@ -144,6 +140,7 @@ public sealed class StoreLifeTests
 
     [Theory]
     [InlineData("lost records", "acknowledged")]
+    [InlineData("lost journal", "acknowledged")]
     [InlineData("lost cleaned segments", nameof(CleaningAudit))]
     [InlineData("lost moves", "acknowledged")]
     [InlineData("lost segments", "promised from")]
@@ -153,6 +150,7 @@ public sealed class StoreLifeTests
         DiskLie lie = promise switch
         {
             "lost records" => DiskLieCatalog.LostFlushes(".log"),
+            "lost journal" => new DiskLie { LosesFlush = static path => path.Contains("moldau.journal", StringComparison.Ordinal) },
             "lost cleaned segments" => DiskLieCatalog.LostFlushes(".cleaned"),
             "lost moves" => DiskLieCatalog.LostFlushes(".log", "-future"),
             "lost segments" => DiskLieCatalog.LostFirstSegments("/trimmed-"),
@@ -161,7 +159,7 @@ public sealed class StoreLifeTests
         string? other = null;
         foreach (ulong seed in new[] { Seed, 4ul, 7ul, 13ul })
         {
-            var life = new StoreLife(seed, lie);
+            var life = new StoreLife(seed, lie, journalBytes: promise == "lost journal" ? JournalBytes : 0);
             await life.RunAsync(Steps, images: true);
             // An effect lasts for many operations.
             foreach (LifeImage image in life.Images.Where(static (_, index) => index % 8 == 0))
@@ -184,6 +182,19 @@ public sealed class StoreLifeTests
         Assert.Fail($"nothing says \"{finding}\"; another check says: {other}");
     }
 
+    private static async Task CutPowerAsync(int shard, int journalBytes)
+    {
+        foreach (LifeImage image in await RecordAsync(shard, journalBytes))
+        {
+            for (ulong fate = 0; fate < 2; fate++)
+            {
+                SimulatedDisk disk = image.Disk.Clone((ulong)image.Operation.Number * 31 + fate);
+                disk.PowerCut();
+                await LifeAudit.AssertRecoversAsync(disk, image.Promises, $"power cut at {image.Operation}, fate {fate}");
+            }
+        }
+    }
+
     private static void AssertOffline(StoreLife life, DiskOperation broken, DiskFailure failure, string where)
     {
         foreach ((string directory, Exception cause) in life.Failures)
@@ -198,9 +209,9 @@ public sealed class StoreLifeTests
         }
     }
 
-    private static async Task<IEnumerable<LifeImage>> RecordAsync(int shard)
+    private static async Task<IEnumerable<LifeImage>> RecordAsync(int shard, int journalBytes)
     {
-        var life = new StoreLife(Seed);
+        var life = new StoreLife(Seed, journalBytes: journalBytes);
         await life.RunAsync(Steps, images: true);
         Assert.Equal(Everything, life.Seen);
         Assert.True(life.Images.Count > 500, $"{life.Images.Count} operations");

@@ -113,6 +113,7 @@ internal static class CellCatalog
         ),
         new DefaultsCell(FlushTier.PageCache),
         new DefaultsCell(FlushTier.Synced),
+        .. from tier in Enum.GetValues<FlushTier>() from partitions in (int[])[6, 500, 5000] select new WideCell(partitions, tier),
         .. Clients(),
         new LatencyCell(
             "t1-latency",

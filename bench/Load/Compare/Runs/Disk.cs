@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Globalization;
 using System.Runtime.InteropServices;
 using Microsoft.Win32.SafeHandles;
 
@@ -37,6 +38,15 @@ internal static partial class Disk
 
         File.Delete(path);
     }
+
+    /// <summary>Returns how many writes the disks of the machine have completed, by all programs.</summary>
+    public static long Writes() =>
+        Directory
+            .EnumerateDirectories("/sys/block")
+            // Not partitions, loops or mappings, whose writes reach one of these too.
+            .Where(static disk => Directory.Exists(Path.Combine(disk, "device")))
+            .Select(static disk => File.ReadAllText(Path.Combine(disk, "stat")).Split(' ', StringSplitOptions.RemoveEmptyEntries)[4])
+            .Sum(static writes => long.Parse(writes, CultureInfo.InvariantCulture));
 
     /// <summary>Drops files from the page cache. They must be on the disk already.</summary>
     public static void Forget(IEnumerable<string> files)

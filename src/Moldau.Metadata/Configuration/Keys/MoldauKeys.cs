@@ -21,6 +21,16 @@ public static class MoldauKeys
         )
     );
 
+    public static readonly ConfigKey<int> JournalBytes = Section.Int(
+        "moldau.journal.bytes",
+        128 * 1024 * 1024,
+        ConfigRule.Between(0, 1024 * 1024 * 1024),
+        Low(
+            ReadOnly,
+            "The size of the journal in each log directory, through which one flush makes small writes to many partitions durable. On a small volume it is a 32nd of that. 0 flushes each partition by itself."
+        )
+    );
+
     public static readonly ConfigKey<string?> AnonymousPrincipal = Section.String(
         "moldau.anonymous.principal",
         "User:ANONYMOUS",

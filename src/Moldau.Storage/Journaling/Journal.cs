@@ -1,0 +1,273 @@
+using Moldau.Protocol;
+using Moldau.Storage.Files;
+using Moldau.Storage.Logs;
+using Moldau.Storage.Segments;
+
+namespace Moldau.Storage.Journaling;
+
+/// <summary>
+/// Makes small appends to many logs of a directory durable with one flush: their bytes are copied from the segments into one file. Its two
+/// files take turns. While one is written, the logs in the other are flushed in place, and it is then cleared (<see cref="JournalRelease"/>).
+/// If both are full, logs are flushed in place. See docs/adr/0018.
+/// </summary>
+/// <remarks>
+/// An entry overwrites bytes of a segment when it is replayed. Whatever else gives these bytes another meaning (a truncation, a cleaning,
+/// another log of the same name) first calls <see cref="Leave"/> or <see cref="Forget"/>. Thread-safe.
+/// </remarks>
+internal sealed class Journal
+{
+    private readonly LogDirectory directory;
+    private readonly JournalFile[] files;
+    private readonly JournalFrame frame = new();
+    private readonly List<(LogState Log, LogMark End)> copied = [];
+    private readonly long configuredBytes;
+
+    // Held across a write and its flush, after the FlushGate of a log. A round, which holds it first, only tries those.
+    private readonly Lock writeGate = new();
+
+    // For the id and the logs of the files. Never held while the disk is used.
+    private readonly Lock logsGate = new();
+    private long id,
+        generation,
+        fileBytes,
+        fullLoggedMs = long.MinValue;
+    private volatile bool isReleasing;
+
+    public Journal(LogDirectory directory, long bytes)
+    {
+        this.directory = directory;
+        configuredBytes = bytes;
+        files = [new JournalFile(directory, 0), new JournalFile(directory, 1)];
+        Release = new JournalRelease(directory, this);
+    }
+
+    /// <summary>Gets the id of this run of the journal.</summary>
+    public long Id
+    {
+        get
+        {
+            lock (logsGate)
+                return id != 0 ? id : id = JournalMark.IdMin + (long)(directory.Unique() % (JournalMark.IdMin - 1));
+        }
+    }
+
+    /// <summary>Gets the loop that flushes the logs of the older file in place.</summary>
+    public JournalRelease Release { get; }
+
+    /// <summary>Gets whether a round would find space. Only a hint without the lock.</summary>
+    public bool HasRoom => configuredBytes > 0 && directory.Space.HasAmpleRoom && !IsFull;
+
+    /// <summary>Gets whether the current file is half full, so that the other one is needed soon.</summary>
+    public bool NeedsRoom => Current.Position >= fileBytes / 2;
+
+    private bool IsFull => isReleasing && Current.Position >= fileBytes;
+
+    private JournalFile Current => files[Volatile.Read(ref generation) & 1];
+
+    /// <summary>
+    /// Returns whether the bytes in the journal are all that the appends to a log need to be durable: they are few, they are in the segment
+    /// that was last flushed in place, and no other file of the log has changed. Indexes and aborted transactions are rebuilt by recovery.
+    /// </summary>
+    public static bool Suffices(LogState log)
+    {
+        LogMark end = log.End;
+        return log is { NamesUnflushed: false, TopicIdUnflushed: false, Epochs.Dirty: false, Active.IndexesUnflushed: false, Closed: false }
+            && log.Flushed.SegmentBase == end.SegmentBase
+            && end.Position - log.Durable.Position <= Limits.JournalEntryBytesMax;
+    }
+
+    /// <summary>Makes the appends to logs durable with one flush, and sets the outcome of each ticket. Blocking.</summary>
+    /// <exception cref="IOException">Nothing has become durable.</exception>
+    public void Commit(List<FlushTicket> round)
+    {
+        lock (writeGate)
+        {
+            frame.Truncate();
+            copied.Clear();
+            bool hasRoom = MakeRoom();
+            foreach (FlushTicket ticket in round)
+            {
+                ticket.Outcome =
+                    !hasRoom ? JournalOutcome.InPlace
+                    : frame.Length >= Math.Min(fileBytes, Limits.JournalFrameBytes) ? JournalOutcome.NextRound
+                    : TryCopy(ticket.Log) ? JournalOutcome.Durable
+                    : JournalOutcome.InPlace;
+            }
+
+            if (!frame.IsEmpty)
+                Current.Append(frame.Seal(new JournalGeneration(Id, generation)));
+            foreach ((LogState log, LogMark end) in copied)
+                log.Journaled = end;
+        }
+    }
+
+    /// <summary>
+    /// Flushes a log in place and makes its entries void, before its segments are changed. Blocking. Called with
+    /// <see cref="LogState.FlushGate"/> held; the log gets no new entries until that is released.
+    /// </summary>
+    public void Leave(LogState log)
+    {
+        // The entries of this partition may be those of another log by now.
+        if (log.Closed)
+            return;
+        if (Contains(log.Partition))
+        {
+            LogFlush.RunForJournal(log);
+            Forget(log.Partition);
+        }
+
+        log.Journaled = null;
+    }
+
+    /// <summary>Makes the entries of a partition void, durably. Its log is flushed in place, or gone. Blocking if it has entries.</summary>
+    public void Forget(TopicPartition partition)
+    {
+        if (!Contains(partition))
+            return;
+        // Otherwise a power cut could bring back a deleted log without its last records.
+        directory.FlushRemovalsOrThrow();
+        lock (writeGate)
+        {
+            frame.Truncate();
+            frame.AddForgetting(partition);
+            // Beyond the size of the file if need be: a partition is forgotten at most once for each of its entries.
+            Current.Append(frame.Seal(new JournalGeneration(Id, generation)));
+            lock (logsGate)
+                Array.ForEach(files, file => file.Logs.Remove(partition));
+        }
+    }
+
+    /// <summary>Begins to flush the logs with entries in place, so that their recovery points advance. Blocking.</summary>
+    public void Turn()
+    {
+        lock (writeGate)
+        {
+            if (!isReleasing && Current.Position > 0)
+                TurnLocked();
+        }
+    }
+
+    /// <summary>Clears the older file, whose logs are flushed in place. Blocking.</summary>
+    public void Released(JournalFile older)
+    {
+        older.Clear();
+        lock (logsGate)
+            older.Logs.Clear();
+        isReleasing = false;
+    }
+
+    /// <summary>Says, at most once a minute, that logs are flushed in place for lack of room.</summary>
+    public void ReportFull()
+    {
+        long now = directory.UptimeMs;
+        if (!IsFull || now < Volatile.Read(ref fullLoggedMs) + Limits.ShortageMessageMs)
+            return;
+        Volatile.Write(ref fullLoggedMs, now);
+        LogMessages.JournalFull(directory.Logger, directory.Path, 2 * fileBytes);
+    }
+
+    /// <summary>Closes the files. They stay for the next start.</summary>
+    public void Close() => Array.ForEach(files, static file => file.Close());
+
+    /// <summary>Deletes the closed files, when all logs are flushed in place. Blocking.</summary>
+    public void Delete() => JournalFile.DeleteBoth(directory.Files, directory.Path, older: (int)(generation + 1) & 1);
+
+    private bool Contains(TopicPartition partition)
+    {
+        lock (logsGate)
+            return files[0].Logs.ContainsKey(partition) || files[1].Logs.ContainsKey(partition);
+    }
+
+    private bool MakeRoom()
+    {
+        if (fileBytes == 0)
+            fileBytes = Math.Max(1, Math.Min(configuredBytes, directory.TotalBytes / Limits.JournalShare) / 2);
+        if (Current.Position < fileBytes)
+            return true;
+        if (isReleasing)
+            return false;
+        TurnLocked();
+        return true;
+    }
+
+    private void TurnLocked()
+    {
+        JournalFile older = Current;
+        LogState[] logs;
+        lock (logsGate)
+            logs = [.. older.Logs.Values];
+        isReleasing = true;
+        Volatile.Write(ref generation, generation + 1);
+        Release.Start(older, logs);
+    }
+
+    private bool TryCopy(LogState log)
+    {
+        // A flush in place has taken the changes of other files and not finished them, or the log is being truncated or moved.
+        if (!log.FlushGate.TryEnter())
+            return false;
+        LogMark from,
+            to;
+        LogSegment segment;
+        try
+        {
+            lock (log.Gate)
+            {
+                if (log.Mark != MarkState.Created || !Suffices(log))
+                    return false;
+                (from, to, segment, log.UnflushedSinceMs) = (log.Durable, log.End, log.Active, -1);
+                if (to.Position == from.Position)
+                    return true;
+                lock (logsGate)
+                    Current.Logs[log.Partition] = log;
+            }
+        }
+        finally
+        {
+            log.FlushGate.Exit();
+        }
+
+        if (!TryRead(log.Partition, segment, from.Position, to.Position - from.Position))
+            return false;
+        copied.Add((log, to));
+        return true;
+    }
+
+    private bool TryRead(TopicPartition partition, LogSegment segment, int position, int bytes)
+    {
+        int before = frame.Length;
+        try
+        {
+            OpenFile file = segment.Log.Acquire();
+            try
+            {
+                if (file.Read(position, frame.Add(partition, segment.BaseOffset, position, bytes)) == bytes)
+                    return true;
+            }
+            finally
+            {
+                file.Release();
+            }
+        }
+        catch (FileNotFoundException)
+        {
+            // The log was deleted or moved meanwhile.
+        }
+
+        frame.Truncate(before);
+        return false;
+    }
+}
+
+/// <summary>Specifies what a round of the journal has done for a log.</summary>
+internal enum JournalOutcome
+{
+    /// <summary>Its appends are durable.</summary>
+    Durable,
+
+    /// <summary>The frame was full.</summary>
+    NextRound,
+
+    /// <summary>It has to be flushed in place.</summary>
+    InPlace,
+}

@@ -1,0 +1,147 @@
+using Moldau.Storage.Logs;
+
+namespace Moldau.Storage.Journaling;
+
+/// <summary>
+/// Decides which flushes go through the journal, and commits them in rounds, beside those in place: a round covers the logs that were
+/// requested during the previous one. Each log is queued at most once. Thread-safe.
+/// </summary>
+internal sealed class JournalRounds
+{
+    private readonly LogDirectory directory;
+    private readonly string thread;
+    private readonly bool isAlwaysShared;
+    private readonly Action commit;
+    private readonly Lock gate = new();
+    private List<FlushTicket> queue = [];
+    private List<FlushTicket> round = [];
+    private FlushTicket? last;
+    private Task running = Task.CompletedTask;
+    private long sharedUntilMs = long.MinValue,
+        begunAt;
+    private bool isRunning,
+        closed;
+
+    public JournalRounds(LogDirectory directory, bool isAlwaysShared)
+    {
+        this.directory = directory;
+        this.isAlwaysShared = isAlwaysShared;
+        // Its own thread, so that it does not wait behind the flushes in place.
+        thread = $"journal of {directory.Path}";
+        commit = () => directory.Journal.Commit(round);
+    }
+
+    /// <summary>Gets the timestamp at which the round in progress began; 0 if there is none.</summary>
+    public long BegunAt => Volatile.Read(ref begunAt);
+
+    /// <summary>Requests that the appends to a log become durable. Returns false if it has to be flushed in place. Never blocks.</summary>
+    public bool TryRequest(LogState log)
+    {
+        if (!log.FlushOnAppend)
+            return false;
+        lock (gate)
+        {
+            if (closed || directory.IsOffline || !IsShared(log.Ticket))
+                return false;
+            if (!directory.Journal.HasRoom)
+            {
+                directory.Journal.ReportFull();
+                return false;
+            }
+
+            // Only this lock lets the state leave None.
+            if (log.Mark == MarkState.None)
+                log.Mark = MarkState.Wanted;
+            if (log.Mark != MarkState.Created || !Journal.Suffices(log))
+                return false;
+            Enqueue(log.Ticket);
+            return true;
+        }
+    }
+
+    /// <summary>Stops accepting requests, and completes when the accepted ones are done or passed on.</summary>
+    public Task CloseAsync()
+    {
+        lock (gate)
+        {
+            closed = true;
+            return running;
+        }
+    }
+
+    // A log that has the disk to itself needs one flush either way, and in place nothing is written twice.
+    private bool IsShared(FlushTicket ticket)
+    {
+        long now = directory.UptimeMs;
+        if (ticket != last && last is not null && (isRunning || directory.Commits.IsRunning))
+            sharedUntilMs = now + Limits.JournalSharedMs;
+        last = ticket;
+        return now < sharedUntilMs || isAlwaysShared;
+    }
+
+    private void Enqueue(FlushTicket ticket)
+    {
+        if (ticket.WaitsForJournal)
+            return;
+        ticket.WaitsForJournal = true;
+        queue.Add(ticket);
+        if (isRunning)
+            return;
+        isRunning = true;
+        running = directory.Scheduler.Start("journal", DrainAsync);
+    }
+
+    private async Task DrainAsync()
+    {
+        while (TakeRound())
+        {
+            long begun = directory.Scheduler.Time.GetTimestamp();
+            Volatile.Write(ref begunAt, Math.Max(1, begun));
+            try
+            {
+                await directory.Scheduler.RunBlockingOn(thread, commit);
+                directory.FlushTook(directory.Scheduler.Time.GetElapsedTime(begun));
+            }
+            // The only place that handles a failed round. Without space or descriptors, the logs are flushed in place.
+            catch (IOException failure)
+            {
+                if (!directory.StaysOnlineAfter(failure))
+                    directory.Fail(failure);
+                round.ForEach(static ticket => ticket.Outcome = JournalOutcome.InPlace);
+            }
+
+            Volatile.Write(ref begunAt, 0);
+            foreach (FlushTicket ticket in round)
+                Conclude(ticket);
+        }
+    }
+
+    private bool TakeRound()
+    {
+        lock (gate)
+        {
+            (queue, round) = (round, queue);
+            queue.Clear();
+            foreach (FlushTicket ticket in round)
+                ticket.WaitsForJournal = false;
+            return isRunning = round.Count > 0 && !directory.IsOffline;
+        }
+    }
+
+    private void Conclude(FlushTicket ticket)
+    {
+        switch (ticket.Outcome)
+        {
+            case JournalOutcome.Durable:
+                directory.Listener.Flushed(ticket.Owner);
+                break;
+            case JournalOutcome.NextRound:
+                lock (gate)
+                    Enqueue(ticket);
+                break;
+            default:
+                directory.Commits.Request(ticket, FlushScope.All);
+                break;
+        }
+    }
+}

@@ -1,0 +1,218 @@
+using Microsoft.Extensions.Time.Testing;
+using Moldau.Protocol;
+using Moldau.Simulation.Disk;
+using Moldau.Storage.Checkpoints;
+using Moldau.Storage.Directories;
+using Moldau.Storage.Files;
+using Moldau.Storage.Verification;
+
+namespace Moldau.Storage.Tests.Journaling;
+
+public sealed class JournalTests
+{
+    private const string Segment = "/one/a-0/00000000000000000000.log";
+    private const int Records = 5;
+
+    private static readonly AppendContext Client = new((LeaderEpoch)1);
+
+    private readonly SimulatedDisk disk = new(1);
+
+    [Theory]
+    [InlineData(10)]
+    [InlineData(300)]
+    public void A_round_is_one_flush_however_many_logs_it_has(int count) =>
+        SimulatedStore.Run(async store =>
+        {
+            PartitionLog[] logs = [.. Enumerable.Range(0, count).Select(i => store.Create($"t{i}"))];
+            List<string> flushed = [];
+            for (int round = 0; round < 4; round++)
+            {
+                // The first ones make the names of the logs durable, and create the journal.
+                if (round == 3)
+                    store.Disk.BeforeOperation += operation =>
+                        flushed.AddRange(operation.Kind >= DiskOperationKind.Flush ? [operation.Path] : []);
+                Array.ForEach(logs, log => log.AppendAsLeader(TestBatch.Sized(200, store.NowMs), Client));
+                while (Array.Exists(logs, static log => log.FlushedOffset < log.LogEndOffset))
+                    await store.Pass(TimeSpan.FromMilliseconds(1));
+            }
+
+            // The first log may be flushed before the others are appended to.
+            Assert.InRange(flushed.Count, 1, 2);
+            Assert.Contains("/data/moldau.journal-0", flushed);
+        });
+
+    [Theory]
+    [InlineData(1, 200)]
+    [InlineData(3, 200_000)]
+    public void A_lone_log_and_large_appends_are_not_written_twice(int count, int bytes) =>
+        SimulatedStore.Run(async store =>
+        {
+            PartitionLog[] logs = [.. Enumerable.Range(0, count).Select(i => store.Create($"t{i}"))];
+            for (int round = 0; round < 5; round++)
+            {
+                Array.ForEach(logs, log => log.AppendAsLeader(TestBatch.Sized(bytes, store.NowMs), Client));
+                await store.Pass(TimeSpan.FromMilliseconds(100));
+            }
+
+            Assert.All(logs, static log => Assert.Equal(5, log.FlushedOffset.Value));
+            Assert.DoesNotContain(store.Files.ListFiles("/data"), IsOfJournal);
+        });
+
+    [Fact]
+    public async Task A_clean_stop_leaves_nothing_of_the_journal()
+    {
+        TestStore store = await WriteAsync();
+        Assert.Contains(disk.ListFiles("/one"), IsOfJournal);
+        await store.Close();
+        disk.PowerCut();
+        Assert.DoesNotContain(disk.ListFiles("/one"), IsOfJournal);
+        Assert.Equal(Records, await EndAfterStartAsync());
+    }
+
+    [Fact]
+    public async Task The_files_of_the_journal_stay_within_their_size()
+    {
+        await using TestStore store = await WriteAsync(journalBytes: 4 << 20);
+        for (int i = 0; i < 200; i++)
+            store["a", 0].AppendAsLeader(TestBatch.Sized(100_000), Client);
+        Assert.All((int[])[0, 1], file => Assert.InRange(disk.FileLength($"/one/moldau.journal-{file}"), 2 << 20, 13 << 18));
+    }
+
+    [Fact]
+    public async Task The_recovery_point_has_only_what_is_flushed_in_place_and_follows_with_the_next_checkpoint()
+    {
+        await using TestStore store = await WriteAsync();
+        PartitionLog log = store["a", 0];
+        foreach (long expected in (long[])[1, Records])
+        {
+            OffsetCheckpoints.WriteRecoveryPoints(log.Directory, store.Logs);
+            Assert.Equal(expected, OffsetCheckpointFile.Read(disk, "/one", OffsetCheckpointFile.RecoveryPoint)[log.Partition]);
+        }
+    }
+
+    [Fact]
+    public async Task A_log_that_another_program_has_opened_gets_no_replay_and_the_node_admits_a_possible_loss()
+    {
+        await CrashAsync();
+        // As Apache Kafka and earlier versions do when they open a log.
+        disk.DeleteFile(
+            Path.Join("/one/a-0", disk.ListFiles("/one/a-0").Single(static name => name.EndsWith(".cleaned", StringComparison.Ordinal)))
+        );
+        await using TestStore store = await TestStore.Open(disk, "/one");
+        Assert.Equal((1, -1), (store["a", 0].LogEndOffset.Value, store.Logs.PreviousBrokerEpoch));
+    }
+
+    [Fact]
+    public async Task After_a_replay_the_node_has_lost_nothing_but_earlier_versions_cannot_claim_that()
+    {
+        await CrashAsync();
+        Assert.DoesNotContain("brokerEpoch", AtomicFile.Read(disk, "/one", BrokerEpochFile.Name, 1000), StringComparison.Ordinal);
+        await using TestStore store = await TestStore.Open(disk, "/one");
+        Assert.Equal((Records, 7), (store["a", 0].LogEndOffset.Value, store.Logs.PreviousBrokerEpoch));
+    }
+
+    [Fact]
+    public async Task A_folder_that_was_moved_after_the_crash_gets_its_records()
+    {
+        await CrashAsync();
+        disk.CreateDirectory("/two/a-0");
+        foreach (string name in disk.ListFiles("/one/a-0"))
+        {
+            using IFile from = disk.Open($"/one/a-0/{name}", FileOpen.Read),
+                to = disk.Open($"/two/a-0/{name}", FileOpen.CreateEmpty);
+            to.Write(0, AtomicFile.ReadAll(from, name, int.MaxValue));
+        }
+
+        disk.DeleteDirectory("/one/a-0");
+        Assert.Equal(Records, await EndAfterStartAsync("/one,/two"));
+    }
+
+    [Fact]
+    public async Task Verification_counts_the_journal_and_changes_nothing()
+    {
+        await CrashAsync();
+        long length = disk.FileLength(Segment);
+        VerifyReport report = await LogDirectoryVerifier.RunAsync(disk, ["/one"], new InlineScheduler(new FakeTimeProvider()));
+        Assert.Contains(report.Findings, static finding =>
+            finding.Damage.Problem.Contains("bytes that the segments lack", StringComparison.Ordinal)
+        );
+        Assert.DoesNotContain(report.Findings, static finding =>
+            finding.IsDamage && !finding.Damage.Path.EndsWith("meta.properties", StringComparison.Ordinal)
+        );
+        Assert.Equal(length, disk.FileLength(Segment));
+    }
+
+    [Fact]
+    public async Task A_late_truncation_of_a_deleted_log_leaves_the_entries_of_its_successor()
+    {
+        TestStore store = await WriteAsync();
+        PartitionLog old = store["a", 0];
+        store.Logs.Delete(old.Partition);
+        PartitionLog log = store.Create("a");
+        for (int i = 0; i < 3; i++)
+            log.AppendAsLeader(TestBatch.Sized(200), Client);
+        Assert.Throws<LogUnavailableException>(() => old.TruncateTo(Offset.Zero));
+        CutPower(log);
+        Assert.Equal(3, await EndAfterStartAsync());
+    }
+
+    [Fact]
+    public async Task A_log_that_is_put_aside_is_flushed_in_place()
+    {
+        await using TestStore store = await WriteAsync();
+        PartitionLog log = store["a", 0];
+        store.Logs.PutAside(log.Partition);
+        Assert.Equal(Records, log.State.Flushed.Offset);
+    }
+
+    [Fact]
+    public async Task Without_space_for_the_journal_a_log_is_flushed_in_place()
+    {
+        await using TestStore store = await WriteAsync();
+        disk.Faults.Rule = static operation =>
+            operation.Kind == DiskOperationKind.Write && IsOfJournal(operation.Path) ? DiskFailure.Full : null;
+        store["a", 0].AppendAsLeader(TestBatch.Sized(200), Client);
+        Assert.Equal(Records + 1, store["a", 0].State.Flushed.Offset);
+        Assert.Empty(store.Failures);
+    }
+
+    [Fact]
+    public async Task A_failed_flush_of_the_journal_acknowledges_nothing_and_takes_the_directory_offline()
+    {
+        await using TestStore store = await WriteAsync();
+        disk.Faults.FailFlush(pathContains: "moldau.journal");
+        store["a", 0].AppendAsLeader(TestBatch.Sized(200), Client);
+        Assert.Equal((Records, true), (store["a", 0].FlushedOffset.Value, store["a", 0].Directory.IsOffline));
+    }
+
+    private static bool IsOfJournal(string name) => name.Contains("moldau.journal", StringComparison.Ordinal);
+
+    // The first record is flushed in place, the others are in the journal.
+    private async Task<TestStore> WriteAsync(int journalBytes = 1 << 20)
+    {
+        TestStore store = await TestStore.Open(disk, "/one", journalBytes: journalBytes);
+        await store.Logs.EndRunAsync(7, new Uuid(1, 1));
+        PartitionLog log = store.Create("a");
+        for (int i = 0; i < Records; i++)
+            log.AppendAsLeader(TestBatch.Sized(200), Client);
+        Assert.Equal((1, Records), (log.State.Flushed.Offset, log.FlushedOffset.Value));
+        return store;
+    }
+
+    private async Task CrashAsync() => CutPower((await WriteAsync())["a", 0]);
+
+    // Takes from the segment all that a power cut can.
+    private void CutPower(PartitionLog log)
+    {
+        int flushed = log.State.Flushed.Position;
+        disk.PowerCut();
+        using IFile file = disk.Open(Segment, FileOpen.ReadWrite);
+        file.SetLength(flushed);
+    }
+
+    private async Task<long> EndAfterStartAsync(string directories = "/one")
+    {
+        await using TestStore store = await TestStore.Open(disk, directories);
+        return store["a", 0].LogEndOffset;
+    }
+}
