@@ -137,8 +137,10 @@ internal sealed class RegistryServer : IAsyncDisposable
     // Returns null unless they allow the request: only the brokers refuse, since clients do not repeat what was forbidden.
     private async Task<RegistryResponse?> ByEarlierPermissionsAsync(RegistryRequest request, SubjectPermissions user)
     {
-        RegistryResponse response = await topic.HandleAsync(request, new RequestAccess(user, ClusterQuestion.OutageTime), server.Stopping);
-        if (response.Status != 200)
+        var access = new RequestAccess(user, ClusterQuestion.OutageTime);
+        RegistryResponse response = await topic.HandleAsync(request, access, server.Stopping);
+        // A list would lack the subjects that nobody can be asked about, and look complete.
+        if (response.Status != 200 || (access.HasQuestions && ListsSubjects(request)))
             return null;
         lock (gate)
         {
@@ -168,6 +170,9 @@ internal sealed class RegistryServer : IAsyncDisposable
                 _ => false,
             };
     }
+
+    private static bool ListsSubjects(RegistryRequest request) =>
+        request.Target.Split('?')[0].Split('/', StringSplitOptions.RemoveEmptyEntries) is [.., "ids" or "guids", _, not "schema"];
 
     private static RegistryResponse Refuse(int status, string message) =>
         new(status, $$"""{"error_code":{{status}}01,"message":"{{JsonEncodedText.Encode(message)}}"}""");

@@ -46,6 +46,8 @@ public sealed class RegistryOutageTests : IDisposable
         string id = $"/schemas/ids/{await RegisterAsync("orders-value", "string")}",
             other = $"/schemas/ids/{await RegisterAsync("payroll-value", "int")}";
         Assert.Equal("200 403 403", await GetAsync(("alice:a", id), ("alice:a", other), ("eve:e", id)));
+        // Nobody has asked whether Alice may see this further subject of her schema.
+        await RegisterAsync("refunds-value", "string");
         // The permissions outlast a new check of the password.
         time.Leap(TimeSpan.FromMinutes(6));
         Assert.Equal("200", await GetAsync(("alice:a", "/schemas/types")));
@@ -59,8 +61,15 @@ public sealed class RegistryOutageTests : IDisposable
             await GetAsync(("alice:a", id), ("alice:a", "/subjects/orders-value/versions/1"), ("alice:a", $"{id}/schema"))
         );
         Assert.Equal(
-            "500 500 500 500 500",
-            await GetAsync(("alice:a", other), ("alice:a", "/subjects"), ("alice:guessed", id), ("eve:e", id), ("bob:b", id))
+            "500 500 500 500 500 500",
+            await GetAsync(
+                ("alice:a", other),
+                ("alice:a", "/subjects"),
+                ("alice:a", $"{id}/subjects"),
+                ("alice:guessed", id),
+                ("eve:e", id),
+                ("bob:b", id)
+            )
         );
         time.Leap(TimeSpan.FromMinutes(14));
         Assert.Equal("500", await GetAsync(("alice:a", id)));
