@@ -63,6 +63,14 @@ public sealed class HttpProducingTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_name_that_is_too_long_for_a_topic_is_not_repeated_for_each_record()
+    {
+        (HttpStatusCode status, string answer) = await PostAsync(new string('t', 10_000), """{"value":1},{"value":2}""");
+        Assert.Equal(HttpStatusCode.NotFound, status);
+        Assert.InRange(answer.Length, 0, 200);
+    }
+
+    [Fact]
     public async Task Headers_are_written()
     {
         await WriteAsync(

@@ -45,6 +45,10 @@ public sealed class ProducedRecordsTests
         Assert.Equal(["""{"a": 1.50}""", "\"\""], records.Skip(1).Select(static record => Encoding.UTF8.GetString(record.Value.Span)));
     }
 
+    [Fact]
+    public void Fields_for_schemas_may_have_the_defaults_of_typed_clients() =>
+        Assert.Single(Read("""{"key_schema":"","key_schema_id":0,"value_schema":null,"value_schema_id":-1,"records":[{"value":1}]}"""));
+
     // Jackson 2.21 gives these results, except for the last one.
     [Theory]
     [InlineData("""{ "a" : 1, "b":[ ],"\u0061":2}""", """{"a":2,"b":[]}""")]
@@ -53,6 +57,7 @@ public sealed class ProducedRecordsTests
         """ "\u0041\/\u00e9\u001f\n\u0008<\ud83d\ude00😀 \ud800\\\"" """,
         "\"A/é\\u001F\\n\\b<\\uD83D\\uDE00\\uD83D\\uDE00 \\uD800\\\\\\\"\""
     )]
+    [InlineData("\"é😀\"", "\"é\\uD83D\\uDE00\"")]
     [InlineData("[-0,-0.0,1.0,1.50,1e2,1E7,9999999.0,0.001,0.0001]", "[0,-0.0,1.0,1.5,100.0,1.0E7,9999999.0,0.001,1.0E-4]")]
     [InlineData("[1.5e300,123456789.125,12345678901234567890123,1e-999]", "[1.5E300,1.23456789125E8,12345678901234567890123,0.0]")]
     [InlineData("1e999", "1e999")]
@@ -94,6 +99,8 @@ public sealed class ProducedRecordsTests
     [InlineData("""{"records":[""", """{"value":1}""", 1_000_000, "]}", 413, 64)]
     [InlineData("""{"records":[{"value":1,"headers":{""", "\"\":null", 1_400_000, "}}]}", 413, 128)]
     [InlineData("""{"records":[{"value":1,"key":[""", "0", 5_000_000, "]}]}", 413, 1)]
+    [InlineData("{\"records\":[{\"value\":1,\"key\":\"", "a", 5_000_000, "\"}]}", 200, 1)]
+    [InlineData("{\"records\":[{\"value\":1,\"key\":\"", "😀", 2_000_000, "\"}]}", 413, 1)]
     [InlineData("""{"records":[{"value":[""", "0", 5_000_000, "]}]}", 200, 1)]
     public void Ten_megabytes_take_bounded_memory(string start, string element, int count, string end, int status, int megabytes)
     {

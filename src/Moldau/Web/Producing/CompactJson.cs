@@ -15,6 +15,10 @@ internal static class CompactJson
     private const string Escaped = "\"\\\b\f\n\r\t",
         Letters = "\"\\bfnrt";
 
+    /// <summary>Returns whether a valid JSON value is a text without escapes and surrogates, which is compact as it is.</summary>
+    public static bool IsPlainText(ReadOnlySpan<byte> json) =>
+        json[0] == '"' && !json.Contains((byte)'\\') && !json.ContainsAnyInRange((byte)0xF0, byte.MaxValue);
+
     /// <summary>Returns the compact form of a valid JSON value.</summary>
     public static byte[] Of(ReadOnlyMemory<byte> json)
     {

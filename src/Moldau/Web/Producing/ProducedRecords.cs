@@ -22,8 +22,8 @@ internal sealed class ProducedRecords(string topic, int? partition, string? cont
     public const int RecordsMax = 100_000,
         HeadersMax = 500_000;
 
-    /// <summary>Maximum size of a key that is an object or an array. Its compact form is built as a tree.</summary>
-    public const int StructuredKeyBytesMax = 1024 * 1024;
+    /// <summary>Maximum size of a key whose compact form has to be built, which takes many times its size in memory.</summary>
+    public const int RewrittenKeyBytesMax = 1024 * 1024;
 
     private const string Json = "application/vnd.kafka.json.v2+json",
         Binary = "application/vnd.kafka.binary.v2+json",
@@ -72,7 +72,7 @@ internal sealed class ProducedRecords(string topic, int? partition, string? cont
             throw Invalid(Expected);
         for (int seen = 0; NextField(ref json, BodyFields, ref seen) is { } field; )
         {
-            if (field != "records" && json.TokenType == JsonTokenType.Null)
+            if (field != "records" && NamesNoSchema(ref json))
                 continue;
             if (field != "records")
                 throw Invalid($"'{field}' has no effect: records are written as JSON or bytes, without a schema");
@@ -82,6 +82,16 @@ internal sealed class ProducedRecords(string topic, int? partition, string? cont
                 records.Add(records.Count < RecordsMax ? ReadRecord(ref json) : throw TooMany(RecordsMax, "records"));
         }
     }
+
+    // Clients with typed requests send the defaults of fields that were not set.
+    private static bool NamesNoSchema(ref Utf8JsonReader json) =>
+        json.TokenType switch
+        {
+            JsonTokenType.Null => true,
+            JsonTokenType.String => json.ValueSpan.IsEmpty,
+            JsonTokenType.Number => json.TryGetInt32(out int id) && id <= 0,
+            _ => false,
+        };
 
     private ProducerRecord ReadRecord(ref Utf8JsonReader json)
     {
@@ -162,8 +172,10 @@ internal sealed class ProducedRecords(string topic, int? partition, string? cont
     private NullableBytes ReadKey(ref Utf8JsonReader json)
     {
         ReadOnlyMemory<byte> key = ReadAsWritten(ref json);
-        return key.Length > StructuredKeyBytesMax && key.Span[0] is (byte)'{' or (byte)'['
-            ? throw new ProducingException(413, 41301, $"the key of record {records.Count} has more than {StructuredKeyBytesMax} bytes")
+        if (CompactJson.IsPlainText(key.Span))
+            return key;
+        return key.Length > RewrittenKeyBytesMax
+            ? throw new ProducingException(413, 41301, $"the key of record {records.Count} has more than {RewrittenKeyBytesMax} bytes")
             : CompactJson.Of(key);
     }
 

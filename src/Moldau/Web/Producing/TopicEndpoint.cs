@@ -78,17 +78,23 @@ internal static class TopicEndpoint
     private static (string Topic, int? Partition) TargetOf(string path) =>
         path[Prefix.Length..].TrimEnd('/').Split('/') switch
         {
-            [{ Length: > 0 } topic] => (Uri.UnescapeDataString(topic), null),
+            [{ Length: > 0 } topic] => (TopicOf(topic), null),
             [{ Length: > 0 } topic, "partitions", var number] => int.TryParse(
                 number,
                 NumberStyles.None,
                 CultureInfo.InvariantCulture,
                 out int partition
             )
-                ? (Uri.UnescapeDataString(topic), partition)
+                ? (TopicOf(topic), partition)
                 : throw new ProducingException(404, 40402, $"'{number}' is not the number of a partition"),
             _ => throw new ProducingException(404, 404, "records are sent to /topics/NAME or /topics/NAME/partitions/NUMBER"),
         };
+
+    // The error of each record would repeat the name.
+    private static string TopicOf(string escaped) =>
+        Uri.UnescapeDataString(escaped) is { Length: <= Metadata.Limits.TopicNameLength } topic
+            ? topic
+            : throw new ProducingException(404, 40401, $"the name of a topic has at most {Metadata.Limits.TopicNameLength} characters");
 
     private static Task SendErrorAsync(HttpReply reply, int status, int code, string message) => SendAsync(reply, status, json =>
         {
