@@ -40,7 +40,7 @@ internal sealed class WideCell(int partitions, FlushTier tier)
         using IProducer<int, byte[]> producer = new ProducerBuilder<int, byte[]>(config).SetLogHandler((_, _) => { }).Build();
         // Long enough for each partition to get its first record, and then for a checkpoint and the system's writeback.
         int warm = RecordsPerSecond * (int)scale.LatencyTime.TotalSeconds,
-            measured = 5 * warm;
+            measured = 3 * warm;
         await Task.Run(() => Produce(producer, topic.Name, warm));
         (long writes, long began) = (Disk.Writes(), Stopwatch.GetTimestamp());
         LongHistogram latency = await Task.Run(() => Produce(producer, topic.Name, measured));
