@@ -49,6 +49,9 @@ internal sealed class ClusterFaults(SimulatedWorld world, SimulatedCluster clust
     private async Task NextAsync()
     {
         SimulatedNode node = random.Pick(cluster.Nodes);
+        // One hidden failure rarely shows: the next append writes the same page again.
+        for (int i = 0; i < 50 && node.Host.Disk.Lie.HidesFailedFlush; i++)
+            node.Host.Disk.Faults.FailFlush(pathContains: "/numbers-");
         switch (random.Below(28))
         {
             case < 3:

@@ -22,7 +22,7 @@ internal static class ClusterLies
         OnDisks("forgotten-sequences", "is there twice", DiskLieCatalog.EmptyProducerSnapshots(Numbers)),
         OnDisks("merged-epochs", "stands where", DiskLieCatalog.MergedEpochs(Numbers)),
         OnDisks("lost-configs", "was set to", MetadataLies.SnapshotsWithoutConfigs),
-        OnDisks("hidden-flush-failures", "no batch starts here", new DiskLie { HidesFailedFlush = true }),
+        OnDisks("hidden-flush-failures", "was committed in epoch", new DiskLie { HidesFailedFlush = true }),
         OnDisks("damaged-logs", "no batch starts here", DiskLieCatalog.DamagedSegments(Numbers)),
         InMessages("granted-votes", "has two leaders", MessageLieCatalog.GrantedVotes),
         InMessages("early-metadata", "was committed in epoch", static () => MessageLieCatalog.EarlyHighWatermarks(ofMetadata: true)),

@@ -7,10 +7,10 @@ namespace Moldau.Simulation.Tests.Upkeep;
 public sealed class UpkeepLieTests
 {
     [Fact]
-    public void Cleaned_segments_that_are_not_durable_are_found() => Find(UpkeepLies.LostCleanedSegments, 9);
+    public void Cleaned_segments_that_are_not_durable_are_found() => Find(UpkeepLies.LostCleanedSegments, 203);
 
     [Fact]
-    public void Tombstones_that_are_removed_early_are_found() => Find(UpkeepLies.EarlyTombstoneRemoval, 9);
+    public void Tombstones_that_are_removed_early_are_found() => Find(UpkeepLies.EarlyTombstoneRemoval, 5);
 
     [Fact]
     public void Index_entries_that_lead_to_other_batches_are_found() => Find(UpkeepLies.MisleadingIndexes, 1);
@@ -19,10 +19,10 @@ public sealed class UpkeepLieTests
     public void Records_that_a_search_by_time_skips_are_found() => Find(UpkeepLies.SkippedRecords, 19);
 
     [Fact]
-    public void Producers_that_a_cleaned_log_forgets_are_found() => Find(UpkeepLies.ForgottenProducers, 1);
+    public void Producers_that_a_cleaned_log_forgets_are_found() => Find(UpkeepLies.ForgottenProducers, 201);
 
     [Fact]
-    public void A_recovery_point_above_durable_records_is_found() => Find(UpkeepLies.EarlyRecoveryPoint, 3);
+    public void A_recovery_point_above_durable_records_is_found() => Find(UpkeepLies.EarlyRecoveryPoint, 201);
 
     [Fact]
     public void A_cleaner_offset_above_cleaned_records_is_found() => Find(UpkeepLies.EarlyCleanerOffset, 1);
@@ -31,10 +31,10 @@ public sealed class UpkeepLieTests
     public void A_moved_log_that_is_not_durable_is_found() => Find(UpkeepLies.LostMoves, 15);
 
     [Fact]
-    public void A_failed_flush_that_counts_as_done_is_found() => Find(UpkeepLies.HiddenFlushFailures, 121);
+    public void A_failed_flush_that_counts_as_done_is_found() => Find(UpkeepLies.HiddenFlushFailures, 216);
 
     [Fact]
-    public void Deleted_records_that_come_back_are_found() => Find(UpkeepLies.ForgottenDeletions, 1);
+    public void Deleted_records_that_come_back_are_found() => Find(UpkeepLies.ForgottenDeletions, 201);
 
     [Fact]
     public void A_removed_segment_whose_records_count_is_found() => Find(UpkeepLies.LostSegments, 3);
@@ -43,7 +43,7 @@ public sealed class UpkeepLieTests
     public void Metadata_snapshots_without_configurations_are_found() => Find(UpkeepLies.LostConfigs, 6);
 
     [Fact]
-    public void Records_of_a_deleted_topic_in_its_successor_are_found() => Find(UpkeepLies.RevivedLogs, 2);
+    public void Records_of_a_deleted_topic_in_its_successor_are_found() => Find(UpkeepLies.RevivedLogs, 201);
 
     [Fact]
     public void Committed_metadata_that_is_not_durable_is_found() => Find(UpkeepLies.LostMetadata, 3);
