@@ -13,8 +13,7 @@ namespace Moldau.Broker;
 
 /// <summary>
 /// Represents a Kafka node: a broker, a controller, or both, alone or as a member of a cluster. The network, disk, clock and scheduler are
-/// injected and there is no static state, so that a process can
-/// run many nodes. A node is started once and stopped once. Thread-safe.
+/// injected and there is no static state, so that a process can run many nodes. A node is started once and stopped once. Thread-safe.
 /// </summary>
 public sealed class BrokerNode
 {
@@ -94,8 +93,7 @@ public sealed class BrokerNode
 
     /// <summary>
     /// Stops the node: moves leadership to other brokers, completes the requests that are being handled, flushes the logs and marks them as
-    /// cleanly closed. Does nothing if the node
-    /// has already stopped.
+    /// cleanly closed. Does nothing if the node has already stopped.
     /// </summary>
     public Task StopAsync() => EndAsync(isCrash: false);
 

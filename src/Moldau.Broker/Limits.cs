@@ -7,8 +7,7 @@ internal static class Limits
 {
     /// <summary>
     /// Maximum size of a connection's first frame. A larger size is in fact the beginning of a TLS handshake (0x1603) or of an HTTP
-    /// request. Matters only if
-    /// <c>socket.request.max.bytes</c> is larger: the node would wait for the rest of such a frame.
+    /// request. Matters only if <c>socket.request.max.bytes</c> is larger: the node would wait for the rest of such a frame.
     /// </summary>
     public const int FirstFrameBytes = 0x1603_0000 - 1;
 
@@ -107,8 +106,8 @@ internal static class Limits
 
     /// <summary>
     /// Maximum part of <see cref="TelemetryBytes"/> for one client. A push with more is refused, after which Kafka's clients push nothing
-    /// more. Their values take less than 1 KiB each, and those of
-    /// partitions, which may be many, more than 128 bytes in a push of up to 1 MiB.
+    /// more. Their values take less than 1 KiB each, and those of partitions, which may be many, more than 128 bytes in a push of up to 1
+    /// MiB.
     /// </summary>
     public const int BytesPerClient = 8 * 1024 * 1024;
 

@@ -8,8 +8,7 @@ namespace Moldau.Broker;
 
 /// <summary>
 /// Represents the configuration of a node, with Kafka's keys and defaults. There are properties for keys that several parts use; other keys
-/// are read from
-/// <see cref="Values"/>. Immutable.
+/// are read from <see cref="Values"/>. Immutable.
 /// </summary>
 /// <param name="Values">The configured values; other keys have their defaults.</param>
 public sealed record NodeOptions(ConfigValues Values)

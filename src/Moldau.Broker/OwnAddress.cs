@@ -15,8 +15,7 @@ internal static class OwnAddress
 
     /// <summary>
     /// Returns localhost, or the name of this machine if the configuration names another controller that is not local. Kafka always takes
-    /// the name of the machine, which clients of a single node in a
-    /// container or on a laptop often cannot resolve.
+    /// the name of the machine, which clients of a single node in a container or on a laptop often cannot resolve.
     /// </summary>
     public static string HostOf(ConfigValues values)
     {

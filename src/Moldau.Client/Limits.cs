@@ -78,8 +78,7 @@ internal static class Limits
 
     /// <summary>
     /// After how many refusals in a row a producer believes that its sequence number is wrong. A leader that is cut off from the
-    /// controllers does not know that it was replaced; metadata is refreshed
-    /// after each refusal, from changing brokers.
+    /// controllers does not know that it was replaced; metadata is refreshed after each refusal, from changing brokers.
     /// </summary>
     public const int SequenceRefusals = 10;
 

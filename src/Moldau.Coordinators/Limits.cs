@@ -5,8 +5,7 @@ internal static class Limits
 {
     /// <summary>
     /// Pending members of one group: clients that were given a member id and have not joined with it yet (KIP-394). Each has a timer of up
-    /// to group.max.session.timeout.ms, so that clients
-    /// that never join could otherwise fill the memory.
+    /// to group.max.session.timeout.ms, so that clients that never join could otherwise fill the memory.
     /// </summary>
     public const int PendingMembersPerGroup = 10_000;
 

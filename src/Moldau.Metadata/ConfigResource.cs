@@ -33,8 +33,7 @@ public readonly record struct ConfigResource(ConfigResourceType Type, string Nam
 
     /// <summary>
     /// Parses the node id in the name of a resource as Java does. Other characters that .NET ignores, such as a NUL at the end, must not
-    /// get
-    /// into the metadata log: every Apache Kafka controller that replays such a name ends.
+    /// get into the metadata log: every Apache Kafka controller that replays such a name ends.
     /// </summary>
     public static bool TryParseId(string name, out int id)
     {

@@ -4,8 +4,7 @@ namespace Moldau.Raft;
 
 /// <summary>
 /// An action that the shell performs for the core. Effects must be performed in order: whatever follows a <see cref="PersistElection"/>
-/// must wait until
-/// the election state is durable.
+/// must wait until the election state is durable.
 /// </summary>
 public abstract record RaftEffect;
 

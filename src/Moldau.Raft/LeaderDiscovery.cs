@@ -41,8 +41,7 @@ internal sealed class LeaderDiscovery(Quorum quorum)
 
     /// <summary>
     /// Handles epoch, leader and common errors of a response. Returns null if the caller should process its content. Otherwise returns
-    /// whether the request was successful;
-    /// after a failure the next request is delayed.
+    /// whether the request was successful; after a failure the next request is delayed.
     /// </summary>
     public bool? TryHandle(RaftResponse response)
     {

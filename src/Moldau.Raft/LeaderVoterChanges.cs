@@ -6,9 +6,8 @@ namespace Moldau.Raft;
 
 /// <summary>
 /// The leader's side of changes of the voter set and of kraft.version (KIP-853). A change that is allowed (<see cref="VoterChangeRules"/>)
-/// is appended, applies from then on, and is complete when
-/// it is committed by a majority of the new set. Before a voter is added or updated, the leader asks it at its endpoint for the versions
-/// that it supports.
+/// is appended, applies from then on, and is complete when it is committed by a majority of the new set. Before a voter is added or
+/// updated, the leader asks it at its endpoint for the versions that it supports.
 /// </summary>
 internal sealed class LeaderVoterChanges(Quorum quorum, LeaderFetches fetches)
 {

@@ -86,8 +86,8 @@ internal sealed class Quorum
 
     /// <summary>
     /// Gets whether this replica stands for election: a voter, or a former one whose removal may not be committed. The others may need its
-    /// log, which has the record of the removal, to continue
-    /// (Raft dissertation, section 4.2.2). It does not vote for itself, and resigns when the removal is committed.
+    /// log, which has the record of the removal, to continue (Raft dissertation, section 4.2.2). It does not vote for itself, and resigns
+    /// when the removal is committed.
     /// </summary>
     public bool IsElectable =>
         (IsVoter && !IsNewcomer) || (Voters.CurrentOffset >= HighWatermark && Voters.Previous?.Contains(Local) == true);

@@ -8,9 +8,8 @@ internal readonly record struct VoterChangeRefusal(ErrorCode Error, string? Mess
 
 /// <summary>
 /// Decides whether a leader can start a change of the voter set. Two voter sets have overlapping majorities only if they differ in one
-/// voter. So there is one change at a time, and only after
-/// the previous set is committed and a record of the leader's own epoch shows that no other leader can commit another set (KIP-853). Codes
-/// and messages are those of Kafka.
+/// voter. So there is one change at a time, and only after the previous set is committed and a record of the leader's own epoch shows that
+/// no other leader can commit another set (KIP-853). Codes and messages are those of Kafka.
 /// </summary>
 internal static class VoterChangeRules
 {

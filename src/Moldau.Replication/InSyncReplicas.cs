@@ -4,9 +4,8 @@ namespace Moldau.Replication;
 
 /// <summary>
 /// Represents the ISR of a partition, the followers if this node leads it, and the change of the ISR that the controller has not answered.
-/// Until then the maximal ISR counts for the high
-/// watermark: it contains the replicas that the change adds and those that it removes, so that the outcome of the request does not matter
-/// (KIP-497).
+/// Until then the maximal ISR counts for the high watermark: it contains the replicas that the change adds and those that it removes, so
+/// that the outcome of the request does not matter (KIP-497).
 /// </summary>
 internal sealed class InSyncReplicas(BrokerId self, IBrokerStates brokers, long lagMs)
 {
@@ -85,8 +84,7 @@ internal sealed class InSyncReplicas(BrokerId self, IBrokerStates brokers, long 
 
     /// <summary>
     /// Returns the lowest position of the maximal ISR. A follower that has just caught up and may join also counts: if the high watermark
-    /// did not wait for it, the follower could remain
-    /// behind forever.
+    /// did not wait for it, the follower could remain behind forever.
     /// </summary>
     /// <param name="ownPosition">The position of this node.</param>
     /// <param name="leaderEnd">The end of this node's log.</param>

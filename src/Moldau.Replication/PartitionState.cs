@@ -4,14 +4,12 @@ namespace Moldau.Replication;
 
 /// <summary>
 /// The state of a partition on this replica: leader, epochs, in-sync replicas, and the high watermark that follows from them. Records below
-/// the high watermark are committed and visible to
-/// consumers. Not thread-safe, and without IO. Times are milliseconds of a monotonic clock.
+/// the high watermark are committed and visible to consumers. Not thread-safe, and without IO. Times are milliseconds of a monotonic clock.
 /// </summary>
 /// <remarks>
 /// The high watermark is the minimum position of the in-sync replicas, and never decreases while this replica leads. It does not advance
-/// while fewer than <c>min.insync.replicas</c> are in
-/// sync. The position of the leader is its flushed offset, unless the node relies on the page cache; the position of a follower is the
-/// offset from which it fetches.
+/// while fewer than <c>min.insync.replicas</c> are in sync. The position of the leader is its flushed offset, unless the node relies on the
+/// page cache; the position of a follower is the offset from which it fetches.
 /// </remarks>
 public sealed class PartitionState
 {
@@ -65,9 +63,9 @@ public sealed class PartitionState
 
     /// <summary>
     /// Gets whether an Apache Kafka broker may become the leader. It recognises only the last five batches of an idempotent producer, and
-    /// only the last one after a restart. If more of them were in the log without
-    /// an answer, it would refuse them for good when they are repeated, or the producer would write them twice. So no more than one request
-    /// of a connection may be there, as with a leader of Apache Kafka.
+    /// only the last one after a restart. If more of them were in the log without an answer, it would refuse them for good when they are
+    /// repeated, or the producer would write them twice. So no more than one request of a connection may be there, as with a leader of
+    /// Apache Kafka.
     /// </summary>
     public bool HasKafkaReplica { get; private set; }
 
@@ -100,8 +98,7 @@ public sealed class PartitionState
 
     /// <summary>
     /// Called before a change that begins a leader epoch, with the end of the log. No append or truncation of an earlier epoch can change
-    /// it any more, and their calls of
-    /// <see cref="Appended"/> and <see cref="Truncated"/> may still be missing.
+    /// it any more, and their calls of <see cref="Appended"/> and <see cref="Truncated"/> may still be missing.
     /// </summary>
     public void EpochBegins(Offset logEnd, long nowMs)
     {
@@ -186,8 +183,8 @@ public sealed class PartitionState
 
     /// <summary>
     /// Returns whether a node may fetch as a follower. Returns UNKNOWN_LEADER_EPOCH if it is not a replica but knows the leader epoch,
-    /// since this node may not have learned of a reassignment
-    /// yet, and NOT_LEADER_OR_FOLLOWER if it is not a replica and did not send an epoch.
+    /// since this node may not have learned of a reassignment yet, and NOT_LEADER_OR_FOLLOWER if it is not a replica and did not send an
+    /// epoch.
     /// </summary>
     public ErrorCode CheckFollower(BrokerId follower, int clientEpoch)
     {
@@ -199,8 +196,8 @@ public sealed class PartitionState
 
     /// <summary>
     /// Records the fetch of a follower and proposes it for the ISR if it has reached the high watermark and the start of the leader epoch.
-    /// Returns NOT_LEADER_OR_FOLLOWER for a fetch from
-    /// another leader epoch, or from before the follower's restart (KIP-903): the follower may have lost records since.
+    /// Returns NOT_LEADER_OR_FOLLOWER for a fetch from another leader epoch, or from before the follower's restart (KIP-903): the follower
+    /// may have lost records since.
     /// </summary>
     public FollowerFetchResult FollowerFetched(in FollowerFetch fetch, LeaderEpoch leaderEpoch, long nowMs)
     {
@@ -217,8 +214,7 @@ public sealed class PartitionState
 
     /// <summary>
     /// Called when the status of other brokers has changed, and periodically. The high watermark may have waited for a replica outside the
-    /// ISR that can no longer join it. Returns whether the high
-    /// watermark has advanced.
+    /// ISR that can no longer join it. Returns whether the high watermark has advanced.
     /// </summary>
     public bool FollowersReviewed(long nowMs)
     {
@@ -234,9 +230,9 @@ public sealed class PartitionState
 
     /// <summary>
     /// Called when the controller has committed a change of the ISR. Ignored if the change is no longer pending. Returns whether the high
-    /// watermark has advanced. Replicas leave the ISR only with the metadata
-    /// log: the answer can overtake a higher <c>min.insync.replicas</c>, and the leader would commit records that the replicas do not have,
-    /// although the controller takes them for eligible (KIP-966).
+    /// watermark has advanced. Replicas leave the ISR only with the metadata log: the answer can overtake a higher
+    /// <c>min.insync.replicas</c>, and the leader would commit records that the replicas do not have, although the controller takes them
+    /// for eligible (KIP-966).
     /// </summary>
     public bool IsrAccepted(IsrChange change, LeaderEpoch leaderEpoch, int partitionEpoch, IReadOnlyList<BrokerId> isr, long nowMs)
     {
@@ -284,8 +280,7 @@ public sealed class PartitionState
 
     /// <summary>
     /// Gets whether the high watermark has reached the start of the leader epoch. Before that, a new leader does not know which records of
-    /// its predecessor are committed, and its high watermark may
-    /// be below the one that clients have seen.
+    /// its predecessor are committed, and its high watermark may be below the one that clients have seen.
     /// </summary>
     public bool HasCommittedEpochStart => !IsLeader || HighWatermark >= EpochStart;
 
@@ -318,8 +313,8 @@ public sealed class PartitionState
 
     /// <summary>
     /// Compares a client's leader epoch with the current one (KIP-320). Returns <see cref="ErrorCode.FencedLeaderEpoch"/> for an older
-    /// epoch and <see cref="ErrorCode.UnknownLeaderEpoch"/> for a newer one;
-    /// -1 skips the comparison. Then returns an error if this node is not the leader, unless <paramref name="leaderOnly"/> is false.
+    /// epoch and <see cref="ErrorCode.UnknownLeaderEpoch"/> for a newer one; -1 skips the comparison. Then returns an error if this node is
+    /// not the leader, unless <paramref name="leaderOnly"/> is false.
     /// </summary>
     public ErrorCode CheckLeader(int clientEpoch, bool leaderOnly = true)
     {

@@ -2,8 +2,7 @@ namespace Moldau.Protocol.Transport;
 
 /// <summary>
 /// A pool of pinned buffers in size classes from 4 KiB to 2 MiB. Last in, first out, because the first touch of a fresh page costs more
-/// than copying it,
-/// and so that a burst does not cycle through every buffer of the pool. Thread-safe.
+/// than copying it, and so that a burst does not cycle through every buffer of the pool. Thread-safe.
 /// </summary>
 public sealed class BufferPool
 {

@@ -4,8 +4,7 @@ namespace Moldau.Protocol.Transport;
 
 /// <summary>
 /// Divides the file descriptors of a process between connections and files. The system always assigns the lowest free number. Connections
-/// accept only numbers
-/// below <see cref="ConnectionsBelow"/>, so that the others remain for files, however many clients connect.
+/// accept only numbers below <see cref="ConnectionsBelow"/>, so that the others remain for files, however many clients connect.
 /// </summary>
 /// <param name="Limit">Maximum number of open descriptors of the process (RLIMIT_NOFILE).</param>
 public sealed partial record DescriptorBudget(int Limit)

@@ -31,8 +31,7 @@ internal sealed class HostConnector(Func<string, CancellationToken, Task<IPAddre
 
     /// <summary>
     /// Returns what notes that the server of a connection is silent, so that the next connection begins with the address after it; null if
-    /// the
-    /// host has a single address.
+    /// the host has a single address.
     /// </summary>
     public Action? MarkerOf(string host, Socket connected)
     {

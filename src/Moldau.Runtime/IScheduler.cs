@@ -2,9 +2,8 @@ namespace Moldau.Protocol.Transport;
 
 /// <summary>
 /// Runs the asynchronous code of a node or client. In production it is the thread pool. In simulation it is one thread that picks the next
-/// continuation,
-/// message, disk completion and timer by seed, so that a run can be repeated. That requires that code starts loops and waits for time only
-/// through this interface.
+/// continuation, message, disk completion and timer by seed, so that a run can be repeated. That requires that code starts loops and waits
+/// for time only through this interface.
 /// </summary>
 public interface IScheduler
 {

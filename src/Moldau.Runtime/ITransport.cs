@@ -85,22 +85,20 @@ public interface IConnection : IAsyncDisposable
 
     /// <summary>
     /// Defers work, such as sending a response, until the calling thread has served all connections that are ready. Waking a peer for each
-    /// single response costs more than
-    /// the response itself. Returns false if the thread serves no other connection at present: the caller then does the work at once.
+    /// single response costs more than the response itself. Returns false if the thread serves no other connection at present: the caller
+    /// then does the work at once.
     /// </summary>
     bool TryPutOff(IPutOff work) => false;
 
     /// <summary>
     /// Gets how long the calling thread has served the current connection while others may be waiting; zero where connections do not share
-    /// threads. Beyond
-    /// <see cref="TransportLimits.LongestTurn"/> the caller should await <see cref="YieldAsync"/>.
+    /// threads. Beyond <see cref="TransportLimits.LongestTurn"/> the caller should await <see cref="YieldAsync"/>.
     /// </summary>
     TimeSpan TurnTime => TimeSpan.Zero;
 
     /// <summary>
     /// Gets how long the data that the current turn began with has waited, for the calling thread and within the turn. An estimate: the
-    /// system
-    /// does not say when data has arrived.
+    /// system does not say when data has arrived.
     /// </summary>
     TimeSpan WaitTime => TurnTime;
 

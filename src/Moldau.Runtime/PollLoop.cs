@@ -7,8 +7,7 @@ namespace Moldau.Protocol.Transport;
 
 /// <summary>
 /// An event loop on its own thread: waits for many connections (epoll) and serves those that are ready one after the other, on its own
-/// stack. There is one per processor,
-/// for the life of the process. Code that runs on it must not block.
+/// stack. There is one per processor, for the life of the process. Code that runs on it must not block.
 /// </summary>
 internal sealed partial class PollLoop
 {
@@ -109,8 +108,7 @@ internal sealed partial class PollLoop
 
     /// <summary>
     /// Adds a receive to those of the other connections that are ready. Returns false if the calling thread serves no other connection, and
-    /// for a large buffer, which would
-    /// be evicted from the processor's cache before the connection gets its turn.
+    /// for a large buffer, which would be evicted from the processor's cache before the connection gets its turn.
     /// </summary>
     public static bool TryBatch(BatchedCall receive, PooledBuffer target)
     {

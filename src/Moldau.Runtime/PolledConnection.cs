@@ -5,8 +5,7 @@ namespace Moldau.Protocol.Transport;
 
 /// <summary>
 /// A TCP connection that is served by a <see cref="PollLoop"/>. A small request costs one receive and one send, both on the stack of the
-/// loop. The runtime's sockets
-/// need another receive after each one, and cannot combine the calls of several connections.
+/// loop. The runtime's sockets need another receive after each one, and cannot combine the calls of several connections.
 /// </summary>
 internal sealed class PolledConnection : TcpConnection, ISocketBytes
 {

@@ -4,8 +4,7 @@ namespace Moldau.Protocol.Transport;
 
 /// <summary>
 /// Readiness of one direction of a socket, awaitable without allocation. The owner of that direction calls <see cref="Clear"/> and waits.
-/// The <see cref="PollLoop"/> calls <see cref="Set"/>,
-/// and the waiting code continues on the stack of the loop.
+/// The <see cref="PollLoop"/> calls <see cref="Set"/>, and the waiting code continues on the stack of the loop.
 /// </summary>
 internal sealed class Readiness : IValueTaskSource
 {

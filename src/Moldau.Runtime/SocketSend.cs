@@ -6,8 +6,7 @@ namespace Moldau.Protocol.Transport;
 
 /// <summary>
 /// Sends segments in order with as few system calls as possible: small pieces and small file regions are copied side by side into one
-/// staging buffer, large pieces are
-/// sent in place with a vectored send, and large file regions with sendfile. One send at a time.
+/// staging buffer, large pieces are sent in place with a vectored send, and large file regions with sendfile. One send at a time.
 /// </summary>
 internal sealed class SocketSend(Socket socket, ISocketBytes bytes, BufferPool buffers, DiskReads? disk)
 {

@@ -5,9 +5,8 @@ namespace Moldau.Protocol.Transport;
 
 /// <summary>
 /// TCP over sockets. On Linux, accepted connections are served by a <see cref="PollLoop"/>. All other connections use the runtime's
-/// asynchronous sockets. The process sets
-/// <see cref="InlineCompletionsVariable"/> before it creates its first socket, so that their continuations run on the socket thread too.
-/// Code that runs there must not block.
+/// asynchronous sockets. The process sets <see cref="InlineCompletionsVariable"/> before it creates its first socket, so that their
+/// continuations run on the socket thread too. Code that runs there must not block.
 /// </summary>
 public sealed class SocketTransport : ITransport
 {
@@ -25,8 +24,7 @@ public sealed class SocketTransport : ITransport
 
     /// <summary>
     /// Gets the send buffer size of accepted connections in bytes (SO_SNDBUF); 0 or less keeps the system's default. A small buffer keeps
-    /// sendfile from running
-    /// far ahead of the client. Long-distance connections need a large one.
+    /// sendfile from running far ahead of the client. Long-distance connections need a large one.
     /// </summary>
     public int AcceptedSendBufferBytes { get; init; }
 
@@ -38,8 +36,7 @@ public sealed class SocketTransport : ITransport
 
     /// <summary>
     /// Gets whether small receives and sends of several connections may be combined with Linux's io_uring. The first listener of the
-    /// process decides for all, since they share their
-    /// threads.
+    /// process decides for all, since they share their threads.
     /// </summary>
     public bool UsesIoUring { get; init; } = true;
 

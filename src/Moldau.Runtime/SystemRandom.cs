@@ -5,8 +5,7 @@ namespace Moldau.Protocol.Transport;
 
 /// <summary>
 /// Cryptographic random bytes. On Linux they come from the kernel directly: .NET's generator would load OpenSSL, which costs 4 MB and a
-/// tenth of the start-up time
-/// of a node that does not need it otherwise.
+/// tenth of the start-up time of a node that does not need it otherwise.
 /// </summary>
 internal static partial class SystemRandom
 {

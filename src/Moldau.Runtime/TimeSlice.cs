@@ -4,8 +4,8 @@ namespace Moldau.Protocol.Transport;
 
 /// <summary>
 /// Length of a thread's time slice (EEVDF scheduler, Linux 6.12). A woken thread with a short slice preempts a thread with a longer one at
-/// once, and gets no more processor time in
-/// total. Without that, a request may wait for milliseconds behind the JIT compiler, although another processor is idle.
+/// once, and gets no more processor time in total. Without that, a request may wait for milliseconds behind the JIT compiler, although
+/// another processor is idle.
 /// </summary>
 internal static unsafe partial class TimeSlice
 {
@@ -15,8 +15,7 @@ internal static unsafe partial class TimeSlice
 
     /// <summary>
     /// Shortens the time slices of the calling thread; threads that it starts have the default. Does nothing where the system does not
-    /// support or permit it, and where the process has
-    /// a priority or policy of its own, because threads started from here would lose it.
+    /// support or permit it, and where the process has a priority or policy of its own, because threads started from here would lose it.
     /// </summary>
     public static void Shorten()
     {

@@ -20,8 +20,7 @@ public static class TransportLimits
 
     /// <summary>
     /// After how many idle seconds an outgoing connection is probed, the interval of further probes, and how many of them may stay without
-    /// an
-    /// answer. Azure's load balancer forgets idle connections after 4 minutes, AWS's after 350 s.
+    /// an answer. Azure's load balancer forgets idle connections after 4 minutes, AWS's after 350 s.
     /// </summary>
     public const int KeepAliveSeconds = 60,
         KeepAliveIntervalSeconds = 10,

@@ -5,8 +5,7 @@ namespace Moldau.Simulation;
 
 /// <summary>
 /// The meters and activity sources that the processes of a world create. The runtime keeps each, and with it all that its instruments read,
-/// until somebody disposes it, which a killed process never
-/// does.
+/// until somebody disposes it, which a killed process never does.
 /// </summary>
 internal sealed class AbandonedTelemetry : IDisposable
 {

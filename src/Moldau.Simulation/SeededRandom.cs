@@ -4,8 +4,7 @@ namespace Moldau.Simulation;
 
 /// <summary>
 /// The source of every choice in a simulation: SplitMix64, the same on every machine. Not <see cref="Random"/>, whose sequence for a seed
-/// is
-/// the framework's to change. Not thread-safe.
+/// is the framework's to change. Not thread-safe.
 /// </summary>
 public sealed class SeededRandom(ulong seed)
 {

@@ -5,8 +5,7 @@ namespace Moldau.Simulation;
 
 /// <summary>
 /// Machines, their network, disks and clocks on one thread, from one seed. Whatever is ready to run waits in one list, and the seed picks
-/// what
-/// goes next; when nothing is ready, time jumps to the next event. Every step costs a little time, so that nothing happens at once.
+/// what goes next; when nothing is ready, time jumps to the next event. Every step costs a little time, so that nothing happens at once.
 /// Two worlds share nothing: they may run side by side, each on its own thread.
 /// </summary>
 public sealed class SimulatedWorld : IDisposable
@@ -78,8 +77,7 @@ public sealed class SimulatedWorld : IDisposable
 
     /// <summary>
     /// Runs until the scenario returns. <see cref="SimulationException"/> when it throws, when an exception escapes a loop of a live
-    /// process,
-    /// when nothing can happen any more, or when <paramref name="limit"/> of virtual time (ten minutes unless given) has passed.
+    /// process, when nothing can happen any more, or when <paramref name="limit"/> of virtual time (ten minutes unless given) has passed.
     /// </summary>
     public void Run(Func<Task> scenario, TimeSpan? limit = null)
     {

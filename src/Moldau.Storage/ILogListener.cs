@@ -2,8 +2,7 @@ namespace Moldau.Storage;
 
 /// <summary>
 /// Receives notifications of logs. Called outside all locks, on the thread that did the work: that of the append, or one of the scheduler
-/// after a flush. Implementations
-/// must not block.
+/// after a flush. Implementations must not block.
 /// </summary>
 public interface ILogListener
 {

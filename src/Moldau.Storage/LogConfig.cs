@@ -90,8 +90,7 @@ public sealed record LogConfig
 
     /// <summary>
     /// Gets <c>max.compaction.lag.ms</c>: the age after which a log is cleaned whatever its dirty ratio. A compacted log is also rolled at
-    /// that age, since the active
-    /// segment is never cleaned.
+    /// that age, since the active segment is never cleaned.
     /// </summary>
     public long MaxCompactionLagMs { get; init; } = long.MaxValue;
 

@@ -5,8 +5,7 @@ namespace Moldau.Storage;
 
 /// <summary>
 /// Defines the log messages of this project. Lost or endangered data is logged as an error. The names of the methods are the event names,
-/// and the event ids are derived
-/// from them.
+/// and the event ids are derived from them.
 /// </summary>
 internal static partial class LogMessages
 {

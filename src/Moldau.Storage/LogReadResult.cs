@@ -5,9 +5,8 @@ using Moldau.Storage.Segments;
 namespace Moldau.Storage;
 
 /// <summary>
-/// Represents the result of a read. <see cref="RecordBytes"/> is a region of the segment's file, which stays open until the region is released
-/// once
-/// (<see cref="IRegionFile.Release"/>). The region may end within a batch, but never within the first one.
+/// Represents the result of a read. <see cref="RecordBytes"/> is a region of the segment's file, which stays open until the region is
+/// released once (<see cref="IRegionFile.Release"/>). The region may end within a batch, but never within the first one.
 /// </summary>
 public readonly struct LogReadResult
 {

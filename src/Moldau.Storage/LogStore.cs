@@ -15,8 +15,7 @@ namespace Moldau.Storage;
 
 /// <summary>
 /// Manages all logs of a node in its log directories: opens, creates and deletes them, writes checkpoints and applies retention. Background
-/// work runs on the scheduler
-/// from <see cref="Start"/> to <see cref="CloseAsync"/>. Thread-safe.
+/// work runs on the scheduler from <see cref="Start"/> to <see cref="CloseAsync"/>. Thread-safe.
 /// </summary>
 public sealed class LogStore
 {
@@ -188,8 +187,7 @@ public sealed class LogStore
 
     /// <summary>
     /// Starts retention, cleaning, checkpoints and expiry. Call it after the logs have the configuration of their topics: the default
-    /// retention could remove records that
-    /// a topic keeps.
+    /// retention could remove records that a topic keeps.
     /// </summary>
     public void Start()
     {
@@ -365,8 +363,7 @@ public sealed class LogStore
 
     /// <summary>
     /// Deletes a log. Its folder is renamed to <c>topic-partition.uniqueid-delete</c> at once and removed after
-    /// <c>file.delete.delay.ms</c>. Returns false if there is no
-    /// log.
+    /// <c>file.delete.delay.ms</c>. Returns false if there is no log.
     /// </summary>
     public bool Delete(TopicPartition partition) => Remove(partition, FolderNames.Deleted(partition, Unique()), isStray: false);
 
@@ -476,8 +473,7 @@ public sealed class LogStore
 
     /// <summary>
     /// Stops the background work, and flushes and closes all logs. With <paramref name="clean"/> the directories are marked as cleanly
-    /// closed, so that the next start
-    /// trusts them. The mark contains <paramref name="brokerEpoch"/>.
+    /// closed, so that the next start trusts them. The mark contains <paramref name="brokerEpoch"/>.
     /// </summary>
     public async Task CloseAsync(bool clean, long brokerEpoch = -1)
     {

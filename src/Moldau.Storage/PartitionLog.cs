@@ -11,10 +11,8 @@ namespace Moldau.Storage;
 
 /// <summary>
 /// Represents the log of a partition. Appends, truncations and other changes run one at a time, under a lock that is never held across a
-/// flush. Reads and properties take
-/// no lock. Every method may be called from any thread, and none waits for the disk unless documented. If the log directory fails, appends
-/// and reads return
-/// KAFKA_STORAGE_ERROR.
+/// flush. Reads and properties take no lock. Every method may be called from any thread, and none waits for the disk unless documented. If
+/// the log directory fails, appends and reads return KAFKA_STORAGE_ERROR.
 /// </summary>
 public sealed class PartitionLog
 {
@@ -160,8 +158,7 @@ public sealed class PartitionLog
 
     /// <summary>
     /// Appends the batch of a Produce request or a coordinator. The batch is validated outside the lock. Offset, leader epoch and append
-    /// time are written into it in
-    /// place, and it is written with one write.
+    /// time are written into it in place, and it is written with one write.
     /// </summary>
     /// <remarks>Errors: those of <see cref="ProduceValidator"/>, OUT_OF_ORDER_SEQUENCE_NUMBER, INVALID_PRODUCER_EPOCH, INVALID_TXN_STATE,
     /// TRANSACTION_COORDINATOR_FENCED, NOT_LEADER_OR_FOLLOWER when the log was closed, KAFKA_STORAGE_ERROR.</remarks>
@@ -208,15 +205,13 @@ public sealed class PartitionLog
 
     /// <summary>
     /// Appends batches that have offsets and epochs: records that a follower has fetched, or those of the metadata quorum. Several batches
-    /// are one write. An incomplete
-    /// batch at the end is left out.
+    /// are one write. An incomplete batch at the end is left out.
     /// </summary>
     /// <param name="records">The batches.</param>
     /// <param name="leaderEpoch">
     /// The epoch of the leader from which the records were fetched. Returns FENCED_LEADER_EPOCH if a later one has begun. Batches of a
-    /// later epoch, and those after them, are left out: the leader has lost the lead
-    /// before it sent them, and has replaced its own records. Behind the replaced ones, their epoch would hide from the next leader that
-    /// the logs differ. By default, the epoch is not checked.
+    /// later epoch, and those after them, are left out: the leader has lost the lead before it sent them, and has replaced its own records.
+    /// Behind the replaced ones, their epoch would hide from the next leader that the logs differ. By default, the epoch is not checked.
     /// </param>
     /// <exception cref="RecordFormatException">A batch is damaged, or offsets do not rise. Nothing was appended.</exception>
     /// <exception cref="UnexpectedAppendOffsetException">The first offset is below the log end. Nothing was appended.</exception>
@@ -327,8 +322,7 @@ public sealed class PartitionLog
 
     /// <summary>
     /// Records that this node leads in an epoch that starts at the log end. The first record of the epoch makes it durable. Before that it
-    /// is not needed, and a log
-    /// without new records has nothing to flush when the node stops.
+    /// is not needed, and a log without new records has nothing to flush when the node stops.
     /// </summary>
     public void AssignEpoch(LeaderEpoch epoch)
     {
@@ -380,8 +374,7 @@ public sealed class PartitionLog
 
     /// <summary>
     /// Sets the high watermark, limited to the offsets of the log. Returns false, without an effect, if the disk hangs within a write of
-    /// the
-    /// log.
+    /// the log.
     /// </summary>
     public bool SetHighWatermark(Offset offset)
     {
@@ -437,8 +430,7 @@ public sealed class PartitionLog
 
     /// <summary>
     /// Removes everything from an offset on, when a follower has diverged from the leader of an epoch. Returns FENCED_LEADER_EPOCH if a
-    /// later epoch has begun. Blocks, because
-    /// the truncation is flushed.
+    /// later epoch has begun. Blocks, because the truncation is flushed.
     /// </summary>
     /// <exception cref="LogUnavailableException">The log is closed or its directory is offline.</exception>
     public ErrorCode TruncateTo(Offset offset, int leaderEpoch = int.MaxValue) =>
@@ -601,8 +593,7 @@ public sealed class PartitionLog
     }
 
     // The only place that handles a failed change: the directory goes offline, unless only resources were missing and the log is
-    // consistent. Without its metadata log a
-    // node cannot continue.
+    // consistent. Without its metadata log a node cannot continue.
     private void HandleFailure(IOException broken)
     {
         LogState now = log;

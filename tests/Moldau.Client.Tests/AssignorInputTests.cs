@@ -12,8 +12,8 @@ public sealed class AssignorInputTests
 {
     /// <summary>
     /// Leaders with different client versions must compute the same assignment, or every change of the leader would move partitions. The
-    /// hashes cover 3,000 groups with overlapping
-    /// subscriptions, static members, duplicate and outdated owners, and topics without subscribers.
+    /// hashes cover 3,000 groups with overlapping subscriptions, static members, duplicate and outdated owners, and topics without
+    /// subscribers.
     /// </summary>
     [Theory]
     [InlineData("range", "8535a8472c916093")]

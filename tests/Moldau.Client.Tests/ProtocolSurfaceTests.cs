@@ -6,8 +6,7 @@ namespace Moldau.Client.Tests;
 
 /// <summary>
 /// Types of Moldau.Protocol and Moldau.Runtime that the client's public members name are released with it. Generated messages follow
-/// Kafka's layouts, which
-/// have tests of their own.
+/// Kafka's layouts, which have tests of their own.
 /// </summary>
 public sealed class ProtocolSurfaceTests
 {

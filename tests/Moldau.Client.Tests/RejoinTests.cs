@@ -10,8 +10,8 @@ public sealed class RejoinTests
 {
     /// <summary>
     /// A coordinator can store a generation and move before the members have their assignment. A member that its successor does not know
-    /// yet joins with another id. Heartbeats for the first one would keep
-    /// it in the group once the successor has loaded it, and everybody would wait for it until the rebalance timeout.
+    /// yet joins with another id. Heartbeats for the first one would keep it in the group once the successor has loaded it, and everybody
+    /// would wait for it until the rebalance timeout.
     /// </summary>
     [Fact]
     public void A_member_that_joins_again_sends_no_heartbeats_for_its_former_generation()

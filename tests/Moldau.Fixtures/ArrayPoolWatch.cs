@@ -5,8 +5,7 @@ namespace Moldau.Fixtures;
 
 /// <summary>
 /// Watches the shared array pools while the tests of an assembly run, and fails at the end if an array was returned twice. Such an array
-/// gets two owners, and what one writes the other one sends or
-/// stores: mostly in another test, and rarely.
+/// gets two owners, and what one writes the other one sends or stores: mostly in another test, and rarely.
 /// </summary>
 public sealed class ArrayPoolWatch : EventListener
 {

@@ -5,8 +5,7 @@ namespace Moldau.Processes;
 
 /// <summary>
 /// Represents a node that runs as a process of its own. It can be stopped or killed, and started again on the same data. Not thread-safe.
-/// The
-/// node is killed when the current process exits.
+/// The node is killed when the current process exits.
 /// </summary>
 public sealed class NodeProcess(NodeProgram program, NodeSetup setup) : IAsyncDisposable
 {

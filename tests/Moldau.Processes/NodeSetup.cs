@@ -10,8 +10,7 @@ public sealed record NodeSetup(string Folder, int Port)
 
     /// <summary>
     /// Gets whether to start the node with a formatted folder and a properties file, which Apache Kafka can use too. Otherwise Moldau is
-    /// started with
-    /// command-line options only.
+    /// started with command-line options only.
     /// </summary>
     public bool ByPropertiesFile { get; init; }
 

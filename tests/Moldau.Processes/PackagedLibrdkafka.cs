@@ -6,8 +6,7 @@ namespace Moldau.Processes;
 
 /// <summary>
 /// Makes Confluent.Kafka load the librdkafka from its own package. The default build depends on libsasl2.so.3. If that is missing, .NET
-/// falls
-/// back to the system's librdkafka, which may be years older. The package also contains a build without the dependency.
+/// falls back to the system's librdkafka, which may be years older. The package also contains a build without the dependency.
 /// </summary>
 public static class PackagedLibrdkafka
 {

@@ -6,8 +6,7 @@ namespace Moldau.Processes;
 
 /// <summary>
 /// Produces a record with as few requests as possible: Metadata v4, which creates the topic, and Produce v3 with acks=all, on one socket.
-/// Uses
-/// no client library, so that measurements cover only the node.
+/// Uses no client library, so that measurements cover only the node.
 /// </summary>
 public sealed class WireProbe(IPEndPoint endPoint) : IDisposable
 {

@@ -5,9 +5,8 @@ namespace Moldau.Crash.Ledgers;
 
 /// <summary>
 /// What is owed where the cleaner works: whoever reads the log to its end has for each key the last value that was acknowledged, or one
-/// that was
-/// sent later; offsets ascend, and no record is there that was never sent. The whole log is read each time: the cleaner may touch any of
-/// it.
+/// that was sent later; offsets ascend, and no record is there that was never sent. The whole log is read each time: the cleaner may touch
+/// any of it.
 /// </summary>
 internal sealed class CompactedLedger(string topic, int partition, bool isIdempotent, KeyedWorkload workload, Violations violations)
     : Ledger(topic, partition, violations)

@@ -5,8 +5,7 @@ namespace Moldau.Crash.Ledgers;
 
 /// <summary>
 /// What is owed where nothing is taken away: every acknowledged record at the offset that was told, in the order of the producer, each once
-/// if
-/// the producer is idempotent. Records are judged in order of offset, each of them once.
+/// if the producer is idempotent. Records are judged in order of offset, each of them once.
 /// </summary>
 internal class PartitionLedger(string topic, int partition, bool isIdempotent, Violations violations) : Ledger(topic, partition, violations)
 {

@@ -5,8 +5,7 @@ namespace Moldau.Crash.Workloads;
 
 /// <summary>
 /// Records for a compacted topic. Each is a function of its number, so that whoever reads one knows whether it was ever sent. Most go to a
-/// few
-/// hot keys, which keeps the cleaner busy; some to keys that come back seldom: these live through many cleanings, and must.
+/// few hot keys, which keeps the cleaner busy; some to keys that come back seldom: these live through many cleanings, and must.
 /// </summary>
 internal sealed class KeyedWorkload(int partitions, bool withTombstones) : IWorkload
 {

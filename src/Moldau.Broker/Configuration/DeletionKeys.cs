@@ -5,8 +5,7 @@ namespace Moldau.Broker.Configuration;
 
 /// <summary>
 /// Names the keys that decide which records of a topic are removed. If a stored value of one of them is invalid, nothing is removed until
-/// it
-/// is corrected, since it may have been meant to keep the records. Other invalid values are ignored.
+/// it is corrected, since it may have been meant to keep the records. Other invalid values are ignored.
 /// </summary>
 internal static class DeletionKeys
 {

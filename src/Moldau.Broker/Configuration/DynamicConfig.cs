@@ -12,9 +12,8 @@ namespace Moldau.Broker.Configuration;
 
 /// <summary>
 /// Represents the current configuration of the node: its file, overridden by the dynamic configuration of all brokers and of this broker
-/// (KIP-226). The metadata publisher updates it
-/// before requests see the new image. Users of a value read <see cref="Current"/> each time or register with <see cref="WhenChanged"/>.
-/// Reads take no lock.
+/// (KIP-226). The metadata publisher updates it before requests see the new image. Users of a value read <see cref="Current"/> each time or
+/// register with <see cref="WhenChanged"/>. Reads take no lock.
 /// </summary>
 internal sealed class DynamicConfig : IMetadataObserver
 {
@@ -55,8 +54,7 @@ internal sealed class DynamicConfig : IMetadataObserver
 
     /// <summary>
     /// Registers a check of what the security of listeners would become, which returns an objection or null: for values that only the node
-    /// itself can check, such as the names of files. Not
-    /// thread-safe: only called while the node starts.
+    /// itself can check, such as the names of files. Not thread-safe: only called while the node starts.
     /// </summary>
     public void CheckChanges(Func<ConfigValues, Task<string?>> check) => checks.Add(check);
 

@@ -10,8 +10,7 @@ internal static class JaasLogins
 
     /// <summary>
     /// Returns the login module in <c>listener.name.NAME.MECHANISM.sasl.jaas.config</c>. Without that key, returns those in the section
-    /// <c>NAME.KafkaServer</c> of the JAAS file, or in its section
-    /// <c>KafkaServer</c>; none if there is no such section.
+    /// <c>NAME.KafkaServer</c> of the JAAS file, or in its section <c>KafkaServer</c>; none if there is no such section.
     /// </summary>
     /// <exception cref="ConfigException">The key or the file is malformed.</exception>
     public static IReadOnlyList<JaasEntry> OfListener(ListenerValues values, string mechanism)

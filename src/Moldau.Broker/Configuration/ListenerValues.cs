@@ -5,8 +5,7 @@ namespace Moldau.Broker.Configuration;
 
 /// <summary>
 /// Reads the configuration of one listener: <c>listener.name.NAME.MECHANISM.KEY</c> for a SASL mechanism, then
-/// <c>listener.name.NAME.KEY</c>, then the key of the node. Names of listeners and
-/// mechanisms are in lower case there.
+/// <c>listener.name.NAME.KEY</c>, then the key of the node. Names of listeners and mechanisms are in lower case there.
 /// </summary>
 internal sealed class ListenerValues(ConfigValues values, string listener)
 {

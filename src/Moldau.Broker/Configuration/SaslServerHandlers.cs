@@ -6,8 +6,8 @@ namespace Moldau.Broker.Configuration;
 
 /// <summary>
 /// Reads which Java classes decide about the logins of a listener (<c>sasl.server.callback.handler.class</c>,
-/// <c>sasl.oauthbearer.jwt.validator.class</c>). Moldau does what the classes of
-/// Apache Kafka do. It cannot run any other, and must not replace one either: that would admit clients that the class refuses.
+/// <c>sasl.oauthbearer.jwt.validator.class</c>). Moldau does what the classes of Apache Kafka do. It cannot run any other, and must not
+/// replace one either: that would admit clients that the class refuses.
 /// </summary>
 internal static class SaslServerHandlers
 {

@@ -9,8 +9,7 @@ namespace Moldau.Broker.Configuration;
 
 /// <summary>
 /// Warns of dynamic configurations that do not work as their user expects: invalid values, which another version or program may have
-/// stored, and keys without effect. Logged at the start
-/// of the node and when a value is set.
+/// stored, and keys without effect. Logged at the start of the node and when a value is set.
 /// </summary>
 /// <param name="nodeId">The id of this node.</param>
 /// <param name="incarnation">The incarnation id of this run. The metadata is complete once it contains the registration with this

@@ -12,9 +12,8 @@ namespace Moldau.Broker.Controllers;
 
 /// <summary>
 /// Sends requests to the active controller, which may be this process or another node. Requests of the node itself are sent as they are,
-/// requests of clients in an Envelope with their
-/// identity. If there is no controller, clients wait for the next one within their time limit, as in Kafka; the node itself gets
-/// NOT_CONTROLLER at once and repeats its requests.
+/// requests of clients in an Envelope with their identity. If there is no controller, clients wait for the next one within their time
+/// limit, as in Kafka; the node itself gets NOT_CONTROLLER at once and repeats its requests.
 /// </summary>
 /// <param name="raft">Knows the leader of the metadata quorum, which is the active controller.</param>
 /// <param name="nodeId">This node's <c>node.id</c>.</param>
@@ -170,9 +169,8 @@ internal sealed class ActiveControllerChannel(
     }
 
     // A controller that is cut off does not answer, but the others elect a new one. Returns false when the request is to be given up. A
-    // node that has not heard from the
-    // controller for a while may reach it again: the request of a client that still waits is not repeated then, because it may have been
-    // executed.
+    // node that has not heard from the controller for a while may reach it again: the request of a client that still waits is not repeated
+    // then, because it may have been executed.
     private async Task<bool> EndsUnderAsync(QuorumStatus quorum, Task work, bool isOwn, Func<bool>? hasCallerLeft)
     {
         while (!await work.EndsWithinAsync(ControllerCheck, scheduler))

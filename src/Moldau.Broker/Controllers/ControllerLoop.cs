@@ -11,27 +11,23 @@ namespace Moldau.Broker.Controllers;
 
 /// <summary>
 /// Runs the controller core on one event loop. The records of an operation are encoded, replayed and appended to the metadata log, and the
-/// operation completes when they are committed. The
-/// quorum reports commits, snapshots and leader changes to the loop.
+/// operation completes when they are committed. The quorum reports commits, snapshots and leader changes to the loop.
 /// </summary>
 /// <remarks>
 /// An operation that throws, or whose records cannot be encoded or replayed, fails without effect: the core is reverted, and nothing has
-/// reached the log. A committed record that cannot be
-/// replayed stops the node, as in Kafka.
+/// reached the log. A committed record that cannot be replayed stops the node, as in Kafka.
 /// </remarks>
 internal sealed class ControllerLoop
 {
     /// <summary>
     /// Maximum number of metadata batches that the controller has appended and that are not committed yet. Further operations wait. Smaller
-    /// than
-    /// <see cref="Raft.Limits.PendingBatches"/>, so that the quorum never refuses an append.
+    /// than <see cref="Raft.Limits.PendingBatches"/>, so that the quorum never refuses an append.
     /// </summary>
     internal const int UncommittedMetadataBatches = 512;
 
     /// <summary>
     /// Maximum number of operations that wait on the controller because too many batches are uncommitted. Further ones are refused: clients
-    /// repeat a request that has timed out, and while a
-    /// disk hangs nothing removes the first one.
+    /// repeat a request that has timed out, and while a disk hangs nothing removes the first one.
     /// </summary>
     internal const int OperationsWaitingForCommits = 10_000;
 
@@ -92,8 +88,8 @@ internal sealed class ControllerLoop
 
     /// <summary>
     /// Runs an operation, and completes when its records are committed. Fails with UNKNOWN_SERVER_ERROR if the operation throws, with
-    /// POLICY_VIOLATION if it has too many records, and with
-    /// RECORD_LIST_TOO_LARGE if they are too large for one batch. A failed operation changes nothing.
+    /// POLICY_VIOLATION if it has too many records, and with RECORD_LIST_TOO_LARGE if they are too large for one batch. A failed operation
+    /// changes nothing.
     /// </summary>
     /// <param name="operation">The operation. Called on the loop; it must not keep the core.</param>
     /// <param name="apiVersion">The version of the request.</param>
@@ -190,8 +186,7 @@ internal sealed class ControllerLoop
 
     /// <summary>
     /// Replaces the core's state by a snapshot. The active core has replayed everything in the snapshot: it only commits it. It receives a
-    /// snapshot if the log was deleted up to there before
-    /// this loop had handled all commits. Completes afterwards.
+    /// snapshot if the log was deleted up to there before this loop had handled all commits. Completes afterwards.
     /// </summary>
     public Task SnapshotLoadedAsync(IReadOnlyList<MetadataRecord> records, long lastContainedOffset) =>
         PostAsync(() =>

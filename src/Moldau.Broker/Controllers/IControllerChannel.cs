@@ -16,8 +16,7 @@ internal interface IControllerChannel
     /// <param name="access">The caller's principal and permissions.</param>
     /// <param name="hasCallerLeft">
     /// Returns whether the caller no longer waits. A request that waits for a controller is then given up: the client has probably sent it
-    /// again to another node, and executed later it would undo
-    /// what followed. Null for a caller that stays.
+    /// again to another node, and executed later it would undo what followed. Null for a caller that stays.
     /// </param>
     Task<ControllerAnswer<TResponse>> SendAsync<TResponse>(
         IRequest<TResponse> request,

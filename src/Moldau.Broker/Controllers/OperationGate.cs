@@ -2,8 +2,7 @@ namespace Moldau.Broker.Controllers;
 
 /// <summary>
 /// Keeps an operation from reading a request that has been answered, because the request's message is recycled then. The controller's loop
-/// enters the gate before the operation; a request
-/// that times out closes the gate before it is answered. Thread-safe.
+/// enters the gate before the operation; a request that times out closes the gate before it is answered. Thread-safe.
 /// </summary>
 internal sealed class OperationGate
 {

@@ -9,8 +9,8 @@ namespace Moldau.Broker.Controllers;
 
 /// <summary>
 /// Raises <c>kraft.version</c> for requests that update it, and passes everything else on to the controller of this process. The metadata
-/// quorum keeps this level in its own records, with the
-/// voters: it is raised after the controller has checked the whole request, and before the controller updates the other features.
+/// quorum keeps this level in its own records, with the voters: it is raised after the controller has checked the whole request, and before
+/// the controller updates the other features.
 /// </summary>
 /// <param name="controller">The controller of this process.</param>
 /// <param name="quorum">Passes a request to this node's replica of the metadata log.</param>

@@ -39,8 +39,7 @@ internal sealed class TopicAutoCreation(
 
     /// <summary>
     /// Starts to create a topic if <c>auto.create.topics.enable</c> and the permissions of the client allow it. Returns
-    /// UNKNOWN_TOPIC_OR_PARTITION even if the creation begins: clients retry
-    /// until the topic exists.
+    /// UNKNOWN_TOPIC_OR_PARTITION even if the creation begins: clients retry until the topic exists.
     /// </summary>
     public ErrorCode Begin(string topic, Access access)
     {

@@ -11,11 +11,10 @@ namespace Moldau.Broker.Handlers;
 /// <summary>AlterReplicaLogDirs (key 34, v1-2): moves replicas between the log directories of this node (KIP-113).</summary>
 /// <remarks>
 /// The response is sent when the moves have started; DescribeLogDirs shows their progress. If this node has no such replica yet, the
-/// directory is remembered for its creation and the
-/// response is REPLICA_NOT_AVAILABLE or UNKNOWN_TOPIC_OR_PARTITION. Other errors: LOG_DIR_NOT_FOUND, KAFKA_STORAGE_ERROR (any log directory
-/// is offline, because it may contain a copy of the
-/// log), INVALID_REPLICA_ASSIGNMENT (the directory is cordoned), INVALID_TOPIC_EXCEPTION (the topic name is too long for the folder name of
-/// the copy).
+/// directory is remembered for its creation and the response is REPLICA_NOT_AVAILABLE or UNKNOWN_TOPIC_OR_PARTITION. Other errors:
+/// LOG_DIR_NOT_FOUND, KAFKA_STORAGE_ERROR (any log directory is offline, because it may contain a copy of the log),
+/// INVALID_REPLICA_ASSIGNMENT (the directory is cordoned), INVALID_TOPIC_EXCEPTION (the topic name is too long for the folder name of the
+/// copy).
 /// </remarks>
 internal sealed class AlterReplicaLogDirsHandler(LogStore store, PartitionFinder finder, ReplicaMover mover, IScheduler scheduler)
     : ApiHandler<AlterReplicaLogDirsRequest, AlterReplicaLogDirsResponse>(ApiKey.AlterReplicaLogDirs, 1, 2)

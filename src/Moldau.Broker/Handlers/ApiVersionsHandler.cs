@@ -11,8 +11,8 @@ namespace Moldau.Broker.Handlers;
 /// <summary>ApiVersions (key 18, v0-5): returns the APIs and versions that the listener serves, and the features of the cluster.</summary>
 /// <remarks>
 /// v3 client software names (KIP-511) and features (KIP-584); v5 the cluster and node that the client expects (KIP-1242). An unknown
-/// version is answered UNSUPPORTED_VERSION in
-/// the layout of v0, with the versions of this API only. Errors: INVALID_REQUEST, UNSUPPORTED_VERSION, REBOOTSTRAP_REQUIRED.
+/// version is answered UNSUPPORTED_VERSION in the layout of v0, with the versions of this API only. Errors: INVALID_REQUEST,
+/// UNSUPPORTED_VERSION, REBOOTSTRAP_REQUIRED.
 /// </remarks>
 internal sealed partial class ApiVersionsHandler(
     Func<HandlerTable> handlers,

@@ -6,8 +6,7 @@ namespace Moldau.Broker.Handlers;
 
 /// <summary>
 /// Lists the handlers of the APIs that the active controller answers. An API needs a line here and its operation in
-/// <see cref="ControllerOperationTable"/>, which also
-/// documents its errors.
+/// <see cref="ControllerOperationTable"/>, which also documents its errors.
 /// </summary>
 internal static class ControllerHandlerList
 {

@@ -44,8 +44,7 @@ internal static class DelegationTokenClients
 {
     /// <summary>
     /// Returns whether a client may create, change or list tokens: it must be authenticated, and not with a token, which could otherwise
-    /// live forever. Of a forwarded request, only the latter is
-    /// known; the broker that has forwarded it has checked the rest.
+    /// live forever. Of a forwarded request, only the latter is known; the broker that has forwarded it has checked the rest.
     /// </summary>
     public static bool Allows(RequestContext context)
     {

@@ -10,8 +10,7 @@ namespace Moldau.Broker.Handlers;
 /// <summary>DeleteGroups (key 42, v0-3): deletes groups without members, and their offsets.</summary>
 /// <remarks>
 /// Errors, per group: GROUP_ID_NOT_FOUND, NON_EMPTY_GROUP, GROUP_DELETION_FAILED, NOT_COORDINATOR, COORDINATOR_LOAD_IN_PROGRESS,
-/// COORDINATOR_NOT_AVAILABLE,
-/// GROUP_AUTHORIZATION_FAILED.
+/// COORDINATOR_NOT_AVAILABLE, GROUP_AUTHORIZATION_FAILED.
 /// </remarks>
 internal sealed class DeleteGroupsHandler(GroupCoordinator coordinator, ShareOffsetEditor shareOffsets)
     : ApiHandler<DeleteGroupsRequest, DeleteGroupsResponse>(ApiKey.DeleteGroups, 0, 3)

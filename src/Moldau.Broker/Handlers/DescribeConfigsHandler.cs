@@ -17,9 +17,9 @@ namespace Moldau.Broker.Handlers;
 /// </summary>
 /// <remarks>
 /// v1 has synonyms (KIP-226), v3 types and documentation (KIP-569). A null or empty list of keys selects all keys; unknown keys are
-/// omitted. Values of sensitive keys are null. Only this
-/// node's own broker configuration and loggers are available. Errors per resource: UNKNOWN_TOPIC_OR_PARTITION, INVALID_TOPIC_EXCEPTION,
-/// INVALID_REQUEST, TOPIC_AUTHORIZATION_FAILED, GROUP_AUTHORIZATION_FAILED, CLUSTER_AUTHORIZATION_FAILED.
+/// omitted. Values of sensitive keys are null. Only this node's own broker configuration and loggers are available. Errors per resource:
+/// UNKNOWN_TOPIC_OR_PARTITION, INVALID_TOPIC_EXCEPTION, INVALID_REQUEST, TOPIC_AUTHORIZATION_FAILED, GROUP_AUTHORIZATION_FAILED,
+/// CLUSTER_AUTHORIZATION_FAILED.
 /// </remarks>
 internal sealed class DescribeConfigsHandler(MetadataCache metadata, DynamicConfig config, NodeLogger logger, int nodeId)
     : ApiHandler<DescribeConfigsRequest, DescribeConfigsResponse>(ApiKey.DescribeConfigs, 1, 4, ListenerKind.Both)

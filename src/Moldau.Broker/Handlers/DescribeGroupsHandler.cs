@@ -10,8 +10,8 @@ namespace Moldau.Broker.Handlers;
 /// <summary>DescribeGroups (key 15, v0-6): returns the state, members and assignments of classic groups.</summary>
 /// <remarks>
 /// v3 authorized operations (KIP-430); v4 instance ids; v6 GROUP_ID_NOT_FOUND with a message (KIP-1043); earlier versions describe an
-/// unknown group as dead. Other
-/// errors by group: NOT_COORDINATOR, COORDINATOR_LOAD_IN_PROGRESS, COORDINATOR_NOT_AVAILABLE, GROUP_AUTHORIZATION_FAILED.
+/// unknown group as dead. Other errors by group: NOT_COORDINATOR, COORDINATOR_LOAD_IN_PROGRESS, COORDINATOR_NOT_AVAILABLE,
+/// GROUP_AUTHORIZATION_FAILED.
 /// </remarks>
 internal sealed class DescribeGroupsHandler(GroupCoordinator coordinator)
     : ApiHandler<DescribeGroupsRequest, DescribeGroupsResponse>(ApiKey.DescribeGroups, 0, 6)

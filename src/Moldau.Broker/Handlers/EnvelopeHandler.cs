@@ -16,8 +16,8 @@ namespace Moldau.Broker.Handlers;
 /// </summary>
 /// <remarks>
 /// Errors: CLUSTER_AUTHORIZATION_FAILED, PRINCIPAL_DESERIALIZATION_FAILURE, UNSUPPORTED_VERSION (of the request inside), INVALID_REQUEST
-/// (malformed, or not to be forwarded), NOT_CONTROLLER: the
-/// broker tries again with the next controller. A request that <see cref="BacklogFilter"/> refuses has NOT_CONTROLLER in its own response.
+/// (malformed, or not to be forwarded), NOT_CONTROLLER: the broker tries again with the next controller. A request that
+/// <see cref="BacklogFilter"/> refuses has NOT_CONTROLLER in its own response.
 /// </remarks>
 internal sealed class EnvelopeHandler(Func<HandlerTable> handlers, BacklogFilter backlog, IScheduler scheduler)
     : ApiHandler<EnvelopeRequest, EnvelopeResponse>(ApiKey.Envelope, 0, 0, ListenerKind.Controller)

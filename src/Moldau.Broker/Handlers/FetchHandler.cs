@@ -12,15 +12,14 @@ namespace Moldau.Broker.Handlers;
 /// <summary>Fetch (key 1, v4-18): returns record batches. Waits up to <c>MaxWaitMs</c> for <c>MinBytes</c>.</summary>
 /// <remarks>
 /// Steps: <see cref="FetchSessionLookup"/> determines the partitions, <see cref="FetchReader"/> reads them, <see cref="FetchWait"/> waits
-/// if
-/// there are too few bytes, and
-/// <see cref="FetchResponseWriter"/> fills the response. Records are regions of log files, which the connection sends with sendfile.
+/// if there are too few bytes, and <see cref="FetchResponseWriter"/> fills the response. Records are regions of log files, which the
+/// connection sends with sendfile.
 /// v7 has sessions (KIP-227), v9 leader epochs (KIP-320), v11 fetches from followers and the preferred replica (KIP-392), v12 diverging
 /// epochs (KIP-595), v13 topic ids (KIP-516), v16 node endpoints (KIP-951).
 /// Errors per partition: OFFSET_OUT_OF_RANGE, UNKNOWN_TOPIC_OR_PARTITION, UNKNOWN_TOPIC_ID, NOT_LEADER_OR_FOLLOWER, FENCED_LEADER_EPOCH,
-/// UNKNOWN_LEADER_EPOCH, KAFKA_STORAGE_ERROR,
-/// UNKNOWN_SERVER_ERROR (a negative size, as in Kafka), TOPIC_AUTHORIZATION_FAILED. A consumer beyond its quota gets an empty response.
-/// Errors of the request: those of <see cref="FetchSessionLookup"/>, UNKNOWN_SERVER_ERROR (an unknown isolation level, as in Kafka).
+/// UNKNOWN_LEADER_EPOCH, KAFKA_STORAGE_ERROR, UNKNOWN_SERVER_ERROR (a negative size, as in Kafka), TOPIC_AUTHORIZATION_FAILED. A consumer
+/// beyond its quota gets an empty response. Errors of the request: those of <see cref="FetchSessionLookup"/>, UNKNOWN_SERVER_ERROR (an
+/// unknown isolation level, as in Kafka).
 /// </remarks>
 internal sealed class FetchHandler(
     FetchSessionLookup sessions,

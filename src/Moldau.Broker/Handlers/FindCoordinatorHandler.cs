@@ -13,13 +13,11 @@ namespace Moldau.Broker.Handlers;
 /// <summary>FindCoordinator (key 10, v0-6): returns the broker that coordinates a group, a transactional id or a share-partition.</summary>
 /// <remarks>
 /// v1 key types; v4 several keys (KIP-699); v6 share keys (KIP-932). The first request creates the coordinator's topic and is answered when
-/// the topic is there: Kafka answers
-/// COORDINATOR_NOT_AVAILABLE meanwhile, and on a slow disk some clients give up after three attempts within half a second. Keys of a
-/// coordinator that this release does not have, or that not all Moldau brokers of the cluster have yet, get COORDINATOR_NOT_AVAILABLE, as in
-/// Kafka before the coordinator has started, and clients retry. Errors: COORDINATOR_NOT_AVAILABLE,
-/// INVALID_REQUEST (an unknown key type, a share key before
-/// v6 or in the wrong format), GROUP_AUTHORIZATION_FAILED, TRANSACTIONAL_ID_AUTHORIZATION_FAILED, CLUSTER_AUTHORIZATION_FAILED (share
-/// keys).
+/// the topic is there: Kafka answers COORDINATOR_NOT_AVAILABLE meanwhile, and on a slow disk some clients give up after three attempts
+/// within half a second. Keys of a coordinator that this release does not have, or that not all Moldau brokers of the cluster have yet, get
+/// COORDINATOR_NOT_AVAILABLE, as in Kafka before the coordinator has started, and clients retry. Errors: COORDINATOR_NOT_AVAILABLE,
+/// INVALID_REQUEST (an unknown key type, a share key before v6 or in the wrong format), GROUP_AUTHORIZATION_FAILED,
+/// TRANSACTIONAL_ID_AUTHORIZATION_FAILED, CLUSTER_AUTHORIZATION_FAILED (share keys).
 /// </remarks>
 internal sealed class FindCoordinatorHandler(
     NodeCoordinators coordinators,

@@ -10,11 +10,10 @@ namespace Moldau.Broker.Handlers;
 /// <summary>JoinGroup (key 11, v0-9): a client joins a group, and is answered when the next generation begins.</summary>
 /// <remarks>
 /// v1 rebalance timeout; v4 new members join again with the id that they are given (KIP-394); v5 static members (KIP-345); v7 protocol type
-/// (KIP-559); v8 a
-/// reason; v9 a restarted static leader does not assign again (KIP-814). Errors: INVALID_GROUP_ID, INVALID_SESSION_TIMEOUT,
-/// UNKNOWN_MEMBER_ID,
-/// MEMBER_ID_REQUIRED, FENCED_INSTANCE_ID, INCONSISTENT_GROUP_PROTOCOL, GROUP_MAX_SIZE_REACHED, REBALANCE_IN_PROGRESS, NOT_COORDINATOR,
-/// COORDINATOR_LOAD_IN_PROGRESS, GROUP_AUTHORIZATION_FAILED, and COORDINATOR_NOT_AVAILABLE when the group cannot be written.
+/// (KIP-559); v8 a reason; v9 a restarted static leader does not assign again (KIP-814). Errors: INVALID_GROUP_ID, INVALID_SESSION_TIMEOUT,
+/// UNKNOWN_MEMBER_ID, MEMBER_ID_REQUIRED, FENCED_INSTANCE_ID, INCONSISTENT_GROUP_PROTOCOL, GROUP_MAX_SIZE_REACHED, REBALANCE_IN_PROGRESS,
+/// NOT_COORDINATOR, COORDINATOR_LOAD_IN_PROGRESS, GROUP_AUTHORIZATION_FAILED, and COORDINATOR_NOT_AVAILABLE when the group cannot be
+/// written.
 /// </remarks>
 internal sealed class JoinGroupHandler(GroupCoordinator coordinator)
     : ApiHandler<JoinGroupRequest, JoinGroupResponse>(ApiKey.JoinGroup, 0, 9)

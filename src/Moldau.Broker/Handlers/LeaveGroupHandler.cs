@@ -10,8 +10,7 @@ namespace Moldau.Broker.Handlers;
 /// <summary>LeaveGroup (key 13, v0-5): members leave a classic group, or an administrator removes them.</summary>
 /// <remarks>
 /// Up to v2 one member, with its error at the top of the response; v3 several members, also by instance id (KIP-345); v5 a reason. Errors:
-/// INVALID_GROUP_ID,
-/// UNKNOWN_MEMBER_ID, FENCED_INSTANCE_ID, NOT_COORDINATOR, COORDINATOR_LOAD_IN_PROGRESS, COORDINATOR_NOT_AVAILABLE,
+/// INVALID_GROUP_ID, UNKNOWN_MEMBER_ID, FENCED_INSTANCE_ID, NOT_COORDINATOR, COORDINATOR_LOAD_IN_PROGRESS, COORDINATOR_NOT_AVAILABLE,
 /// GROUP_AUTHORIZATION_FAILED.
 /// </remarks>
 internal sealed class LeaveGroupHandler(GroupCoordinator coordinator)

@@ -10,8 +10,7 @@ namespace Moldau.Broker.Handlers;
 /// <summary>ListConfigResources (key 74, v0-1): returns the names of resources that can have a configuration (KIP-1142).</summary>
 /// <remarks>
 /// v0 only lists client metrics subscriptions (KIP-714). All topics and brokers are listed, but groups and subscriptions only if they have
-/// a configuration. Error: UNSUPPORTED_VERSION for an
-/// unknown resource type.
+/// a configuration. Error: UNSUPPORTED_VERSION for an unknown resource type.
 /// </remarks>
 internal sealed class ListConfigResourcesHandler(MetadataCache metadata)
     : ApiHandler<ListConfigResourcesRequest, ListConfigResourcesResponse>(ApiKey.ListConfigResources, 0, 1)

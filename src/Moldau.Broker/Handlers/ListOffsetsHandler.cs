@@ -12,15 +12,14 @@ namespace Moldau.Broker.Handlers;
 /// <summary>ListOffsets (key 2, v1-11): returns the first offset at or after a timestamp, or a special offset such as the latest.</summary>
 /// <remarks>
 /// Negative timestamps select special offsets: -1 latest, -2 earliest, -3 with the largest timestamp (v7, KIP-734), -4 earliest on local
-/// disk (v8), -5 latest in tiered storage (v9), -6 earliest
-/// not yet uploaded (v11). There is no tiered storage, so all records are on local disk. Searches by timestamp read files and therefore run
-/// on the threads of the log directory. The latest offset is read after
-/// the current flush, so that it includes writes with acks=1 (docs/adr/0001).
+/// disk (v8), -5 latest in tiered storage (v9), -6 earliest not yet uploaded (v11). There is no tiered storage, so all records are on local
+/// disk. Searches by timestamp read files and therefore run on the threads of the log directory. The latest offset is read after the
+/// current flush, so that it includes writes with acks=1 (docs/adr/0001).
 /// OFFSET_NOT_AVAILABLE (LEADER_NOT_AVAILABLE before v5): a new leader does not know the committed end yet, and its answer could be below
 /// an earlier one.
 /// Other errors: UNKNOWN_TOPIC_OR_PARTITION, NOT_LEADER_OR_FOLLOWER, FENCED_LEADER_EPOCH, UNKNOWN_LEADER_EPOCH, KAFKA_STORAGE_ERROR,
-/// UNSUPPORTED_VERSION (a special offset that the version does not have),
-/// INVALID_REQUEST (a duplicate partition), UNKNOWN_SERVER_ERROR (an unknown isolation level, as in Kafka), TOPIC_AUTHORIZATION_FAILED.
+/// UNSUPPORTED_VERSION (a special offset that the version does not have), INVALID_REQUEST (a duplicate partition), UNKNOWN_SERVER_ERROR (an
+/// unknown isolation level, as in Kafka), TOPIC_AUTHORIZATION_FAILED.
 /// </remarks>
 internal sealed class ListOffsetsHandler(PartitionFinder partitions, Purgatory purgatory, IScheduler scheduler)
     : ApiHandler<ListOffsetsRequest, ListOffsetsResponse>(ApiKey.ListOffsets, 1, 11)

@@ -12,11 +12,9 @@ namespace Moldau.Broker.Handlers;
 /// <summary>Metadata (key 3, v0-13): returns the brokers of the cluster, and the partitions of topics with their leaders.</summary>
 /// <remarks>
 /// The request for all topics is an empty list in v0 and null from v1. Unknown topics are created if they are requested by name and both
-/// the request (v4) and
-/// <c>auto.create.topics.enable</c> allow it; the response that begins the creation still has UNKNOWN_TOPIC_OR_PARTITION. v7 leader epochs;
-/// v8 authorized operations (KIP-430);
-/// v10 topic ids, v12 requests by topic id (KIP-516). Errors by topic: UNKNOWN_TOPIC_OR_PARTITION, UNKNOWN_TOPIC_ID,
-/// INVALID_TOPIC_EXCEPTION, INVALID_REQUEST; by partition
+/// the request (v4) and <c>auto.create.topics.enable</c> allow it; the response that begins the creation still has
+/// UNKNOWN_TOPIC_OR_PARTITION. v7 leader epochs; v8 authorized operations (KIP-430); v10 topic ids, v12 requests by topic id (KIP-516).
+/// Errors by topic: UNKNOWN_TOPIC_OR_PARTITION, UNKNOWN_TOPIC_ID, INVALID_TOPIC_EXCEPTION, INVALID_REQUEST; by partition
 /// LEADER_NOT_AVAILABLE, LISTENER_NOT_FOUND. TOPIC_AUTHORIZATION_FAILED does not tell whether the topic exists.
 /// </remarks>
 internal sealed class MetadataHandler(MetadataCache metadata, TopicAutoCreation autoCreation, string clusterId)

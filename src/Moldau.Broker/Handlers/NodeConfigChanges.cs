@@ -12,8 +12,7 @@ namespace Moldau.Broker.Handlers;
 
 /// <summary>
 /// Answers the resources of AlterConfigs and IncrementalAlterConfigs that do not go to the controller: malformed ones, configurations of
-/// another broker, and log levels, which apply to this
-/// node until it restarts (KIP-412).
+/// another broker, and log levels, which apply to this node until it restarts (KIP-412).
 /// </summary>
 internal sealed class NodeConfigChanges(int nodeId, NodeLogger logger, DynamicConfig config, MetadataCache metadata)
 {

@@ -10,11 +10,9 @@ namespace Moldau.Broker.Handlers;
 /// <summary>OffsetCommit (key 8, v2-10): stores the offsets that a consumer has reached; answered when they are committed.</summary>
 /// <remarks>
 /// v2-4 retention time; v6 leader epochs; v7 static members; v9 member epochs (KIP-848); v10 topics by id. Errors, all per partition:
-/// UNKNOWN_TOPIC_OR_PARTITION,
-/// UNKNOWN_TOPIC_ID, OFFSET_METADATA_TOO_LARGE, UNKNOWN_MEMBER_ID, FENCED_INSTANCE_ID, ILLEGAL_GENERATION, REBALANCE_IN_PROGRESS,
-/// GROUP_ID_NOT_FOUND,
-/// STALE_MEMBER_EPOCH, NOT_COORDINATOR, COORDINATOR_LOAD_IN_PROGRESS, COORDINATOR_NOT_AVAILABLE, GROUP_AUTHORIZATION_FAILED,
-/// TOPIC_AUTHORIZATION_FAILED. An error of one partition does not affect the others.
+/// UNKNOWN_TOPIC_OR_PARTITION, UNKNOWN_TOPIC_ID, OFFSET_METADATA_TOO_LARGE, UNKNOWN_MEMBER_ID, FENCED_INSTANCE_ID, ILLEGAL_GENERATION,
+/// REBALANCE_IN_PROGRESS, GROUP_ID_NOT_FOUND, STALE_MEMBER_EPOCH, NOT_COORDINATOR, COORDINATOR_LOAD_IN_PROGRESS, COORDINATOR_NOT_AVAILABLE,
+/// GROUP_AUTHORIZATION_FAILED, TOPIC_AUTHORIZATION_FAILED. An error of one partition does not affect the others.
 /// </remarks>
 internal sealed class OffsetCommitHandler(GroupCoordinator coordinator, GroupTopics topics)
     : ApiHandler<OffsetCommitRequest, OffsetCommitResponse>(ApiKey.OffsetCommit, 2, 10)

@@ -11,8 +11,8 @@ namespace Moldau.Broker.Handlers;
 /// <summary>OffsetDelete (key 47, v0): deletes offsets of a group (KIP-496).</summary>
 /// <remarks>
 /// Errors: per group INVALID_GROUP_ID, GROUP_ID_NOT_FOUND, NON_EMPTY_GROUP, NOT_COORDINATOR, COORDINATOR_LOAD_IN_PROGRESS,
-/// COORDINATOR_NOT_AVAILABLE; per partition
-/// UNKNOWN_TOPIC_OR_PARTITION, GROUP_SUBSCRIBED_TO_TOPIC; GROUP_AUTHORIZATION_FAILED, TOPIC_AUTHORIZATION_FAILED.
+/// COORDINATOR_NOT_AVAILABLE; per partition UNKNOWN_TOPIC_OR_PARTITION, GROUP_SUBSCRIBED_TO_TOPIC; GROUP_AUTHORIZATION_FAILED,
+/// TOPIC_AUTHORIZATION_FAILED.
 /// </remarks>
 internal sealed class OffsetDeleteHandler(GroupCoordinator coordinator, GroupTopics topics)
     : ApiHandler<OffsetDeleteRequest, OffsetDeleteResponse>(ApiKey.OffsetDelete, 0, 0)

@@ -17,8 +17,7 @@ namespace Moldau.Broker.Handlers;
 /// <summary>Produce (key 0, v3-13): appends one batch to each partition in the request.</summary>
 /// <remarks>
 /// The response depends on <c>Acks</c>. 0: no response; after an error the connection is closed. 1: response after the append. All (-1):
-/// response when the high watermark has passed the
-/// records, which with a single replica means that they are flushed (docs/adr/0001).
+/// response when the high watermark has passed the records, which with a single replica means that they are flushed (docs/adr/0001).
 /// v0 is advertised although v0-2 are not supported, because librdkafka 2.0 would stop compressing. v8 has record errors (KIP-467), v10 the
 /// current leader (KIP-951), v13 topic ids (KIP-516).
 /// Errors: those of <see cref="PartitionLog.AppendAsLeader"/>, INVALID_REQUIRED_ACKS, UNKNOWN_TOPIC_OR_PARTITION, UNKNOWN_TOPIC_ID,
@@ -41,8 +40,8 @@ internal sealed class ProduceHandler(
 {
     /// <summary>
     /// Maximum number of compressed bytes in a Produce request that the network thread validates itself. Larger requests go to a blocking
-    /// thread. Decompressing 64 KiB takes up to
-    /// 0.5 ms, as long as validating 1 MiB of uncompressed records; the change of threads costs 0.1 ms.
+    /// thread. Decompressing 64 KiB takes up to 0.5 ms, as long as validating 1 MiB of uncompressed records; the change of threads costs
+    /// 0.1 ms.
     /// </summary>
     internal const int InlineCompressedBytes = 64 * 1024;
 

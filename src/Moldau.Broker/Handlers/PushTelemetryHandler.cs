@@ -15,8 +15,8 @@ namespace Moldau.Broker.Handlers;
 /// <summary>PushTelemetry (key 72, v0): takes the metrics of a client (KIP-714).</summary>
 /// <remarks>
 /// Errors: INVALID_REQUEST (no instance id, or a push after the last one), THROTTLING_QUOTA_EXCEEDED (before the interval has passed),
-/// UNKNOWN_SUBSCRIPTION_ID (the subscription has changed),
-/// UNSUPPORTED_COMPRESSION_TYPE, TELEMETRY_TOO_LARGE, INVALID_RECORD (not the metrics of OpenTelemetry, or too many labels).
+/// UNKNOWN_SUBSCRIPTION_ID (the subscription has changed), UNSUPPORTED_COMPRESSION_TYPE, TELEMETRY_TOO_LARGE, INVALID_RECORD (not the
+/// metrics of OpenTelemetry, or too many labels).
 /// </remarks>
 internal sealed class PushTelemetryHandler(
     TelemetryInstanceCache instances,

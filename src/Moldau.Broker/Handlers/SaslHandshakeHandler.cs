@@ -7,8 +7,8 @@ namespace Moldau.Broker.Handlers;
 /// <summary>SaslHandshake (key 17, v0-1): the client names the mechanism it wants to authenticate with.</summary>
 /// <remarks>
 /// Answered by the authentication of the connection. After v0 the tokens follow without Kafka headers, after v1 in SaslAuthenticate
-/// requests. Errors: UNSUPPORTED_SASL_MECHANISM;
-/// ILLEGAL_SASL_STATE on a listener without SASL, where the API is advertised all the same, as in Kafka.
+/// requests. Errors: UNSUPPORTED_SASL_MECHANISM; ILLEGAL_SASL_STATE on a listener without SASL, where the API is advertised all the same,
+/// as in Kafka.
 /// </remarks>
 internal sealed class SaslHandshakeHandler()
     : ApiHandler<SaslHandshakeRequest, SaslHandshakeResponse>(ApiKey.SaslHandshake, 0, 1, ListenerKind.Both)

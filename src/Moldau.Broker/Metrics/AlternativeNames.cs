@@ -2,8 +2,7 @@ namespace Moldau.Broker.Metrics;
 
 /// <summary>
 /// Repeats metrics under a second name for scrapes. The usual rules for the JMX exporter, those of Strimzi and of Confluent, spell the
-/// names
-/// of some MBeans differently, and dashboards exist for both.
+/// names of some MBeans differently, and dashboards exist for both.
 /// </summary>
 internal static class AlternativeNames
 {

@@ -5,8 +5,7 @@ internal interface IClientTelemetry
 {
     /// <summary>
     /// Returns the latest value of each series of each client. A client's values are there until it has pushed nothing for three of its
-    /// intervals. Every series has the labels of
-    /// <see cref="ClientLabels"/>, followed by those that the client has given it, which differ.
+    /// intervals. Every series has the labels of <see cref="ClientLabels"/>, followed by those that the client has given it, which differ.
     /// </summary>
     IReadOnlyList<ClientSeries> Latest();
 }

@@ -4,8 +4,7 @@ namespace Moldau.Broker.Metrics;
 
 /// <summary>
 /// The metrics that a node reads from its state. Each is an observable instrument on the meter <see cref="RequestMetrics.MeterName"/> too,
-/// for <c>MeterListener</c>, OpenTelemetry and other
-/// collectors, except for those of <see cref="AddForScrapes"/>. Thread-safe.
+/// for <c>MeterListener</c>, OpenTelemetry and other collectors, except for those of <see cref="AddForScrapes"/>. Thread-safe.
 /// </summary>
 internal sealed class NodeMetrics : IDisposable
 {

@@ -4,8 +4,7 @@ namespace Moldau.Broker.Metrics;
 
 /// <summary>
 /// Derives names for Prometheus from those of Kafka's MBeans, with the rules that the JMX exporter's examples for Kafka have made usual.
-/// Existing dashboards and alerts find the metrics
-/// under the names that they know.
+/// Existing dashboards and alerts find the metrics under the names that they know.
 /// </summary>
 internal static class PrometheusNames
 {

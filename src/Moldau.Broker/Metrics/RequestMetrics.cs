@@ -7,8 +7,8 @@ namespace Moldau.Broker.Metrics;
 
 /// <summary>
 /// Measures requests under the names and with the meaning of Kafka's <c>kafka.network:type=RequestMetrics</c>, on the meter
-/// <see cref="MeterName"/>. While nobody listens a request
-/// costs a few reads of memory and no clock. <see cref="Statistics"/> has the sums for scrapes. Thread-safe.
+/// <see cref="MeterName"/>. While nobody listens a request costs a few reads of memory and no clock. <see cref="Statistics"/> has the sums
+/// for scrapes. Thread-safe.
 /// </summary>
 internal sealed class RequestMetrics : IDisposable
 {

@@ -4,8 +4,7 @@ namespace Moldau.Broker.Metrics;
 
 /// <summary>
 /// Sums up requests for scrapes. Each thread counts in one of a few stripes, so that threads do not wait for each other. Of an API with
-/// many requests a part is timed, and stands for the
-/// others: reading the clock costs more than counting. Thread-safe.
+/// many requests a part is timed, and stands for the others: reading the clock costs more than counting. Thread-safe.
 /// </summary>
 internal sealed class RequestStatistics
 {

@@ -14,8 +14,7 @@ namespace Moldau.Broker.Node;
 
 /// <summary>
 /// Registers the broker with the controller and sends heartbeats (KIP-631). The controller unfences the broker once it has replayed its own
-/// registration, and moves its leaderships to
-/// other brokers before a controlled shutdown. All heartbeats are sent by one loop.
+/// registration, and moves its leaderships to other brokers before a controlled shutdown. All heartbeats are sent by one loop.
 /// </summary>
 /// <param name="node">The node.</param>
 /// <param name="controller">The channel to the controller.</param>
@@ -44,9 +43,8 @@ internal sealed class BrokerLifecycle(
 
     /// <summary>
     /// Maximum duration of a controlled shutdown. The controller moves all leaderships with the first heartbeat; after that a broker waits
-    /// only until the others know of it. Kafka waits up to
-    /// 5 minutes, also for a controller. When a whole cluster stops there is none any more, and containers are killed after 10 seconds,
-    /// which would cost a recovery of the logs.
+    /// only until the others know of it. Kafka waits up to 5 minutes, also for a controller. When a whole cluster stops there is none any
+    /// more, and containers are killed after 10 seconds, which would cost a recovery of the logs.
     /// </summary>
     private static readonly TimeSpan ControlledShutdownTime = TimeSpan.FromSeconds(5);
 
@@ -212,8 +210,7 @@ internal sealed class BrokerLifecycle(
     }
 
     // A replica that was moved from a directory is reported before the failure of the directory: otherwise the controller would take its
-    // log for lost. Waits once, and not for long, because the
-    // other partitions of the directory need new leaders.
+    // log for lost. Waits once, and not for long, because the other partitions of the directory need new leaders.
     private async Task SettleAsync(Uuid[] offline)
     {
         Uuid[] failed = [.. offline.Where(settled.Add)];
@@ -232,8 +229,8 @@ internal sealed class BrokerLifecycle(
         && image.Cluster.Broker(node.Options.NodeId) is { Directories.IsEmpty: true };
 
     // The registration of an earlier run can reach the controller after that of this one, if the network or the controller was slow. Or the
-    // answer to the registration that followed was lost: then the controller
-    // repeats it. As long as another process with this id sends heartbeats, the controller refuses to replace it.
+    // answer to the registration that followed was lost: then the controller repeats it. As long as another process with this id sends
+    // heartbeats, the controller refuses to replace it.
     private bool IsReplaced() => node.Metadata.Image.Cluster.Broker(node.Options.NodeId) is { } known && known.Epoch > node.BrokerEpoch;
 
     private void Begin(long epoch)

@@ -8,8 +8,8 @@ namespace Moldau.Broker.Node;
 
 /// <summary>
 /// Keeps this node registered as a controller, which tells others its endpoints and the features that it supports (KIP-919). Registers
-/// again after an upgrade from a metadata version that had no
-/// record for this, because the next upgrade needs it, and after the registration was removed.
+/// again after an upgrade from a metadata version that had no record for this, because the next upgrade needs it, and after the
+/// registration was removed.
 /// </summary>
 internal sealed class ControllerLifecycle(NodeContext node) : IMetadataObserver
 {

@@ -15,8 +15,8 @@ internal sealed class DirectoryFailureNotReportedException(Uuid directory, TimeS
 
 /// <summary>
 /// Tracks which failures of log directories have been reported to the controller (KIP-858). If a report takes longer than
-/// <c>log.dir.failure.timeout.ms</c>, the node is stopped: its
-/// session then expires, and the controller elects other leaders. Thread-safe. A failed directory stays failed until the node is restarted.
+/// <c>log.dir.failure.timeout.ms</c>, the node is stopped: its session then expires, and the controller elects other leaders. Thread-safe.
+/// A failed directory stays failed until the node is restarted.
 /// </summary>
 internal sealed class FailureReports(Purgatory deadlines, TimeSpan timeout, IScheduler scheduler, Action<Exception> fatal)
 {

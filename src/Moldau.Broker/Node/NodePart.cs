@@ -5,8 +5,7 @@ namespace Moldau.Broker.Node;
 
 /// <summary>
 /// Represents a part of a node that is started and stopped with the node and may serve APIs. Parts start in the order of
-/// <see cref="NodeComposition"/> and stop in the reverse order, so that a
-/// part can use all earlier parts while it runs.
+/// <see cref="NodeComposition"/> and stop in the reverse order, so that a part can use all earlier parts while it runs.
 /// </summary>
 internal abstract class NodePart
 {

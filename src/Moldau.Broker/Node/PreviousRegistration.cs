@@ -8,8 +8,7 @@ namespace Moldau.Broker.Node;
 
 /// <summary>
 /// Keeps the epoch of the broker's registration in its log directories, and finds it after a crash. A broker that sends the epoch of its
-/// last
-/// registration with the next one has lost nothing that it has acknowledged.
+/// last registration with the next one has lost nothing that it has acknowledged.
 /// </summary>
 /// <remarks>
 /// A crash can come between the registration and its answer. The directories then have the incarnation id only, and the metadata have the

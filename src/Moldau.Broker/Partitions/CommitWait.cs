@@ -18,8 +18,7 @@ internal static class CommitWait
 
     /// <summary>
     /// Waits until all records that this node has appended below an offset are committed. Returns NONE, REQUEST_TIMED_OUT at the deadline,
-    /// NOT_LEADER_OR_FOLLOWER if the leader epoch has
-    /// changed since the append, or KAFKA_STORAGE_ERROR if the log directory has failed.
+    /// NOT_LEADER_OR_FOLLOWER if the leader epoch has changed since the append, or KAFKA_STORAGE_ERROR if the log directory has failed.
     /// </summary>
     /// <param name="partition">The partition.</param>
     /// <param name="offset">The offset after the last record.</param>

@@ -6,15 +6,13 @@ namespace Moldau.Broker.Partitions;
 
 /// <summary>
 /// Changes the log of a follower for the leader of an epoch. The log itself refuses a change once a later epoch has begun, so that a
-/// fetcher that is still running cannot change the log of a
-/// new leader.
+/// fetcher that is still running cannot change the log of a new leader.
 /// </summary>
 internal static class FollowerLog
 {
     /// <summary>
     /// Appends batches that were fetched from the leader of an epoch. Returns FENCED_LEADER_EPOCH if this node no longer follows that
-    /// leader: nothing was appended. Other errors are those of
-    /// <see cref="PartitionLog.AppendAsFollower"/>.
+    /// leader: nothing was appended. Other errors are those of <see cref="PartitionLog.AppendAsFollower"/>.
     /// </summary>
     /// <exception cref="RecordFormatException">A batch is damaged. Nothing was appended.</exception>
     /// <exception cref="UnexpectedAppendOffsetException">The first offset is below the log end. Nothing was appended.</exception>

@@ -9,8 +9,7 @@ namespace Moldau.Broker.Partitions;
 
 /// <summary>
 /// Represents a replica on this node: the log, the replication state, and the requests that wait for the partition. Thread-safe: a lock
-/// guards the state and is never held during IO; the
-/// log has its own lock.
+/// guards the state and is never held during IO; the log has its own lock.
 /// </summary>
 internal sealed class HostedPartition
 {
@@ -92,8 +91,7 @@ internal sealed class HostedPartition
 
     /// <summary>
     /// Gets the requests that wait until the high watermark, the leader or the state of the log changes. They never resume on the stack of
-    /// the caller that wakes them, but through the
-    /// <see cref="ActionQueue"/> or the scheduler.
+    /// the caller that wakes them, but through the <see cref="ActionQueue"/> or the scheduler.
     /// </summary>
     public Watchers Watchers { get; } = new();
 
@@ -147,9 +145,8 @@ internal sealed class HostedPartition
 
     /// <summary>
     /// Called when a follower's fetch was read and the follower has not diverged: it has all records below the fetch offset. May advance
-    /// the high watermark, and requests that the follower
-    /// joins the ISR once it has caught up. Returns NOT_LEADER_OR_FOLLOWER if the leader epoch has changed since the fetch was checked, or
-    /// if the follower has restarted since it was sent.
+    /// the high watermark, and requests that the follower joins the ISR once it has caught up. Returns NOT_LEADER_OR_FOLLOWER if the leader
+    /// epoch has changed since the fetch was checked, or if the follower has restarted since it was sent.
     /// </summary>
     public ErrorCode FollowerFetched(in FollowerFetch fetch, LeaderEpoch leaderEpoch)
     {
@@ -271,8 +268,8 @@ internal sealed class HostedPartition
 
     /// <summary>
     /// Appends a batch of a client as the leader. Returns <see cref="ErrorCode.NotLeaderOrFollower"/> if this node is not the leader. The
-    /// log then notifies <see cref="LogEvents"/>, which calls
-    /// <see cref="Appended"/>, and <see cref="Flushed"/> after the flush; these advance the high watermark.
+    /// log then notifies <see cref="LogEvents"/>, which calls <see cref="Appended"/>, and <see cref="Flushed"/> after the flush; these
+    /// advance the high watermark.
     /// </summary>
     public AppendResult Append(
         Memory<byte> records,

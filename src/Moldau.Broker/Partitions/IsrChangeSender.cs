@@ -10,8 +10,7 @@ namespace Moldau.Broker.Partitions;
 
 /// <summary>
 /// Requests changes of ISRs from the controller (AlterPartition, KIP-497). New changes wait for the request in progress and are then sent
-/// together; failed requests are repeated. One loop
-/// sends them and ends when none are left. Thread-safe.
+/// together; failed requests are repeated. One loop sends them and ends when none are left. Thread-safe.
 /// </summary>
 internal sealed class IsrChangeSender(
     IControllerChannel controller,

@@ -5,8 +5,8 @@ namespace Moldau.Broker.Partitions;
 
 /// <summary>
 /// Checks whether followers must leave the ISR because they are too far behind: periodically, at half of <c>replica.lag.time.max.ms</c> as
-/// in Kafka, and when other brokers have changed. A high watermark
-/// that has waited for a follower advances when that follower is fenced, even if nothing else happens in the partition.
+/// in Kafka, and when other brokers have changed. A high watermark that has waited for a follower advances when that follower is fenced,
+/// even if nothing else happens in the partition.
 /// </summary>
 internal sealed class IsrExpiry(PartitionTable partitions, long lagMs, IScheduler scheduler)
 {

@@ -9,8 +9,8 @@ internal sealed class PartitionFinder(PartitionTable partitions, MetadataCache m
 {
     /// <summary>
     /// Finds a partition by topic name. Returns NONE, UNKNOWN_TOPIC_OR_PARTITION, NOT_LEADER_OR_FOLLOWER if only other brokers have
-    /// replicas, or KAFKA_STORAGE_ERROR if the log directory is
-    /// offline. In the last case <paramref name="hosted"/> is still set if the partition was open before the failure.
+    /// replicas, or KAFKA_STORAGE_ERROR if the log directory is offline. In the last case <paramref name="hosted"/> is still set if the
+    /// partition was open before the failure.
     /// </summary>
     public ErrorCode Find(string topic, int partition, out HostedPartition? hosted)
     {

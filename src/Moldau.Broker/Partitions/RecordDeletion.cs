@@ -14,8 +14,7 @@ internal static class RecordDeletion
 
     /// <summary>
     /// Advances the log start offset to <paramref name="before"/>, which may be at most the high watermark; -1 stands for it. The new
-    /// offset is durable after
-    /// <see cref="PartitionLog.PersistLogStart"/>.
+    /// offset is durable after <see cref="PartitionLog.PersistLogStart"/>.
     /// </summary>
     public static ErrorCode DeleteRecords(this HostedPartition partition, long before)
     {
@@ -30,8 +29,7 @@ internal static class RecordDeletion
 
     /// <summary>
     /// Waits until no live replica has records below an offset, so that the deletion lasts if another one becomes the leader. Returns NONE,
-    /// REQUEST_TIMED_OUT, or NOT_LEADER_OR_FOLLOWER if the
-    /// leader epoch has changed.
+    /// REQUEST_TIMED_OUT, or NOT_LEADER_OR_FOLLOWER if the leader epoch has changed.
     /// </summary>
     public static async Task<ErrorCode> WaitForLogStartAsync(this HostedPartition partition, long start, Purgatory purgatory, long deadline)
     {

@@ -12,9 +12,8 @@ namespace Moldau.Broker.Partitions;
 
 /// <summary>
 /// Moves logs between the log directories of this node (KIP-113). Up to <c>num.replica.alter.log.dirs.threads</c> moves run at the same
-/// time and share the bandwidth of
-/// <c>replica.alter.log.dirs.io.max.bytes.per.second</c>. Asks the controller for the new directory before the copy replaces the log.
-/// Thread-safe.
+/// time and share the bandwidth of <c>replica.alter.log.dirs.io.max.bytes.per.second</c>. Asks the controller for the new directory before
+/// the copy replaces the log. Thread-safe.
 /// </summary>
 internal sealed class ReplicaMover(
     LogStore store,

@@ -4,8 +4,7 @@ namespace Moldau.Broker.Partitions;
 
 /// <summary>
 /// Keeps the counts of partitions that have left the node, so that the sums for their topic and for the node never fall: a collector would
-/// take that for a restart and count everything
-/// again. Thread-safe.
+/// take that for a restart and count everything again. Thread-safe.
 /// </summary>
 internal sealed class TrafficTotals
 {

@@ -6,8 +6,7 @@ namespace Moldau.Broker.Publishing;
 
 /// <summary>
 /// Holds the cluster's metadata as published on this node: an immutable image that is replaced once the node has applied all changes.
-/// Readers that take the reference once see a consistent
-/// state. Thread-safe; only the publisher writes.
+/// Readers that take the reference once see a consistent state. Thread-safe; only the publisher writes.
 /// </summary>
 internal sealed class MetadataCache
 {

@@ -8,8 +8,7 @@ namespace Moldau.Broker.Publishing;
 
 /// <summary>
 /// Publishes committed metadata on this node: replays the records into an image, updates partitions, configurations and coordinators, and
-/// then shows the image to requests. Records that are
-/// committed during a publication are published together in the next one.
+/// then shows the image to requests. Records that are committed during a publication are published together in the next one.
 /// </summary>
 internal sealed class MetadataPublisher(
     RaftNode raft,

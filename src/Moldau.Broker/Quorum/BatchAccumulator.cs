@@ -7,8 +7,8 @@ namespace Moldau.Broker.Quorum;
 
 /// <summary>
 /// Assigns the offsets of all records that this node appends as the quorum's leader, and holds the controller's batches until the raft loop
-/// writes them in the same order. Assigning the
-/// offsets here lets the controller replay its records before they are written. Open in one epoch at a time. Bounded and thread-safe.
+/// writes them in the same order. Assigning the offsets here lets the controller replay its records before they are written. Open in one
+/// epoch at a time. Bounded and thread-safe.
 /// </summary>
 /// <param name="nowMs">Returns the current time.</param>
 /// <param name="appended">Called after each append.</param>

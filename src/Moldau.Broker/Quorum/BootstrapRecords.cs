@@ -15,8 +15,7 @@ internal static class BootstrapRecords
 
     /// <summary>
     /// Reads the records from the first checkpoint of the metadata log, or from the legacy file. Without either, the cluster starts at the
-    /// newest metadata.version without other features, as in
-    /// Kafka.
+    /// newest metadata.version without other features, as in Kafka.
     /// </summary>
     /// <exception cref="MetadataLogCorruptException">A file is damaged.</exception>
     public static IReadOnlyList<MetadataRecord> Read(IFileSystem files, string metadataDirectory, SnapshotStore snapshots)

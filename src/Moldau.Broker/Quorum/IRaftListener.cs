@@ -5,8 +5,8 @@ namespace Moldau.Broker.Quorum;
 
 /// <summary>
 /// Represents a state machine over the metadata log. A node has two: the controller, and the publisher that applies the metadata to this
-/// node. Each listener receives the log at its own
-/// pace and in order: the next call is made when the task of the previous one has completed. Listeners may append to the log during a call.
+/// node. Each listener receives the log at its own pace and in order: the next call is made when the task of the previous one has
+/// completed. Listeners may append to the log during a call.
 /// </summary>
 public interface IRaftListener
 {
@@ -21,8 +21,7 @@ public interface IRaftListener
 
     /// <summary>
     /// Handles a change of the leader or the epoch, at its place between the committed batches. When this node becomes the leader, the
-    /// listener has received everything that was committed
-    /// before.
+    /// listener has received everything that was committed before.
     /// </summary>
     /// <param name="leaderId">The leader's node id; -1 if there is none.</param>
     /// <param name="epoch">The epoch.</param>

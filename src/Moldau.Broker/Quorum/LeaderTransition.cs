@@ -5,8 +5,8 @@ namespace Moldau.Broker.Quorum;
 /// <param name="Epoch">The epoch.</param>
 /// <param name="Offset">
 /// Listeners see the committed records below this offset before the change, and all others after it. This is the high watermark at the time
-/// of the change. When this node becomes the
-/// leader, it is the end of the epoch's first record, so that the new controller starts from everything that is committed.
+/// of the change. When this node becomes the leader, it is the end of the epoch's first record, so that the new controller starts from
+/// everything that is committed.
 /// </param>
 /// <param name="IsGained">Whether this node has become the leader.</param>
 internal sealed record LeaderTransition(int LeaderId, int Epoch, long Offset, bool IsGained);

@@ -8,8 +8,7 @@ namespace Moldau.Broker.Quorum;
 
 /// <summary>
 /// Delivers the metadata log to one listener: the latest snapshot if there is one, then every committed batch, and leader changes in their
-/// place between them. Batches are read from the log
-/// at the listener's pace, so that a slow listener costs no memory.
+/// place between them. Batches are read from the log at the listener's pace, so that a slow listener costs no memory.
 /// </summary>
 internal sealed class ListenerFeed(IRaftListener listener, IScheduler scheduler)
 {

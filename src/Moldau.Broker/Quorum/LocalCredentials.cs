@@ -8,8 +8,7 @@ namespace Moldau.Broker.Quorum;
 
 /// <summary>
 /// Reads the SCRAM credentials in this node's replica of the metadata log, whether they are committed or not. Which records are committed
-/// is known only when the quorum has a leader, and its members
-/// must be able to log in to each other before that.
+/// is known only when the quorum has a leader, and its members must be able to log in to each other before that.
 /// </summary>
 internal static class LocalCredentials
 {

@@ -4,8 +4,7 @@ namespace Moldau.Broker.Quorum;
 
 /// <summary>
 /// Represents records of the controller that are encoded and have offsets, but are not yet appended to the metadata log. The controller
-/// replays them first, so that a record that cannot be
-/// replayed never reaches the log.
+/// replays them first, so that a record that cannot be replayed never reaches the log.
 /// </summary>
 /// <param name="Epoch">The leader epoch.</param>
 /// <param name="Records">The records.</param>

@@ -8,8 +8,7 @@ namespace Moldau.Broker.Quorum;
 
 /// <summary>
 /// Represents the metadata log as raft uses it: a partition log that is written and read in whole batches. A failure of its disk is
-/// reported as <see cref="MetadataLogFailedException"/>,
-/// which stops the node.
+/// reported as <see cref="MetadataLogFailedException"/>, which stops the node.
 /// </summary>
 internal sealed class RaftLog(PartitionLog log)
 {
@@ -71,8 +70,7 @@ internal sealed class RaftLog(PartitionLog log)
 
     /// <summary>
     /// Reads whole batches below <paramref name="upperBound"/>, starting with the one that contains <paramref name="from"/>. Returns at
-    /// least one if there is one, and null if the log starts
-    /// after that offset.
+    /// least one if there is one, and null if the log starts after that offset.
     /// </summary>
     /// <exception cref="MetadataReadPostponedException">Descriptors or memory are exhausted.</exception>
     /// <exception cref="MetadataLogFailedException">The disk failed.</exception>

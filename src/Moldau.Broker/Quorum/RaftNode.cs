@@ -14,13 +14,13 @@ namespace Moldau.Broker.Quorum;
 
 /// <summary>
 /// Represents this node's replica of the metadata log: runs the raft core on the log, the disk and the clock. One event loop owns the core.
-/// Appends wait in an accumulator, flushes run in
-/// parallel, and listeners read from the log. Records are always flushed before they are committed, whatever <c>moldau.durability</c> says.
+/// Appends wait in an accumulator, flushes run in parallel, and listeners read from the log. Records are always flushed before they are
+/// committed, whatever <c>moldau.durability</c> says.
 /// </summary>
 /// <remarks>
 /// Thread-safe. Call <see cref="StartAsync"/> first (a quorum of one leads when it returns) and <see cref="StopAsync"/> last; the owner
-/// closes the log store afterwards. Listeners may be
-/// registered before the start or later. A disk failure ends the loop and faults <see cref="Completion"/>: the node has to stop.
+/// closes the log store afterwards. Listeners may be registered before the start or later. A disk failure ends the loop and faults
+/// <see cref="Completion"/>: the node has to stop.
 /// </remarks>
 public sealed class RaftNode
 {

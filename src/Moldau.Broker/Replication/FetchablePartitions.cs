@@ -139,8 +139,7 @@ internal sealed class FetchablePartitions(bool countsFlushedOnly, ReplicationThr
 
     /// <summary>
     /// Called when the connection to the leader has ended. After a restart the leader may report a lower high watermark, and until it does
-    /// so
-    /// it is told only what is durable here.
+    /// so it is told only what is durable here.
     /// </summary>
     public void Disconnected()
     {

@@ -9,8 +9,7 @@ internal static class FetchedRecords
 {
     /// <summary>
     /// Returns where an empty log has to start so that the first batch can be appended; null if it can be appended as it is. The start of
-    /// the leader's log may lie within a batch, after
-    /// DeleteRecords, and the leader then sends the whole batch.
+    /// the leader's log may lie within a batch, after DeleteRecords, and the leader then sends the whole batch.
     /// </summary>
     public static Offset? StartWithin(ReadOnlyMemory<byte> records, Offset logStart, Offset logEnd)
     {
@@ -23,8 +22,7 @@ internal static class FetchedRecords
 
     /// <summary>
     /// Returns the offset from which on a log differs from its leader's. If this log does not know the epoch that the leader has named, it
-    /// is cut to the end of its last earlier epoch, and the
-    /// next fetch continues the search (KIP-279).
+    /// is cut to the end of its last earlier epoch, and the next fetch continues the search (KIP-279).
     /// </summary>
     /// <param name="log">The log of the follower.</param>
     /// <param name="epoch">The last epoch of the leader that is not above the follower's last epoch.</param>

@@ -8,8 +8,7 @@ internal readonly record struct ReplicaKey(Uuid TopicId, int Partition);
 
 /// <summary>
 /// Represents a partition that this node follows in one leader epoch. The state belongs to the loop of its fetcher; metrics read it, and
-/// the flush of the log clears <see cref="IsUnflushed"/>. A new
-/// epoch needs a new instance.
+/// the flush of the log clears <see cref="IsUnflushed"/>. A new epoch needs a new instance.
 /// </summary>
 internal sealed class FollowedPartition(HostedPartition partition, BrokerId leader, LeaderEpoch epoch)
 {
@@ -53,8 +52,7 @@ internal sealed class FollowedPartition(HostedPartition partition, BrokerId lead
 
     /// <summary>
     /// Gets or sets the high watermark that the leader has reported on this connection; -1 if there is none. A leader never lowers it.
-    /// After
-    /// a restart it could, but that ends the connection.
+    /// After a restart it could, but that ends the connection.
     /// </summary>
     public long LeaderHighWatermark { get; set; } = Unknown;
 

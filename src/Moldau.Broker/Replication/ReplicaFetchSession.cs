@@ -11,8 +11,7 @@ internal sealed class ReplicaFetchSession(int partitionMaxBytes, int responseMax
 {
     /// <summary>
     /// Duration of a flush for which a follower fetches another <c>replica.fetch.max.bytes</c> of the partition at once, in milliseconds.
-    /// With
-    /// 1 MiB each, it keeps up with a leader that receives 100 MB/s.
+    /// With 1 MiB each, it keeps up with a leader that receives 100 MB/s.
     /// </summary>
     private const int ReplicaFlushMsPerFetch = 10;
 

@@ -12,8 +12,7 @@ namespace Moldau.Broker.Replication;
 
 /// <summary>
 /// Copies partitions from one leader: a loop that sends one fetch after the other, with all partitions that are ready. Partitions are added
-/// and removed by the metadata publisher; everything else
-/// belongs to the loop.
+/// and removed by the metadata publisher; everything else belongs to the loop.
 /// </summary>
 /// <remarks>
 /// With <c>moldau.durability=fsync</c> a fetch offset tells the leader what is durable here. A partition with new records is therefore left
@@ -74,8 +73,8 @@ internal sealed class ReplicaFetcher(LeaderConnection leader, FollowerServices s
 
     /// <summary>
     /// Called when partitions have been added. If the fetcher waits at the leader for records of the others, it closes the connection and
-    /// fetches again: otherwise the first writes to a new partition, or
-    /// after a change of leader, would be committed only after <c>replica.fetch.wait.max.ms</c>.
+    /// fetches again: otherwise the first writes to a new partition, or after a change of leader, would be committed only after
+    /// <c>replica.fetch.wait.max.ms</c>.
     /// </summary>
     public void Expedite()
     {

@@ -9,8 +9,8 @@ namespace Moldau.Broker.Replication;
 
 /// <summary>
 /// Keeps the partitions that this node follows with the fetchers of their leaders: one or more for each leader
-/// (<c>num.replica.fetchers</c>). Called by the metadata publisher, except
-/// <see cref="LogFlushed"/>, which any thread may call, and <see cref="StopAsync"/>.
+/// (<c>num.replica.fetchers</c>). Called by the metadata publisher, except <see cref="LogFlushed"/>, which any thread may call, and
+/// <see cref="StopAsync"/>.
 /// </summary>
 internal sealed class ReplicaFetcherPool(
     PartitionTable partitions,

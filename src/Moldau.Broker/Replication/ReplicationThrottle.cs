@@ -8,8 +8,8 @@ namespace Moldau.Broker.Replication;
 
 /// <summary>
 /// Limits the bytes per second of throttled replicas on this node (KIP-73), on the side of the leader or of the follower. Replicas that are
-/// in sync are never delayed, but their bytes count: otherwise a
-/// throttle would remove them from the ISR. Thread-safe; only the metadata publisher calls <see cref="Apply"/>.
+/// in sync are never delayed, but their bytes count: otherwise a throttle would remove them from the ISR. Thread-safe; only the metadata
+/// publisher calls <see cref="Apply"/>.
 /// </summary>
 /// <param name="nodeId">The id of this node.</param>
 /// <param name="rateKey">The key of the maximum rate, which brokers have.</param>

@@ -21,8 +21,7 @@ internal enum ListenerKind
 
 /// <summary>
 /// Handles one API of the wire protocol. A node has one instance for each API; the state of a request is in its
-/// <see cref="RequestContext"/>. Derive from
-/// <see cref="ApiHandler{TRequest,TResponse}"/>.
+/// <see cref="RequestContext"/>. Derive from <see cref="ApiHandler{TRequest,TResponse}"/>.
 /// </summary>
 internal abstract class ApiHandler(ApiKey key, short minVersion, short maxVersion, ListenerKind listeners)
 {
@@ -74,9 +73,8 @@ internal abstract class ApiHandler(ApiKey key, short minVersion, short maxVersio
 
 /// <summary>
 /// The base class of handlers. <see cref="HandleAsync"/> fills the response of the context; the connection sends responses in the order of
-/// the requests. The requests of one
-/// connection are handled one at a time, as in Kafka: the next one begins when <see cref="HandleAsync"/> has completed or has called
-/// <see cref="RequestContext.AllowNextRequest"/>.
+/// the requests. The requests of one connection are handled one at a time, as in Kafka: the next one begins when <see cref="HandleAsync"/>
+/// has completed or has called <see cref="RequestContext.AllowNextRequest"/>.
 /// Outcomes are error codes in the response. An exception is a bug: it is logged, and the request fails
 /// (<see cref="IResponseOwner.RequestFailed"/>).
 /// </summary>
@@ -97,9 +95,8 @@ internal abstract class ApiHandler<TRequest, TResponse>(
 
     /// <summary>
     /// Handles a request: reads <c>context.Request</c> and fills <c>context.Response</c>, whose fields have their defaults. Runs on the
-    /// network thread until its first await and must
-    /// not block. <see cref="RecordBytes"/> of the request are valid until the returned task completes or
-    /// <see cref="RequestContext.AllowNextRequest"/> is called.
+    /// network thread until its first await and must not block. <see cref="RecordBytes"/> of the request are valid until the returned task
+    /// completes or <see cref="RequestContext.AllowNextRequest"/> is called.
     /// </summary>
     protected internal abstract ValueTask HandleAsync(RequestContext<TRequest, TResponse> context);
 

@@ -117,8 +117,8 @@ internal abstract class RequestContext : IMeasuredRequest
 
     /// <summary>
     /// Replaces the response by an error of the request as a whole. Returns false and changes nothing if this version of the API has errors
-    /// of single items only, if the response was
-    /// replaced before, or if it contains file regions: they are released after they have been encoded.
+    /// of single items only, if the response was replaced before, or if it contains file regions: they are released after they have been
+    /// encoded.
     /// </summary>
     internal bool TryFail(ErrorCode error)
     {

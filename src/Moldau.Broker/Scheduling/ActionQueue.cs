@@ -2,17 +2,15 @@ namespace Moldau.Broker.Scheduling;
 
 /// <summary>
 /// Continuations that a request releases on the thread that handles it (Kafka's action queue): fetches that waited for the append, read
-/// loops that may go on. They run on that thread
-/// once the request is answered, up to <see cref="ActionsPerRequest"/> of them. A switch to a thread of the pool costs a consumer
-/// more time than its records do, and an idle
-/// thread of the pool spins for a while, which takes the processor from others.
+/// loops that may go on. They run on that thread once the request is answered, up to <see cref="ActionsPerRequest"/> of them. A switch to a
+/// thread of the pool costs a consumer more time than its records do, and an idle thread of the pool spins for a while, which takes the
+/// processor from others.
 /// </summary>
 internal sealed class ActionQueue
 {
     /// <summary>
     /// Maximum number of waiting requests and read loops that resume on the network thread of the request that completed them. Further ones
-    /// resume on the thread pool, so that
-    /// 100 consumers of a partition do not delay the producer's next request.
+    /// resume on the thread pool, so that 100 consumers of a partition do not delay the producer's next request.
     /// </summary>
     internal const int ActionsPerRequest = 8;
 
@@ -38,8 +36,7 @@ internal sealed class ActionQueue
 
     /// <summary>
     /// Opens the queue of the calling thread for one request; disposing of the result runs the actions. A request that begins while actions
-    /// run can add none: they would wait for
-    /// a connection that may have many more requests.
+    /// run can add none: they would wait for a connection that may have many more requests.
     /// </summary>
     public static Scope Open()
     {

@@ -5,13 +5,12 @@ namespace Moldau.Broker.Scheduling;
 
 /// <summary>
 /// Represents a queue of events that are handled one after the other. A pure core, which is not thread-safe, is used by one event loop
-/// only. An exception fails the request that it comes from;
-/// a violated invariant ends the node.
+/// only. An exception fails the request that it comes from; a violated invariant ends the node.
 /// </summary>
 /// <remarks>
 /// Timers run before events that were posted after their deadline, and after those that were posted before it. Load therefore does not
-/// delay them, and a heartbeat that arrived in time counts
-/// even if it is handled late. At least one event is handled between two runs of the timers.
+/// delay them, and a heartbeat that arrived in time counts even if it is handled late. At least one event is handled between two runs of
+/// the timers.
 ///
 /// The loop runs on the scheduler. A request that wakes it continues it on its own thread (<see cref="ActionQueue"/>), for at most
 /// <see cref="EventsPerTurn"/> events.

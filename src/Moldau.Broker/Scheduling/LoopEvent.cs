@@ -6,8 +6,7 @@ namespace Moldau.Broker.Scheduling;
 /// <param name="Work">Handles the event, on the loop.</param>
 /// <param name="Failed">
 /// Called on the loop with an exception of <paramref name="Work"/>, so that the request behind the event fails. If it is null, the
-/// exception stops the node: the loop's state would be
-/// inconsistent without the event.
+/// exception stops the node: the loop's state would be inconsistent without the event.
 /// </param>
 internal readonly record struct LoopEvent(Action Work, Action<Exception>? Failed)
 {

@@ -5,8 +5,7 @@ namespace Moldau.Broker.Scheduling;
 
 /// <summary>
 /// Holds requests that wait for an event or a deadline, like Kafka's purgatory. One heap and one timer serve all deadlines; before its
-/// deadline a request is woken by the partitions that it
-/// watches (<see cref="Watchers"/>). Thread-safe.
+/// deadline a request is woken by the partitions that it watches (<see cref="Watchers"/>). Thread-safe.
 /// </summary>
 internal sealed class Purgatory : IDisposable
 {

@@ -4,8 +4,8 @@ namespace Moldau.Broker.Scheduling;
 
 /// <summary>
 /// Represents the wait of a request, like Kafka's DelayedOperation: it ends when a partition wakes the request, or at the deadline. The
-/// request continues from the <see cref="ActionQueue"/> or on
-/// the scheduler, never on the stack of the append that has woken it. Each wait needs a new instance.
+/// request continues from the <see cref="ActionQueue"/> or on the scheduler, never on the stack of the append that has woken it. Each wait
+/// needs a new instance.
 /// </summary>
 internal sealed class Waiter : IValueTaskSource<bool>, IQueuedAction
 {

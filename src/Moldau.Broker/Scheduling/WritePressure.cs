@@ -2,8 +2,7 @@ namespace Moldau.Broker.Scheduling;
 
 /// <summary>
 /// Detects that appends wait for the disk. Writes normally go to the page cache. When the operating system has reached its limit of dirty
-/// pages, each write can block for hundreds of
-/// milliseconds, so appends must not run on the network threads then. Thread-safe.
+/// pages, each write can block for hundreds of milliseconds, so appends must not run on the network threads then. Thread-safe.
 /// </summary>
 internal sealed class WritePressure(TimeProvider time)
 {

@@ -34,8 +34,8 @@ internal sealed class AdminRequests(Cluster cluster)
 
     /// <summary>
     /// Sends a request that changes topics, and again for those that the quota of the client has refused (<c>controller_mutation_rate</c>,
-    /// KIP-599), after the time that the broker names. What is
-    /// still refused after <see cref="ClientOptions.OperationTimeout"/> has the error THROTTLING_QUOTA_EXCEEDED.
+    /// KIP-599), after the time that the broker names. What is still refused after <see cref="ClientOptions.OperationTimeout"/> has the
+    /// error THROTTLING_QUOTA_EXCEEDED.
     /// </summary>
     /// <param name="items">The items of the request.</param>
     /// <param name="send">Sends a request for items and returns their results, with the throttle time of the response in

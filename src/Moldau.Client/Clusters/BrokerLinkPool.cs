@@ -48,8 +48,8 @@ internal sealed class BrokerLinkPool(ITransport transport, IScheduler scheduler,
     /// <param name="known">The metadata.</param>
     /// <param name="isRepeated">
     /// Whether a broker was asked before and may have given the wrong answer. One that is cut off from the controllers answers with
-    /// outdated metadata for as long as that lasts, and cannot forward
-    /// requests. Therefore another connection is opened in the background, unless there are two.
+    /// outdated metadata for as long as that lasts, and cannot forward requests. Therefore another connection is opened in the background,
+    /// unless there are two.
     /// </param>
     /// <param name="cancellation">Stops waiting for the connection.</param>
     /// <exception cref="KafkaException">No broker can be reached. The exception is that of the last attempt.</exception>

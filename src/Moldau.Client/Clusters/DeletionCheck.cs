@@ -6,8 +6,8 @@ namespace Moldau.Client.Clusters;
 
 /// <summary>
 /// Checks with a replica whether a topic was really deleted or created again before metadata that says so is accepted. A broker that is cut
-/// off from the controllers, or behind them, shows
-/// topics as they were: consumers would read the topic from the beginning again, and producers would write to a deleted one.
+/// off from the controllers, or behind them, shows topics as they were: consumers would read the topic from the beginning again, and
+/// producers would write to a deleted one.
 /// </summary>
 internal sealed class DeletionCheck(Cluster cluster)
 {

@@ -4,8 +4,7 @@ namespace Moldau.Client.Clusters;
 
 /// <summary>
 /// Holds the topics whose metadata a client requests. A consumer's topics stay until the consumer releases them. Other topics, such as
-/// those of producers, stay until they have
-/// been idle for <see cref="Limits.UnusedTopicAge"/> (<c>metadata.max.idle.ms</c>). Thread-safe.
+/// those of producers, stay until they have been idle for <see cref="Limits.UnusedTopicAge"/> (<c>metadata.max.idle.ms</c>). Thread-safe.
 /// </summary>
 internal sealed class TopicInterests(TimeProvider time)
 {

@@ -5,8 +5,7 @@ namespace Moldau.Client.Connections;
 
 /// <summary>
 /// Opens a connection to a host with several addresses. While a server accepts the connection but does not answer, others are tried too,
-/// and
-/// the first that answers is used.
+/// and the first that answers is used.
 /// </summary>
 internal static class FirstAnswer
 {

@@ -4,8 +4,7 @@ namespace Moldau.Client.Connections;
 
 /// <summary>
 /// Closes a connection that was idle for <see cref="ClientOptions.ConnectionIdleMax"/>, before the broker or a load balancer does so
-/// without
-/// the client's knowledge.
+/// without the client's knowledge.
 /// </summary>
 internal sealed class IdleLimit : IDisposable
 {

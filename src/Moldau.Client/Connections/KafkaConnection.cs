@@ -11,13 +11,12 @@ namespace Moldau.Client.Connections;
 
 /// <summary>
 /// Represents a connection to one broker. Requests are pipelined: they are sent and answered in the order of the calls. A request that
-/// times out closes the connection, because
-/// responses are matched to requests by their order. Thread-safe.
+/// times out closes the connection, because responses are matched to requests by their order. Thread-safe.
 /// </summary>
 /// <remarks>
 /// Two loops run on the scheduler: one sends the queued requests, several at a time, and one receives and decodes responses. The record
-/// bytes of a request must not change before
-/// its task has ended. The record bytes of a response are slices of a buffer that belongs to the response.
+/// bytes of a request must not change before its task has ended. The record bytes of a response are slices of a buffer that belongs to the
+/// response.
 /// </remarks>
 public sealed class KafkaConnection : IAsyncDisposable
 {

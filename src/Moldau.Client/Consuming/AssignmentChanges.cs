@@ -5,8 +5,7 @@ namespace Moldau.Client.Consuming;
 
 /// <summary>
 /// Applies the changes of a rebalance, step by step, in the caller's polls. The next poll repeats a step that was cancelled. A step whose
-/// listener has thrown is complete, and the
-/// caller gets the exception. In both cases the steps after it are not skipped.
+/// listener has thrown is complete, and the caller gets the exception. In both cases the steps after it are not skipped.
 /// </summary>
 internal sealed class AssignmentChanges(ConsumerAssignment assigned, OffsetCommitter commits, CallGuard calls, Action<string> addInterest)
 {

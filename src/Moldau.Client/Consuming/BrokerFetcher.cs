@@ -21,8 +21,8 @@ internal sealed class BrokerFetcher(BrokerEndpoint broker, Cluster cluster, int 
 
     /// <summary>
     /// Returns whether to send a fetch that does not wait, while records of other partitions are buffered. Partitions without records in
-    /// the last response are fetched again only after
-    /// <c>fetch.max.wait.ms</c>. With a <c>fetch.min.bytes</c> above 1 there is no such fetch, because it would return less.
+    /// the last response are fetched again only after <c>fetch.max.wait.ms</c>. With a <c>fetch.min.bytes</c> above 1 there is no such
+    /// fetch, because it would return less.
     /// </summary>
     public bool CanFetchMeanwhile(List<AssignedPartition> partitions) =>
         options.FetchBytesMin <= 1

@@ -62,8 +62,7 @@ internal sealed class ClassicRebalancer(
         assignedCounts = null;
         beganAt = cluster.Scheduler.Time.GetTimestamp();
         // With an eager assignor, all members give up all partitions before they join. With cooperative assignors, a member gives up the
-        // partitions of topics that it has
-        // unsubscribed from, because the next assignment can give them to other members (KIP-429).
+        // partitions of topics that it has unsubscribed from, because the next assignment can give them to other members (KIP-429).
         changes.Revoke(membership.IsCooperative ? assigned.Names.FindAll(partition => !topics.Contains(partition.Topic)) : assigned.Names);
         // The listener may have unsubscribed.
         if (await changes.ApplyAsync(cancellation) && topics.Count > 0)

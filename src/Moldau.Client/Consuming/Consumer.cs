@@ -18,11 +18,9 @@ namespace Moldau.Client.Consuming;
 /// </summary>
 /// <remarks>
 /// Automatic commits and <see cref="CommitAsync(CancellationToken)"/> cover the records that the caller has finished, and the positions of
-/// partitions without records, so that the group continues there. With
-/// <see cref="ReadAsync"/> a record is finished when the
-/// caller requests the next one. If the loop ends earlier, by an exception or otherwise, its last record is not finished. With
-/// <see cref="PollAsync"/> all returned records are
-/// finished.
+/// partitions without records, so that the group continues there. With <see cref="ReadAsync"/> a record is finished when the caller
+/// requests the next one. If the loop ends earlier, by an exception or otherwise, its last record is not finished. With
+/// <see cref="PollAsync"/> all returned records are finished.
 /// </remarks>
 /// <example>
 /// <code>
@@ -254,9 +252,8 @@ public sealed class Consumer : IConsumer, IAsyncDisposable
 
     /// <summary>
     /// Returns records until the token is cancelled. A record is finished, and can be committed, when the caller requests the next one. If
-    /// the loop ends earlier, its last record is
-    /// returned again, by this consumer or by the next owner of the partition, unless the caller has committed it. Without a group, reading
-    /// continues after that record.
+    /// the loop ends earlier, its last record is returned again, by this consumer or by the next owner of the partition, unless the caller
+    /// has committed it. Without a group, reading continues after that record.
     /// </summary>
     /// <exception cref="OperationCanceledException">The token was cancelled.</exception>
     /// <exception cref="KafkaException">A partition cannot be read, or the group refuses the consumer, as with
@@ -313,9 +310,9 @@ public sealed class Consumer : IConsumer, IAsyncDisposable
 
     /// <summary>
     /// Commits all records that the caller has finished. Within the loop of <see cref="ReadAsync"/> this includes the current record,
-    /// unless
-    /// the token of the loop is cancelled: call it after the record was handled. After the loop it does not include the last record, whose
-    /// handler may have thrown. If that record was handled, commit it with <see cref="CommitAsync(ConsumedRecord, CancellationToken)"/>.
+    /// unless the token of the loop is cancelled: call it after the record was handled. After the loop it does not include the last record,
+    /// whose handler may have thrown. If that record was handled, commit it with
+    /// <see cref="CommitAsync(ConsumedRecord, CancellationToken)"/>.
     /// </summary>
     /// <exception cref="InvalidOperationException"><see cref="ConsumerOptions.GroupId"/> is not set.</exception>
     /// <exception cref="KafkaException">The commit has failed. ILLEGAL_GENERATION and UNKNOWN_MEMBER_ID: the consumer has lost its
@@ -332,8 +329,7 @@ public sealed class Consumer : IConsumer, IAsyncDisposable
 
     /// <summary>
     /// Commits a record and all records before it in its partition. The first call also commits the positions at which the group has begun
-    /// to
-    /// read its other partitions, so that it continues there.
+    /// to read its other partitions, so that it continues there.
     /// </summary>
     /// <exception cref="InvalidOperationException"><see cref="ConsumerOptions.GroupId"/> is not set.</exception>
     /// <exception cref="KafkaException">The commit has failed, as with <see cref="CommitAsync(CancellationToken)"/>. ILLEGAL_GENERATION
@@ -370,9 +366,8 @@ public sealed class Consumer : IConsumer, IAsyncDisposable
 
     /// <summary>
     /// Commits the finished records if <see cref="ConsumerOptions.AutoCommit"/> is set, leaves the group and closes the connections. Takes
-    /// at most
-    /// <see cref="ConsumerOptions.CloseTimeout"/>. A cancellation skips the remaining steps; the coordinator then removes the consumer
-    /// after the session timeout.
+    /// at most <see cref="ConsumerOptions.CloseTimeout"/>. A cancellation skips the remaining steps; the coordinator then removes the
+    /// consumer after the session timeout.
     /// </summary>
     public async Task CloseAsync(CancellationToken cancellation = default)
     {

@@ -165,8 +165,8 @@ internal sealed class ConsumerAssignment
 
     /// <summary>
     /// Updates the topic ids. If a topic was deleted and created again, positions and fetched records are invalid. The new topic is read
-    /// from the beginning, because the consumer has
-    /// not seen any of its records; with <see cref="OffsetReset.None"/> the caller has to seek.
+    /// from the beginning, because the consumer has not seen any of its records; with <see cref="OffsetReset.None"/> the caller has to
+    /// seek.
     /// </summary>
     /// <returns>The previous state of the partitions whose topic was created again.</returns>
     public IReadOnlyList<AssignedPartition> UpdateTopicIds(ClusterSnapshot known, ConsumerOptions options)

@@ -72,9 +72,8 @@ internal sealed class ConsumerMetadata(Cluster cluster, Signal work, int owner)
 
     /// <summary>
     /// Returns whether the metadata is older than the last record before the next fetch, and requests a refresh. The leader in it is a
-    /// former
-    /// one. If it has not learned of its successor, it does not
-    /// have that record, and would answer that the position is not in the log.
+    /// former one. If it has not learned of its successor, it does not have that record, and would answer that the position is not in the
+    /// log.
     /// </summary>
     public bool IsOutdated(AssignedPartition partition, ClusterSnapshot known)
     {

@@ -68,8 +68,7 @@ public sealed record ConsumerOptions
 
     /// <summary>
     /// Gets whether finished records are committed automatically (<c>enable.auto.commit</c>): with <see cref="Consumer.ReadAsync"/> the
-    /// records before the current one, with
-    /// <see cref="Consumer.PollAsync(TimeSpan, CancellationToken)"/> the returned ones. Default true.
+    /// records before the current one, with <see cref="Consumer.PollAsync(TimeSpan, CancellationToken)"/> the returned ones. Default true.
     /// </summary>
     public bool AutoCommit { get; init; } = true;
 
@@ -152,8 +151,7 @@ public sealed record ConsumerOptions
 
     /// <summary>
     /// Gets how long closing or unsubscribing may take to commit and to leave the group, like the timeout of <c>close</c> in Java's client.
-    /// Default 5 s, because a .NET host stops all
-    /// its services within 30 s.
+    /// Default 5 s, because a .NET host stops all its services within 30 s.
     /// </summary>
     public TimeSpan CloseTimeout
     {

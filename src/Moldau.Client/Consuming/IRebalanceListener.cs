@@ -4,8 +4,8 @@ namespace Moldau.Client.Consuming;
 
 /// <summary>
 /// Is called when a group assigns partitions to a consumer or revokes them. The calls take place within a poll and when the consumer is
-/// closed, which throw the listener's exceptions;
-/// the assignment changes nevertheless. A call that ends by the cancellation of the poll is repeated by the next poll.
+/// closed, which throw the listener's exceptions; the assignment changes nevertheless. A call that ends by the cancellation of the poll is
+/// repeated by the next poll.
 /// </summary>
 public interface IRebalanceListener
 {

@@ -122,9 +122,9 @@ internal sealed class OffsetCommitter : IDisposable
 
     /// <summary>
     /// Begins to commit the finished records of partitions that are being revoked, if <see cref="ConsumerOptions.AutoCommit"/> is set. The
-    /// commit runs in the background, so that a
-    /// coordinator that does not respond cannot delay the poll. A failure is logged, and the next owner of the partitions reads the records
-    /// again. Commits of the caller that are still in progress end first: afterwards they would set back the offsets of the next owner.
+    /// commit runs in the background, so that a coordinator that does not respond cannot delay the poll. A failure is logged, and the next
+    /// owner of the partitions reads the records again. Commits of the caller that are still in progress end first: afterwards they would
+    /// set back the offsets of the next owner.
     /// </summary>
     /// <returns>The commit, which wakes the consumer when it ends.</returns>
     public BackgroundTask CommitRevoked(List<TopicPartition> partitions)

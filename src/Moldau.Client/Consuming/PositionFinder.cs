@@ -8,8 +8,8 @@ namespace Moldau.Client.Consuming;
 
 /// <summary>
 /// Looks up the positions of partitions without one: the committed offset of the group, otherwise the start or end of the log. The requests
-/// run in the background, one for each
-/// broker, so that a slow broker does not delay the partitions of another. The caller's poll applies the results.
+/// run in the background, one for each broker, so that a slow broker does not delay the partitions of another. The caller's poll applies
+/// the results.
 /// </summary>
 internal sealed class PositionFinder(Cluster cluster, ConsumerOptions options, ConsumerMetadata metadata)
 {

@@ -5,8 +5,7 @@ namespace Moldau.Client.Consuming;
 
 /// <summary>
 /// Detects a consumer that makes no progress: its caller takes longer than <see cref="ConsumerOptions.PollIntervalMax"/> to handle the
-/// records of a poll, so that the consumer leaves
-/// the group before they are committed, and then reads the same records again. Thread-safe.
+/// records of a poll, so that the consumer leaves the group before they are committed, and then reads the same records again. Thread-safe.
 /// </summary>
 internal sealed class SlowConsumerDetector(ConsumerOptions options)
 {

@@ -8,8 +8,8 @@ namespace Moldau.Client.Groups;
 
 /// <summary>
 /// Represents the membership of a consumer in a group of the classic protocol. Joins and sends heartbeats in the background, and keeps the
-/// results until the caller polls. Thread-safe, except for
-/// <see cref="Begin"/>, <see cref="TakeResultAsync"/> and <see cref="LeaveAsync"/>, which belong to the consumer's caller.
+/// results until the caller polls. Thread-safe, except for <see cref="Begin"/>, <see cref="TakeResultAsync"/> and <see cref="LeaveAsync"/>,
+/// which belong to the consumer's caller.
 /// </summary>
 internal sealed class ClassicMembership : IGroupMembership
 {
@@ -149,8 +149,8 @@ internal sealed class ClassicMembership : IGroupMembership
 
     /// <summary>
     /// Starts to join the group in the background, which wakes the consumer at the end. Does nothing if the partitions were lost since
-    /// <see cref="NeedsJoin"/>: the consumer would claim them in the
-    /// new generation, and could commit their offsets although they belong to other members.
+    /// <see cref="NeedsJoin"/>: the consumer would claim them in the new generation, and could commit their offsets although they belong to
+    /// other members.
     /// </summary>
     public void Begin(IReadOnlyCollection<string> topics, IReadOnlyCollection<TopicPartition> owned)
     {

@@ -4,8 +4,7 @@ namespace Moldau.Client.Groups;
 
 /// <summary>
 /// Assigns partitions evenly and moves as few as possible (KIP-54), in the cooperative protocol (KIP-429): the owner of a partition gives
-/// it up in one rebalance, and the new
-/// owner gets it in the next one. The other members go on reading.
+/// it up in one rebalance, and the new owner gets it in the next one. The other members go on reading.
 /// </summary>
 public sealed class CooperativeStickyAssignor : IPartitionAssignor
 {

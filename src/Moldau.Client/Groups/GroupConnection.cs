@@ -8,8 +8,7 @@ namespace Moldau.Client.Groups;
 
 /// <summary>
 /// Sends a member's requests to the coordinator of its group. JoinGroup and SyncGroup have a connection of their own, because they wait for
-/// the other members, and a broker answers
-/// the requests of a connection in order: they would delay heartbeats and commits.
+/// the other members, and a broker answers the requests of a connection in order: they would delay heartbeats and commits.
 /// </summary>
 internal sealed class GroupConnection(Cluster cluster, string group, int owner)
 {

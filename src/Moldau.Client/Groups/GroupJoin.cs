@@ -93,8 +93,8 @@ internal sealed class GroupJoin(
 
     /// <summary>
     /// Returns the member id of the join in progress; empty if the coordinator has not assigned one. The coordinator assigns the id with
-    /// its first response and then waits for that
-    /// member. A consumer that is closed before has to wait for the id, because it needs it to leave the group.
+    /// its first response and then waits for that member. A consumer that is closed before has to wait for the id, because it needs it to
+    /// leave the group.
     /// </summary>
     public async Task<string> MemberIdAsync(CancellationToken cancellation)
     {

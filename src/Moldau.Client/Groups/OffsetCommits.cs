@@ -9,8 +9,8 @@ namespace Moldau.Client.Groups;
 
 /// <summary>
 /// Commits the offsets of a member, one commit after the other, so that a retry cannot overwrite a later commit. Requests contain topic ids
-/// if all of them are known. The coordinator
-/// then refuses an offset of a deleted topic, instead of storing it for a new topic with the same name.
+/// if all of them are known. The coordinator then refuses an offset of a deleted topic, instead of storing it for a new topic with the same
+/// name.
 /// </summary>
 internal sealed class OffsetCommits(Cluster cluster, GroupConnection connection, ConsumerOptions options)
 {

@@ -6,8 +6,7 @@ namespace Moldau.Client.Groups;
 
 /// <summary>
 /// Checks, before records are returned, that no other consumer has replaced a static member. The coordinator reports a replacement only in
-/// a response (FENCED_INSTANCE_ID), and the
-/// new member reads the same records again. Used by the consumer's caller only.
+/// a response (FENCED_INSTANCE_ID), and the new member reads the same records again. Used by the consumer's caller only.
 /// </summary>
 internal sealed class ReplacementCheck(Cluster cluster, ConsumerOptions options, HeartbeatLoop heartbeats)
 {
@@ -21,8 +20,8 @@ internal sealed class ReplacementCheck(Cluster cluster, ConsumerOptions options,
 
     /// <summary>
     /// Gets whether records have to wait for a check. After a check without a response they do not wait until the session would have
-    /// expired: a coordinator that is down cannot replace
-    /// the member, and the heartbeats in the background detect when the coordinator is back.
+    /// expired: a coordinator that is down cannot replace the member, and the heartbeats in the background detect when the coordinator is
+    /// back.
     /// </summary>
     public bool IsDue
     {

@@ -142,8 +142,7 @@ internal sealed class MetadataWaitQueue(Cluster cluster, CancellationToken closi
     }
 
     // Fails the oldest call, whose time is over, and those behind it that have no time for another attempt. A permanent error fails all,
-    // and
-    // so does a missing partition: it was looked up for longer than brokers take to learn of a new one.
+    // and so does a missing partition: it was looked up for longer than brokers take to learn of a new one.
     private void Fail(NeededMetadata needed, WaitingCall oldest, Exception failure)
     {
         bool isPermanent = failure is not KafkaException { IsRetriable: true } || needed.Partition is not null;

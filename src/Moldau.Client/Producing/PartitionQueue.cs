@@ -6,10 +6,9 @@ namespace Moldau.Client.Producing;
 /// <summary>Holds the incomplete batches of one partition and assigns their sequence numbers. Guarded by the accumulator's lock.</summary>
 /// <remarks>
 /// A batch keeps its sequence number until the broker refuses the number or the batch fails; until then it may be in the log. The number of
-/// a failed batch leaves a gap, after which
-/// the broker refuses all further batches. The queue then first retries the batches that may be in the log, one by one, and afterwards
-/// numbers the others from 0 under the next
-/// producer epoch. Brokers track the epoch for each partition, so that other partitions are not affected.
+/// a failed batch leaves a gap, after which the broker refuses all further batches. The queue then first retries the batches that may be in
+/// the log, one by one, and afterwards numbers the others from 0 under the next producer epoch. Brokers track the epoch for each partition,
+/// so that other partitions are not affected.
 /// </remarks>
 internal sealed class PartitionQueue(TopicPartition partition)
 {

@@ -7,8 +7,7 @@ namespace Moldau.Client.Producing;
 
 /// <summary>
 /// Chooses the partition of a record by the hash of its key. Records without a key go to a random partition, which changes after the bytes
-/// of one batch, so that batches are filled
-/// (KIP-794). Guarded by the accumulator's lock.
+/// of one batch, so that batches are filled (KIP-794). Guarded by the accumulator's lock.
 /// </summary>
 internal sealed class Partitioner(IScheduler scheduler, int stickyBytes)
 {

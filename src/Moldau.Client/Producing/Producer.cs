@@ -10,8 +10,7 @@ namespace Moldau.Client.Producing;
 
 /// <summary>
 /// Sends records to topics, in batches for each partition and in the order of the calls. Thread-safe. Calls of one thread keep their order
-/// even if they are not awaited. The order of calls from
-/// several threads is undefined.
+/// even if they are not awaited. The order of calls from several threads is undefined.
 /// </summary>
 /// <example>
 /// <code>
@@ -138,8 +137,7 @@ public sealed class Producer : IProducer, IAsyncDisposable
 
     /// <summary>
     /// Sends the records of all earlier calls without lingering, and waits until each of them was delivered or has failed. Includes records
-    /// that wait for metadata or for free memory. Does not
-    /// throw for failed records.
+    /// that wait for metadata or for free memory. Does not throw for failed records.
     /// </summary>
     public async Task FlushAsync(CancellationToken cancellation = default)
     {

@@ -11,8 +11,7 @@ namespace Moldau.Client.Producing;
 
 /// <summary>
 /// Sends the ready batches of the accumulator in one loop, which never waits for a broker. Requests are sent in the order in which their
-/// batches were taken. Responses are handled as
-/// they arrive.
+/// batches were taken. Responses are handled as they arrive.
 /// </summary>
 internal sealed class Sender
 {

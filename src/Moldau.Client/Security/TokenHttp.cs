@@ -6,8 +6,7 @@ namespace Moldau.Client.Security;
 
 /// <summary>
 /// Sends a request to a token endpoint. As in Kafka, the <c>ssl.…</c> options of the login module apply to it, and not those of the
-/// connections to brokers. Tokens live for minutes or longer, so
-/// that no connection is kept. Blocking.
+/// connections to brokers. Tokens live for minutes or longer, so that no connection is kept. Blocking.
 /// </summary>
 internal sealed class TokenHttp : IDisposable
 {

@@ -8,8 +8,7 @@ namespace Moldau.Client.Telemetry;
 
 /// <summary>
 /// Records the metrics and activities of one consumer, if there is a listener. Ignores the exceptions of listeners, which are code of the
-/// application: the consumer would skip records. Used by the
-/// consumer's caller only.
+/// application: the consumer would skip records. Used by the consumer's caller only.
 /// </summary>
 internal sealed class ConsumerTelemetry(TimeProvider time, string? group)
 {

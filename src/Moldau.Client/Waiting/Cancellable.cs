@@ -2,8 +2,7 @@ namespace Moldau.Client.Waiting;
 
 /// <summary>
 /// Waits for a task with a cancellation token and stays on the current scheduler. <c>Task.WaitAsync</c> and <c>Task.WhenAny</c> continue on
-/// the thread pool if the awaited task
-/// runs its continuations asynchronously.
+/// the thread pool if the awaited task runs its continuations asynchronously.
 /// </summary>
 internal static class Cancellable
 {

@@ -4,8 +4,7 @@ namespace Moldau.Client.Waiting;
 
 /// <summary>
 /// Starts work whose result several callers share. It runs on the scheduler: on the stack of the first caller it would continue on the
-/// <see cref="SynchronizationContext"/> of that caller, and all
-/// others would wait as long as the thread of its user interface is blocked.
+/// <see cref="SynchronizationContext"/> of that caller, and all others would wait as long as the thread of its user interface is blocked.
 /// </summary>
 internal static class SharedWork
 {

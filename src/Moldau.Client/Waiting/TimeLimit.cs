@@ -7,8 +7,7 @@ internal static class TimeLimit
 {
     /// <summary>
     /// The time that stands for <see cref="Timeout.InfiniteTimeSpan"/> and for longer ones. Timers take 49 days at most, and some wait for
-    /// the
-    /// sum of two time limits. The protocol has 32-bit milliseconds.
+    /// the sum of two time limits. The protocol has 32-bit milliseconds.
     /// </summary>
     public static readonly TimeSpan Longest = TimeSpan.FromDays(24);
 

@@ -17,8 +17,7 @@ public sealed record GroupConfig
 
     /// <summary>
     /// The session timeout of a new member until its first JoinGroup is answered. It cannot send heartbeats without a member id, and its
-    /// disconnection is not noticed: each retry of the client
-    /// would add another member. A constant in Kafka.
+    /// disconnection is not noticed: each retry of the client would add another member. A constant in Kafka.
     /// </summary>
     public int NewMemberJoinTimeoutMs { get; init; } = 300_000;
 

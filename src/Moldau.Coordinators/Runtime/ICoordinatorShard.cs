@@ -4,13 +4,11 @@ namespace Moldau.Coordinators.Runtime;
 
 /// <summary>
 /// Represents the state machine of one partition of a coordinator's topic. Pure: requests and the time go in, a
-/// <see cref="CoordinatorResult"/> comes out. Not thread-safe; one
-/// loop owns it.
+/// <see cref="CoordinatorResult"/> comes out. Not thread-safe; one loop owns it.
 /// </summary>
 /// <remarks>
 /// Durable state is the sum of the replayed records: only <see cref="Replay"/> and <see cref="ReplayEndTransaction"/> change it. State that
-/// may be lost with the shard, such as parked
-/// requests and sessions, is changed by the operations themselves.
+/// may be lost with the shard, such as parked requests and sessions, is changed by the operations themselves.
 /// </remarks>
 public interface ICoordinatorShard
 {

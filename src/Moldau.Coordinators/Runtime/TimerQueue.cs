@@ -8,8 +8,7 @@ namespace Moldau.Coordinators.Runtime;
 /// </summary>
 /// <remarks>
 /// Almost every timer is a session timeout that heartbeats postpone again and again before it fires, if it ever does. Postponing therefore
-/// does not change the heap: the entry gets its
-/// current deadline when it reaches the top.
+/// does not change the heap: the entry gets its current deadline when it reaches the top.
 /// </remarks>
 public sealed class TimerQueue
 {

@@ -4,8 +4,7 @@ namespace Moldau.Coordinators.Runtime;
 
 /// <summary>
 /// Reverts what replayed records have changed in a shard if they cannot be appended. Kafka's coordinators have a SnapshotRegistry for this;
-/// here one write is in progress at a time, so
-/// that a list of undo actions is enough.
+/// here one write is in progress at a time, so that a list of undo actions is enough.
 /// </summary>
 public sealed class UndoLog
 {

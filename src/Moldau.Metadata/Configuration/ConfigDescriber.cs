@@ -3,8 +3,8 @@ namespace Moldau.Metadata.Configuration;
 /// <summary>Creates the entries of DescribeConfigs responses (KIP-133, KIP-226).</summary>
 /// <remarks>
 /// Internal keys are included only if they are set. The value of an unknown key is hidden, because it may be a secret. If a topic's value
-/// comes from a broker
-/// key of lower precedence (<c>log.retention.hours</c> for <c>retention.ms</c>), its source is reported as the default, as in Kafka.
+/// comes from a broker key of lower precedence (<c>log.retention.hours</c> for <c>retention.ms</c>), its source is reported as the default,
+/// as in Kafka.
 /// </remarks>
 public sealed class ConfigDescriber(ConfigLayers layers)
 {

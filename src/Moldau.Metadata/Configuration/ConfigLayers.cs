@@ -10,8 +10,7 @@ public readonly record struct ConfigFinding(string Name, string Text, ConfigSour
 
 /// <summary>
 /// Represents the configuration sources of a node in order of precedence (KIP-226): dynamic values of the broker, dynamic values for all
-/// brokers, its file,
-/// and the defaults. Values of a topic or group take precedence over all of them. Immutable.
+/// brokers, its file, and the defaults. Values of a topic or group take precedence over all of them. Immutable.
 /// </summary>
 /// <remarks>
 /// The order among synonyms, such as <c>log.retention.ms</c> before <c>log.retention.hours</c>, matters only within one source.

@@ -6,9 +6,8 @@ namespace Moldau.Metadata.Configuration;
 
 /// <summary>
 /// Parses Java's properties format, which Kafka uses for configuration files: <c>key=value</c>, <c>key:value</c> or <c>key value</c>; lines
-/// that begin
-/// with # or ! are comments; a backslash at the end of a line continues it; escapes are \n, \t, \r, \f, \uXXXX and a backslash before any
-/// other character.
+/// that begin with # or ! are comments; a backslash at the end of a line continues it; escapes are \n, \t, \r, \f, \uXXXX and a backslash
+/// before any other character.
 /// </summary>
 public static class PropertiesText
 {
@@ -16,8 +15,7 @@ public static class PropertiesText
 
     /// <summary>
     /// Decodes a file: UTF-16 if it has a byte-order mark or a zero among its first two bytes, else UTF-8. Bytes that are not valid UTF-8
-    /// are decoded as Latin-1,
-    /// Java's encoding for the format.
+    /// are decoded as Latin-1, Java's encoding for the format.
     /// </summary>
     public static string Decode(ReadOnlySpan<byte> file)
     {

@@ -86,8 +86,7 @@ internal sealed class AlterConfigsControl(ControllerState state, ConfigControl c
     /// Stores again who may lead the partitions without a leader, which a ClearElrRecord removes too. Nothing is committed without a
     /// leader, so that the eligible replicas still have all records.
     /// Otherwise only an unclean election could bring such a partition back. If an Apache Kafka controller may take over, one replica
-    /// remains: after the election of one, it would keep the others eligible
-    /// although the new leader may commit records alone.
+    /// remains: after the election of one, it would keep the others eligible although the new leader may commit records alone.
     /// </summary>
     private void AddCandidates(List<MetadataRecord> records)
     {

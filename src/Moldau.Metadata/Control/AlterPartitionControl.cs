@@ -18,8 +18,7 @@ internal sealed class AlterPartitionControl(ControllerState state, ClusterContro
     /// </summary>
     /// <remarks>
     /// Errors: STALE_BROKER_EPOCH for the request; by partition: UNKNOWN_TOPIC_ID, UNKNOWN_TOPIC_OR_PARTITION, FENCED_LEADER_EPOCH,
-    /// NOT_CONTROLLER,
-    /// INVALID_UPDATE_VERSION, INVALID_REQUEST, INELIGIBLE_REPLICA, NEW_LEADER_ELECTED.
+    /// NOT_CONTROLLER, INVALID_UPDATE_VERSION, INVALID_REQUEST, INELIGIBLE_REPLICA, NEW_LEADER_ELECTED.
     /// </remarks>
     internal ControllerResult<AlterPartitionResponse> Alter(ControllerContext context, AlterPartitionRequest request)
     {
@@ -130,8 +129,7 @@ internal sealed class AlterPartitionControl(ControllerState state, ClusterContro
 
     /// <summary>
     /// Repeats the directories of a partition if a new replica has not been assigned to one for a while. Apache Kafka's brokers do not
-    /// report the directory of a replica that a reassignment has
-    /// added until a record of the partition has directories.
+    /// report the directory of a replica that a reassignment has added until a record of the partition has directories.
     /// </summary>
     private void AskForDirectories(
         TopicIdPartition id,
@@ -162,8 +160,8 @@ internal sealed class AlterPartitionControl(ControllerState state, ClusterContro
     }
 
     // A replica joins the ISR when the directory of its log is known and online. Otherwise it could not lead as the last one in the ISR,
-    // and keep the partition without a leader. If the directory
-    // was unknown when it was lost, the empty log that takes its place could be elected.
+    // and keep the partition without a leader. If the directory was unknown when it was lost, the empty log that takes its place could be
+    // elected.
     private bool MayBeInSync(PartitionRegistration partition, BrokerRegistration broker)
     {
         if (partition.Isr.Contains(broker.Id))

@@ -35,8 +35,7 @@ internal sealed class BrokerHeartbeatState
 
     /// <summary>
     /// Gets or sets the time between the two heartbeats before the last one. A broker reports changes at once, so that a single interval
-    /// can
-    /// be shorter than its <c>broker.heartbeat.interval.ms</c>.
+    /// can be shorter than its <c>broker.heartbeat.interval.ms</c>.
     /// </summary>
     internal long PreviousIntervalMs { get; set; }
 
@@ -62,13 +61,12 @@ internal sealed class BrokerHeartbeatState
 
 /// <summary>
 /// Tracks the sessions of brokers while this controller is active. The next expiry is a lower bound, because a heartbeat only postpones it:
-/// it is determined again when it is reached, and a
-/// heartbeat costs the same in a cluster of any size.
+/// it is determined again when it is reached, and a heartbeat costs the same in a cluster of any size.
 /// </summary>
 /// <remarks>
 /// The connection of a process that has ended is closed at once. A broker that only lost its connection opens another one for its next
-/// heartbeat, so that one which does not come back in time
-/// is fenced before its session timeout. Fencing a broker that is alive is harmless: its next heartbeat unfences it.
+/// heartbeat, so that one which does not come back in time is fenced before its session timeout. Fencing a broker that is alive is
+/// harmless: its next heartbeat unfences it.
 /// </remarks>
 /// <param name="sessionTimeoutMs"><c>broker.session.timeout.ms</c></param>
 /// <param name="localBroker">The incarnation id of the broker in this process; null if there is none.</param>
@@ -88,8 +86,7 @@ internal sealed class BrokerHeartbeats(long sessionTimeoutMs, Uuid? localBroker 
 
     /// <summary>
     /// Starts new sessions when the controller becomes active. Every broker that is not fenced gets a full session timeout, except the one
-    /// on the node of the previous active controller, which has
-    /// probably failed.
+    /// on the node of the previous active controller, which has probably failed.
     /// </summary>
     internal void Activate(ClusterImage cluster, long nowMs, int previousController)
     {
@@ -156,8 +153,7 @@ internal sealed class BrokerHeartbeats(long sessionTimeoutMs, Uuid? localBroker 
     /// <summary>
     /// Returns whether a broker still runs, as far as this can be known: its session is valid, it was not told that it may stop, and its
     /// connection is open. If not, another process may take its id, so that a broker that was killed and started again serves sooner.
-    /// Should
-    /// the first one come back, its epoch is outdated.
+    /// Should the first one come back, its epoch is outdated.
     /// </summary>
     internal bool IsHeard(BrokerRegistration broker, long nowMs) =>
         Find(broker) is { MayHaveStopped: false, GoneSinceMs: null } session && nowMs <= session.LastContactMs + sessionTimeoutMs;
@@ -195,8 +191,7 @@ internal sealed class BrokerHeartbeats(long sessionTimeoutMs, Uuid? localBroker 
 
     /// <summary>
     /// Returns the first broker, by id, that is not fenced and whose session has expired; null if there is none. Brokers that are about to
-    /// return come last, so that the last replica in an ISR is one
-    /// that is there.
+    /// return come last, so that the last replica in an ISR is one that is there.
     /// </summary>
     internal BrokerRegistration? FindStale(ClusterImage cluster, long nowMs)
     {
@@ -289,8 +284,7 @@ internal sealed class BrokerHeartbeats(long sessionTimeoutMs, Uuid? localBroker 
     private bool MayExpire(ClusterImage cluster, BrokerRegistration broker) => !broker.Fenced && !IsAloneInThisProcess(cluster, broker);
 
     // The broker in this process is alive as long as the controller is. Without others that could take over, it would only fence itself,
-    // after a pause of the process or of the disk that its
-    // heartbeats wait for.
+    // after a pause of the process or of the disk that its heartbeats wait for.
     private bool IsAloneInThisProcess(ClusterImage cluster, BrokerRegistration broker) =>
         broker.IncarnationId == localBroker && cluster.Brokers.Count == 1;
 }

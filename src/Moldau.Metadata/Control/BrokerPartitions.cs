@@ -4,8 +4,7 @@ namespace Moldau.Metadata.Control;
 
 /// <summary>
 /// Stores sets of partitions by broker. Hashed, because a cluster has far more changes than reads, and sorted sets need twice the memory.
-/// The sets are sorted when they are read, so that the
-/// order of records does not depend on hash codes.
+/// The sets are sorted when they are read, so that the order of records does not depend on hash codes.
 /// </summary>
 internal sealed class BrokerPartitions
 {

@@ -21,8 +21,8 @@ internal sealed class ClusterControl(
     /// </summary>
     /// <remarks>
     /// Errors: INCONSISTENT_CLUSTER_ID, DUPLICATE_BROKER_REGISTRATION while another incarnation sends heartbeats or may be needed to keep
-    /// partitions available, BROKER_ID_NOT_REGISTERED for brokers of a
-    /// migration, INVALID_REGISTRATION (KIP-858), UNSUPPORTED_VERSION for a broker that does not support a finalized feature level.
+    /// partitions available, BROKER_ID_NOT_REGISTERED for brokers of a migration, INVALID_REGISTRATION (KIP-858), UNSUPPORTED_VERSION for a
+    /// broker that does not support a finalized feature level.
     /// </remarks>
     internal ControllerResult<BrokerRegistrationResponse> Register(ControllerContext context, BrokerRegistrationRequest request)
     {
@@ -185,9 +185,8 @@ internal sealed class ClusterControl(
 
     /// <summary>
     /// Returns whether a registration is from an earlier run of the broker in this process, which now registers again. This process holds
-    /// the lock of the data directory, so the earlier
-    /// run has ended, and its session need not expire first. A broker that has sent heartbeats to this controller is not from an earlier
-    /// run but another one with the same id.
+    /// the lock of the data directory, so the earlier run has ended, and its session need not expire first. A broker that has sent
+    /// heartbeats to this controller is not from an earlier run but another one with the same id.
     /// </summary>
     private bool IsPreviousRun(BrokerRegistration existing, BrokerRegistrationRequest request) =>
         request.IncarnationId == options.LocalBroker && !heartbeats.HasSentHeartbeat(existing);

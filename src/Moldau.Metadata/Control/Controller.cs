@@ -8,15 +8,13 @@ namespace Moldau.Metadata.Control;
 
 /// <summary>
 /// Represents the controller core: the state machine over the metadata log, and the operations that decide which records to append to it.
-/// Pure and single-threaded: the shell owns it,
-/// passes in the time, and appends the records.
+/// Pure and single-threaded: the shell owns it, passes in the time, and appends the records.
 /// </summary>
 /// <remarks>
 /// <para>An operation returns records and a response, and changes no replicated state. The shell appends the records and replays them here
-/// immediately, so that the next operation sees
-/// their effect. When they are committed, the shell calls <see cref="Commit"/> and sends the response. <see cref="Deactivate"/> reverts the
-/// state to the last committed batch when
-/// leadership is lost; records of the next leader are then replayed through the same methods.</para>
+/// immediately, so that the next operation sees their effect. When they are committed, the shell calls <see cref="Commit"/> and sends the
+/// response. <see cref="Deactivate"/> reverts the state to the last committed batch when leadership is lost; records of the next leader are
+/// then replayed through the same methods.</para>
 /// <para>Operations may be called only while <see cref="IsActive"/> is true. The authorization to send a request at all belongs to the
 /// shell.</para>
 /// </remarks>
@@ -117,8 +115,7 @@ public sealed class Controller
 
     /// <summary>
     /// Activates the controller after it has become the quorum's leader and has replayed the whole log. Returns the records to append
-    /// first: the bootstrap records for an empty log, the
-    /// abort of a metadata transaction that the previous controller left open, or none.
+    /// first: the bootstrap records for an empty log, the abort of a metadata transaction that the previous controller left open, or none.
     /// </summary>
     /// <param name="nowMs">The current time.</param>
     /// <param name="nextOffset">The offset of the next appended record. It follows raft's control records of the new epoch.</param>

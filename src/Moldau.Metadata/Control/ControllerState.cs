@@ -9,8 +9,8 @@ namespace Moldau.Metadata.Control;
 
 /// <summary>
 /// Represents the replicated state of the controller: the image at the end of the log, uncommitted records included, and the data derived
-/// from it. Changes only through
-/// <see cref="Replay"/>. Images are immutable, so that reverting means restoring an older reference and updating the index.
+/// from it. Changes only through <see cref="Replay"/>. Images are immutable, so that reverting means restoring an older reference and
+/// updating the index.
 /// </summary>
 /// <param name="secrets">Derives the secrets of delegation tokens; null if they are disabled.</param>
 internal sealed class ControllerState(TokenSecrets? secrets = null)

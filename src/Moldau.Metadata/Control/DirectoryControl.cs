@@ -14,8 +14,7 @@ internal sealed class DirectoryControl(ControllerState state, ClusterControl clu
     /// </summary>
     /// <remarks>
     /// Errors: UNSUPPORTED_VERSION below metadata.version 3.7-IV2, STALE_BROKER_EPOCH; by partition: UNKNOWN_TOPIC_ID,
-    /// UNKNOWN_TOPIC_OR_PARTITION,
-    /// NOT_LEADER_OR_FOLLOWER, INELIGIBLE_REPLICA if the last replica in sync would be lost on request.
+    /// UNKNOWN_TOPIC_OR_PARTITION, NOT_LEADER_OR_FOLLOWER, INELIGIBLE_REPLICA if the last replica in sync would be lost on request.
     /// </remarks>
     internal ControllerResult<AssignReplicasToDirsResponse> Assign(AssignReplicasToDirsRequest request)
     {

@@ -17,8 +17,8 @@ internal sealed class ElectionControl(ControllerState state, PartitionControl pa
     /// </summary>
     /// <remarks>
     /// Errors: INVALID_REQUEST (election type); by partition: UNKNOWN_TOPIC_OR_PARTITION, ELECTION_NOT_NEEDED,
-    /// PREFERRED_LEADER_NOT_AVAILABLE,
-    /// ELIGIBLE_LEADERS_NOT_AVAILABLE. In a request for all partitions, those that need no election are left out of the response.
+    /// PREFERRED_LEADER_NOT_AVAILABLE, ELIGIBLE_LEADERS_NOT_AVAILABLE. In a request for all partitions, those that need no election are
+    /// left out of the response.
     /// </remarks>
     internal ControllerResult<ElectLeadersResponse> Elect(ElectLeadersRequest request)
     {

@@ -23,8 +23,7 @@ internal enum Election
 
 /// <summary>
 /// Builds the record that changes a partition to a new state. Completes a reassignment when its replicas are in sync, maintains the ELR
-/// (KIP-966), elects a
-/// leader, and raises the leader epoch if followers must notice the change.
+/// (KIP-966), elects a leader, and raises the leader epoch if followers must notice the change.
 /// </summary>
 internal sealed class PartitionChangeBuilder(
     PartitionRegistration partition,
@@ -140,8 +139,7 @@ internal sealed class PartitionChangeBuilder(
 
     /// <summary>
     /// Moves replicas that leave the ISR to the ELR. While the ISR is smaller than min.insync.replicas, no record can be committed, so
-    /// these replicas still
-    /// have all committed records and may lead later.
+    /// these replicas still have all committed records and may lead later.
     /// </summary>
     private void PopulateElr()
     {
@@ -264,8 +262,8 @@ internal sealed class PartitionChangeBuilder(
 
     /// <summary>
     /// Stores the last leader in the field LastKnownElr while there is none. If its log is lost, the field gets several replicas in the
-    /// order in which an unclean election prefers them: those with
-    /// records first. None of them is elected without being asked for, because the disk may only be missing.
+    /// order in which an unclean election prefers them: those with records first. None of them is elected without being asked for, because
+    /// the disk may only be missing.
     /// </summary>
     private void SetLastKnownLeader(PartitionChangeRecord record, ref bool changed)
     {

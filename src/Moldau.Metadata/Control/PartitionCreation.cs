@@ -12,9 +12,8 @@ internal sealed class PartitionCreation(ControllerState state, PartitionAssignme
     /// <summary>Handles CreatePartitions (key 37), which adds partitions to topics. Each topic succeeds or fails on its own.</summary>
     /// <remarks>
     /// Errors by topic: UNKNOWN_TOPIC_OR_PARTITION, INVALID_PARTITIONS (no increase), INVALID_REPLICA_ASSIGNMENT,
-    /// INVALID_REPLICATION_FACTOR,
-    /// INVALID_REQUEST (duplicate topic), POLICY_VIOLATION (too many partitions in one request), THROTTLING_QUOTA_EXCEEDED,
-    /// TOPIC_AUTHORIZATION_FAILED.
+    /// INVALID_REPLICATION_FACTOR, INVALID_REQUEST (duplicate topic), POLICY_VIOLATION (too many partitions in one request),
+    /// THROTTLING_QUOTA_EXCEEDED, TOPIC_AUTHORIZATION_FAILED.
     /// </remarks>
     internal ControllerResult<CreatePartitionsResponse> Create(ControllerContext context, CreatePartitionsRequest request)
     {

@@ -20,8 +20,7 @@ internal sealed class ReassignmentControl(
     /// <summary>Handles AlterPartitionReassignments (key 45), which begins, changes or cancels reassignments.</summary>
     /// <remarks>
     /// Errors by partition: UNKNOWN_TOPIC_OR_PARTITION, INVALID_REPLICA_ASSIGNMENT, INVALID_REPLICATION_FACTOR (from v1, if the request
-    /// does not allow a change),
-    /// NO_REASSIGNMENT_IN_PROGRESS.
+    /// does not allow a change), NO_REASSIGNMENT_IN_PROGRESS.
     /// </remarks>
     internal ControllerResult<AlterPartitionReassignmentsResponse> Alter(AlterPartitionReassignmentsRequest request)
     {

@@ -6,10 +6,9 @@ namespace Moldau.Metadata.Control;
 
 /// <summary>
 /// Chooses the brokers for new partitions. Leaders are distributed round-robin over the racks and over the brokers of each rack. The other
-/// replicas of a
-/// partition go to the following racks, so that the loss of a rack affects as few of them as possible. Fenced brokers are used last and
-/// never lead. The first
-/// rack and broker are random, and the order is shuffled after each round, so that partitions do not always share the same brokers.
+/// replicas of a partition go to the following racks, so that the loss of a rack affects as few of them as possible. Fenced brokers are
+/// used last and never lead. The first rack and broker are random, and the order is shuffled after each round, so that partitions do not
+/// always share the same brokers.
 /// </summary>
 internal sealed class ReplicaPlacer(ControllerState state, BrokerHeartbeats heartbeats, IControllerRandom random)
 {

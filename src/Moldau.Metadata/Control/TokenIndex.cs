@@ -6,8 +6,7 @@ namespace Moldau.Metadata.Control;
 
 /// <summary>
 /// Finds delegation tokens by their secrets, which are derived from the ids and not stored. Updated with every replayed record, and when
-/// the image is reverted. Without the index, any request with
-/// a made-up secret would derive those of all tokens.
+/// the image is reverted. Without the index, any request with a made-up secret would derive those of all tokens.
 /// </summary>
 /// <param name="secrets">Derives the secrets; null if tokens are disabled, and the index stays empty.</param>
 internal sealed class TokenIndex(TokenSecrets? secrets)

@@ -12,9 +12,8 @@ internal sealed class TopicCreation(ControllerOptions options, ControllerState s
     /// <summary>Handles CreateTopics (key 19). Each topic succeeds or fails on its own.</summary>
     /// <remarks>
     /// Errors by topic: TOPIC_ALREADY_EXISTS, INVALID_TOPIC_EXCEPTION, INVALID_PARTITIONS, INVALID_REPLICATION_FACTOR,
-    /// INVALID_REPLICA_ASSIGNMENT,
-    /// INVALID_CONFIG, INVALID_REQUEST, POLICY_VIOLATION (too many partitions in one request), THROTTLING_QUOTA_EXCEEDED,
-    /// TOPIC_AUTHORIZATION_FAILED.
+    /// INVALID_REPLICA_ASSIGNMENT, INVALID_CONFIG, INVALID_REQUEST, POLICY_VIOLATION (too many partitions in one request),
+    /// THROTTLING_QUOTA_EXCEEDED, TOPIC_AUTHORIZATION_FAILED.
     /// </remarks>
     /// <param name="context">The context. Without access to a topic's configuration, the response does not contain it.</param>
     /// <param name="request">The request.</param>

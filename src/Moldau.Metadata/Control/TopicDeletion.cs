@@ -11,8 +11,7 @@ internal sealed class TopicDeletion(ControllerOptions options, ControllerState s
     /// <summary>Handles DeleteTopics (key 20), by name or, from v6, by id. Each topic succeeds or fails on its own.</summary>
     /// <remarks>
     /// Errors by topic: UNKNOWN_TOPIC_OR_PARTITION (name), UNKNOWN_TOPIC_ID (id), TOPIC_AUTHORIZATION_FAILED, INVALID_REQUEST (name and id,
-    /// neither, or the
-    /// same topic twice), TOPIC_DELETION_DISABLED (before v3 INVALID_REQUEST), THROTTLING_QUOTA_EXCEEDED.
+    /// neither, or the same topic twice), TOPIC_DELETION_DISABLED (before v3 INVALID_REQUEST), THROTTLING_QUOTA_EXCEEDED.
     /// </remarks>
     internal ControllerResult<DeleteTopicsResponse> Delete(ControllerContext context, DeleteTopicsRequest request)
     {

@@ -8,10 +8,8 @@ namespace Moldau.Metadata.Image;
 
 /// <summary>
 /// Converts an image to the records of a snapshot, in Kafka's order: features (metadata.version first, since a reader needs it for the
-/// rest), brokers,
-/// controllers, topics each followed by its partitions, configurations, quotas, producer ids, ACLs, SCRAM credentials, delegation tokens.
-/// Each section is
-/// sorted, so that equal images give equal bytes.
+/// rest), brokers, controllers, topics each followed by its partitions, configurations, quotas, producer ids, ACLs, SCRAM credentials,
+/// delegation tokens. Each section is sorted, so that equal images give equal bytes.
 /// </summary>
 public static class ImageWriter
 {

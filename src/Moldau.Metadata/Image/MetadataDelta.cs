@@ -7,8 +7,7 @@ namespace Moldau.Metadata.Image;
 
 /// <summary>
 /// Replays records on an image and determines the changes and the resulting image. A broker's publisher replays committed records into a
-/// delta, applies it,
-/// and passes delta and new image to its observers. Not thread-safe.
+/// delta, applies it, and passes delta and new image to its observers. Not thread-safe.
 /// </summary>
 /// <remarks>
 /// While a metadata transaction is open, the delta must not be applied: the publisher keeps the delta until the transaction is committed or

@@ -41,8 +41,7 @@ public sealed record PartitionRegistration
 
     /// <summary>
     /// Gets the last leader while the partition has none. If its log is lost, several replicas in the order in which an unclean election
-    /// prefers them. Controllers of Kafka may also store former
-    /// ELR members here.
+    /// prefers them. Controllers of Kafka may also store former ELR members here.
     /// </summary>
     public ImmutableArray<int> LastKnownElr { get; init; } = [];
 

@@ -6,8 +6,7 @@ namespace Moldau.Metadata.Image;
 
 /// <summary>
 /// Applies consecutive partition records to an image, so that its trees are copied once and not for each record. The restart of a broker
-/// changes each of its
-/// partitions twice.
+/// changes each of its partitions twice.
 /// </summary>
 internal sealed class TopicsBuilder(TopicsImage image)
 {

@@ -2,8 +2,7 @@ namespace Moldau.Protocol.Messages;
 
 /// <summary>
 /// Parses schema files; the generator's README describes the grammar. The generator uses this class to create message classes. The protocol
-/// assembly
-/// contains it too, and parses at run time the schema text that each message class has.
+/// assembly contains it too, and parses at run time the schema text that each message class has.
 /// </summary>
 internal static class SchemaParser
 {

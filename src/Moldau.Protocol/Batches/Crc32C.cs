@@ -7,8 +7,8 @@ namespace Moldau.Protocol.Batches;
 
 /// <summary>
 /// CRC-32C (Castagnoli), the checksum of record batches with magic 2 and of producer snapshots. The processor's CRC instruction has a
-/// latency of three cycles and a throughput
-/// of one per cycle, so from 768 bytes on three blocks are processed in parallel, at twice the speed of one. Thread-safe.
+/// latency of three cycles and a throughput of one per cycle, so from 768 bytes on three blocks are processed in parallel, at twice the
+/// speed of one. Thread-safe.
 /// </summary>
 public static class Crc32C
 {

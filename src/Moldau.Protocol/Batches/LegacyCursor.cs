@@ -4,10 +4,8 @@ namespace Moldau.Protocol.Batches;
 
 /// <summary>
 /// Enumerates the messages of one entry with magic 0 or 1: either the entry itself or the compressed messages in its value. Inner offsets
-/// are absolute
-/// in magic 0. In magic 1 they are relative, and the wrapper has the offset of the last message (KIP-31). With log append time, the
-/// timestamp of the wrapper
-/// applies to all messages.
+/// are absolute in magic 0. In magic 1 they are relative, and the wrapper has the offset of the last message (KIP-31). With log append
+/// time, the timestamp of the wrapper applies to all messages.
 /// </summary>
 internal struct LegacyCursor
 {

@@ -5,12 +5,10 @@ namespace Moldau.Protocol.Batches;
 
 /// <summary>
 /// Validates the records that a Produce request has for one partition, and prepares them for the append. <see cref="Validate"/> does
-/// everything that needs no offset, before the lock
-/// of the partition is taken. <see cref="AssignOffsets"/> patches the batch in place under the lock. An uncompressed batch is read in place
-/// without allocation. A compressed batch is
-/// decompressed for validation, up to a size limit, and stored as it was sent. The checks have Kafka's order, so that a batch with several
-/// errors gets the same error code; the additional
-/// checks come last (docs/adr/0002).
+/// everything that needs no offset, before the lock of the partition is taken. <see cref="AssignOffsets"/> patches the batch in place under
+/// the lock. An uncompressed batch is read in place without allocation. A compressed batch is decompressed for validation, up to a size
+/// limit, and stored as it was sent. The checks have Kafka's order, so that a batch with several errors gets the same error code; the
+/// additional checks come last (docs/adr/0002).
 /// </summary>
 public static class ProduceValidator
 {

@@ -5,8 +5,7 @@ namespace Moldau.Protocol.Batches;
 
 /// <summary>
 /// Builds batches with magic 2, one after the other: <see cref="Reset"/>, append records, <see cref="Build"/>. Not thread-safe. The builder
-/// keeps its pooled buffers
-/// until it is disposed, so that repeated use allocates nothing.
+/// keeps its pooled buffers until it is disposed, so that repeated use allocates nothing.
 /// </summary>
 public sealed class RecordBatchBuilder : IDisposable
 {
@@ -35,8 +34,7 @@ public sealed class RecordBatchBuilder : IDisposable
 
     /// <summary>
     /// Gets or sets the expected ratio of compressed to uncompressed size, from earlier batches; 1 without compression. A producer uses it
-    /// to fill
-    /// batches by <see cref="EstimatedSizeInBytes"/>, as Kafka's producer does.
+    /// to fill batches by <see cref="EstimatedSizeInBytes"/>, as Kafka's producer does.
     /// </summary>
     public double ExpectedCompressionRatio { get; set; } = 1;
 

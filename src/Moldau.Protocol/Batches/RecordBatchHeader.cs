@@ -5,10 +5,9 @@ namespace Moldau.Protocol.Batches;
 
 /// <summary>
 /// The header of a batch, read in place. With magic 0 or 1 it is the header of one message, which may contain a compressed set of messages.
-/// The first
-/// <see cref="RecordBatchLayout.HeaderBytes"/> bytes are sufficient, or all bytes of a smaller batch. Check before with
-/// <see cref="RecordBatch.Probe(ReadOnlySpan{byte}, out int)"/>
-/// that the bytes are a batch. Fields that the format lacks have the same values as in Kafka.
+/// The first <see cref="RecordBatchLayout.HeaderBytes"/> bytes are sufficient, or all bytes of a smaller batch. Check before with
+/// <see cref="RecordBatch.Probe(ReadOnlySpan{byte}, out int)"/> that the bytes are a batch. Fields that the format lacks have the same
+/// values as in Kafka.
 /// </summary>
 public readonly ref struct RecordBatchHeader
 {

@@ -41,8 +41,7 @@ public static class RecordBatchWriter
 
     /// <summary>
     /// Writes an empty batch for a batch whose records the log cleaner has all removed, so that the producer's last sequence number stays
-    /// in the log. The result is an uncompressed
-    /// header with the same offsets, producer, flags and maximum timestamp.
+    /// in the log. The result is an uncompressed header with the same offsets, producer, flags and maximum timestamp.
     /// </summary>
     /// <param name="target">Receives <see cref="RecordBatchLayout.HeaderBytes"/> bytes.</param>
     /// <param name="original">The header of the original batch.</param>

@@ -2,8 +2,7 @@ namespace Moldau.Protocol.Batches;
 
 /// <summary>
 /// Positions of the parts of a record with magic 2. <see cref="Read"/> has checked every length against the remaining bytes. A length of -1
-/// is null,
-/// and so is any smaller number, as in Kafka.
+/// is null, and so is any smaller number, as in Kafka.
 /// </summary>
 internal struct RecordLayout
 {

@@ -7,8 +7,7 @@ namespace Moldau.Protocol.Batches;
 /// Enumerates the records of one batch of any magic. Compressed records are decompressed into a pooled buffer, which <see cref="Dispose"/>
 /// returns, or into a buffer of the caller.
 /// This is a mutable struct: keep it in a local variable and do not copy it. Does not verify the checksum of the batch, but verifies the
-/// checksums of messages inside
-/// a compressed message with magic 0 or 1.
+/// checksums of messages inside a compressed message with magic 0 or 1.
 /// </summary>
 [SuppressMessage("Design", "CA1001", Justification = "The struct is disposable; the rule does not recognize that.")]
 public struct RecordReader : IDisposable

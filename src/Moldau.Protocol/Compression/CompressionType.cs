@@ -36,8 +36,7 @@ public static class CompressionNames
 
     /// <summary>
     /// Parses a value of <c>compression.type</c>. A topic's <c>producer</c>, which keeps the codec of the producer, gives null; its
-    /// <c>uncompressed</c> gives
-    /// <see cref="CompressionType.None"/>. Returns false for an unknown name.
+    /// <c>uncompressed</c> gives <see cref="CompressionType.None"/>. Returns false for an unknown name.
     /// </summary>
     public static bool TryParse(string name, out CompressionType? type)
     {

@@ -6,8 +6,7 @@ namespace Moldau.Protocol.Compression;
 
 /// <summary>
 /// Reads one LZ4 frame by the rules of Kafka's reader: version 1, independent blocks, no dictionary. Block checksums are verified; content
-/// size and
-/// content checksum are not. Bytes after the end mark are ignored.
+/// size and content checksum are not. Bytes after the end mark are ignored.
 /// </summary>
 internal static class Lz4FrameReader
 {

@@ -4,8 +4,7 @@ namespace Moldau.Protocol.Compression;
 
 /// <summary>
 /// A growing buffer in an array of the shared pool. It has one owner and is not thread-safe. The results of <see cref="Memory"/> and
-/// <see cref="Span"/>
-/// are valid until the next call that grows, clears or disposes the buffer.
+/// <see cref="Span"/> are valid until the next call that grows, clears or disposes the buffer.
 /// </summary>
 public sealed class PooledBuffer : IDisposable
 {

@@ -14,8 +14,7 @@ public interface IMessage
 
     /// <summary>
     /// Replaces the content with a message in <paramref name="version"/> from <paramref name="reader"/>. Reuses array elements of an
-    /// earlier read,
-    /// so that repeated decoding into one instance allocates only strings and byte arrays.
+    /// earlier read, so that repeated decoding into one instance allocates only strings and byte arrays.
     /// </summary>
     /// <exception cref="WireFormatException">The bytes are not a valid message. The error names the path of the field.</exception>
     /// <exception cref="MessageVersionException">The message does not have this version.</exception>

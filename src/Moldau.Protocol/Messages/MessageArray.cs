@@ -5,8 +5,7 @@ namespace Moldau.Protocol.Messages;
 
 /// <summary>
 /// An array field of a message. Clearing the array keeps its elements, so that reading the next message allocates nothing. An element that
-/// the caller still holds
-/// therefore changes when its message is read into again. Not thread-safe.
+/// the caller still holds therefore changes when its message is read into again. Not thread-safe.
 /// </summary>
 /// <typeparam name="T">A primitive type, a string, or a struct class of the message.</typeparam>
 [CollectionBuilder(typeof(MessageArray), nameof(MessageArray.Create))]

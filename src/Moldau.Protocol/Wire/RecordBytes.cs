@@ -4,8 +4,7 @@ namespace Moldau.Protocol;
 
 /// <summary>
 /// The wire type <c>records</c>: record batches that are passed on without a copy. Either a slice of the frame in which they arrived, a
-/// region of a log file
-/// (sent with sendfile), or null.
+/// region of a log file (sent with sendfile), or null.
 /// </summary>
 public readonly struct RecordBytes
 {

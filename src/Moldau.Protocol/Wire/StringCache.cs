@@ -6,8 +6,8 @@ namespace Moldau.Protocol;
 
 /// <summary>
 /// A cache of recently decoded short ASCII strings, so that decoding a known topic name allocates nothing. The cache grows while strings
-/// collide, since most connections use few
-/// names. At the maximum size a new string replaces the one in its slot. Not thread-safe: it belongs to the loop that decodes.
+/// collide, since most connections use few names. At the maximum size a new string replaces the one in its slot. Not thread-safe: it
+/// belongs to the loop that decodes.
 /// </summary>
 public sealed class StringCache
 {

@@ -6,13 +6,11 @@ namespace Moldau.Protocol;
 
 /// <summary>
 /// Validates the bytes of a whole message before it is decoded. Every error is found here and names the field. A refused message allocates
-/// no memory, whatever lengths it claims,
-/// and decoding after a successful check cannot fail.
+/// no memory, whatever lengths it claims, and decoding after a successful check cannot fail.
 /// </summary>
 /// <remarks>
 /// Stricter than Kafka, whose reader accepts these cases: a length below -1 for null; tags out of order or duplicate; a tagged field whose
-/// content does not match its size;
-/// a varint of more than 32 bits; text that is not UTF-8.
+/// content does not match its size; a varint of more than 32 bits; text that is not UTF-8.
 /// </remarks>
 internal ref struct WireCheck
 {

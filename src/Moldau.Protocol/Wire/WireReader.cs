@@ -5,8 +5,8 @@ namespace Moldau.Protocol;
 
 /// <summary>
 /// Reads Kafka's primitive types from memory. Compares every length with the remaining bytes before it allocates memory. Generated messages
-/// are checked as a whole before
-/// (<see cref="WireCheck"/>), so that errors name the field. When the reader is used directly, errors name the primitive type.
+/// are checked as a whole before (<see cref="WireCheck"/>), so that errors name the field. When the reader is used directly, errors name
+/// the primitive type.
 /// </summary>
 /// <param name="memory">The bytes to read. <see cref="RecordBytes"/> stay slices of it.</param>
 /// <param name="strings">Cache for topic names and other recurring strings. Null: every string is allocated.</param>

@@ -26,8 +26,7 @@ public sealed class EpochHistory
 
     /// <summary>
     /// Returns the end offset of the latest epoch that is not greater than <paramref name="epoch"/>. For an epoch before the first one,
-    /// returns that epoch with the start offset
-    /// of the first one. Returns null for an epoch after the latest one.
+    /// returns that epoch with the start offset of the first one. Returns null for an epoch after the latest one.
     /// </summary>
     public OffsetAndEpoch? EndOf(int epoch, long logEndOffset)
     {

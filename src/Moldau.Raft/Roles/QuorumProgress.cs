@@ -4,8 +4,8 @@ namespace Moldau.Raft.Roles;
 
 /// <summary>
 /// The progress of all replicas as known to the leader: one state for each voter, which its latest fetch overwrites, and one for each
-/// observer. The state of a node with another disk replaces
-/// the old one, so that records which only the old disk had do not count for the majority.
+/// observer. The state of a node with another disk replaces the old one, so that records which only the old disk had do not count for the
+/// majority.
 /// </summary>
 internal sealed class QuorumProgress
 {

@@ -4,8 +4,7 @@ namespace Moldau.Raft;
 
 /// <summary>
 /// The voter sets and kraft.version levels in the log and its latest snapshot, by the offset of their record. The latest one applies even
-/// before it is committed
-/// (KIP-853). Truncating the log restores the previous one.
+/// before it is committed (KIP-853). Truncating the log restores the previous one.
 /// </summary>
 /// <remarks>Not thread-safe.</remarks>
 public sealed class VoterHistory

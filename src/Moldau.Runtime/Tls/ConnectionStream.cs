@@ -4,8 +4,7 @@ namespace Moldau.Protocol.Transport.Tls;
 
 /// <summary>
 /// The encrypted side of a <see cref="TlsConnection"/> as a stream. SslStream reads and writes one TLS record of 16 KiB at a time; buffers
-/// combine them into few system calls, and are held only while
-/// they contain bytes.
+/// combine them into few system calls, and are held only while they contain bytes.
 /// </summary>
 internal sealed class ConnectionStream(IConnection connection, BufferPool buffers) : Stream
 {

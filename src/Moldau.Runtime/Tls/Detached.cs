@@ -2,8 +2,8 @@ namespace Moldau.Protocol.Transport.Tls;
 
 /// <summary>
 /// Completes operations for SslStream, whose code ignores synchronization contexts. Without a context its next step runs on the thread
-/// pool. Where there is one, as in a simulation, the step runs at once on
-/// the thread that completes the operation, with the context removed, since the runtime would move it to the thread pool otherwise.
+/// pool. Where there is one, as in a simulation, the step runs at once on the thread that completes the operation, with the context
+/// removed, since the runtime would move it to the thread pool otherwise.
 /// </summary>
 internal static class Detached
 {

@@ -9,8 +9,7 @@ namespace Moldau.Protocol.Transport.Tls;
 
 /// <summary>
 /// A connection that is encrypted with TLS over another connection. It can be used after <see cref="AcceptAsync"/> or
-/// <see cref="ConnectAsync"/>; until the first byte of a client arrives it holds neither
-/// buffers nor cryptographic state.
+/// <see cref="ConnectAsync"/>; until the first byte of a client arrives it holds neither buffers nor cryptographic state.
 /// </summary>
 /// <param name="inner">The connection that carries the encrypted bytes. It is closed with this one.</param>
 /// <param name="buffers">The pool for encrypted bytes, and for file regions.</param>
@@ -65,9 +64,8 @@ public sealed class TlsConnection(IConnection inner, BufferPool buffers, Func<Ac
 
     /// <summary>
     /// Sets the alert that the peer gets if the handshake fails; called when its certificate is refused. SslStream sends none on Linux
-    /// before .NET 11. The last messages of the handshake are held back until then,
-    /// so that the alert takes their place. TLS 1.2 clients and all servers can read it. TLS 1.3 clients expect an encrypted one, and
-    /// report a failed handshake instead of a lost connection.
+    /// before .NET 11. The last messages of the handshake are held back until then, so that the alert takes their place. TLS 1.2 clients
+    /// and all servers can read it. TLS 1.3 clients expect an encrypted one, and report a failed handshake instead of a lost connection.
     /// </summary>
     public void Refuse(byte alert) => refusal = alert;
 

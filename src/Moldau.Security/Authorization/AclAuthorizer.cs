@@ -4,8 +4,7 @@ namespace Moldau.Security.Authorization;
 
 /// <summary>
 /// Decides as Kafka's StandardAuthorizer: super users may do everything, all others what access control entries allow and none denies. A
-/// check reads an immutable index, without
-/// locks and allocations. Thread-safe; changes come from one thread.
+/// check reads an immutable index, without locks and allocations. Thread-safe; changes come from one thread.
 /// </summary>
 /// <param name="superUsers">The principals that may do everything (<c>super.users</c>).</param>
 /// <param name="allowsWithoutAcls">Whether everybody may use a resource without entries (<c>allow.everyone.if.no.acl.found</c>).</param>

@@ -8,10 +8,9 @@ namespace Moldau.Security.Authorization;
 /// </summary>
 /// <remarks>
 /// A principal <c>Role:NAME</c> stands for a role: its entries apply to its members. An entry of a role that allows
-/// <see cref="AclOperation.All"/> on a resource of type
-/// <see cref="ResourceType.User"/> makes that user a member, or all users whose principals begin with the name. It permits nothing: members
-/// may not create tokens for each other. Apache Kafka
-/// keeps such entries, and nobody logs in as a role there.
+/// <see cref="AclOperation.All"/> on a resource of type <see cref="ResourceType.User"/> makes that user a member, or all users whose
+/// principals begin with the name. It permits nothing: members may not create tokens for each other. Apache Kafka keeps such entries, and
+/// nobody logs in as a role there.
 /// </remarks>
 internal sealed class AclIndex
 {

@@ -7,8 +7,7 @@ namespace Moldau.Security.Authorization;
 
 /// <summary>
 /// Lists the permissions that the APIs need, as in Kafka. All checks read this table, and a test tries each of its rows against a node. An
-/// API without a row serves every client that is
-/// authenticated; <see cref="Open"/> names these.
+/// API without a row serves every client that is authenticated; <see cref="Open"/> names these.
 /// </summary>
 public static class PermissionTable
 {

@@ -2,8 +2,7 @@ namespace Moldau.Security.Authorization;
 
 /// <summary>
 /// Holds access control entries by resource, so that those for one resource are found with a few binary searches. Immutable: a change
-/// copies an array of references, which takes
-/// milliseconds for a million entries.
+/// copies an array of references, which takes milliseconds for a million entries.
 /// </summary>
 internal sealed class SortedAcls
 {

@@ -2,8 +2,7 @@ namespace Moldau.Security.Quotas;
 
 /// <summary>
 /// Limits the creation and deletion of partitions (KIP-599). The bucket is refilled at the rate of the quota, up to what all windows allow
-/// together. One request may take more than is left; the
-/// next one then waits until the debt is paid.
+/// together. One request may take more than is left; the next one then waits until the debt is paid.
 /// </summary>
 public sealed class TokenBucket(QuotaWindows windows)
 {

@@ -11,8 +11,7 @@ public static class Limits
 
     /// <summary>
     /// Maximum iteration count that a client computes for a server. Kafka accepts credentials with up to 16,384 iterations, and earlier
-    /// releases accepted more. Without a bound, a server could
-    /// keep a client busy for hours.
+    /// releases accepted more. Without a bound, a server could keep a client busy for hours.
     /// </summary>
     public const int ClientIterations = 1_000_000;
 

@@ -6,8 +6,7 @@ namespace Moldau.Security.Sasl;
 
 /// <summary>
 /// Derives the secrets of delegation tokens from <c>delegation.token.secret.key</c> (KIP-48). A token's secret is the HMAC-SHA-512 of its
-/// id; clients use it in Base64 as the password of SCRAM,
-/// and as the name of the token in requests.
+/// id; clients use it in Base64 as the password of SCRAM, and as the name of the token in requests.
 /// </summary>
 public sealed class TokenSecrets(string secretKey)
 {

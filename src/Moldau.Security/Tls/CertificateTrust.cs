@@ -69,8 +69,7 @@ public sealed class CertificateTrust(X509Certificate2Collection? trusted, string
 
     /// <summary>
     /// Returns why a peer with these trusted certificates would refuse a certificate; null if it would accept it. Nodes ask that about
-    /// their
-    /// own certificate, because the others have the same authorities.
+    /// their own certificate, because the others have the same authorities.
     /// </summary>
     /// <param name="own">The certificate with its issuers.</param>
     /// <param name="isClient">Whether it is shown by a client, not by a server.</param>
@@ -158,8 +157,8 @@ public sealed class CertificateTrust(X509Certificate2Collection? trusted, string
     }
 
     // Without this check, the owner of any trusted certificate could issue one for any other name. As in Java's default trust manager,
-    // certificates older than version 3 cannot tell, and may
-    // issue; later ones need the basic constraints of an authority, while OpenSSL is also content with the key usage keyCertSign.
+    // certificates older than version 3 cannot tell, and may issue; later ones need the basic constraints of an authority, while OpenSSL is
+    // also content with the key usage keyCertSign.
     private static CertificateProblem? IssuerProblem(X509Certificate2 anchor)
     {
         bool mayIssue =

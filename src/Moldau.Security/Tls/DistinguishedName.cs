@@ -6,8 +6,7 @@ namespace Moldau.Security.Tls;
 
 /// <summary>
 /// Writes the distinguished name of a certificate as Java does (RFC 2253), because it becomes the name of a principal:
-/// <c>CN=alice,OU=Sales,C=CH</c>. ACLs, quotas and mapping rules written for Kafka
-/// depend on every character.
+/// <c>CN=alice,OU=Sales,C=CH</c>. ACLs, quotas and mapping rules written for Kafka depend on every character.
 /// </summary>
 public static class DistinguishedName
 {

@@ -13,8 +13,7 @@ internal readonly record struct PemBlock(string Label, byte[] Bytes)
 
     /// <summary>
     /// Returns the blocks of a text in order. Text between them is ignored, such as the attributes that <c>openssl pkcs12</c> writes. Line
-    /// breaks may be missing, because a value in a
-    /// properties file is often one long line.
+    /// breaks may be missing, because a value in a properties file is often one long line.
     /// </summary>
     /// <exception cref="TlsStoreException">A block is damaged, or encrypted in a format without PKCS #8.</exception>
     public static IReadOnlyList<PemBlock> Parse(string text)

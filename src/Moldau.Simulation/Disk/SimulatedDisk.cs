@@ -5,8 +5,7 @@ namespace Moldau.Simulation.Disk;
 
 /// <summary>
 /// A machine's disk in memory. What is written is visible at once; what survives <see cref="PowerCut"/> is what was flushed, and of the
-/// rest
-/// a part that the seed picks: writes lost, kept, torn (at 512 B or 4 KiB) independently of each other, lengths and names likewise.
+/// rest a part that the seed picks: writes lost, kept, torn (at 512 B or 4 KiB) independently of each other, lengths and names likewise.
 /// <see cref="Kill"/> keeps everything, as the page cache outlives a process. Handles die with either. Not thread-safe.
 /// </summary>
 public sealed class SimulatedDisk : IFileSystem

@@ -6,8 +6,7 @@ namespace Moldau.Storage.Checkpoints;
 
 /// <summary>
 /// Replaces small files atomically: the new content is written to a temporary file, flushed and renamed, and the folder is flushed. After a
-/// power cut either the old or
-/// the new file is there.
+/// power cut either the old or the new file is there.
 /// </summary>
 public static class AtomicFile
 {

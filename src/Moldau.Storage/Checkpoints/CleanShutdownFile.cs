@@ -5,8 +5,7 @@ namespace Moldau.Storage.Checkpoints;
 
 /// <summary>
 /// Represents the marker of a clean stop, <c>.kafka_cleanshutdown</c>: all logs were flushed and their indexes written. It contains the
-/// broker epoch of the run that
-/// ended, by which a controller knows that no data was lost in between (KIP-966).
+/// broker epoch of the run that ended, by which a controller knows that no data was lost in between (KIP-966).
 /// </summary>
 internal static class CleanShutdownFile
 {

@@ -4,10 +4,8 @@ namespace Moldau.Storage.Checkpoints;
 
 /// <summary>
 /// Represents the marker of a directory that failed, <c>moldau.failed-flush</c>. After a failed write the page cache may keep a page as
-/// clean that the disk does not
-/// have: readers find it, and the next flush succeeds without writing it. So the next start writes again what it finds above the recovery
-/// points. The marker itself is
-/// not flushed: a power cut that loses it also loses the page cache.
+/// clean that the disk does not have: readers find it, and the next flush succeeds without writing it. So the next start writes again what
+/// it finds above the recovery points. The marker itself is not flushed: a power cut that loses it also loses the page cache.
 /// </summary>
 internal static class FailedFlushFile
 {

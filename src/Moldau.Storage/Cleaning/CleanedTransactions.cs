@@ -6,8 +6,8 @@ namespace Moldau.Storage.Cleaning;
 
 /// <summary>
 /// Tracks transactions while a log is read from its beginning: which batches belong to aborted transactions, and which markers end a
-/// transaction without remaining
-/// records. Reports the entries that stay in the transaction index. Batches are passed once, in the order of the log.
+/// transaction without remaining records. Reports the entries that stay in the transaction index. Batches are passed once, in the order of
+/// the log.
 /// </summary>
 internal sealed class CleanedTransactions
 {

@@ -22,10 +22,8 @@ internal sealed record CleaningReport(
 
 /// <summary>
 /// Cleans one log: collects the keys of its dirty part, then rewrites the segments up to there, a group at a time, without overridden
-/// records. It works in steps of a few
-/// megabytes on the blocking threads, so that flushes can run in between, and pauses between them as the I/O budget requires. The log is
-/// locked only while segments are
-/// swapped.
+/// records. It works in steps of a few megabytes on the blocking threads, so that flushes can run in between, and pauses between them as
+/// the I/O budget requires. The log is locked only while segments are swapped.
 /// </summary>
 internal sealed class CleaningPass(LogState log, DirtySection section, CleanerWorker worker, Func<bool> hasReplicaOutOfSync)
 {
@@ -105,8 +103,7 @@ internal sealed class CleaningPass(LogState log, DirtySection section, CleanerWo
     private VolumeSpace Space => log.Directory.Space;
 
     // What is written replaces the old segments only later. The reserve may be used for a group that fits into it in any case: a full
-    // volume
-    // may have nothing else that can be made smaller. Otherwise as much space as the reserve is left for records.
+    // volume may have nothing else that can be made smaller. Otherwise as much space as the reserve is left for records.
     private void CheckSpace(int bytes)
     {
         if (!fitsWhole && !Space.HasAmpleRoomFor(bytes))

@@ -5,8 +5,7 @@ namespace Moldau.Storage.Cleaning;
 
 /// <summary>
 /// Selects the log to clean next: the one with the highest dirty ratio among those that are due. A log is cleaned by one worker at a time,
-/// and not again after it was
-/// found damaged. Thread-safe.
+/// and not again after it was found damaged. Thread-safe.
 /// </summary>
 internal sealed class DirtyLogs(LogStore store)
 {

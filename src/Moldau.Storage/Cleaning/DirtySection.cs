@@ -27,8 +27,7 @@ internal readonly record struct DirtySection(
 
     /// <summary>
     /// Returns whether a log may have a dirty part below its active segment. As in Kafka, a log that is being moved is not cleaned: its
-    /// copy could keep a record whose
-    /// tombstone has been removed. Reads no file and takes no lock.
+    /// copy could keep a record whose tombstone has been removed. Reads no file and takes no lock.
     /// </summary>
     public static bool MayExist(LogState log)
     {

@@ -5,8 +5,7 @@ namespace Moldau.Storage.Cleaning;
 
 /// <summary>
 /// Computes 128-bit hashes that represent keys. Two keys with the same hash would count as one, so the function (SipHash-2-4) has a random
-/// key, and clients cannot
-/// construct collisions. Kafka uses MD5, for which collisions are known.
+/// key, and clients cannot construct collisions. Kafka uses MD5, for which collisions are known.
 /// </summary>
 internal readonly struct KeyHash(ulong key0, ulong key1)
 {

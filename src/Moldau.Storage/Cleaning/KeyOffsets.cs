@@ -4,8 +4,7 @@ namespace Moldau.Storage.Cleaning;
 
 /// <summary>
 /// Maps each key in the dirty part of a log to its last offset, as hash and offset in 24 bytes, in one table with open addressing. It grows
-/// as needed up to a limit. When
-/// it is full the cleaning ends early, and the next one continues. Not thread-safe.
+/// as needed up to a limit. When it is full the cleaning ends early, and the next one continues. Not thread-safe.
 /// </summary>
 internal sealed class KeyOffsets
 {

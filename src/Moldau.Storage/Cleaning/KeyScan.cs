@@ -8,8 +8,7 @@ namespace Moldau.Storage.Cleaning;
 
 /// <summary>
 /// Fills the key map from the dirty part of a log, the first pass of a cleaning. Records of aborted transactions override nothing and are
-/// skipped. If the map is full the
-/// scan ends, and the cleaning covers only the scanned part.
+/// skipped. If the map is full the scan ends, and the cleaning covers only the scanned part.
 /// </summary>
 internal sealed class KeyScan : IDisposable
 {

@@ -6,8 +6,7 @@ namespace Moldau.Storage.Cleaning;
 
 /// <summary>
 /// Identifies the last batch of each producer: the batch with its last sequence number or, if only a marker is known, a control batch of
-/// its epoch. Without these
-/// batches, recovery from the log alone would forget the producers.
+/// its epoch. Without these batches, recovery from the log alone would forget the producers.
 /// </summary>
 internal sealed class LastBatches
 {

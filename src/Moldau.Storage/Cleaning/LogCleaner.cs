@@ -7,8 +7,8 @@ namespace Moldau.Storage.Cleaning;
 
 /// <summary>
 /// Runs <c>log.cleaner.threads</c> loops. Each cleans the due log with the highest dirty ratio, and pauses for
-/// <c>log.cleaner.backoff.ms</c> when none is due. A damaged
-/// log is excluded, and a disk failure takes its directory offline; the loops continue.
+/// <c>log.cleaner.backoff.ms</c> when none is due. A damaged log is excluded, and a disk failure takes its directory offline; the loops
+/// continue.
 /// </summary>
 internal sealed class LogCleaner(LogStore store)
 {

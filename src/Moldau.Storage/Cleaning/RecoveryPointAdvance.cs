@@ -4,8 +4,7 @@ namespace Moldau.Storage.Cleaning;
 
 /// <summary>
 /// Ensures that the recovery point on disk is above the part that is cleaned. Above its recovery point a log is expected to have no gaps
-/// between segments, and recovery
-/// would cut it there.
+/// between segments, and recovery would cut it there.
 /// </summary>
 internal static class RecoveryPointAdvance
 {

@@ -7,8 +7,7 @@ namespace Moldau.Storage.Cleaning;
 
 /// <summary>
 /// Reads the batches of a segment one after another, through one buffer that grows for larger batches. Batch offsets, which no checksum
-/// covers, must rise within the
-/// segment. The file stays open until the reader is disposed.
+/// covers, must rise within the segment. The file stays open until the reader is disposed.
 /// </summary>
 internal sealed class SegmentBatches : IDisposable
 {

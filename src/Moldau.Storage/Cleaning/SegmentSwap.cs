@@ -8,10 +8,9 @@ namespace Moldau.Storage.Cleaning;
 
 /// <summary>
 /// Replaces segments of a log by the cleaned ones that were made from them. The cleaned files are durable already. They are renamed to
-/// <c>.swap</c>, the last segment first, and count from the
-/// moment these names are durable: a crash before leaves the old segments, a crash after leaves the new ones, since opening the log
-/// completes the swap (<see cref="LeftoverFiles"/>). The old files are
-/// renamed to <c>.deleted</c> from the oldest segment on, so that what a crash leaves of them is never older than what it overrides.
+/// <c>.swap</c>, the last segment first, and count from the moment these names are durable: a crash before leaves the old segments, a crash
+/// after leaves the new ones, since opening the log completes the swap (<see cref="LeftoverFiles"/>). The old files are renamed to
+/// <c>.deleted</c> from the oldest segment on, so that what a crash leaves of them is never older than what it overrides.
 /// </summary>
 /// <param name="log">The log.</param>
 /// <param name="old">The segments that are replaced.</param>

@@ -4,8 +4,7 @@ namespace Moldau.Storage.Directories;
 
 /// <summary>
 /// Notices that the disk of a log directory hangs. While logs in it are changed, one loop looks at them twice a second; an append only
-/// reads
-/// a flag. Thread-safe.
+/// reads a flag. Thread-safe.
 /// </summary>
 /// <remarks>
 /// A write that hangs holds the lock of its log. The watch therefore looks for locks that stay taken while their log does not grow, and for
@@ -16,8 +15,7 @@ internal sealed class DiskWatch(LogStore store, LogDirectory directory)
 {
     /// <summary>
     /// The time after which a write counts as blocked. Writes go to the page cache, and take some hundred milliseconds at most if the
-    /// system
-    /// slows them down.
+    /// system slows them down.
     /// </summary>
     public static readonly TimeSpan BlockedTime = TimeSpan.FromSeconds(2);
 

@@ -5,8 +5,7 @@ namespace Moldau.Storage.Directories;
 
 /// <summary>
 /// Formats and parses the names of partition folders: <c>topic-partition</c>, and <c>topic-partition.uniqueid</c> with a suffix for logs
-/// that are deleted, stray or being
-/// moved here.
+/// that are deleted, stray or being moved here.
 /// </summary>
 internal static class FolderNames
 {

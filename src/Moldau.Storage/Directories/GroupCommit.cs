@@ -4,9 +4,9 @@ using Moldau.Storage.Logs;
 namespace Moldau.Storage.Directories;
 
 /// <summary>
-/// Flushes the logs of a directory in place and together, without a timer. A round flushes all logs that were requested during the previous round, some
-/// of them concurrently. Each log
-/// is queued at most once, so the number of logs bounds the queue. After a failure nothing is flushed again.
+/// Flushes the logs of a directory in place and together, without a timer. A round flushes all logs that were requested during the previous
+/// round, some of them concurrently. Each log is queued at most once, so the number of logs bounds the queue. After a failure nothing is
+/// flushed again.
 /// </summary>
 internal sealed class GroupCommit(LogDirectory directory)
 {

@@ -6,8 +6,8 @@ namespace Moldau.Storage.Directories;
 
 /// <summary>
 /// Runs the background work of a directory in one loop: checkpoints of recovery points, log starts and high watermarks, retention,
-/// <c>flush.ms</c>, expiry of producers,
-/// delayed deletions, and reclaiming space. The loop sleeps until the next job is due. There are no timers per partition.
+/// <c>flush.ms</c>, expiry of producers, delayed deletions, and reclaiming space. The loop sleeps until the next job is due. There are no
+/// timers per partition.
 /// </summary>
 internal sealed class Housekeeping
 {

@@ -11,8 +11,7 @@ namespace Moldau.Storage;
 
 /// <summary>
 /// Represents one of the node's log directories (<c>log.dirs</c>), the unit of failure. A failed write or flush is final, since the page
-/// cache no longer shows what the
-/// disk has: nothing in the directory is written or acknowledged until a restart has read it again.
+/// cache no longer shows what the disk has: nothing in the directory is written or acknowledged until a restart has read it again.
 /// </summary>
 public sealed class LogDirectory
 {
@@ -158,8 +157,7 @@ public sealed class LogDirectory
 
     /// <summary>
     /// Gets complete copies of logs that are about to be moved here, and those whose moves failed. The next start may need them with their
-    /// offsets. Guarded by
-    /// <see cref="CheckpointGate"/>.
+    /// offsets. Guarded by <see cref="CheckpointGate"/>.
     /// </summary>
     internal List<LogCopy> CompletedCopies { get; } = [];
 
@@ -205,8 +203,7 @@ public sealed class LogDirectory
 
     /// <summary>
     /// Returns whether the directory stays online after a failure: only space, descriptors or memory were missing, so the operation had no
-    /// effect, and earlier writes are
-    /// not in doubt. The caller is responsible for its own state, and may hold any lock.
+    /// effect, and earlier writes are not in doubt. The caller is responsible for its own state, and may hold any lock.
     /// </summary>
     /// <param name="cause">The failure.</param>
     /// <param name="wakesHousekeeping">Whether to wake the background loop to free space.</param>
@@ -320,8 +317,7 @@ public sealed class LogDirectory
 
     /// <summary>
     /// Removes a partition from the checkpoint files, where a deleted log of the same name may have left it: a new log must not take over
-    /// its start, nor its recovery
-    /// point. Blocking if there is anything to remove.
+    /// its start, nor its recovery point. Blocking if there is anything to remove.
     /// </summary>
     internal void ForgetCheckpoints(TopicPartition partition)
     {

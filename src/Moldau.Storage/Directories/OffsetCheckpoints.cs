@@ -7,8 +7,7 @@ namespace Moldau.Storage.Directories;
 
 /// <summary>
 /// Writes the offset checkpoints of a directory. The logs in it are determined with <see cref="LogDirectory.CheckpointGate"/> held: a log
-/// that was deleted meanwhile may have
-/// been created again, and must not get the offsets of the old one. Blocking.
+/// that was deleted meanwhile may have been created again, and must not get the offsets of the old one. Blocking.
 /// </summary>
 internal static class OffsetCheckpoints
 {
@@ -22,8 +21,7 @@ internal static class OffsetCheckpoints
 
     /// <summary>
     /// Writes the recovery points. First it saves producer snapshots and indexes of the logs with the most bytes since their last snapshot,
-    /// until a restart would read
-    /// less than the limit.
+    /// until a restart would read less than the limit.
     /// </summary>
     public static void WriteRecoveryPoints(LogDirectory directory, LogStore store)
     {
@@ -68,8 +66,7 @@ internal static class OffsetCheckpoints
 
     /// <summary>
     /// Writes the checkpoints for the copy of a log that is about to be moved here, so that a restart finds its start and its recovery
-    /// point. The log is still served from its
-    /// old directory, so the copy is listed for those who write the files next.
+    /// point. The log is still served from its old directory, so the copy is listed for those who write the files next.
     /// </summary>
     public static void WriteIncoming(LogDirectory directory, LogStore store, LogCopy copy)
     {

@@ -4,8 +4,8 @@ namespace Moldau.Storage.Directories;
 
 /// <summary>
 /// Tracks the free space of a log directory's volume: measured from time to time, and reduced by appends in between. A reserve is kept for
-/// the node itself (metadata log,
-/// committed offsets, checkpoints, the next start) and is not available to the records of clients. Thread-safe. An append takes no lock.
+/// the node itself (metadata log, committed offsets, checkpoints, the next start) and is not available to the records of clients.
+/// Thread-safe. An append takes no lock.
 /// </summary>
 internal sealed class VolumeSpace(IFileSystem files, string path)
 {

@@ -4,8 +4,7 @@ namespace Moldau.Storage.Epochs;
 
 /// <summary>
 /// Contains the leader epochs of a log and their start offsets (KIP-101), by which followers find where their log diverges. The entries are
-/// an immutable array that
-/// readers use without a lock. Changes require the lock of the log. Epochs and start offsets rise strictly.
+/// an immutable array that readers use without a lock. Changes require the lock of the log. Epochs and start offsets rise strictly.
 /// </summary>
 internal sealed class EpochTable(EpochStart[] entries, bool dirty = false)
 {
@@ -54,8 +53,7 @@ internal sealed class EpochTable(EpochStart[] entries, bool dirty = false)
 
     /// <summary>
     /// Returns the end offset of an epoch, and the epoch that it belongs to: the requested one, or the largest below it. Returns null if
-    /// the epoch is newer than the log
-    /// or unknown.
+    /// the epoch is newer than the log or unknown.
     /// </summary>
     public EpochStart? EndOffset(LeaderEpoch asked, long logEndOffset)
     {

@@ -4,10 +4,8 @@ namespace Moldau.Storage.Files;
 
 /// <summary>
 /// Bounds the number of idle log files that stay open, so that ten thousand partitions do not need ten thousand descriptors. Evicts by
-/// CLOCK (second chance): a file that
-/// was used since the last pass stays, and one that is held by a write, a flush or a response is never closed. A hit takes only the lock of
-/// the file; the lock of the
-/// cache is taken when a file is opened.
+/// CLOCK (second chance): a file that was used since the last pass stays, and one that is held by a write, a flush or a response is never
+/// closed. A hit takes only the lock of the file; the lock of the cache is taken when a file is opened.
 /// </summary>
 internal sealed class FileHandleCache(IFileSystem files, int capacity = Limits.CachedFilesMax)
 {
@@ -37,8 +35,7 @@ internal sealed class FileHandleCache(IFileSystem files, int capacity = Limits.C
 
     /// <summary>
     /// Closes idle files, the least recently used first, up to <see cref="Limits.DescriptorsReclaimed"/>. Callers may hold any lock, so a
-    /// cache or file that is locked is
-    /// skipped.
+    /// cache or file that is locked is skipped.
     /// </summary>
     public void CloseIdle()
     {

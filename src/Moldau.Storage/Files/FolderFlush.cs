@@ -26,8 +26,7 @@ internal static class FolderFlush
 
     /// <summary>
     /// Flushes a folder. On macOS fsync only reaches the drive's cache, which a power cut empties, while F_FULLFSYNC reaches the medium.
-    /// File systems without F_FULLFSYNC (network mounts)
-    /// get fsync, as .NET does for files.
+    /// File systems without F_FULLFSYNC (network mounts) get fsync, as .NET does for files.
     /// </summary>
     /// <exception cref="DiskException">The folder cannot be opened or flushed.</exception>
     public static void Run(string directory, IFolderCalls calls, bool isMacOS)

@@ -4,12 +4,10 @@ namespace Moldau.Storage.Files;
 
 /// <summary>
 /// Represents the disk as the log needs it: small, so that a simulated disk with power cuts can replace it. Reads and writes are
-/// synchronous, since they reach the page
-/// cache only. A flush waits for the device: callers that must not block run it through
-/// <see cref="Moldau.Protocol.Transport.IScheduler.RunBlocking"/>. Every failure is
-/// an <see cref="IOException"/>; a <see cref="DiskException"/> tells its kind. Durability is that of Linux: file content survives a power
-/// cut after <see
-/// cref="IFile.Flush"/>, and the creation, rename or deletion of a name after <see cref="FlushDirectory"/> of its folder.
+/// synchronous, since they reach the page cache only. A flush waits for the device: callers that must not block run it through
+/// <see cref="Moldau.Protocol.Transport.IScheduler.RunBlocking"/>. Every failure is an <see cref="IOException"/>; a
+/// <see cref="DiskException"/> tells its kind. Durability is that of Linux: file content survives a power cut after
+/// <see cref="IFile.Flush"/>, and the creation, rename or deletion of a name after <see cref="FlushDirectory"/> of its folder.
 /// </summary>
 public interface IFileSystem
 {
@@ -76,8 +74,7 @@ public interface IFileSystem
 
     /// <summary>
     /// Locks a folder (Kafka's <c>.lock</c>) until the result is disposed. Throws <see cref="DiskFailure.Taken"/> if another process, which
-    /// may be Apache Kafka, or this
-    /// one has locked it. <paramref name="path"/> is the lock file, or the folder that contains <c>.lock</c>.
+    /// may be Apache Kafka, or this one has locked it. <paramref name="path"/> is the lock file, or the folder that contains <c>.lock</c>.
     /// </summary>
     IDisposable Lock(string path);
 }
@@ -106,8 +103,7 @@ public interface IFile : IRegionFile, IDisposable
 
     /// <summary>
     /// Adds a reference to the open file, released by <see cref="IRegionFile.Release"/>: until then reads work, even after
-    /// <see cref="IDisposable.Dispose"/>. Returns
-    /// false if the file is closed. Thread-safe.
+    /// <see cref="IDisposable.Dispose"/>. Returns false if the file is closed. Thread-safe.
     /// </summary>
     bool TryHold();
 

@@ -4,8 +4,7 @@ namespace Moldau.Storage.Files;
 
 /// <summary>
 /// Represents an open file of the operating system. Its handle closes when the owner has disposed it and all references are released, so
-/// that a response that is being
-/// sent keeps its file.
+/// that a response that is being sent keeps its file.
 /// </summary>
 internal sealed class PhysicalFile(string path, SafeFileHandle handle) : IFile
 {

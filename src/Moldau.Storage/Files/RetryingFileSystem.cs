@@ -4,8 +4,7 @@ namespace Moldau.Storage.Files;
 
 /// <summary>
 /// Retries operations that the system refuses for lack of space, descriptors or memory. Before a retry, space is reclaimed by deleting
-/// removed files early, and
-/// descriptors by closing idle files. An operation that still fails has had no effect.
+/// removed files early, and descriptors by closing idle files. An operation that still fails has had no effect.
 /// </summary>
 internal sealed class RetryingFileSystem(IFileSystem files, IScheduler scheduler) : IFileSystem
 {

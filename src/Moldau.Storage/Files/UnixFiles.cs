@@ -27,8 +27,8 @@ internal static partial class UnixFiles
 
     /// <summary>
     /// Locks the whole file for an open handle. Such a lock also excludes the record locks of a JVM, so that Apache Kafka never uses the
-    /// folder at the same time, and it
-    /// survives closing another handle of the file. Returns false if the file is locked. Linux, 64 bit only.
+    /// folder at the same time, and it survives closing another handle of the file. Returns false if the file is locked. Linux, 64 bit
+    /// only.
     /// </summary>
     public static bool TryLock(SafeFileHandle handle)
     {

@@ -5,10 +5,9 @@ namespace Moldau.Storage.Indexes;
 
 /// <summary>
 /// Stores entries of a fixed size in a file, for offset and time indexes. New entries are kept in memory and written when the segment is
-/// rolled, flushed for a checkpoint
-/// or closed, or when there are too many. The file is opened only for searches that <see cref="IndexPageCache"/> cannot answer. Changed
-/// under the lock of the log. Read
-/// without it, through an immutable view of the entries in the file and in memory.
+/// rolled, flushed for a checkpoint or closed, or when there are too many. The file is opened only for searches that
+/// <see cref="IndexPageCache"/> cannot answer. Changed under the lock of the log. Read without it, through an immutable view of the entries
+/// in the file and in memory.
 /// </summary>
 internal sealed class IndexFile(IFileSystem files, IndexPageCache cache, string path, int entryBytes)
 {

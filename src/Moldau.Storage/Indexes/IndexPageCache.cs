@@ -2,8 +2,8 @@ namespace Moldau.Storage.Indexes;
 
 /// <summary>
 /// Caches pages of index files. Searches read the same few entries first, and a reader that continues needs entries near its last ones:
-/// without the cache each fetch
-/// would open a file and read it a dozen times. Each page has one slot, which it shares with others. Thread-safe without locks.
+/// without the cache each fetch would open a file and read it a dozen times. Each page has one slot, which it shares with others.
+/// Thread-safe without locks.
 /// </summary>
 internal sealed class IndexPageCache
 {

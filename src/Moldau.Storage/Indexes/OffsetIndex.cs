@@ -9,8 +9,7 @@ internal readonly record struct OffsetPosition(long Offset, int Position);
 
 /// <summary>
 /// Represents a segment's <c>.index</c>: entries with an int32 offset relative to the base offset, and an int32 position. Both rise. An
-/// entry has the last offset of the
-/// batch at its position.
+/// entry has the last offset of the batch at its position.
 /// </summary>
 internal sealed class OffsetIndex(IFileSystem files, IndexPageCache pieces, string path, long baseOffset)
 {
@@ -34,8 +33,7 @@ internal sealed class OffsetIndex(IFileSystem files, IndexPageCache pieces, stri
 
     /// <summary>
     /// Gets whether the file ends with more zeros than this implementation writes at a time: Kafka preallocates the index of the active
-    /// segment, and a crash leaves it
-    /// so.
+    /// segment, and a crash leaves it so.
     /// </summary>
     public bool HasPreallocatedTail
     {

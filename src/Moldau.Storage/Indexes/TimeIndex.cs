@@ -9,8 +9,7 @@ internal readonly record struct TimestampOffset(long TimestampMs, long Offset);
 
 /// <summary>
 /// Represents a segment's <c>.timeindex</c>: entries with an int64 timestamp and an int32 offset relative to the base offset. No record up
-/// to the offset has a larger
-/// timestamp. Timestamps rise strictly, and offsets do not fall.
+/// to the offset has a larger timestamp. Timestamps rise strictly, and offsets do not fall.
 /// </summary>
 internal sealed class TimeIndex(IFileSystem files, IndexPageCache pieces, string path, long baseOffset)
 {

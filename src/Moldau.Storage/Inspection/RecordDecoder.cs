@@ -8,8 +8,8 @@ namespace Moldau.Storage.Inspection;
 
 /// <summary>
 /// Decodes the records of Kafka's internal topics: the metadata log and its snapshots, <c>__consumer_offsets</c>,
-/// <c>__transaction_state</c>, <c>__share_group_state</c>
-/// and <c>__remote_log_metadata</c>; and control records of every log. Messages are returned in the JSON form of the protocol.
+/// <c>__transaction_state</c>, <c>__share_group_state</c> and <c>__remote_log_metadata</c>; and control records of every log. Messages are
+/// returned in the JSON form of the protocol.
 /// </summary>
 public sealed class RecordDecoder
 {

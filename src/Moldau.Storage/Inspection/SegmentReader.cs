@@ -6,8 +6,7 @@ namespace Moldau.Storage.Inspection;
 
 /// <summary>
 /// Reads a file of batches from its beginning: a segment or a metadata snapshot. Damaged batches are included, since their length still
-/// gives the position of the next
-/// one. The reader ends where no complete batch starts. Not thread-safe.
+/// gives the position of the next one. The reader ends where no complete batch starts. Not thread-safe.
 /// </summary>
 public sealed class SegmentReader : IDisposable
 {

@@ -4,8 +4,7 @@ namespace Moldau.Storage.Logs;
 
 /// <summary>
 /// Represents a log in the group commit of its directory: the requested flush, and the one in progress. A log that is moved gets a new
-/// ticket, so that the group commits
-/// of two directories never share one.
+/// ticket, so that the group commits of two directories never share one.
 /// </summary>
 internal sealed class FlushTicket
 {

@@ -6,8 +6,7 @@ namespace Moldau.Storage.Logs;
 
 /// <summary>
 /// Runs reads while retention and truncations may remove segments and a move may replace the state of the log. The only place that handles
-/// a failed read: a damaged batch or a missing
-/// file does not concern the directory, any other failure takes it offline.
+/// a failed read: a damaged batch or a missing file does not concern the directory, any other failure takes it offline.
 /// </summary>
 internal static class GuardedReads
 {
@@ -62,10 +61,9 @@ internal static class GuardedReads
     }
 
     // Returns whether the read failed because the log has changed: retention has removed a segment, a move has renamed the folder, or a
-    // truncation has removed the bytes that were read, or
-    // other batches have taken their place. The changes run under the lock. After it is released, segments and paths are current, and the
-    // next attempt finds them. Not to be called in an exception
-    // filter: that runs while the read still holds the lock of its file, for which a thread with the lock of the log may wait.
+    // truncation has removed the bytes that were read, or other batches have taken their place. The changes run under the lock. After it is
+    // released, segments and paths are current, and the next attempt finds them. Not to be called in an exception filter: that runs while
+    // the read still holds the lock of its file, for which a thread with the lock of the log may wait.
     private static bool IsOutdated(LogState used, int truncations, int attempt, IOException broken)
     {
         lock (used.Gate)

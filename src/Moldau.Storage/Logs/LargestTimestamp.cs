@@ -9,8 +9,8 @@ namespace Moldau.Storage.Logs;
 
 /// <summary>
 /// Finds the first record with the largest timestamp (ListOffsets -3, KIP-734). The time indexes name the batch. Headers are read only if
-/// an index names records that are
-/// gone: below the log start, or removed by the cleaner from a batch that is kept for its producer. Takes no lock.
+/// an index names records that are gone: below the log start, or removed by the cleaner from a batch that is kept for its producer. Takes
+/// no lock.
 /// </summary>
 internal static class LargestTimestamp
 {

@@ -4,8 +4,7 @@ namespace Moldau.Storage.Logs;
 
 /// <summary>
 /// Removes segments and snapshots. They are renamed to <c>.deleted</c> at once, so that a restart ignores them, and deleted after
-/// <c>file.delete.delay.ms</c>, so that
-/// current reads can finish.
+/// <c>file.delete.delay.ms</c>, so that current reads can finish.
 /// </summary>
 internal static class LogDeletion
 {

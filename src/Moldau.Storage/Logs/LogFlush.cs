@@ -18,8 +18,7 @@ internal enum FlushScope
 
 /// <summary>
 /// Flushes a log. The files to flush are collected under the lock, flushed without it while appends continue, and then the flushed offset
-/// is raised. Files are flushed in
-/// the order of the log, so the flushed part is always a prefix.
+/// is raised. Files are flushed in the order of the log, so the flushed part is always a prefix.
 /// </summary>
 internal static class LogFlush
 {

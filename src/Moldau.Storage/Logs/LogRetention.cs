@@ -6,8 +6,7 @@ namespace Moldau.Storage.Logs;
 
 /// <summary>
 /// Removes segments that are below the log start, exceed <c>retention.bytes</c> or are older than <c>retention.ms</c>: the oldest first,
-/// and none above the high
-/// watermark. If all are due, the log is rolled first, so that one segment remains and offsets continue.
+/// and none above the high watermark. If all are due, the log is rolled first, so that one segment remains and offsets continue.
 /// </summary>
 internal static class LogRetention
 {

@@ -10,8 +10,7 @@ internal static class LogRoll
 {
     /// <summary>
     /// Returns whether a new segment is needed before an append: the active one would exceed its size, it spans too much time, an index is
-    /// full, or the last offset
-    /// exceeds the range of relative offsets.
+    /// full, or the last offset exceeds the range of relative offsets.
     /// </summary>
     public static bool IsDue(LogState log, int bytes, long maxTimestampMs, long lastOffset, long nowMs)
     {

@@ -10,8 +10,7 @@ namespace Moldau.Storage.Logs;
 
 /// <summary>
 /// Contains the state of a partition's log. Changes require <see cref="Gate"/>, which is never held across a flush or an await. Segments,
-/// marks and offsets are replaced
-/// as a whole, so that readers need no lock.
+/// marks and offsets are replaced as a whole, so that readers need no lock.
 /// </summary>
 internal sealed class LogState(LogDirectory directory, TopicPartition partition, Uuid topicId, string folder, LogConfig config)
 {

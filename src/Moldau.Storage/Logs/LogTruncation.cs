@@ -11,8 +11,7 @@ internal static class LogTruncation
 {
     /// <summary>
     /// Lowers the flushed offset to an offset. Returns true if the recovery point on disk is above it: recovery would trust it and not
-    /// verify the records that replace
-    /// the truncated ones.
+    /// verify the records that replace the truncated ones.
     /// </summary>
     public static bool LowerFlushed(LogState log, long offset)
     {

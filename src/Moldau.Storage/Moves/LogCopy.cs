@@ -13,9 +13,8 @@ namespace Moldau.Storage;
 
 /// <summary>
 /// Represents the copy of a log that is being moved. Batches are copied from the first segment on, with the producer state at its
-/// beginning, so that transactions that
-/// started earlier are recognised. It starts again if the log was truncated, or has lost segments that were not copied yet. Owned by the
-/// move.
+/// beginning, so that transactions that started earlier are recognised. It starts again if the log was truncated, or has lost segments that
+/// were not copied yet. Owned by the move.
 /// </summary>
 internal sealed class LogCopy
 {
@@ -256,8 +255,7 @@ internal sealed class LogCopy
     }
 
     // Distinguishes failures of the log from those of its copy, since only the directory that failed goes offline. Retention may have
-    // removed a file, and missing
-    // resources fail only the move.
+    // removed a file, and missing resources fail only the move.
     private T FromSource<T>(Func<T> read)
     {
         try

@@ -65,8 +65,7 @@ public sealed class LogMove
 
     /// <summary>
     /// Copies the next batches, or completes the move if everything is copied. Appends wait for the final flushes, so that the copy misses
-    /// none. Blocking. Returns the
-    /// bytes copied; <see cref="Outcome"/> tells whether the move has ended.
+    /// none. Blocking. Returns the bytes copied; <see cref="Outcome"/> tells whether the move has ended.
     /// </summary>
     /// <param name="bytesMax">The maximum bytes to copy. A batch is copied completely.</param>
     public int Step(int bytesMax)
@@ -155,8 +154,7 @@ public sealed class LogMove
     }
 
     // The log could not be created here earlier, and the copy needs the name. The removal is durable before the log loses its own name: a
-    // start that finds the unused folder
-    // would discard the copy.
+    // start that finds the unused folder would discard the copy.
     private void RemoveUnused(string folder)
     {
         if (Target.Files.DirectoryExists(folder))

@@ -8,14 +8,12 @@ namespace Moldau.Storage;
 
 /// <summary>
 /// Replaces a log by its complete copy in another directory. The locks of both are held, so that appends wait. The copy gets the last
-/// batches and becomes durable, with a
-/// mark that it is complete. Then the folder of the log is renamed to <c>-delete</c>, durably, and the folder of the copy gets the name of
-/// the log, durably.
+/// batches and becomes durable, with a mark that it is complete. Then the folder of the log is renamed to <c>-delete</c>, durably, and the
+/// folder of the copy gets the name of the log, durably.
 /// </summary>
 /// <remarks>
 /// After a crash at any point one log is found: the old one before the first rename, and the marked copy after it. In this order at most
-/// one folder has the name of the
-/// log between the two renames.
+/// one folder has the name of the log between the two renames.
 /// </remarks>
 internal static class LogSwap
 {

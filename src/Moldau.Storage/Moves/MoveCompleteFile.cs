@@ -4,8 +4,7 @@ namespace Moldau.Storage;
 
 /// <summary>
 /// Represents the file that marks the copy of a log as complete. If the log itself is gone, the copy replaces it. If the log exists the
-/// swap did not finish and the log
-/// was used further, so the copy is outdated.
+/// swap did not finish and the log was used further, so the copy is outdated.
 /// </summary>
 internal static class MoveCompleteFile
 {

@@ -4,8 +4,7 @@ namespace Moldau.Storage;
 
 /// <summary>
 /// Discards complete copies of logs that stayed in their directory because the swap had failed. A copy that is kept becomes outdated with
-/// the next append, and a start
-/// without the directory of the log would use it in place of the log.
+/// the next append, and a start without the directory of the log would use it in place of the log.
 /// </summary>
 internal static class OutdatedCopies
 {

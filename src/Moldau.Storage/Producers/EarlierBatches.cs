@@ -10,10 +10,8 @@ namespace Moldau.Storage.Producers;
 
 /// <summary>
 /// Finds earlier batches of producers in the log. Kafka's snapshot format has only the last batch of each producer, but a client may retry
-/// any of
-/// its last five. Before such a retry is refused, the log is searched once for each of these producers: otherwise a restart could make an
-/// idempotent producer write a
-/// record twice under a new epoch.
+/// any of its last five. Before such a retry is refused, the log is searched once for each of these producers: otherwise a restart could
+/// make an idempotent producer write a record twice under a new epoch.
 /// </summary>
 internal static class EarlierBatches
 {
@@ -36,9 +34,8 @@ internal static class EarlierBatches
 
     /// <summary>
     /// Searches the log for a batch of an earlier leader that is older than the remembered ones. A client whose leader was cut off sends
-    /// its next batches to the new leader, and repeats the first ones
-    /// only when they have timed out. Refused as out of order, as in Kafka, they would block the producer until its delivery timeout, and
-    /// then be reported as failed although they are in the log.
+    /// its next batches to the new leader, and repeats the first ones only when they have timed out. Refused as out of order, as in Kafka,
+    /// they would block the producer until its delivery timeout, and then be reported as failed although they are in the log.
     /// Called with the lock held.
     /// </summary>
     /// <param name="log">The log.</param>

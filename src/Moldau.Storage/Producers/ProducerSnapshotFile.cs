@@ -9,8 +9,7 @@ namespace Moldau.Storage.Producers;
 
 /// <summary>
 /// Reads and writes <c>.snapshot</c> files, which contain the producers at the offset in their name: an int16 version and the message
-/// <see cref="ProducerSnapshot"/>,
-/// which starts with a CRC-32C of the bytes after it. Only the last batch of each producer is included.
+/// <see cref="ProducerSnapshot"/>, which starts with a CRC-32C of the bytes after it. Only the last batch of each producer is included.
 /// </summary>
 internal static class ProducerSnapshotFile
 {

@@ -6,9 +6,8 @@ namespace Moldau.Storage.Producers;
 
 /// <summary>
 /// Contains the idempotent and transactional producers of a partition, by which retries, missing batches and the last stable offset are
-/// determined. It depends only on
-/// the batches of the log, so it can be rebuilt from a snapshot and the batches after it. Changed under the lock of the log. Uses no memory
-/// before the first producer.
+/// determined. It depends only on the batches of the log, so it can be rebuilt from a snapshot and the batches after it. Changed under the
+/// lock of the log. Uses no memory before the first producer.
 /// </summary>
 internal sealed class ProducerStateTable
 {
@@ -67,8 +66,8 @@ internal sealed class ProducerStateTable
 
     /// <summary>
     /// Applies a batch of the log. <paramref name="marker"/> is the content of a transaction's control batch. Returns the transaction that
-    /// the batch aborts, for the
-    /// transaction index. <paramref name="appendedMs"/> is the time of the append, or -1 if the batch is read again.
+    /// the batch aborts, for the transaction index. <paramref name="appendedMs"/> is the time of the append, or -1 if the batch is read
+    /// again.
     /// </summary>
     public AbortedTransaction? Apply(in RecordBatchHeader batch, in TransactionMarker? marker, long appendedMs = -1)
     {

@@ -2,8 +2,7 @@ namespace Moldau.Storage.Producers;
 
 /// <summary>
 /// Tracks the transactions that hold back the last stable offset: those without a marker, and those whose marker is not below the high
-/// watermark yet. Changed under the
-/// lock of the log.
+/// watermark yet. Changed under the lock of the log.
 /// </summary>
 internal sealed class UnstableOffsets
 {

@@ -6,8 +6,7 @@ namespace Moldau.Storage.Recovery;
 
 /// <summary>
 /// Distinguishes gaps that the cleaner left between segments from lost records if the recovery point does not: its checkpoint file is
-/// missing or damaged, or Kafka wrote
-/// it and crashed before it covered the cleaned part.
+/// missing or damaged, or Kafka wrote it and crashed before it covered the cleaned part.
 /// </summary>
 internal static class CleaningGaps
 {

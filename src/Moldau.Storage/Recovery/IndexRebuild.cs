@@ -95,8 +95,7 @@ internal static class IndexRebuild
     }
 
     // Builds the indexes with temporary names, which the next start would delete. Returns null if the log is damaged and the existing index
-    // covers batches after the
-    // damage.
+    // covers batches after the damage.
     private static LogSegment? Build(LogState log, LogSegment segment)
     {
         LogMessages.IndexRebuilt(log.Directory.Logger, log.Partition, segment.BaseOffset);

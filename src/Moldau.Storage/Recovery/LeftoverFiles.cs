@@ -6,10 +6,8 @@ namespace Moldau.Storage.Recovery;
 
 /// <summary>
 /// Resolves files that an interrupted cleaning or deletion left in the folder of a log. <c>.cleaned</c> files are incomplete and are
-/// deleted. <c>.swap</c> files are
-/// complete and replace the segments that they were made from. <c>.deleted</c> files are deleted after the delay of the topic, which is not
-/// known yet. Indexes without a
-/// log file are deleted, and so is the mark of a move that has ended.
+/// deleted. <c>.swap</c> files are complete and replace the segments that they were made from. <c>.deleted</c> files are deleted after the
+/// delay of the topic, which is not known yet. Indexes without a log file are deleted, and so is the mark of a move that has ended.
 /// </summary>
 internal static class LeftoverFiles
 {

@@ -23,8 +23,7 @@ internal readonly record struct LogCheckpoints(
 
 /// <summary>
 /// Opens the log in a folder. After a clean stop the files are trusted, and only the end of the active segment is read. After a crash the
-/// log is read from the recovery
-/// point on, and truncated at the first incomplete or damaged batch.
+/// log is read from the recovery point on, and truncated at the first incomplete or damaged batch.
 /// </summary>
 internal static class LogLoader
 {

@@ -9,8 +9,8 @@ namespace Moldau.Storage.Recovery;
 
 /// <summary>
 /// Opens a log after a crash. Reading starts at the last index entry below the recovery point, so the work depends on the unflushed part
-/// only. Every batch from there on
-/// is verified, indexes and producer state are rebuilt, and the log is truncated at the first incomplete or damaged batch.
+/// only. Every batch from there on is verified, indexes and producer state are rebuilt, and the log is truncated at the first incomplete or
+/// damaged batch.
 /// </summary>
 internal static class LogRecovery
 {
@@ -79,10 +79,8 @@ internal static class LogRecovery
     }
 
     // A segment starts where the previous one ends. Without a flush, the end of one segment may be lost while the start of the next one is
-    // kept; continuing after the gap
-    // would leave a producer's batches without earlier ones. Segments that Kafka left after a crash may have gaps from cleaning, and
-    // records below the recovery point
-    // were durable once: there everything is kept.
+    // kept; continuing after the gap would leave a producer's batches without earlier ones. Segments that Kafka left after a crash may have
+    // gaps from cleaning, and records below the recovery point were durable once: there everything is kept.
     private static bool HasLostRecordsBefore(LogState log, LogSegment segment, long next, long recoveryPoint)
     {
         if (segment.BaseOffset <= next || next < recoveryPoint || log.Active.Offsets.HasPreallocatedTail)

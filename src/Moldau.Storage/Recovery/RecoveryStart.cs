@@ -8,8 +8,7 @@ namespace Moldau.Storage.Recovery;
 
 /// <summary>
 /// Specifies where recovery starts to read in the segment with the recovery point: at the batch of the last index entry at or below it if
-/// index and log agree there,
-/// otherwise at the start of the segment.
+/// index and log agree there, otherwise at the start of the segment.
 /// </summary>
 /// <param name="Position">The position of the batch; 0 for the whole segment.</param>
 /// <param name="Offset">The first offset of the batch.</param>
@@ -41,8 +40,7 @@ internal readonly record struct RecoveryStart(int Position, long Offset, Timesta
     }
 
     // A power cut may have kept the offset index and lost the time index, so missing entries are replaced by reading headers. An entry is
-    // valid up to its batch, so
-    // reading continues there.
+    // valid up to its batch, so reading continues there.
     private static RecoveryStart? WithTimes(LogState log, LogSegment segment, OpenFile file, int position, long offset)
     {
         var largest = new TimestampOffset(-1, segment.BaseOffset);

@@ -7,8 +7,7 @@ namespace Moldau.Storage.Recovery;
 
 /// <summary>
 /// Reads a log file batch by batch and verifies length, checksum and offsets. A batch that exceeds the read buffer is checked in parts, so
-/// memory is bounded whatever its
-/// length field says.
+/// memory is bounded whatever its length field says.
 /// </summary>
 internal sealed class SegmentScanner(IRegionFile file, int position, int end) : IDisposable
 {

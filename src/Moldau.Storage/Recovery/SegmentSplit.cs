@@ -7,15 +7,14 @@ namespace Moldau.Storage.Recovery;
 
 /// <summary>
 /// Splits a segment with offsets more than 2^31 above its first one, which index entries cannot represent. Kafka's cleaner once created
-/// such segments (KAFKA-6264), and
-/// Kafka splits them when it loads a log.
+/// such segments (KAFKA-6264), and Kafka splits them when it loads a log.
 /// </summary>
 internal static class SegmentSplit
 {
     /// <summary>
     /// Copies the batches from a position on to a new segment, durably. The caller truncates the old one after that. After a crash in
-    /// between both exist, and the next
-    /// start continues with the new segment. Returns false if the batch has an impossible offset: then it is damaged.
+    /// between both exist, and the next start continues with the new segment. Returns false if the batch has an impossible offset: then it
+    /// is damaged.
     /// </summary>
     /// <param name="log">The log that is being recovered.</param>
     /// <param name="segment">The segment to split.</param>

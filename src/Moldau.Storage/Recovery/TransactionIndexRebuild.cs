@@ -9,9 +9,8 @@ namespace Moldau.Storage.Recovery;
 
 /// <summary>
 /// Reads the transaction indexes of a log while it is opened, and rebuilds damaged ones, so that no fetch or append has to. An entry
-/// contains the start of its
-/// transaction, which may be in an earlier segment, so the producer state at the start of the segment is rebuilt first. Segments are
-/// checked in offset order.
+/// contains the start of its transaction, which may be in an earlier segment, so the producer state at the start of the segment is rebuilt
+/// first. Segments are checked in offset order.
 /// </summary>
 internal sealed class TransactionIndexRebuild(LogState log)
 {
@@ -19,8 +18,7 @@ internal sealed class TransactionIndexRebuild(LogState log)
 
     /// <summary>
     /// Reads the index of a segment, and rebuilds it if it is damaged or known to be missing. The file alone does not show that: a segment
-    /// without aborted transactions
-    /// has none.
+    /// without aborted transactions has none.
     /// </summary>
     public void Ensure(LogSegment segment, bool isMissing)
     {

@@ -16,8 +16,7 @@ internal ref struct BatchWalker
 
     /// <summary>
     /// Initializes a walker before the batch at <paramref name="position"/> of a file with <paramref name="end"/> valid bytes. If it may
-    /// not wait for the disk, it can throw a
-    /// <see cref="ColdReadException"/>.
+    /// not wait for the disk, it can throw a <see cref="ColdReadException"/>.
     /// </summary>
     public BatchWalker(IRegionFile file, int position, int end, Span<byte> window, bool mayWait = true)
     {

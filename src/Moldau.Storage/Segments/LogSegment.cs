@@ -7,8 +7,7 @@ namespace Moldau.Storage.Segments;
 
 /// <summary>
 /// Represents a segment of a log: a log file and its three indexes, named by the base offset. Appended to, truncated and renamed under the
-/// lock of the log. Searched
-/// without it, since <see cref="Size"/> is raised after the bytes are in the file.
+/// lock of the log. Searched without it, since <see cref="Size"/> is raised after the bytes are in the file.
 /// </summary>
 internal sealed class LogSegment
 {
@@ -77,8 +76,7 @@ internal sealed class LogSegment
 
     /// <summary>
     /// Gets or sets whether the indexes are known to match the log file: they were written or checked in this run. Those of existing
-    /// segments are checked at their first
-    /// use (<see cref="SegmentSearch.IndexesFit"/>), so that opening a log does not read them all.
+    /// segments are checked at their first use (<see cref="SegmentSearch.IndexesFit"/>), so that opening a log does not read them all.
     /// </summary>
     public bool IndexesTrusted { get; set; }
 

@@ -14,8 +14,7 @@ public readonly record struct VerifyProgress(string Path, long Bytes);
 
 /// <summary>
 /// Checks the log directories of a stopped node, and reports damage and what a start would do about it. Writes nothing. To find out what a
-/// start does, the start is run
-/// on a file system that keeps changes in memory.
+/// start does, the start is run on a file system that keeps changes in memory.
 /// </summary>
 public static class LogDirectoryVerifier
 {

@@ -5,8 +5,7 @@ namespace Moldau.Commands;
 
 /// <summary>
 /// Finds unknown options among the arguments of a command. The parser assigns every unmatched word to an argument that takes several names,
-/// so a mistyped option
-/// would otherwise become the name of a topic to create or delete.
+/// so a mistyped option would otherwise become the name of a topic to create or delete.
 /// </summary>
 internal static class UnknownOptions
 {

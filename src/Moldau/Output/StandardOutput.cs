@@ -13,8 +13,7 @@ internal static partial class StandardOutput
 
     /// <summary>
     /// Gets whether a reader still has the other end of the pipe open. Lets a command that waits for records exit when the reader does,
-    /// instead of at the next
-    /// write. Always true on Windows, and when standard output is a terminal.
+    /// instead of at the next write. Always true on Windows, and when standard output is a terminal.
     /// </summary>
     public static bool IsOpen
     {

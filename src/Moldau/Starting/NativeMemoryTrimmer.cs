@@ -4,10 +4,9 @@ namespace Moldau.Starting;
 
 /// <summary>
 /// Periodically returns freed native memory to the system. Most of it comes from the JIT compiler, which runs on and off during the first
-/// hour of load, each time
-/// on a new thread and therefore possibly in a new malloc arena. <c>malloc_trim</c> keeps the free memory at the top of each arena up to a
-/// threshold that glibc
-/// raises as it sees larger blocks, so the threshold is fixed at its initial value. Does nothing without glibc.
+/// hour of load, each time on a new thread and therefore possibly in a new malloc arena. <c>malloc_trim</c> keeps the free memory at the
+/// top of each arena up to a threshold that glibc raises as it sees larger blocks, so the threshold is fixed at its initial value. Does
+/// nothing without glibc.
 /// </summary>
 internal sealed partial class NativeMemoryTrimmer : IDisposable
 {

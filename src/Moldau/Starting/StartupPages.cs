@@ -5,8 +5,8 @@ namespace Moldau.Starting;
 
 /// <summary>
 /// Removes the program's code from this process once, soon after the start: most of what a start touches is not needed again. The pages
-/// stay in the page cache, from which
-/// those that are still needed return with their next use, within microseconds. Does nothing without Linux.
+/// stay in the page cache, from which those that are still needed return with their next use, within microseconds. Does nothing without
+/// Linux.
 /// </summary>
 internal sealed partial class StartupPages : IDisposable
 {

@@ -5,8 +5,7 @@ namespace Moldau.Starting;
 
 /// <summary>
 /// Notifies systemd when the node is ready and when it stops, with the sd_notify protocol: a datagram to the socket in
-/// <c>NOTIFY_SOCKET</c>. Does nothing if the
-/// variable is not set or the service manager does not listen.
+/// <c>NOTIFY_SOCKET</c>. Does nothing if the variable is not set or the service manager does not listen.
 /// </summary>
 /// <param name="address">A path, or @ and a name in Linux's abstract socket namespace; null without a service manager.</param>
 internal sealed class SystemdNotifier(string? address)

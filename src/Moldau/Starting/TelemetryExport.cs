@@ -7,8 +7,7 @@ namespace Moldau.Starting;
 
 /// <summary>
 /// Sends the metrics and traces of this process to an OpenTelemetry collector (OTLP), if the environment names one. The other variables of
-/// OpenTelemetry apply too: for the protocol, headers,
-/// interval, sampling and the name of the service.
+/// OpenTelemetry apply too: for the protocol, headers, interval, sampling and the name of the service.
 /// </summary>
 internal sealed class TelemetryExport : IDisposable
 {

@@ -11,8 +11,7 @@ namespace Moldau.Broker.Tests.Node;
 
 /// <summary>
 /// Runs several whole nodes, each on a machine of its own, and their clients on another, on a single thread with virtual time. The nodes
-/// are brokers and voters, or the first three are brokers
-/// and the others controllers.
+/// are brokers and voters, or the first three are brokers and the others controllers.
 /// </summary>
 internal sealed class ClusterWorld : IDisposable
 {

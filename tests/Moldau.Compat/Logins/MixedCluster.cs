@@ -7,8 +7,7 @@ namespace Moldau.Compat.Logins;
 
 /// <summary>
 /// Two nodes of Moldau and one of Apache Kafka, with one configuration. Everything is encrypted, and the nodes log in to each other. Only
-/// alice may use the topics and groups that begin with her
-/// name; bob can log in and has no permissions.
+/// alice may use the topics and groups that begin with her name; bob can log in and has no permissions.
 /// </summary>
 internal sealed partial class MixedCluster : IAsyncDisposable
 {

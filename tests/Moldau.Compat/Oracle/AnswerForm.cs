@@ -4,8 +4,7 @@ namespace Moldau.Compat.Oracle;
 
 /// <summary>
 /// An answer without what may differ between two healthy nodes: ids that were drawn, ports, Moldau's own configuration keys, the time of
-/// the run, throttle times, the words of
-/// messages, and the order of lists.
+/// the run, throttle times, the words of messages, and the order of lists.
 /// </summary>
 internal static class AnswerForm
 {

@@ -6,8 +6,7 @@ namespace Moldau.Compat.Oracle;
 
 /// <summary>
 /// One request of a table and what to do with its answer. The lines of a table are sent in order, once at each version of the table; a line
-/// with
-/// <c>version</c> is sent at that one, a line with <c>versions</c> only while the table is at one of these.
+/// with <c>version</c> is sent at that one, a line with <c>versions</c> only while the table is at one of these.
 /// </summary>
 internal sealed class OracleCase(JsonObject line, ApiKey tableApi)
 {

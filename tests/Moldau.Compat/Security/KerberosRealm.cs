@@ -6,8 +6,7 @@ namespace Moldau.Compat.Security;
 
 /// <summary>
 /// A Kerberos realm on loopback with the service kafka/localhost and the users alice and bob, made with the programs of MIT Kerberos. Sets
-/// the environment of the programs that the tests start, whose
-/// ticket cache has a ticket of alice.
+/// the environment of the programs that the tests start, whose ticket cache has a ticket of alice.
 /// </summary>
 [CollectionDefinition(nameof(KerberosRealm))]
 public sealed class KerberosRealm : IAsyncLifetime, ICollectionFixture<KerberosRealm>

@@ -4,8 +4,7 @@ namespace Moldau.Fuzz.Inputs;
 
 /// <summary>
 /// Stored inputs: the golden cases of the protocol tests, and <c>corpus/found.tsv</c> with inputs of earlier findings. Each of its lines
-/// has the name of a target, a tab,
-/// and bytes in hexadecimal.
+/// has the name of a target, a tab, and bytes in hexadecimal.
 /// </summary>
 internal static class Corpus
 {

@@ -11,8 +11,8 @@ namespace Moldau.Fuzz.Targets;
 
 /// <summary>
 /// Clients of a broker that sends corrupt frames and wrong responses. Every call must return a result or throw a
-/// <see cref="KafkaException"/>. Uses real sockets and the real clock. Several clients
-/// run in parallel, since they mostly wait for timeouts.
+/// <see cref="KafkaException"/>. Uses real sockets and the real clock. Several clients run in parallel, since they mostly wait for
+/// timeouts.
 /// </summary>
 internal sealed class ClientTarget : FuzzTarget
 {

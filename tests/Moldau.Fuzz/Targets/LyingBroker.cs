@@ -9,8 +9,7 @@ namespace Moldau.Fuzz.Targets;
 
 /// <summary>
 /// A fake broker. Most of the time it returns correct API versions and metadata, so that its clients send further requests. All other
-/// responses are random messages, some of them corrupt,
-/// truncated, or followed by the end of the connection.
+/// responses are random messages, some of them corrupt, truncated, or followed by the end of the connection.
 /// </summary>
 internal sealed class LyingBroker(IScheduler scheduler, ITransport transport, SeededRandom random) : IDisposable
 {

@@ -7,8 +7,7 @@ namespace Moldau.Fuzz.Targets;
 
 /// <summary>
 /// A message at one version. Reading bytes must give a message or a <see cref="WireFormatException"/>, with memory in proportion to the
-/// input. Writing a message that was read, reading the result
-/// and writing it again must give the same bytes.
+/// input. Writing a message that was read, reading the result and writing it again must give the same bytes.
 /// </summary>
 internal sealed class MessageTarget(MessageSchema schema, short version) : ByteTarget
 {

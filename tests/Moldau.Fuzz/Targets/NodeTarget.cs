@@ -10,8 +10,8 @@ namespace Moldau.Fuzz.Targets;
 
 /// <summary>
 /// The directory of a node with corrupt files: <c>meta.properties</c>, <c>quorum-state</c>, the metadata log and its snapshots, internal
-/// topics. The node must start, or throw an
-/// <see cref="IOException"/> or a <see cref="NodeStartException"/> with the reason. A node that has started must run and stop.
+/// topics. The node must start, or throw an <see cref="IOException"/> or a <see cref="NodeStartException"/> with the reason. A node that
+/// has started must run and stop.
 /// </summary>
 internal sealed class NodeTarget : FuzzTarget
 {

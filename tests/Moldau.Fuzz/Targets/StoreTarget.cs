@@ -10,8 +10,7 @@ namespace Moldau.Fuzz.Targets;
 
 /// <summary>
 /// A log directory with corrupt files. The directory must open, unless the topic of a folder cannot be determined. Everything before the
-/// first changed byte of the log must be read
-/// unchanged, whatever happened to the other files, and the log must accept appends.
+/// first changed byte of the log must be read unchanged, whatever happened to the other files, and the log must accept appends.
 /// </summary>
 internal sealed class StoreTarget(bool clean) : FuzzTarget
 {

@@ -8,8 +8,7 @@ namespace Moldau.Metadata.Tests.Configuration;
 public sealed class KeyEffectTests
 {
     // The controller reads the first by name. The next two are read only to refuse them. The others are true without being read: the
-    // content of
-    // a file shows its type.
+    // content of a file shows its type.
     private static readonly string[] Exceptions =
     [
         "unclean.leader.election.enable",

@@ -9,8 +9,8 @@ namespace Moldau.Metadata.Tests.Control;
 
 /// <summary>
 /// Simulates the logs of a partition's replicas on four brokers, which do what the controller decides. Records are committed by the rules
-/// of the broker: all of the ISR has them, and the ISR is
-/// not below min.insync.replicas. The simulation fails if a clean election loses a committed record, or if an empty disk wins over records.
+/// of the broker: all of the ISR has them, and the ISR is not below min.insync.replicas. The simulation fails if a clean election loses a
+/// committed record, or if an empty disk wins over records.
 /// </summary>
 internal sealed class SimulatedReplicas
 {

@@ -7,8 +7,7 @@ internal static class Allocation
 
     /// <summary>
     /// Returns the bytes allocated on this thread, once they are within <paramref name="enough"/> or at the last attempt. A garbage
-    /// collection, which any other test may cause, counts the rest
-    /// of the thread's allocation buffer as allocated.
+    /// collection, which any other test may cause, counts the rest of the thread's allocation buffer as allocated.
     /// </summary>
     public static long Of(Action action, long enough)
     {

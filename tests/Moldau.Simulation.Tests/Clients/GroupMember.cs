@@ -7,8 +7,7 @@ namespace Moldau.Simulation.Tests.Clients;
 
 /// <summary>
 /// A member of a consumer group: joins, assigns when it is the leader, processes what it is assigned, commits, and now and then leaves. The
-/// classic protocol,
-/// step by step, with every answer held against the <see cref="GroupLedger"/>.
+/// classic protocol, step by step, with every answer held against the <see cref="GroupLedger"/>.
 /// </summary>
 internal sealed class GroupMember(
     SimulatedProcess process,

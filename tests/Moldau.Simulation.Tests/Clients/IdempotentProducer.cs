@@ -7,8 +7,7 @@ namespace Moldau.Simulation.Tests.Clients;
 
 /// <summary>
 /// Produces as clients do by default: idempotent, up to five batches under way. What has no answer is sent again over the next connection,
-/// in its order, so
-/// each record is there once and every sequence number is the one that the node expects.
+/// in its order, so each record is there once and every sequence number is the one that the node expects.
 /// </summary>
 internal sealed class IdempotentProducer(SimulatedProcess process, ClusterLedger ledger, string topic) : NodeClient(process, ledger)
 {

@@ -58,8 +58,8 @@ internal sealed class ManagedProducer(SimulatedProcess process, ClusterLedger le
         catch (KafkaException refused) when (refused.Code == ErrorCode.OutOfOrderSequenceNumber && ledger.Of(partition).IsTrimmed)
         {
             // Several batches arrived without the producer hearing of it, and were deleted before it repeated them: a node that has started
-            // again
-            // knows only the last one, as Kafka does. The producer says so to its user, and begins a new sequence with what was under way.
+            // again knows only the last one, as Kafka does. The producer says so to its user, and begins a new sequence with what was under
+            // way.
             ledger.Of(partition).RemoveIdempotent(process.Host.Name);
             return;
         }

@@ -7,8 +7,7 @@ namespace Moldau.Simulation.Tests.Clients;
 
 /// <summary>
 /// A client's connection without any of a real client's cleverness: what is sent, and when, is the scenario's choice. Requests may be sent
-/// ahead;
-/// answers are received in the order of the requests. Whatever goes wrong is an <see cref="IOException"/>, and ends the connection.
+/// ahead; answers are received in the order of the requests. Whatever goes wrong is an <see cref="IOException"/>, and ends the connection.
 /// </summary>
 internal sealed class WireConnection : IAsyncDisposable
 {

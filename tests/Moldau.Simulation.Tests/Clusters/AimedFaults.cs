@@ -7,8 +7,7 @@ namespace Moldau.Simulation.Tests.Clusters;
 
 /// <summary>
 /// Faults that wait for the moment at which a cluster can be wrong: a leader has a successor and does not know it, the ISR has changed, a
-/// client does not know what became of its records. Faults that
-/// occur at random rarely meet such a moment.
+/// client does not know what became of its records. Faults that occur at random rarely meet such a moment.
 /// </summary>
 internal sealed class AimedFaults(
     SimulatedWorld world,
@@ -42,8 +41,8 @@ internal sealed class AimedFaults(
     }
 
     // The leader of a partition or of the metadata quorum does not reach the others, which elect another one. Clients still reach it, and
-    // so may one node, but no majority. It may crash before it
-    // learns of its successor: what only it has is then in a log that is opened again.
+    // so may one node, but no majority. It may crash before it learns of its successor: what only it has is then in a log that is opened
+    // again.
     private async Task StrandLeaderAsync()
     {
         bool isController = random.Chance(500);

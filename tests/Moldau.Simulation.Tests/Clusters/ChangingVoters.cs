@@ -8,8 +8,7 @@ namespace Moldau.Simulation.Tests.Clusters;
 
 /// <summary>
 /// An operator who removes voters from the metadata quorum and adds them again while the cluster runs (KIP-853). Some controllers may only
-/// observe in the beginning. An attempt that fails, because
-/// nodes are away or another change is under way, is not repeated.
+/// observe in the beginning. An attempt that fails, because nodes are away or another change is under way, is not repeated.
 /// </summary>
 internal sealed class ChangingVoters(SimulatedProcess process, SimulatedCluster cluster)
 {

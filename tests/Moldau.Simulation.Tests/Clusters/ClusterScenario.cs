@@ -12,8 +12,7 @@ namespace Moldau.Simulation.Tests.Clusters;
 
 /// <summary>
 /// A whole cluster while machines, disks, clocks and the network fail: producers, members of a group, an administrator. Then quiet: the
-/// cluster becomes whole in bounded time, everything
-/// that was promised is kept, and all replicas have the same.
+/// cluster becomes whole in bounded time, everything that was promised is kept, and all replicas have the same.
 /// </summary>
 internal sealed class ClusterScenario
 {

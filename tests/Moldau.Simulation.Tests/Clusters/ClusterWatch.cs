@@ -10,8 +10,7 @@ namespace Moldau.Simulation.Tests.Clusters;
 
 /// <summary>
 /// Looks into the nodes while they run, and holds what one of them believes against what any other has believed before: one leader for each
-/// epoch, leaders that have everything committed,
-/// and a high watermark that never goes back.
+/// epoch, leaders that have everything committed, and a high watermark that never goes back.
 /// </summary>
 internal sealed class ClusterWatch(SimulatedWorld world, SimulatedCluster cluster)
 {

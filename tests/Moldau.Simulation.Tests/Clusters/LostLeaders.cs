@@ -8,9 +8,8 @@ namespace Moldau.Simulation.Tests.Clusters;
 
 /// <summary>
 /// An operator who elects leaders for partitions whose last leader came back with an empty disk after all others had crashed, too. The
-/// controller cannot know whether those have lost records, and
-/// waits for an unclean election. Here it loses nothing: a disk is replaced only while all replicas are in sync, and each of them has
-/// flushed what was acknowledged. The ledgers prove it.
+/// controller cannot know whether those have lost records, and waits for an unclean election. Here it loses nothing: a disk is replaced
+/// only while all replicas are in sync, and each of them has flushed what was acknowledged. The ledgers prove it.
 /// </summary>
 internal sealed class LostLeaders(SimulatedWorld world, SimulatedCluster cluster)
 {

@@ -4,8 +4,7 @@ namespace Moldau.Simulation.Tests.Ledgers;
 
 /// <summary>
 /// The offset that a group has committed for a partition, as a register that many write: a read shows a commit that no later one,
-/// acknowledged before the
-/// read, has replaced. A commit without an answer may take effect at any moment until the node's process has ended.
+/// acknowledged before the read, has replaced. A commit without an answer may take effect at any moment until the node's process has ended.
 /// </summary>
 internal sealed class CommitRegister(string partition)
 {

@@ -4,8 +4,7 @@ namespace Moldau.Simulation.Tests.Ledgers;
 
 /// <summary>
 /// What the members of one group know: who was assigned what, what was processed, and which offsets were committed. Moments are counted,
-/// since on one
-/// thread one thing happens after the other.
+/// since on one thread one thing happens after the other.
 /// </summary>
 internal sealed class GroupLedger
 {

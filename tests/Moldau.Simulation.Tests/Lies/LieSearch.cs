@@ -7,8 +7,7 @@ internal static class LieSearch
 
     /// <summary>
     /// Plays the seed that is known to find a lie. If a change has given it another course, plays the seeds from 1 on and writes the one
-    /// that finds it to the test's output, to be
-    /// kept instead.
+    /// that finds it to the test's output, to be kept instead.
     /// </summary>
     public static (ulong Seed, Exception Failure) Find(Lie lie, ulong kept, Action<ulong, Lie> play)
     {

@@ -12,8 +12,7 @@ namespace Moldau.Simulation.Tests.Nodes;
 
 /// <summary>
 /// Looks at a node's log directories while no process uses them. What clients are told is not all that a node promises: the next start, of
-/// Moldau or of Kafka, believes
-/// checkpoints and indexes.
+/// Moldau or of Kafka, believes checkpoints and indexes.
 /// </summary>
 internal static class DiskAuditor
 {

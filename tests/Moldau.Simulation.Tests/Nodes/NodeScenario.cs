@@ -7,8 +7,7 @@ namespace Moldau.Simulation.Tests.Nodes;
 
 /// <summary>
 /// One whole node under everything that goes wrong: producers with and without idempotence, a reader, a group, and the managed client. Then
-/// quiet: everything that was promised is
-/// kept, and everything that was begun comes to its end.
+/// quiet: everything that was promised is kept, and everything that was begun comes to its end.
 /// </summary>
 internal sealed class NodeScenario
 {

@@ -9,8 +9,7 @@ namespace Moldau.Simulation.Tests.Nodes;
 
 /// <summary>
 /// A machine with a node on it, as it ships: <see cref="BrokerNode"/> on the machine's network, disk, clock and scheduler. Whatever ends
-/// the process, a new one
-/// is started after a while, until <see cref="IsSupervised"/> is taken back. Called from the driver.
+/// the process, a new one is started after a while, until <see cref="IsSupervised"/> is taken back. Called from the driver.
 /// </summary>
 internal sealed class SimulatedNode
 {
@@ -180,8 +179,8 @@ internal sealed class SimulatedNode
     }
 
     // The node was restarted while one of its directories was offline, and made a new log for a partition whose directory the controller
-    // did not know yet. It refuses to choose when the directory is
-    // back, as Kafka does, and its message tells the operator to take away the log of the disk that had failed.
+    // did not know yet. It refuses to choose when the directory is back, as Kafka does, and its message tells the operator to take away the
+    // log of the disk that had failed.
     private void MoveAway(TopicPartition partition, string directory)
     {
         world.Driver.Note($"moves {partition} away from {directory} of {Host.Name}");

@@ -6,8 +6,7 @@ namespace Moldau.Simulation.Tests.Upkeep;
 
 /// <summary>
 /// Power cuts where a node can be wrong: a few disk operations behind a checkpoint, while data of logs are on their way to the disk, so
-/// that what the checkpoint says of them
-/// has to be true already; and around the renamings with which a log moves to another directory.
+/// that what the checkpoint says of them has to be true already; and around the renamings with which a log moves to another directory.
 /// </summary>
 internal sealed class AimedCuts
 {

@@ -10,8 +10,7 @@ namespace Moldau.Simulation.Tests.Upkeep;
 
 /// <summary>
 /// Breaks the disk under one of the node's directories, not the one with the metadata: that directory alone goes offline, and the node
-/// serves what is in the others. After a while the
-/// machine is started anew with a disk that works.
+/// serves what is in the others. After a while the machine is started anew with a disk that works.
 /// </summary>
 internal sealed class DirectoryFailures(SimulatedProcess process, SimulatedNode node, Func<bool> isQuiet)
 {

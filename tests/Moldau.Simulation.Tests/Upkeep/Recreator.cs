@@ -12,8 +12,7 @@ namespace Moldau.Simulation.Tests.Upkeep;
 
 /// <summary>
 /// Makes a topic, fills it, reads it and deletes it, again and again under one name. What was written to an earlier one is never seen in a
-/// later one, and what is deleted
-/// stays deleted.
+/// later one, and what is deleted stays deleted.
 /// </summary>
 internal sealed class Recreator(SimulatedProcess process, string topic, Action acknowledged)
 {

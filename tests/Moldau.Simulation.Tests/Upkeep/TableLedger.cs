@@ -19,8 +19,7 @@ internal readonly record struct TableEntry(long Offset, long TimestampMs, TableW
 
 /// <summary>
 /// What clients know of one partition of a compacted topic. The cleaner may take away a write that a later one of its key follows, and
-/// nothing else: tombstones
-/// stay, since the topic keeps them for longer than a scenario lasts.
+/// nothing else: tombstones stay, since the topic keeps them for longer than a scenario lasts.
 /// </summary>
 internal sealed class TableLedger(Partition partition)
 {

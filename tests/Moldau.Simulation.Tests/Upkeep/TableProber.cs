@@ -9,8 +9,7 @@ namespace Moldau.Simulation.Tests.Upkeep;
 
 /// <summary>
 /// Begins to read a partition in the middle, at offsets and at times: what comes first is the first record there. The cleaner may take
-/// records away meanwhile, so only what is there
-/// before and after counts.
+/// records away meanwhile, so only what is there before and after counts.
 /// </summary>
 internal sealed class TableProber(SimulatedProcess process, KafkaClient client, TopicPartition partition, Func<Task<List<TableEntry>>> read)
 {

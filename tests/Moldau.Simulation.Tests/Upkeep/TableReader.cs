@@ -8,8 +8,7 @@ namespace Moldau.Simulation.Tests.Upkeep;
 
 /// <summary>
 /// Goes through a compacted topic from its beginning, and begins anew at random: while it goes on, each key's writes come in their order,
-/// and once it has caught up it has
-/// been given the newest of each.
+/// and once it has caught up it has been given the newest of each.
 /// </summary>
 internal sealed class TableReader(SimulatedProcess process, string topic, IReadOnlyList<TableLedger> ledgers)
 {

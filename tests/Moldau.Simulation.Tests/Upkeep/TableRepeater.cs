@@ -8,8 +8,7 @@ namespace Moldau.Simulation.Tests.Upkeep;
 
 /// <summary>
 /// An idempotent producer that sends its last batch of a partition again and again, long after it was acknowledged, as one whose answer was
-/// lost does: the node knows it again, however
-/// often it was restarted, and although all records of the batch may have been cleaned away.
+/// lost does: the node knows it again, however often it was restarted, and although all records of the batch may have been cleaned away.
 /// </summary>
 internal sealed class TableRepeater(
     SimulatedProcess process,

@@ -13,8 +13,7 @@ namespace Moldau.Simulation.Tests.Upkeep;
 
 /// <summary>
 /// One whole node that looks after its logs while everything goes wrong: a compacted topic that is cleaned all the time, one whose
-/// beginning is deleted, one that is made and deleted
-/// over and over, and configuration that changes. All clients are the managed one.
+/// beginning is deleted, one that is made and deleted over and over, and configuration that changes. All clients are the managed one.
 /// </summary>
 internal sealed class UpkeepScenario
 {

@@ -14,8 +14,7 @@ internal sealed record CleaningImage(long Operation, SimulatedDisk Disk, Cleanin
 
 /// <summary>
 /// Records a workload on a compacted log: keyed records and tombstones in several codecs, from plain, idempotent and transactional
-/// producers, with rolls, cleanings,
-/// retention, checkpoints, restarts and passing time.
+/// producers, with rolls, cleanings, retention, checkpoints, restarts and passing time.
 /// </summary>
 internal sealed class CleaningWorkload(ulong seed, DiskLie? lie = null, LogConfig? config = null)
 {

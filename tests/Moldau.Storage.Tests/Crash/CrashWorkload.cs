@@ -19,8 +19,7 @@ internal sealed record CrashImage(long Operation, SimulatedDisk Disk, LogPromise
 
 /// <summary>
 /// Records a workload on a small log store: plain, idempotent and transactional appends to several logs, rolls, deleted records, retention,
-/// truncation, checkpoints and
-/// clean restarts. An image is taken before every operation that changes the disk.
+/// truncation, checkpoints and clean restarts. An image is taken before every operation that changes the disk.
 /// </summary>
 internal sealed class CrashWorkload(ulong seed, FlushPolicy policy = FlushPolicy.Fsync, bool preallocate = false)
 {

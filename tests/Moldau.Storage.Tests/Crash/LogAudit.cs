@@ -34,8 +34,7 @@ internal static class LogAudit
 
     /// <summary>
     /// Checks that index entries match their batches and, unless records were deleted at the start, that the producer state follows from
-    /// the batches. Producers with
-    /// batches below the log start may be unknown, and a crash may undo a raised log start.
+    /// the batches. Producers with batches below the log start may be unknown, and a crash may undo a raised log start.
     /// </summary>
     public static void AssertConsistent(PartitionLog log, bool wholeFromStart)
     {

@@ -6,8 +6,8 @@ namespace Moldau.Storage.Tests.Crash;
 
 /// <summary>
 /// Records that were removed from the end of a log, and others of the same size in their place: after a power cut, a sector of the disk has
-/// the one or the other. Batches of both kinds in one log would
-/// stay there, because the follower asks its leader only for what comes after them.
+/// the one or the other. Batches of both kinds in one log would stay there, because the follower asks its leader only for what comes after
+/// them.
 /// </summary>
 public sealed class RemovedRecordsTests
 {

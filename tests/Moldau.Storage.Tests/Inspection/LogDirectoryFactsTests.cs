@@ -12,8 +12,7 @@ namespace Moldau.Storage.Tests.Inspection;
 
 /// <summary>
 /// Reads data folders of Kafka nodes: each file must match the JSON beside the folder, and the folder must open as a log store with the
-/// records that Kafka's consumers
-/// got. KAFKA_LOGDIRS names the folder that contains them.
+/// records that Kafka's consumers got. KAFKA_LOGDIRS names the folder that contains them.
 /// </summary>
 public sealed class LogDirectoryFactsTests
 {

@@ -12,10 +12,8 @@ internal sealed record LifeImage(DiskOperation Operation, SimulatedDisk Disk, Li
 
 /// <summary>
 /// Runs a workload with all operations of a store: plain, idempotent and transactional appends to logs that are kept, compacted, truncated
-/// at their start, or deleted and
-/// recreated, in two directories between which they are moved; with rolls, snapshots, checkpoints, deletions and restarts. Every step is
-/// reproducible, so that it can be
-/// interrupted at each of its disk operations.
+/// at their start, or deleted and recreated, in two directories between which they are moved; with rolls, snapshots, checkpoints, deletions
+/// and restarts. Every step is reproducible, so that it can be interrupted at each of its disk operations.
 /// </summary>
 internal sealed class StoreLife(ulong seed, DiskLie? lie = null, bool isWindows = false, int journalBytes = 0)
 {

@@ -8,8 +8,7 @@ namespace Moldau.Storage.Tests.Lives;
 
 /// <summary>
 /// Interrupts a workload with all operations of a store: cuts the power, kills the process or fails the disk at each operation, then opens
-/// the store and checks that
-/// everything acknowledged is there. Each shard tests a part of the operations.
+/// the store and checks that everything acknowledged is there. Each shard tests a part of the operations.
 /// </summary>
 public sealed class StoreLifeTests
 {

@@ -31,8 +31,8 @@ public sealed class LeaderEpochFenceTests
 
     /// <summary>
     /// A leader sends regions of its files. If it loses the lead before they are sent and follows the next leader, they contain that
-    /// leader's records. Behind records that only the old leader had, their epoch
-    /// would hide the difference from every later fetch (KAFKA-18723).
+    /// leader's records. Behind records that only the old leader had, their epoch would hide the difference from every later fetch
+    /// (KAFKA-18723).
     /// </summary>
     [Fact]
     public async Task Records_of_a_later_leader_epoch_than_that_of_the_fetch_are_left_out()

@@ -8,8 +8,7 @@ namespace Moldau.Storage.Tests.Moves;
 
 /// <summary>
 /// Moves a log between two directories while records are appended, deleted and rolled. Every step is reproducible, so that a run can be
-/// interrupted at each of its disk
-/// operations.
+/// interrupted at each of its disk operations.
 /// </summary>
 internal sealed class MoveWorkload(SimulatedDisk disk, FlushPolicy policy = FlushPolicy.Fsync)
 {

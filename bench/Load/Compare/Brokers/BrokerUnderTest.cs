@@ -152,8 +152,7 @@ internal sealed class BrokerUnderTest : IAsyncDisposable
 
     /// <summary>
     /// Waits until deleted topics are gone and all else is on the disk: gigabytes that are written back or given up occupy a processor for
-    /// milliseconds
-    /// at a time, and would be the slowest requests of whoever is measured then.
+    /// milliseconds at a time, and would be the slowest requests of whoever is measured then.
     /// </summary>
     /// <param name="diskCalmWait">How long the disk is given to become calm after that.</param>
     public async Task SettleAsync(TimeSpan diskCalmWait)

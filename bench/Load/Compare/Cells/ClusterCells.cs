@@ -5,8 +5,8 @@ namespace Moldau.Load.Compare.Cells;
 
 /// <summary>
 /// Three nodes, each of them broker and controller; three replicas of each partition, acks=all, min.insync.replicas=2. In one tier both
-/// brokers count a copy that is in the page cache. In the other,
-/// Moldau has its default and counts only copies that are on the disk, and is compared with Kafka's default all the same.
+/// brokers count a copy that is in the page cache. In the other, Moldau has its default and counts only copies that are on the disk, and is
+/// compared with Kafka's default all the same.
 /// </summary>
 internal static class ClusterCells
 {

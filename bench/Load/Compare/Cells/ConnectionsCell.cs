@@ -99,8 +99,7 @@ internal sealed class ConnectionsCell()
     private readonly record struct Neighbours(double IdleKibibytes, double MillisecondsAlone, double MillisecondsBeside);
 
     // What the system does a few times a second for some milliseconds, such as looking through the memory for pages that nobody uses, makes
-    // the slowest hundredth of a whole
-    // load. Most tenths of a second know nothing of it, and the median is theirs.
+    // the slowest hundredth of a whole load. Most tenths of a second know nothing of it, and the median is theirs.
     private sealed record BusyLoad(TestTopic Topic, BatchTemplate Batch, PartitionLedger Ledger, TimeSpan Time)
     {
         private static readonly TimeSpan Piece = TimeSpan.FromSeconds(0.1);

@@ -7,8 +7,7 @@ namespace Moldau.Load.Compare.Cells;
 
 /// <summary>
 /// Apache Kafka's producer-perf without options: one partition, 1 KiB records in batches of 16 KiB, acks=all. Each broker is also asked as
-/// it comes: Moldau syncs every batch to
-/// the disk before it answers, Kafka none.
+/// it comes: Moldau syncs every batch to the disk before it answers, Kafka none.
 /// </summary>
 internal sealed class DefaultsCell(FlushTier tier)
     : ServedCell(

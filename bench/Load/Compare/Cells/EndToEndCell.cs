@@ -9,8 +9,7 @@ namespace Moldau.Load.Compare.Cells;
 
 /// <summary>
 /// From the time a record was meant to be sent until a consumer has it. A thousand requests a second carry the records, as producers make
-/// them that wait a
-/// millisecond for more; a consumer with one fetch always open reads all partitions.
+/// them that wait a millisecond for more; a consumer with one fetch always open reads all partitions.
 /// </summary>
 internal sealed class EndToEndCell(int recordsPerSecond)
     : ServedCell(

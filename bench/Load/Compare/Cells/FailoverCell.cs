@@ -6,8 +6,8 @@ namespace Moldau.Load.Compare.Cells;
 
 /// <summary>
 /// One of three nodes is killed: how long until all partitions are written to again, those that it led and those that it only followed.
-/// Both brokers have their default timeouts. The first node that
-/// is killed is only a follower in the quorum, the second one is the active controller.
+/// Both brokers have their default timeouts. The first node that is killed is only a follower in the quorum, the second one is the active
+/// controller.
 /// </summary>
 internal sealed class FailoverCell()
     : LifeCell(

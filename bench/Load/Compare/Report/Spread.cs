@@ -16,8 +16,7 @@ internal sealed record Spread(double Median, double Min, double Max)
 
     /// <summary>
     /// The ratio of the medians, with the smallest and the largest ratio of two values of the same run: they were taken close to each
-    /// other, on a machine
-    /// in the same mood. Null when one side has no value, or the peer's is 0.
+    /// other, on a machine in the same mood. Null when one side has no value, or the peer's is 0.
     /// </summary>
     public static Spread? OfRatios(IReadOnlyList<double?> ours, IReadOnlyList<double?> peers)
     {

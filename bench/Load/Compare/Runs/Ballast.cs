@@ -2,8 +2,7 @@ namespace Moldau.Load.Compare.Runs;
 
 /// <summary>
 /// Brings pages into the machine before a measurement that appends: on a virtual machine the first touch of a page that the host has taken
-/// back costs more
-/// than everything else. A file is written and deleted, and its pages are the ones that the appends find.
+/// back costs more than everything else. A file is written and deleted, and its pages are the ones that the appends find.
 /// </summary>
 internal static class Ballast
 {

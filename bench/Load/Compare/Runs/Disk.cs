@@ -15,8 +15,7 @@ internal static partial class Disk
 
     /// <summary>
     /// Waits until small writes reach the disk quickly again, for a while at most: blocks that a file system has freed may be told to the
-    /// disk long after the
-    /// files are gone, and whoever syncs then waits for a tenth of a second.
+    /// disk long after the files are gone, and whoever syncs then waits for a tenth of a second.
     /// </summary>
     public static async Task CalmAsync(string folder, TimeSpan wait)
     {

@@ -4,8 +4,8 @@ namespace Moldau.Load.Compare.Runs;
 
 /// <summary>
 /// What native code in this process frees stays with the process, and is what it gets next. The C library otherwise gives large blocks back
-/// at once, and a client pays for the
-/// first touch of fresh pages with every answer that it reads: the same for every broker, and more than what tells them apart.
+/// at once, and a client pays for the first touch of fresh pages with every answer that it reads: the same for every broker, and more than
+/// what tells them apart.
 /// </summary>
 internal static partial class NativeMemory
 {

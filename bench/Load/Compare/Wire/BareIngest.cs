@@ -7,8 +7,7 @@ namespace Moldau.Load.Compare.Wire;
 
 /// <summary>
 /// What this machine can take at most: a thread for each connection that appends what it receives to one file, flushes it where asked to,
-/// and says that all
-/// of it is acknowledged. It looks at nothing. The same replayer sends to it as to the brokers.
+/// and says that all of it is acknowledged. It looks at nothing. The same replayer sends to it as to the brokers.
 /// </summary>
 internal sealed class BareIngest : IDisposable
 {

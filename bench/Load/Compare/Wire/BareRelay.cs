@@ -6,9 +6,8 @@ namespace Moldau.Load.Compare.Wire;
 
 /// <summary>
 /// Hands batches from producers to the one consumer of a topic: in the answer to its open fetch or, while it has none, to its next one. It
-/// gives them their
-/// offsets, which the consumer looks at, and knows nothing else. Used by the thread of a <see cref="BareBroker"/>; nothing is allocated per
-/// request.
+/// gives them their offsets, which the consumer looks at, and knows nothing else. Used by the thread of a <see cref="BareBroker"/>; nothing
+/// is allocated per request.
 /// </summary>
 internal sealed class BareRelay
 {

@@ -9,8 +9,7 @@ namespace Moldau.Load.Compare.Wire;
 
 /// <summary>
 /// What this machine can do at most: a thread that answers fetches of one partition by sendfile from its segment, without knowing anything.
-/// The same reader
-/// reads from it as from the brokers.
+/// The same reader reads from it as from the brokers.
 /// </summary>
 internal sealed partial class BareSendfile : IDisposable
 {

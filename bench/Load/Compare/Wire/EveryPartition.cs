@@ -11,8 +11,7 @@ namespace Moldau.Load.Compare.Wire;
 
 /// <summary>
 /// Writes a record to every partition of a topic, as soon as each has a leader that takes it. Every broker is asked what it leads, over a
-/// connection of its own: the retries and pauses of a
-/// client are no part of what is measured.
+/// connection of its own: the retries and pauses of a client are no part of what is measured.
 /// </summary>
 internal static class EveryPartition
 {

@@ -6,8 +6,7 @@ namespace Moldau.Load.Compare.Wire;
 
 /// <summary>
 /// Reads partitions from the offsets it is given up to others, one fetch after the other. Of each batch it reads the header: offsets must
-/// be dense. The
-/// bytes are copied into one buffer and left there, as by a consumer that has not begun to look at them.
+/// be dense. The bytes are copied into one buffer and left there, as by a consumer that has not begun to look at them.
 /// </summary>
 internal sealed class FetchConnection : ReplayConnection
 {

@@ -6,8 +6,7 @@ namespace Moldau.Load.Compare.Wire;
 
 /// <summary>
 /// One non-blocking connection of a <see cref="ReplayLoop"/>, whose thread alone touches it. What it sends stands in <see cref="Output"/>
-/// already and is
-/// only patched; what it receives is looked at where it lies. Nothing is allocated per request.
+/// already and is only patched; what it receives is looked at where it lies. Nothing is allocated per request.
 /// </summary>
 internal abstract class ReplayConnection : IDisposable
 {

@@ -4,8 +4,7 @@ namespace Moldau.Load.Compare.Wire;
 
 /// <summary>
 /// How many requests the connections of a load may still send together: a number, or until a time is over that begins when the first asks.
-/// Used by one
-/// thread.
+/// Used by one thread.
 /// </summary>
 internal sealed class RequestBudget
 {

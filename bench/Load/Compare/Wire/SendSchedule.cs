@@ -2,8 +2,7 @@ namespace Moldau.Load.Compare.Wire;
 
 /// <summary>
 /// When the requests of one connection are meant to be sent, in ticks of the stopwatch. A request that is late is still counted from the
-/// time it was meant
-/// for: a broker that stalls pays for everyone it kept waiting, and not only for the one it was asked by.
+/// time it was meant for: a broker that stalls pays for everyone it kept waiting, and not only for the one it was asked by.
 /// </summary>
 internal readonly record struct SendSchedule(long First, long Interval)
 {

@@ -5,8 +5,7 @@ namespace Moldau.Broker.Configuration.Providers;
 
 /// <summary>
 /// Replaces placeholders of the form <c>${provider:path:key}</c> in configuration values (KIP-297, KIP-421). <c>config.providers</c> lists
-/// the providers;
-/// <c>config.providers.NAME.class</c> selects the implementation by the name of Kafka's class.
+/// the providers; <c>config.providers.NAME.class</c> selects the implementation by the name of Kafka's class.
 /// </summary>
 /// <remarks>An unresolved placeholder is an error. Kafka uses it literally, for example as the name of a log directory.</remarks>
 internal static partial class ConfigProviders

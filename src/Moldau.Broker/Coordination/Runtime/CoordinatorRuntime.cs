@@ -10,8 +10,7 @@ internal delegate CoordinatorResult ShardOperation<in TShard>(TShard shard, long
 
 /// <summary>
 /// Runs a coordinator on this node, as Kafka's class of the same name does: a shard for each partition of the coordinator's topic that the
-/// node leads. Operations are routed by key, then by
-/// partition, to the loop that owns the shard. Thread-safe.
+/// node leads. Operations are routed by key, then by partition, to the loop that owns the shard. Thread-safe.
 /// </summary>
 internal sealed class CoordinatorRuntime<TShard>(CoordinatorServices<TShard> services) : ICoordinatorRuntime
     where TShard : class, ICoordinatorShard

@@ -2,8 +2,8 @@ namespace Moldau.Broker.Coordination.Runtime;
 
 /// <summary>
 /// Bounds how many partitions are read at the same time. When a broker fails, another one may have to load dozens of them at once. Each
-/// waits for its turn before every read, so that the
-/// buffers of only a few are in memory, and small partitions do not wait for large ones. Thread-safe.
+/// waits for its turn before every read, so that the buffers of only a few are in memory, and small partitions do not wait for large ones.
+/// Thread-safe.
 /// </summary>
 /// <param name="places">How many partitions can be read at the same time.</param>
 internal sealed class LoadTurns(int places)

@@ -12,9 +12,8 @@ namespace Moldau.Broker.Coordination.Runtime;
 /// </summary>
 /// <remarks>
 /// Failures: a log that cannot be read is read again after a pause until the leadership ends; a corrupt one leaves the shard out of service
-/// (NOT_COORDINATOR) until the next leader epoch. The shard answers requests
-/// whose records cannot be appended or committed. An operation that throws is answered with UNKNOWN_SERVER_ERROR; only a violated invariant
-/// ends the node.
+/// (NOT_COORDINATOR) until the next leader epoch. The shard answers requests whose records cannot be appended or committed. An operation
+/// that throws is answered with UNKNOWN_SERVER_ERROR; only a violated invariant ends the node.
 /// </remarks>
 internal sealed class ShardLoop<TShard> : IShardContext, IShardServices
     where TShard : class, ICoordinatorShard
@@ -100,8 +99,7 @@ internal sealed class ShardLoop<TShard> : IShardContext, IShardServices
 
     /// <summary>
     /// Continues in the next leader epoch, which begins with the same leader when a replica is removed, for example. Returns false if the
-    /// partition must be loaded again: it is out of service, or another node may have
-    /// led.
+    /// partition must be loaded again: it is out of service, or another node may have led.
     /// </summary>
     public bool TryContinue(int leaderEpoch)
     {
@@ -244,8 +242,7 @@ internal sealed class ShardLoop<TShard> : IShardContext, IShardServices
     }
 
     // Every error but corruption may be temporary: a lack of descriptors or memory, a log that is being moved, a start offset that has just
-    // risen. If the log directory has failed or another
-    // node leads, this loop is stopped.
+    // risen. If the log directory has failed or another node leads, this loop is stopped.
     private async Task<ErrorCode> ReadAsync(ShardLoader loader)
     {
         for (bool isFirst = true; ; isFirst = false)

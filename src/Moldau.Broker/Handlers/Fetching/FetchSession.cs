@@ -4,8 +4,8 @@ namespace Moldau.Broker.Handlers.Fetching;
 
 /// <summary>
 /// Represents a fetch session (KIP-227): the partitions that a client fetches, so that its later requests contain only changes. Partitions
-/// are read in order; those that returned records
-/// move to the end, for fairness. Only one request uses a session at a time (<see cref="IsInUse"/>).
+/// are read in order; those that returned records move to the end, for fairness. Only one request uses a session at a time
+/// (<see cref="IsInUse"/>).
 /// </summary>
 internal sealed class FetchSession(int id, bool usesTopicIds, bool isFollower)
 {

@@ -6,9 +6,8 @@ namespace Moldau.Broker.Handlers.Fetching;
 
 /// <summary>
 /// Stores up to <c>max.incremental.fetch.session.cache.slots</c> fetch sessions. If the cache is full, a new session replaces one that was
-/// not used for two minutes, or a smaller one that is
-/// older than two minutes; a follower's session can replace any consumer's. If there is none to replace, the client gets no session and
-/// sends full fetches. Thread-safe.
+/// not used for two minutes, or a smaller one that is older than two minutes; a follower's session can replace any consumer's. If there is
+/// none to replace, the client gets no session and sends full fetches. Thread-safe.
 /// </summary>
 internal sealed class FetchSessionCache
 {

@@ -8,8 +8,7 @@ internal sealed class FetchSessionLookup(FetchSessionCache cache)
 {
     /// <summary>
     /// Fills the plan with the partitions to read. Returns FETCH_SESSION_ID_NOT_FOUND, INVALID_FETCH_SESSION_EPOCH,
-    /// FETCH_SESSION_TOPIC_ID_ERROR, or NONE. After NONE, the caller must
-    /// call <see cref="End"/>.
+    /// FETCH_SESSION_TOPIC_ID_ERROR, or NONE. After NONE, the caller must call <see cref="End"/>.
     /// </summary>
     public ErrorCode Begin(FetchRequest request, short version, FetchPlan plan)
     {

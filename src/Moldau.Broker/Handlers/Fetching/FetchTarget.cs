@@ -6,8 +6,7 @@ namespace Moldau.Broker.Handlers.Fetching;
 
 /// <summary>
 /// Represents a partition of a fetch: the values from the request, the result of the last read, and, in a session, the offsets in the last
-/// response. Instances are kept with the session or
-/// reused with the request context, so that a fetch allocates nothing per partition.
+/// response. Instances are kept with the session or reused with the request context, so that a fetch allocates nothing per partition.
 /// </summary>
 internal sealed class FetchTarget
 {

@@ -13,8 +13,7 @@ internal sealed class FetchWait(Purgatory purgatory)
 {
     /// <summary>
     /// Completes when there are enough bytes, when a partition has an error that the client should get at once (a new leader, a failed log
-    /// directory), or at the deadline. The caller has
-    /// read the plan once and dropped the records, and reads it again afterwards.
+    /// directory), or at the deadline. The caller has read the plan once and dropped the records, and reads it again afterwards.
     /// </summary>
     /// <exception cref="OperationCanceledException">The connection was closed.</exception>
     public async ValueTask WaitAsync(FetchPlan plan, FetchOrigin origin, int minBytes, TimeSpan time, CancellationToken cancellation)

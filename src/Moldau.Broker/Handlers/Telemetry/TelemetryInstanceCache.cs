@@ -11,8 +11,7 @@ namespace Moldau.Broker.Handlers.Telemetry;
 
 /// <summary>
 /// Holds the clients that push metrics, up to <see cref="Limits.TelemetryInstances"/>. A client is forgotten when its connection is closed,
-/// when it is silent for three intervals, or when others need the
-/// place. It then reads its subscription again. Thread-safe.
+/// when it is silent for three intervals, or when others need the place. It then reads its subscription again. Thread-safe.
 /// </summary>
 internal sealed class TelemetryInstanceCache(TelemetrySubscriptions subscriptions, IScheduler scheduler)
 {

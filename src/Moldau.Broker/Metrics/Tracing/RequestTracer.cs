@@ -6,8 +6,7 @@ namespace Moldau.Broker.Metrics.Tracing;
 
 /// <summary>
 /// Creates spans for slow requests, and for writes whose producer is traced, on the source <see cref="RequestMetrics.MeterName"/>. The
-/// events of a span tell where the time went. While nobody
-/// listens to the source a request costs the read of a field. Thread-safe.
+/// events of a span tell where the time went. While nobody listens to the source a request costs the read of a field. Thread-safe.
 /// </summary>
 internal sealed class RequestTracer(TimeProvider time) : IDisposable
 {

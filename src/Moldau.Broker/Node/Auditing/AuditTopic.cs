@@ -15,8 +15,7 @@ namespace Moldau.Broker.Node.Auditing;
 
 /// <summary>
 /// Writes the audit log to a topic, one JSON object per record, as a client of the partition's leader. Creates the topic if it is missing.
-/// While it cannot be written, the same records are sent
-/// again, so that they may be there twice.
+/// While it cannot be written, the same records are sent again, so that they may be there twice.
 /// </summary>
 internal sealed class AuditTopic(string topic, NodeContext node) : IAuditTarget
 {

@@ -7,8 +7,7 @@ namespace Moldau.Broker.Node.Monitoring;
 
 /// <summary>
 /// Measures the cluster as controllers see it. As in Kafka, every controller exports the same values, except <c>ActiveControllerCount</c>,
-/// which is 1 on the active one. Observes the metadata
-/// to count elections.
+/// which is 1 on the active one. Observes the metadata to count elections.
 /// </summary>
 internal sealed class ControllerMetrics(MetadataCache metadata, int nodeId) : IMetadataObserver
 {

@@ -5,8 +5,7 @@ namespace Moldau.Broker.Node.Monitoring;
 
 /// <summary>
 /// Reads from log directories for scrapes, each on its own threads. A directory that hangs delays one scrape, for
-/// <see cref="Limits.DirectoryReadTime"/>, and holds one thread: it is left out until
-/// its read has returned. Used by one caller at a time.
+/// <see cref="Limits.DirectoryReadTime"/>, and holds one thread: it is left out until its read has returned. Used by one caller at a time.
 /// </summary>
 internal sealed class DirectoryReads(IScheduler scheduler)
 {

@@ -7,9 +7,8 @@ namespace Moldau.Broker.Node.Monitoring;
 
 /// <summary>
 /// Decides whether a node is ready: it serves clients, has once caught up with the leaders of its partitions, and its log directories are
-/// usable. A follower that falls behind later does not
-/// make the node unready, because clients would lose the partitions that it leads. Observes the metadata, so that it also notices while
-/// nobody asks. Thread-safe.
+/// usable. A follower that falls behind later does not make the node unready, because clients would lose the partitions that it leads.
+/// Observes the metadata, so that it also notices while nobody asks. Thread-safe.
 /// </summary>
 /// <param name="node">The node.</param>
 /// <param name="isBroker">Whether the node is a broker.</param>

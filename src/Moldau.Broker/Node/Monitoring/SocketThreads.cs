@@ -5,8 +5,7 @@ namespace Moldau.Broker.Node.Monitoring;
 
 /// <summary>
 /// Measures for how long the threads that serve sockets run or wait for a processor. Reads what Linux counts anyway, so that the threads
-/// need not. Other systems have no such threads of their
-/// own: there it is the processor time of the process on all processors. Thread-safe.
+/// need not. Other systems have no such threads of their own: there it is the processor time of the process on all processors. Thread-safe.
 /// </summary>
 internal sealed class SocketThreads
 {

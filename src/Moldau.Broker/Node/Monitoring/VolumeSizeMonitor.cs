@@ -17,8 +17,7 @@ internal sealed class VolumeSizeMonitor(LogStore store, IScheduler scheduler)
 
     /// <summary>
     /// Returns the last size of a directory's volume; null if it is unknown. Scrapes call <see cref="RefreshAsync"/> before. For collectors
-    /// in the process, such as OpenTelemetry, an old size is
-    /// measured again, which they get the next time.
+    /// in the process, such as OpenTelemetry, an old size is measured again, which they get the next time.
     /// </summary>
     public VolumeSize? Of(LogDirectory directory)
     {

@@ -7,8 +7,7 @@ namespace Moldau.Broker.Node.Parts;
 
 /// <summary>
 /// Publishes committed metadata: first the parts of the node apply the changes, then requests see the new image. Starts after all parts
-/// that observe the metadata, because it replays the
-/// metadata log from the start.
+/// that observe the metadata, because it replays the metadata log from the start.
 /// </summary>
 internal sealed class PublisherPart(NodeContext node, QuorumPart quorum, PartitionsPart? partitions, IReadOnlyList<NodePart> parts)
     : NodePart

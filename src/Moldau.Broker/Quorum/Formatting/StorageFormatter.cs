@@ -11,8 +11,8 @@ namespace Moldau.Broker.Quorum.Formatting;
 
 /// <summary>
 /// Formats log directories as Kafka 4.4's storage tool does. Writes the first checkpoint of the metadata log with the feature levels, and
-/// with the voters of a dynamic quorum, and then
-/// <c>meta.properties</c>, which marks the directory as formatted. An interrupted format can be repeated.
+/// with the voters of a dynamic quorum, and then <c>meta.properties</c>, which marks the directory as formatted. An interrupted format can
+/// be repeated.
 /// </summary>
 public sealed class StorageFormatter(IFileSystem files, IScheduler scheduler)
 {
@@ -45,8 +45,7 @@ public sealed class StorageFormatter(IFileSystem files, IScheduler scheduler)
 
     /// <summary>
     /// Formats directories when a node starts. If none is formatted, they belong to a new cluster. If the metadata directory is formatted,
-    /// new data directories get
-    /// its cluster id.
+    /// new data directories get its cluster id.
     /// </summary>
     /// <param name="options">The options of the tool; the cluster id is ignored.</param>
     /// <returns>All directories.</returns>

@@ -7,8 +7,7 @@ namespace Moldau.Broker.Quorum.Messages;
 
 /// <summary>
 /// Converts changes of the voter set between the raft core and the wire protocol (AddRaftVoter, key 80; RemoveRaftVoter, key 81;
-/// UpdateRaftVoter, key 82), and the question for the versions of a
-/// voter (ApiVersions, key 18).
+/// UpdateRaftVoter, key 82), and the question for the versions of a voter (ApiVersions, key 18).
 /// </summary>
 internal static class VoterChangeMessages
 {

@@ -2,8 +2,7 @@ namespace Moldau.Broker.Quorum.Snapshots;
 
 /// <summary>
 /// Determines which snapshots to delete, with the log before them: the oldest ones while the total size exceeds
-/// <c>metadata.max.retention.bytes</c>, or while they are older than
-/// <c>metadata.max.retention.ms</c>. The latest snapshot is always kept.
+/// <c>metadata.max.retention.bytes</c>, or while they are older than <c>metadata.max.retention.ms</c>. The latest snapshot is always kept.
 /// </summary>
 /// <param name="MaxBytes"><c>metadata.max.retention.bytes</c>; negative for no limit. Kafka's default is 100 MiB.</param>
 /// <param name="MaxAgeMs"><c>metadata.max.retention.ms</c>; negative for no limit. Kafka's default is 7 days.</param>

@@ -6,8 +6,7 @@ namespace Moldau.Broker.Quorum.Snapshots;
 
 /// <summary>
 /// Reads snapshots for followers, and writes the snapshot that this replica fetches from the leader. The file has a <c>.part</c> name until
-/// it is complete and flushed. Methods block. Owned by
-/// the raft loop.
+/// it is complete and flushed. Methods block. Owned by the raft loop.
 /// </summary>
 internal sealed class SnapshotTransfer(SnapshotStore snapshots, IFileSystem files)
 {

@@ -9,8 +9,7 @@ namespace Moldau.Broker.Quorum.Snapshots;
 
 /// <summary>
 /// Writes a snapshot: a control batch with header, kraft.version and voters, batches of records, and a control batch with the footer. The
-/// file has a <c>.part</c> name until it is complete
-/// and flushed. Blocks. Not thread-safe.
+/// file has a <c>.part</c> name until it is complete and flushed. Blocks. Not thread-safe.
 /// </summary>
 internal sealed class SnapshotWriter : IDisposable
 {

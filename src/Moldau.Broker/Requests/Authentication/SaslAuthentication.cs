@@ -9,9 +9,8 @@ namespace Moldau.Broker.Requests.Authentication;
 
 /// <summary>
 /// Represents the SASL authentication of one connection: SaslHandshake selects a mechanism, then tokens follow until the client is accepted
-/// or refused. While a session is limited, the client may
-/// authenticate again on the same connection, with the same mechanism and as the same user (KIP-368). Its other requests are served
-/// meanwhile, until the session ends.
+/// or refused. While a session is limited, the client may authenticate again on the same connection, with the same mechanism and as the
+/// same user (KIP-368). Its other requests are served meanwhile, until the session ends.
 /// </summary>
 internal sealed class SaslAuthentication(SaslAuthenticator authenticator, IConnection connection) : IAuthentication
 {

@@ -16,10 +16,8 @@ namespace Moldau.Broker.Requests.Connections;
 /// </summary>
 /// <remarks>
 /// The one place that handles a connection's operating failures: a broken network, a frame too large, bytes that are no request, an API
-/// that is not served. Each closes the
-/// connection without an answer, as Kafka does; a request that cannot be read does so after the answers to earlier ones. A bug in one
-/// request fails that request
-/// (<see cref="IResponseOwner.RequestFailed"/>). A broken invariant ends the node.
+/// that is not served. Each closes the connection without an answer, as Kafka does; a request that cannot be read does so after the answers
+/// to earlier ones. A bug in one request fails that request (<see cref="IResponseOwner.RequestFailed"/>). A broken invariant ends the node.
 /// </remarks>
 internal sealed class ClientConnection : IResponseOwner
 {
@@ -202,8 +200,7 @@ internal sealed class ClientConnection : IResponseOwner
 
     /// <summary>
     /// Closes the connection if no byte has moved in either direction for longer than <paramref name="longest"/>. A request that is being
-    /// handled keeps it open; an answer that the
-    /// client does not read does not.
+    /// handled keeps it open; an answer that the client does not read does not.
     /// </summary>
     public void CloseIfIdle(TimeSpan longest)
     {

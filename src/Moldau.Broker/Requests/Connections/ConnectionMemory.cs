@@ -2,8 +2,7 @@ namespace Moldau.Broker.Requests.Connections;
 
 /// <summary>
 /// One connection's part of <see cref="RequestMemory"/>: the size of the request that is being received or whose frame is in use. One at a
-/// time: the next request begins when this
-/// one has left its frame. Used by the read loop, and by the handler that allows the next request.
+/// time: the next request begins when this one has left its frame. Used by the read loop, and by the handler that allows the next request.
 /// </summary>
 internal sealed class ConnectionMemory(RequestMemory memory)
 {

@@ -5,8 +5,7 @@ namespace Moldau.Broker.Requests.Connections;
 
 /// <summary>
 /// The open connections and their limits (Kafka's connection quotas): for the node, for one listener, and for one address. Listeners that
-/// only serve the controller are counted
-/// apart from the others. Thread-safe.
+/// only serve the controller are counted apart from the others. Thread-safe.
 /// </summary>
 /// <param name="initialLimits">The limits until <see cref="Apply"/> changes them.</param>
 /// <param name="time">The clock of the rate limits.</param>

@@ -102,9 +102,8 @@ internal sealed class FrameReader(IConnection connection, BufferPool buffers, Fu
     }
 
     // A buffer that is half full grows in proportion to the bytes that have arrived, not to the announced size: 200 silent connections that
-    // had announced a large request took
-    // 2 MiB each. A factor of four keeps receives and copies few. Beyond the largest size of the pool the buffer doubles, and only when it
-    // is full: a doubled one is half full from the start.
+    // had announced a large request took 2 MiB each. A factor of four keeps receives and copies few. Beyond the largest size of the pool
+    // the buffer doubles, and only when it is full: a doubled one is half full from the start.
     private void MakeRoom()
     {
         int held = end - start;

@@ -10,8 +10,7 @@ namespace Moldau.Broker.Requests.Connections;
 
 /// <summary>
 /// The listeners of a node and their connections: an accept loop for each listener, a read loop for each connection, and one loop that
-/// closes idle connections and trims the
-/// buffer pool. Stops once.
+/// closes idle connections and trims the buffer pool. Stops once.
 /// </summary>
 internal sealed class NetworkServer(ServerParts parts, ITransport transport)
 {

@@ -2,8 +2,7 @@ namespace Moldau.Broker.Requests.Connections;
 
 /// <summary>
 /// Bounds the bytes of the requests that are received or handled at a time (<c>queued.max.request.bytes</c>). As in Kafka a request of any
-/// size begins while anything is left, and the
-/// others wait in order of arrival, so one request at most exceeds the bound. Thread-safe.
+/// size begins while anything is left, and the others wait in order of arrival, so one request at most exceeds the bound. Thread-safe.
 /// </summary>
 internal sealed class RequestMemory(long limit)
 {

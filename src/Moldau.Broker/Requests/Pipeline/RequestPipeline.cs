@@ -7,8 +7,7 @@ namespace Moldau.Broker.Requests.Pipeline;
 
 /// <summary>
 /// The steps that every request takes once it is decoded: authorize, handle, throttle. <see cref="RequestMetrics"/> records it when its
-/// response has been sent; authentication
-/// is checked before the body is decoded (<see cref="RequestDecoder"/>). One per node, thread-safe.
+/// response has been sent; authentication is checked before the body is decoded (<see cref="RequestDecoder"/>). One per node, thread-safe.
 /// </summary>
 internal sealed class RequestPipeline(IClientQuota quota, RequestMetrics metrics, IScheduler scheduler)
 {

@@ -7,8 +7,7 @@ namespace Moldau.Broker.Requests.Pipeline;
 
 /// <summary>
 /// Applies the quotas for produced and fetched bytes and for request time, as Kafka does. Followers and other requests between nodes are
-/// exempt. A request without a matching quota costs a few reads
-/// of memory.
+/// exempt. A request without a matching quota costs a few reads of memory.
 /// </summary>
 internal sealed class RequestQuota(QuotaEnforcer quotas, TimeProvider time) : IClientQuota
 {

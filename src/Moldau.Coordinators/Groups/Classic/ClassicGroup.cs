@@ -10,8 +10,7 @@ namespace Moldau.Coordinators.Groups.Classic;
 /// </summary>
 /// <remarks>
 /// Members are in the order in which they joined, so that every choice among them (a new leader, a tied vote) is deterministic. Replies and
-/// timers are up to <see cref="Rebalance"/> and the
-/// operations.
+/// timers are up to <see cref="Rebalance"/> and the operations.
 /// </remarks>
 internal sealed class ClassicGroup(string groupId)
 {

@@ -22,8 +22,8 @@ internal sealed class GroupCreation(GroupDirectory directory, ClassicGroupRegist
 
     /// <summary>
     /// Creates the group and writes its first record. If the write fails, the group and the members that have joined it are removed.
-    /// JoinGroup does not wait for the commit: until the first
-    /// assignment is committed, a group that is lost costs its members only another JoinGroup.
+    /// JoinGroup does not wait for the commit: until the first assignment is committed, a group that is lost costs its members only another
+    /// JoinGroup.
     /// </summary>
     public ClassicGroup Create(string groupId, CoordinatorResult result)
     {

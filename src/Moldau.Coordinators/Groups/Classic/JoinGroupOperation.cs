@@ -115,8 +115,7 @@ internal sealed class JoinGroupOperation(
 
     /// <summary>
     /// Returns whether a member that joins again starts a rebalance: if its protocols have changed, or if it leads a stable group. A leader
-    /// joins again when something outside the group has
-    /// changed, such as the number of partitions.
+    /// joins again when something outside the group has changed, such as the number of partitions.
     /// </summary>
     private static bool NeedsRebalance(ClassicGroup group, ClassicMember member, JoinParameters join) =>
         group.State switch

@@ -9,8 +9,7 @@ namespace Moldau.Coordinators.Groups.Offsets;
 /// </summary>
 /// <remarks>
 /// Records that a former leader has left above the high watermark are different: it may have acknowledged them, so that neither the offsets
-/// before them nor those after them can be returned until they
-/// are committed.
+/// before them nor those after them can be returned until they are committed.
 /// </remarks>
 /// <param name="latest">The offsets with all changes.</param>
 /// <param name="undo">The undo log, which records while this leader writes, and not while the partition is loaded.</param>

@@ -84,8 +84,7 @@ public static class RecordFraming
 
     /// <summary>
     /// Reads a subscription or assignment of the consumer protocol and returns its version. Members of a group may run different releases:
-    /// a later version is read as the
-    /// highest known one, and its additional fields at the end are ignored.
+    /// a later version is read as the highest known one, and its additional fields at the end are ignored.
     /// </summary>
     /// <exception cref="WireFormatException">The bytes are not a valid message.</exception>
     public static short ReadConsumerProtocol(ReadOnlyMemory<byte> bytes, IMessage message)

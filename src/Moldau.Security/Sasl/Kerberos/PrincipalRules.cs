@@ -5,9 +5,8 @@ namespace Moldau.Security.Sasl.Kerberos;
 
 /// <summary>
 /// Maps Kerberos principals such as <c>alice/admin@EXAMPLE.COM</c> to names of users (<c>sasl.kerberos.principal.to.local.rules</c>). The
-/// first rule that applies decides: <c>DEFAULT</c> takes the
-/// first component of principals of the default realm, <c>RULE:[n:format](regexp)s/pattern/replacement/g/L</c> rewrites principals with n
-/// components.
+/// first rule that applies decides: <c>DEFAULT</c> takes the first component of principals of the default realm,
+/// <c>RULE:[n:format](regexp)s/pattern/replacement/g/L</c> rewrites principals with n components.
 /// </summary>
 public sealed partial class PrincipalRules
 {

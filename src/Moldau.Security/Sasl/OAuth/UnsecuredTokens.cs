@@ -6,8 +6,7 @@ namespace Moldau.Security.Sasl.OAuth;
 
 /// <summary>
 /// Validates tokens without a signature, as Kafka's default handler does. Anyone can log in as anyone with them: they are for tests and
-/// development. The options of the login module begin
-/// with <c>unsecuredValidator</c>.
+/// development. The options of the login module begin with <c>unsecuredValidator</c>.
 /// </summary>
 /// <param name="login">The login module.</param>
 public sealed class UnsecuredTokens(JaasEntry? login)

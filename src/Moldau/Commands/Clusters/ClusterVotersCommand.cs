@@ -87,8 +87,7 @@ internal static class ClusterVotersCommand
     }
 
     // After a disk was replaced, the quorum remembers the old directory for some minutes. Only the one in use fetches from now on. A new
-    // node
-    // may need some seconds until its first fetch.
+    // node may need some seconds until its first fetch.
     private static async Task<Uuid?> FindRunningAsync(Session session, int node, QuorumDescription quorum)
     {
         long begun = session.Time.GetTimestamp();

@@ -8,9 +8,8 @@ namespace Moldau.Commands.Records;
 
 /// <summary>
 /// Parses JSON objects as written by <c>consume --format json</c>. Uses the key, value, headers and timestamp, and ignores the topic,
-/// partition and offset from
-/// which the record was read. Strings become UTF-8, <c>keyBase64</c> and <c>valueBase64</c> hold binary data, and any other JSON value is
-/// stored as its JSON text.
+/// partition and offset from which the record was read. Strings become UTF-8, <c>keyBase64</c> and <c>valueBase64</c> hold binary data, and
+/// any other JSON value is stored as its JSON text.
 /// </summary>
 internal sealed class JsonLineParser(string topic, int? partition, RecordHeader[] headers) : ILineParser
 {

@@ -7,8 +7,7 @@ namespace Moldau.Commands.Records;
 
 /// <summary>
 /// Represents the ends of partitions at which a command stops reading. A partition without a leader has none, and cannot be read: it is
-/// left
-/// out and reported.
+/// left out and reported.
 /// </summary>
 internal sealed class PartitionEnds
 {

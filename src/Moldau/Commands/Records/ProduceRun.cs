@@ -9,8 +9,7 @@ namespace Moldau.Commands.Records;
 
 /// <summary>
 /// Sends the lines of a stream as records. Every line that is read is either delivered or reported with its number. The first signal stops
-/// reading, but lines that
-/// were read are still delivered.
+/// reading, but lines that were read are still delivered.
 /// </summary>
 internal sealed class ProduceRun(Session session, ProducerOptions options, string topic, ILineParser parser)
 {

@@ -11,8 +11,7 @@ namespace Moldau.Commands.Security;
 
 /// <summary>
 /// Creates the files of a further node for a cluster that <see cref="SecuredCluster"/> has prepared. The node is a broker, and the voters
-/// of
-/// the metadata quorum stay the same.
+/// of the metadata quorum stay the same.
 /// </summary>
 internal sealed class FurtherNode
 {

@@ -13,8 +13,7 @@ namespace Moldau.Commands.Security;
 
 /// <summary>
 /// Creates the files of a cluster with encryption, logins and permissions: a folder for each node with its certificate,
-/// <c>server.properties</c> and formatted data directory, and the client
-/// settings of the first administrator.
+/// <c>server.properties</c> and formatted data directory, and the client settings of the first administrator.
 /// </summary>
 internal sealed class SecuredCluster
 {

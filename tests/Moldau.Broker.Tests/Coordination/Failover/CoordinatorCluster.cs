@@ -9,8 +9,7 @@ namespace Moldau.Broker.Tests.Coordination.Failover;
 
 /// <summary>
 /// Represents three brokers with a group coordinator each, and a replicated partition whose leader changes again and again. Brokers learn
-/// of an election at different times: the former
-/// leader goes on until then, and loses what only it has appended.
+/// of an election at different times: the former leader goes on until then, and loses what only it has appended.
 /// </summary>
 internal sealed class CoordinatorCluster
 {

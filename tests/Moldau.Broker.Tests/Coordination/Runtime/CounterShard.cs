@@ -6,8 +6,7 @@ namespace Moldau.Broker.Tests.Coordination.Runtime;
 
 /// <summary>
 /// Represents a minimal coordinator: a counter for each key, which is deleted when it has not been used for a minute. Its records have the
-/// format of <c>__transaction_state</c>, with the counter
-/// as producer id.
+/// format of <c>__transaction_state</c>, with the counter as producer id.
 /// </summary>
 internal sealed class CounterShard : ICoordinatorShard
 {

@@ -11,8 +11,7 @@ namespace Moldau.Broker.Node.Monitoring.Lag;
 
 /// <summary>
 /// Computes the lag of the groups that this node coordinates. Each group has one coordinator, so that no node exports the lag of another's
-/// groups. Ends and times come from the log on this
-/// node if it is in sync and its disk answers, and otherwise from the leader. Thread-safe.
+/// groups. Ends and times come from the log on this node if it is in sync and its disk answers, and otherwise from the leader. Thread-safe.
 /// </summary>
 internal sealed class GroupLagCalculator(
     GroupCoordinator groups,
@@ -37,8 +36,8 @@ internal sealed class GroupLagCalculator(
 
     /// <summary>
     /// Gets the last result. Scrapes call <see cref="RefreshAsync"/> before. For collectors in the process, such as OpenTelemetry, an old
-    /// one is computed again, which they get the next time. Empty
-    /// if it is older than their interval, because a coordinator hangs: consumers would seem to stand still.
+    /// one is computed again, which they get the next time. Empty if it is older than their interval, because a coordinator hangs:
+    /// consumers would seem to stand still.
     /// </summary>
     public IReadOnlyList<GroupLag> Latest
     {

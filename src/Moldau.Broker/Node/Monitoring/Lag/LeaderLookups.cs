@@ -9,8 +9,8 @@ namespace Moldau.Broker.Node.Monitoring.Lag;
 
 /// <summary>
 /// Asks the leaders of partitions that have no replica in sync on this node: for the ends with one request to each leader, and for the
-/// times of records with a fetch for each. A time is asked
-/// for once, so that a group that stands still costs nothing. Used by one caller at a time.
+/// times of records with a fetch for each. A time is asked for once, so that a group that stands still costs nothing. Used by one caller at
+/// a time.
 /// </summary>
 internal sealed class LeaderLookups(Func<BrokerId, LeaderConnection> connect, IScheduler scheduler)
 {

@@ -66,8 +66,7 @@ internal sealed class KerberosServer(PrincipalRules rules) : ISaslServer, IDispo
         if (choice.WrittenCount < Offer.Length || choice.WrittenSpan[0] != NoProtection)
             return SaslReply.Refuse("the Kerberos client has chosen a protection that was not offered");
         // As in Kafka, the ticket alone decides. The authorization id after the choice is not always the user: librdkafka on Windows
-        // appends
-        // a NUL, and kafka-python sends the name of the service.
+        // appends a NUL, and kafka-python sends the name of the service.
         string principal = context.RemoteIdentity.Name ?? "";
         return rules.Map(principal) is { } user
             ? SaslReply.AcceptSilently(new SaslLogin(user))

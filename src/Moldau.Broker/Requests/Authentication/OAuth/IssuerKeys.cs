@@ -8,8 +8,8 @@ namespace Moldau.Broker.Requests.Authentication.OAuth;
 
 /// <summary>
 /// Holds the keys with which an issuer signs tokens, from a file or URL with a JSON Web Key Set. Reads them again when they are old, or
-/// when a token names another key, because issuers rotate
-/// their keys. Keeps the old ones while the issuer cannot be reached. Thread-safe; blocking.
+/// when a token names another key, because issuers rotate their keys. Keeps the old ones while the issuer cannot be reached. Thread-safe;
+/// blocking.
 /// </summary>
 /// <param name="source">The file or URL (<c>sasl.oauthbearer.jwks.endpoint.url</c>).</param>
 /// <param name="time">The clock.</param>

@@ -2,8 +2,7 @@ namespace Moldau.Commands.Clusters.Balancing;
 
 /// <summary>
 /// Plans where the replicas of a cluster go. Pure: the same input gives the same plan. A plan keeps the replication factor of each
-/// partition, and repeating it on its own result
-/// changes nothing.
+/// partition, and repeating it on its own result changes nothing.
 /// </summary>
 internal static class BalancePlanner
 {
@@ -11,8 +10,8 @@ internal static class BalancePlanner
 
     /// <summary>
     /// Plans an even spread. Replicas of a partition are spread over the racks first, then each broker gets a similar number of replicas,
-    /// then of bytes, then of leaders. Drained
-    /// brokers lose all replicas. A cluster that is even within a tolerance stays as it is, because each move costs network and disk.
+    /// then of bytes, then of leaders. Drained brokers lose all replicas. A cluster that is even within a tolerance stays as it is, because
+    /// each move costs network and disk.
     /// </summary>
     public static BalancePlan Rebalance(IReadOnlyList<BalancedBroker> brokers, IReadOnlyList<BalancedPartition> partitions)
     {

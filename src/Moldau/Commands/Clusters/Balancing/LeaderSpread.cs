@@ -2,8 +2,8 @@ namespace Moldau.Commands.Clusters.Balancing;
 
 /// <summary>
 /// Evens out the number of partitions that each broker leads, by changing which replica is preferred. If no partition can change directly
-/// from a busy broker to an idle one, leadership
-/// moves along a path of brokers. The leaderships of each topic are spread too, as far as the totals allow it.
+/// from a busy broker to an idle one, leadership moves along a path of brokers. The leaderships of each topic are spread too, as far as the
+/// totals allow it.
 /// </summary>
 internal static class LeaderSpread
 {

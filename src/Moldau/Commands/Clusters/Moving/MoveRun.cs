@@ -9,8 +9,7 @@ namespace Moldau.Commands.Clusters.Moving;
 
 /// <summary>
 /// Carries out a plan, a number of partitions at a time, and waits until the cluster has finished. The cluster itself is the only state:
-/// after an interruption the moves that
-/// were started go on, and a new plan continues from there.
+/// after an interruption the moves that were started go on, and a new plan continues from there.
 /// </summary>
 internal sealed class MoveRun(Session session)
 {
