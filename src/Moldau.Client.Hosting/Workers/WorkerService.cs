@@ -67,9 +67,12 @@ internal sealed class WorkerService<TKey, TValue> : BackgroundService, IHostedLi
     /// <inheritdoc/>
     public Task StartingAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
-    /// <summary>Checks that the handler can be created, and starts. Not earlier: it may need services that start before the worker.</summary>
+    /// <summary>
+    /// Checks that the handler can be created. Not earlier, because it may need other services to have started; until then, such a failure
+    /// pauses the worker.
+    /// </summary>
     /// <exception cref="InvalidOperationException">It cannot be created, for another reason than an outage.</exception>
-    public override async Task StartAsync(CancellationToken cancellationToken)
+    public async Task StartedAsync(CancellationToken cancellationToken)
     {
         try
         {
@@ -84,12 +87,7 @@ internal sealed class WorkerService<TKey, TValue> : BackgroundService, IHostedLi
                     e.InnerException
                 );
         }
-
-        await base.StartAsync(cancellationToken);
     }
-
-    /// <inheritdoc/>
-    public Task StartedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
     /// <summary>Begins to stop. The host then stops one service after the other, and its time would not suffice for several workers.</summary>
     public Task StoppingAsync(CancellationToken cancellationToken)
