@@ -13,7 +13,7 @@ namespace Moldau.Simulation.Tests.Clusters;
 /// </summary>
 internal static class LogComparison
 {
-    private const string Compacted = "__consumer_offsets-";
+    private static readonly string[] Compacted = ["__consumer_offsets-", "__transaction_state-", "__share_group_state-"];
 
     /// <summary>Compares all logs.</summary>
     public static void Check(SimulatedCluster cluster)
@@ -32,7 +32,7 @@ internal static class LogComparison
                 {
                     if (!logs.TryGetValue(folder, out var known))
                         logs.Add(folder, known = []);
-                    bool isCompacted = folder.StartsWith(Compacted, StringComparison.Ordinal);
+                    bool isCompacted = Array.Exists(Compacted, topic => folder.StartsWith(topic, StringComparison.Ordinal));
                     long start = starts.GetValueOrDefault(folder);
                     foreach (BatchSummary batch in DiskAuditor.Batches(copy, $"{directory}/{folder}", ofRecords: isCompacted))
                     {
