@@ -127,10 +127,16 @@ internal sealed class Logins<TUser>(ClientOptions options, UserFactory<TUser> cr
             }
             finally
             {
-                lock (gate)
-                    checks.Remove(sent.Id);
+                EndCheck(sent.Id);
             }
         }
+    }
+
+    // Not in the finally block itself: there the trimmer removes the release of the lock (docs/adr/0006).
+    private void EndCheck(string id)
+    {
+        lock (gate)
+            checks.Remove(id);
     }
 
     private async Task<TUser> AddAsync(SentLogin sent, TimeSpan lifetime)
