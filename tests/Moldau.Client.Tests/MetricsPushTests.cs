@@ -61,6 +61,7 @@ public sealed class MetricsPushTests
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(Cancellation);
         deadline.CancelAfter(TimeSpan.FromSeconds(60));
         string text = "";
+        int rounds = 0;
         while (wanted.Count > 0 && !deadline.IsCancellationRequested)
         {
             await producer.ProduceAsync(new ProducerRecord("t", "x"u8.ToArray()), Cancellation);
@@ -69,6 +70,12 @@ public sealed class MetricsPushTests
             await consumer.CommitAsync(Cancellation);
             text = await http.GetStringAsync(new Uri($"http://{address}/metrics"), Cancellation);
             wanted.RemoveWhere(name => text.Contains($"\n{name}", StringComparison.Ordinal));
+            // The time of a rebalance is in one push only, which the next one can replace before it is read.
+            if (consumer.Assignment.Count > 0 && ++rounds % 10 == 0 && wanted.Any(IsAboutRebalances))
+            {
+                await consumer.UnsubscribeAsync(Cancellation);
+                consumer.Subscribe(["t"]);
+            }
         }
 
         Assert.Empty(wanted);
@@ -76,6 +83,8 @@ public sealed class MetricsPushTests
         Assert.Contains($"client_instance_id=\"{id}\"", text, StringComparison.Ordinal);
         Assert.Contains("country=\"cz\"", text, StringComparison.Ordinal);
         Assert.Contains("group_id=\"billing\"", text, StringComparison.Ordinal);
+
+        static bool IsAboutRebalances(string name) => name.Contains("rebalance", StringComparison.Ordinal);
     }
 
     [Fact]
