@@ -27,6 +27,6 @@ internal static class WebLimits
     /// <summary>Maximum number of logins that are kept. Each has a client.</summary>
     public const int Logins = 200;
 
-    /// <summary>Number of logins that the cluster checks at a time. A check costs processor time, whoever asks for it.</summary>
+    /// <summary>Maximum number of logins that are checked at the same time. Even a wrong password costs processor time.</summary>
     public const int LoginAttempts = 8;
 }
