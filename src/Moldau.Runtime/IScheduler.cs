@@ -50,8 +50,8 @@ public interface IScheduler
     Task RunColdRead(Action work) => RunBlockingOn("cold reads", work);
 
     /// <summary>
-    /// Blocks the calling thread for some milliseconds, before it retries an operation that the system refused. Simulation returns at once,
-    /// since it has one thread.
+    /// Blocks the calling thread for some milliseconds, as before it retries an operation that the system refused. Simulation returns at
+    /// once, since it has one thread.
     /// </summary>
     void Pause(TimeSpan time) { }
 

@@ -18,6 +18,7 @@ internal static class StorageOptions
             WaitsForMetadata = true,
             FlushPolicy = node.Durability,
             JournalBytes = values.Get(MoldauKeys.JournalBytes),
+            JournalIntervalMs = values.Get(MoldauKeys.JournalIntervalMs),
             DefaultConfig = TopicSettings.OfNode(node.FileValues()),
             ThreadsPerDirectory = ThreadsPerDirectory(values),
             InitialTaskDelayMs = values.Get(LogKeys.LogInitialTaskDelayMs),

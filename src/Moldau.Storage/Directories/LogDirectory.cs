@@ -37,7 +37,7 @@ public sealed class LogDirectory
         Space = new VolumeSpace(store.Files, path);
         Commits = new GroupCommit(this);
         Journal = new Journal(this, store.Options.JournalBytes);
-        JournalRounds = new JournalRounds(this, store.Options.JournalsLoneLogs);
+        JournalRounds = new JournalRounds(this, store.Options);
         Housekeeping = new Housekeeping(store, this);
         Watch = new DiskWatch(store, this);
     }

@@ -4,7 +4,7 @@ namespace Moldau.Storage.Journaling;
 
 /// <summary>
 /// Decides which flushes go through the journal, and commits them in rounds, beside those in place: a round covers the logs that were
-/// requested during the previous one. Each log is queued at most once. Thread-safe.
+/// requested during the previous one, or until it is due (<see cref="JournalPace"/>). Each log is queued at most once. Thread-safe.
 /// </summary>
 internal sealed class JournalRounds
 {
@@ -12,6 +12,8 @@ internal sealed class JournalRounds
     private readonly string thread;
     private readonly bool isAlwaysShared;
     private readonly Action commit;
+    private readonly JournalPace pace;
+    private readonly long createdAt;
     private readonly Lock gate = new();
     private List<FlushTicket> queue = [];
     private List<FlushTicket> round = [];
@@ -22,10 +24,12 @@ internal sealed class JournalRounds
     private bool isRunning,
         closed;
 
-    public JournalRounds(LogDirectory directory, bool isAlwaysShared)
+    public JournalRounds(LogDirectory directory, LogStoreOptions options)
     {
         this.directory = directory;
-        this.isAlwaysShared = isAlwaysShared;
+        isAlwaysShared = options.JournalsLoneLogs;
+        pace = new JournalPace(TimeSpan.FromMilliseconds(options.JournalIntervalMs));
+        createdAt = directory.Scheduler.Time.GetTimestamp();
         // Its own thread, so that it does not wait behind the flushes in place.
         thread = $"journal of {directory.Path}";
         commit = () => directory.Journal.Commit(round);
@@ -33,6 +37,8 @@ internal sealed class JournalRounds
 
     /// <summary>Gets the timestamp at which the round in progress began; 0 if there is none.</summary>
     public long BegunAt => Volatile.Read(ref begunAt);
+
+    private TimeSpan Now => directory.Scheduler.Time.GetElapsedTime(createdAt);
 
     /// <summary>Requests that the appends to a log become durable. Returns false if it has to be flushed in place. Never blocks.</summary>
     public bool TryRequest(LogState log)
@@ -54,6 +60,7 @@ internal sealed class JournalRounds
                 log.Mark = MarkState.Wanted;
             if (log.Mark != MarkState.Created || !Journal.Suffices(log))
                 return false;
+            pace.Requested(Now, ref log.Ticket.PaceWindow);
             Enqueue(log.Ticket);
             return true;
         }
@@ -93,8 +100,11 @@ internal sealed class JournalRounds
 
     private async Task DrainAsync()
     {
-        while (TakeRound())
+        while (true)
         {
+            await WaitUntilDueAsync();
+            if (!TakeRound())
+                return;
             long begun = directory.Scheduler.Time.GetTimestamp();
             Volatile.Write(ref begunAt, Math.Max(1, begun));
             try
@@ -114,6 +124,20 @@ internal sealed class JournalRounds
             foreach (FlushTicket ticket in round)
                 Conclude(ticket);
         }
+    }
+
+    private async ValueTask WaitUntilDueAsync()
+    {
+        TimeSpan from = Now,
+            wait;
+        lock (gate)
+            wait = queue.Count > 0 ? pace.NextWait(from) : TimeSpan.Zero;
+        if (wait == TimeSpan.Zero)
+            return;
+        // Not a timer, which fires up to 4 ms late.
+        await directory.Scheduler.RunBlockingOn(thread, () => directory.Scheduler.Pause(wait));
+        lock (gate)
+            pace.Waited(from, wait, Now);
     }
 
     private bool TakeRound()

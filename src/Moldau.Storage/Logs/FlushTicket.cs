@@ -9,6 +9,7 @@ namespace Moldau.Storage.Logs;
 internal sealed class FlushTicket
 {
     private long begunAt;
+    private int paceWindow;
 
     public FlushTicket(LogState log, PartitionLog owner)
     {
@@ -25,6 +26,9 @@ internal sealed class FlushTicket
 
     /// <summary>Gets or sets whether the log is queued for the journal. Guarded by the lock of its rounds.</summary>
     public bool WaitsForJournal { get; set; }
+
+    /// <summary>Gets the window in which <see cref="JournalPace"/> has last counted the log. Guarded by the same lock.</summary>
+    public ref int PaceWindow => ref paceWindow;
 
     /// <summary>Gets or sets what the last round of the journal has done for the log.</summary>
     public JournalOutcome Outcome { get; set; }

@@ -31,6 +31,16 @@ public static class MoldauKeys
         )
     );
 
+    public static readonly ConfigKey<int> JournalIntervalMs = Section.Int(
+        "moldau.journal.interval.ms",
+        2,
+        ConfigRule.Between(0, 50),
+        Low(
+            ReadOnly,
+            "The time between two flushes of a journal while many partitions are written by producers that do not wait for each answer. It saves operations of the disk, and adds half of it to the latency. 0 flushes as often as the disk allows."
+        )
+    );
+
     public static readonly ConfigKey<string?> AnonymousPrincipal = Section.String(
         "moldau.anonymous.principal",
         "User:ANONYMOUS",
