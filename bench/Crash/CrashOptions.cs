@@ -13,6 +13,9 @@ internal sealed record CrashOptions
 
     public string[] Clients { get; init; } = CrashClientKinds.Default;
 
+    /// <summary>The partitions over which Confluent.Kafka spreads its records.</summary>
+    public int Partitions { get; init; } = 3;
+
     /// <summary>Data that is in the log before the first round: the time to serve again must not depend on it.</summary>
     public int PreloadMebibytes { get; init; } = 256;
 
@@ -38,6 +41,7 @@ internal sealed record CrashOptions
 
           --rounds N           kill -9 and restart N times (10)
           --clients A,B,C      kinds of producers: confluent, kcat, java, kafkajs
+          --partitions N       partitions of the producer confluent (3)
           --preload-mib N      data in the log before the first round (256)
           --cleaning on|off    topics that are compacted and cut meanwhile, too (on; needs kcat)
           --serving-max-ms N   a restart that takes longer is a violation (2000; 0: none is)
@@ -58,6 +62,7 @@ internal sealed record CrashOptions
             {
                 "--rounds" => options with { Rounds = Number(args[i], value, 1, Limits.RoundsMax) },
                 "--clients" => options with { Clients = value.Split(',', StringSplitOptions.RemoveEmptyEntries) },
+                "--partitions" => options with { Partitions = Number(args[i], value, 1, Limits.PartitionsMax) },
                 "--preload-mib" => options with { PreloadMebibytes = Number(args[i], value, 0, Limits.PreloadMebibytesMax) },
                 "--cleaning" => options with
                 {

@@ -21,7 +21,7 @@ internal sealed class CrashRun(CrashOptions options, NodeProgram program, Action
     {
         KafkaPeer? peer = options.Peer == null ? KafkaPeer.Find() : KafkaPeer.FindAt(options.Peer);
         var setup = new NodeSetup(folder, FreePorts.NextPair()) { ByPropertiesFile = true, Settings = CrashTopics.NodeSettings };
-        var kinds = new CrashClientKinds(setup.Bootstrap, peer, _violations, options.Seed);
+        var kinds = new CrashClientKinds(setup.Bootstrap, peer, _violations, options.Seed, options.Partitions);
         CrashClient[] clients = [.. options.Clients.Select(kinds.Create), .. options.IsCleaning ? kinds.CreateCleaned() : []];
         var evidence = new CleaningEvidence(setup.DataFolder, clients);
         List<string> findings = [];
@@ -83,8 +83,7 @@ internal sealed class CrashRun(CrashOptions options, NodeProgram program, Action
                 TimeSpan serving = await node.ServingAsync(token);
                 if (serving > options.ServingMax)
                     _violations.Add($"round {number}: serving again took {serving.TotalMilliseconds:0} ms");
-                foreach (Ledger ledger in LedgersOf(clients))
-                    ledger.Catch(reader, token);
+                await LedgersOf(clients).ReadEachAsync(ledger => ledger.Catch(reader, token));
                 var round = new CrashRound(number, load, clients.Sum(client => client.Acknowledged) - before, killedAgain, serving);
                 _rounds.Add(round);
                 tell(round.ToString());
@@ -128,12 +127,12 @@ internal sealed class CrashRun(CrashOptions options, NodeProgram program, Action
         var reader = new LogReader(node.Setup.Bootstrap);
         foreach (CrashClient client in clients)
             await client.StopAsync(token);
-        foreach (Ledger ledger in LedgersOf(clients))
+        await LedgersOf(clients).ReadEachAsync(ledger =>
         {
             ledger.Catch(reader, token);
             // What was judged round by round must still be there, all of it, as it was.
             ledger.CompareWhole(reader, program.Name, token);
-        }
+        });
 
         int exitCode = await node.StopAsync();
         if (exitCode is not (0 or 143))

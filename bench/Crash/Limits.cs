@@ -5,6 +5,11 @@ internal static class Limits
 {
     public const int RoundsMax = 10_000;
 
+    public const int PartitionsMax = 10_000;
+
+    /// <summary>Partitions that are read back at the same time. A reader mostly waits.</summary>
+    public const int Readers = 16;
+
     public const int PreloadMebibytesMax = 64 * 1024;
 
     /// <summary>Acknowledgements of one partition that wait to be verified; a producer is held back above it.</summary>

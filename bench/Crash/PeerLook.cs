@@ -66,12 +66,9 @@ internal sealed class PeerLook(KafkaPeer? peer, Violations violations)
         {
             await using NodeProcess kafka = await NodeProcess.StartedAsync(peer!, setup, token);
             var reader = new LogReader(setup.Bootstrap);
-            foreach (Ledger ledger in clients.SelectMany(client => client.Ledgers))
-            {
-                ledger.CompareWhole(reader, "Apache Kafka", token);
-                records += ledger.Records;
-            }
-
+            Ledger[] ledgers = [.. clients.SelectMany(client => client.Ledgers)];
+            await ledgers.ReadEachAsync(ledger => ledger.CompareWhole(reader, "Apache Kafka", token));
+            records = ledgers.Sum(ledger => ledger.Records);
             await kafka.StopAsync();
         }
         catch (ProgramFailedException failure)

@@ -5,9 +5,8 @@ using Moldau.Processes;
 namespace Moldau.Crash.Clients;
 
 /// <summary>The kinds of clients that the bench knows.</summary>
-internal sealed class CrashClientKinds(string bootstrap, KafkaPeer? peer, Violations violations, int seed)
+internal sealed class CrashClientKinds(string bootstrap, KafkaPeer? peer, Violations violations, int seed, int confluentPartitions)
 {
-    private const int ConfluentPartitions = 3;
     private const int JavaPartitions = 2;
     private const int KeyedPartitions = 2;
     private const int KcatLinesAtOnce = 8;
@@ -22,7 +21,7 @@ internal sealed class CrashClientKinds(string bootstrap, KafkaPeer? peer, Violat
     {
         int partitions = kind switch
         {
-            "confluent" => ConfluentPartitions,
+            "confluent" => confluentPartitions,
             "java" => JavaPartitions,
             _ => 1,
         };
