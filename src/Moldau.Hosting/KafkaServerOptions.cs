@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
+using Moldau.Storage.Files;
 
 namespace Moldau.Hosting;
 
@@ -26,4 +27,7 @@ public sealed record KafkaServerOptions
 
     /// <summary>Gets the factory of the loggers of the nodes. Default: no logging.</summary>
     public ILoggerFactory LoggerFactory { get; init; } = NullLoggerFactory.Instance;
+
+    /// <summary>Gets other disks than those of the machine, for benchmarks.</summary>
+    internal IFileSystem? Files { get; init; }
 }

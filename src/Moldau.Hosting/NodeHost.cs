@@ -24,6 +24,9 @@ internal sealed class NodeHost(TimeProvider time, int nodes, LogLevel minimumLev
     public Action<BrokerNode, string, Exception> LoopFailed { get; init; } =
         static (node, loop, failure) => node.Fail(new InvalidOperationException($"{loop}: {failure.Message}", failure));
 
+    /// <summary>Gets the disks; null for those of the machine.</summary>
+    public IFileSystem? Files { get; init; }
+
     /// <summary>Creates a node.</summary>
     public BrokerNode Create(NodeOptions options, ILoggerFactory log)
     {
@@ -31,7 +34,7 @@ internal sealed class NodeHost(TimeProvider time, int nodes, LogLevel minimumLev
         options = options with { CachedLogFilesMax = descriptors.Files / 2, LogLevel = minimumLevel };
         BrokerNode? node = null;
         var scheduler = new ThreadPoolScheduler(time, (loop, failure) => LoopFailed(node!, loop, failure));
-        return node = new BrokerNode(options, NewTransport(options, descriptors, scheduler), new PhysicalFileSystem(), scheduler, log);
+        return node = new BrokerNode(options, NewTransport(options, descriptors, scheduler), Files ?? new PhysicalFileSystem(), scheduler, log);
     }
 
     /// <summary>Creates the sockets of a node with the options that its configuration gives them.</summary>

@@ -46,6 +46,17 @@ public sealed class CellCatalogTests
     }
 
     [Fact]
+    public void The_headline_has_every_cell_that_its_figures_are_compared_with()
+    {
+        IReadOnlyList<Cell> headline = CellCatalog.Chosen([CellCatalog.Headline], Driver.Both);
+
+        Assert.Subset(
+            headline.Select(cell => cell.Name).ToHashSet(),
+            headline.SelectMany(cell => cell.Figures).Select(each => (each.Against ?? each.AgainstOurs)?.Cell).OfType<string>().ToHashSet()
+        );
+    }
+
+    [Fact]
     public void A_driver_chooses_its_own_cells()
     {
         Assert.All(CellCatalog.Chosen([], Driver.Stock), cell => Assert.NotNull(cell.Confirms));
@@ -66,7 +77,7 @@ public sealed class CellCatalogTests
                     cell.Figures.Select(figure => figure.Name),
                     CellCatalog.All.Single(each => each.Name == confirmed).Figures.Take(2).Select(figure => figure.Name)
                 );
-            foreach ((string other, string figure) in cell.Figures.Select(each => each.Against).OfType<(string, string)>())
+            foreach ((string other, string figure) in cell.Figures.Select(each => each.Against ?? each.AgainstOurs).OfType<(string, string)>())
                 Assert.Contains(figure, CellCatalog.All.Single(each => each.Name == other).Figures.Select(each => each.Name));
         }
     }

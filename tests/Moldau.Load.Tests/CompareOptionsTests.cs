@@ -16,36 +16,31 @@ public sealed class CompareOptionsTests
         Assert.Throws<LoadUsageException>(() => CompareOptions.Parse(args));
 
     [Fact]
-    public void By_default_all_drivers_run_five_times_and_the_results_are_kept()
+    public void By_default_all_drivers_run_five_times()
     {
         CompareOptions options = CompareOptions.Parse(["--peer", "there"]);
 
         Assert.Equal((5, Driver.Both, false), (options.Runs, options.Driver, options.IsBusyAccepted));
-        Assert.NotNull(options.Json);
-        Assert.NotNull(options.Results);
         Assert.Empty(options.Cells);
     }
 
-    [Fact]
-    public void Without_a_peer_results_are_kept_only_in_an_explicit_file()
-    {
-        CompareOptions options = CompareOptions.Parse(["--cells", "soak"]);
-
-        Assert.Null(options.Json);
-        Assert.Null(options.Results);
-        CompareOptions said = CompareOptions.Parse(["--json", "kept.json"]);
-        Assert.Equal("kept.json", said.Json);
-        Assert.Null(said.Results);
-    }
+    [Theory]
+    [InlineData(true, "--cells", "headline", "--peer", "there")]
+    [InlineData(false, "--cells", "headline")]
+    [InlineData(false, "--cells", "headline", "--peer", "there", "--quick")]
+    [InlineData(false, "--cells", "headline", "--peer", "there", "--driver", "wire")]
+    [InlineData(false, "--cells", "soak", "--peer", "there")]
+    public void Only_a_whole_comparison_of_the_headline_cells_replaces_the_results(bool replaces, params string[] args) =>
+        Assert.Equal(replaces, CompareOptions.Parse(args).Results != null);
 
     [Theory]
-    [InlineData("--quick", "--runs", "3", "--json", "kept.json")]
-    [InlineData("--runs", "3", "--json", "kept.json", "--quick")]
+    [InlineData("--quick", "--runs", "3")]
+    [InlineData("--runs", "3", "--quick")]
     public void Explicit_options_override_quick_in_any_order(params string[] args)
     {
         CompareOptions options = CompareOptions.Parse(args);
 
-        Assert.Equal((3, "kept.json"), (options.Runs, options.Json));
+        Assert.Equal(3, options.Runs);
         Assert.True(options.IsQuick);
         Assert.Null(options.Results);
     }

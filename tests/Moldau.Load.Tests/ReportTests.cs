@@ -50,8 +50,8 @@ public sealed class ReportTests
     [Fact]
     public void A_figure_does_not_count_when_a_stock_client_sees_another_winner()
     {
-        CellResult other = Result("java-produce-small", "records/s", 0.8, 1),
-            tie = Result("librdkafka-produce-small", "records/s", 0.98, 1);
+        CellResult other = Result("records/s", 0.8, 1),
+            tie = Result("records/s", 0.98, 1);
 
         Assert.Equal(
             "does not count: not so by java-produce-small",
@@ -62,8 +62,8 @@ public sealed class ReportTests
     [Fact]
     public void A_target_counts_as_met_by_the_replayer_until_a_stock_client_has_run()
     {
-        CellResult same = Result("java-produce-small", "records/s", 1.2, 1),
-            alone = Result("java-produce-small", "records/s", 1.2, null);
+        CellResult same = Result("records/s", 1.2, 1),
+            alone = Result("records/s", 1.2, null);
 
         Assert.Equal("met (replayer alone)", Verdict("produce-small", "records/s", 3, 1));
         Assert.Equal("met (replayer alone)", Verdict("produce-small", "records/s", 3, 1, ("java-produce-small", alone)));
@@ -76,7 +76,6 @@ public sealed class ReportTests
     {
         var near = new CellResult
         {
-            Measured = "",
             Figures = ["MB/s", "CPU-s per GB", "% of a bare append loop"],
             Ours =
             [
@@ -119,7 +118,6 @@ public sealed class ReportTests
     {
         var result = new CellResult
         {
-            Measured = "",
             Figures = ["p99 ms", "p99 ms of a bare relay"],
             Ours =
             [
@@ -153,7 +151,6 @@ public sealed class ReportTests
     {
         var result = new CellResult
         {
-            Measured = "",
             Figures = ["requests/s", "CPU-µs per request", "% of a bare request loop", "CPU-µs of a bare request loop"],
             Ours =
             [
@@ -194,7 +191,6 @@ public sealed class ReportTests
     {
         var result = new CellResult
         {
-            Measured = "",
             Figures = ["p99 ms", "p99 ms of a bare relay"],
             Ours =
             [
@@ -206,54 +202,40 @@ public sealed class ReportTests
             ],
         };
 
-        string table = ComparisonTable.Render(Results(("end-to-end-1k", result)), Cells, "4.4.0");
+        string table = Render(("end-to-end-1k", result));
 
-        Assert.Contains("| p99 ms of a bare relay | 0.500 (0.500–0.500) | – | – |", table, StringComparison.Ordinal);
+        Assert.Contains("| p99 ms of a bare relay | 0.500 | – | – |", table, StringComparison.Ordinal);
     }
 
     [Fact]
-    public void Results_of_cells_that_were_not_run_are_kept()
+    public void Stock_clients_and_defaults_come_first_and_each_table_is_named()
     {
-        string file = Path.Combine(Path.GetTempPath(), Path.GetRandomFileName());
-        try
-        {
-            ResultStore.Merge(
-                file,
-                Results(("produce-small", Result("produce-small", "records/s", 1, 1)), ("soak", Result("soak", "p99.9 ms, last", 3, 4)))
-            );
-            Dictionary<string, CellResult> all = ResultStore.Merge(
-                file,
-                Results(("produce-small", Result("produce-small", "records/s", 2, 1)))
-            );
+        string table = Render(
+            ("produce-small", Result("records/s", 2, 1)),
+            ("cluster-produce-big", Result("MB/s", 2, 1)),
+            ("producer-perf", Result("MB/s", 2, 1))
+        );
 
-            Assert.Equal(2, all["produce-small"].Ours[0]![0]);
-            Assert.Equal(3, all["soak"].Ours[0]![0]);
-            string table = ComparisonTable.Render(all, Cells, "4.4.0");
-            Assert.Contains(
-                "| records/s | 2.00 (2.00–2.00) | 1.00 (1.00–1.00) | 2.00 (2.00–2.00) | ≥ 2.00 | met (replayer alone) |",
-                table,
-                StringComparison.Ordinal
-            );
-            Assert.Contains("soak", table, StringComparison.Ordinal);
-        }
-        finally
-        {
-            File.Delete(file);
-        }
+        Assert.Equal(
+            [
+                "## Stock clients, each broker with its defaults",
+                "## Our own drivers, each broker with its defaults",
+                "## Our own drivers, both brokers on the page cache",
+            ],
+            table.ReplaceLineEndings("\n").Split('\n').Where(static line => line.StartsWith('#'))
+        );
+        Assert.Contains("| records/s | 2.00 | 1.00 | 2.00 | ≥ 2.00 | met (replayer alone) |", table, StringComparison.Ordinal);
     }
 
     [Fact]
-    public void Runs_that_are_added_stand_behind_those_that_were_kept()
+    public void A_figure_that_is_compared_with_our_own_page_cache_shows_no_value_of_Kafka()
     {
-        CellResult first = Result("produce-small", "records/s", 1, 10),
-            later = Result("produce-small", "records/s", 2, 20),
-            other = Result("produce-small", "another figure", 3, 30);
+        string table = Render(
+            ("wide-full", Result(WideCells.BesidePageCache, 60, 5)),
+            ("wide-full-pagecache", Result("records/s", 100, 5))
+        );
 
-        CellResult both = ResultStore.Join(Results(("produce-small", first)), Results(("produce-small", later)))["produce-small"];
-        Assert.Equal([1.0, 2.0], both.OursOf("records/s"));
-        Assert.Equal([10.0, 20.0], both.PeersOf("records/s"));
-        Assert.Same(other, ResultStore.Join(Results(("produce-small", first)), Results(("produce-small", other)))["produce-small"]);
-        Assert.Same(later, ResultStore.Join(Results(), Results(("produce-small", later)))["produce-small"]);
+        Assert.Contains("| 60.0 | – | 0.600 | ≥ 0.700 | **missed** |", table, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -261,8 +243,7 @@ public sealed class ReportTests
     {
         var synced = new CellResult
         {
-            Measured = "",
-            Figures = ["MB/s beside Kafka's at T0"],
+            Figures = ["MB/s beside Kafka on the page cache"],
             Ours =
             [
                 [300],
@@ -273,47 +254,25 @@ public sealed class ReportTests
             ],
         };
 
-        string table = ComparisonTable.Render(
-            Results(("t1-produce-big", synced), ("produce-big-1-all", Result("produce-big-1-all", "MB/s", 500, 200))),
-            Cells,
-            "4.4.0"
-        );
+        string table = Render(("t1-produce-big", synced), ("produce-big-1-all", Result("MB/s", 500, 200)));
 
         Assert.Contains(
-            "| MB/s beside Kafka's at T0 | 300 (300–300) | 200 (200–200) | 1.50 (1.50–1.50) |",
+            "| MB/s beside Kafka on the page cache | 300 | 200 | 1.50 |",
             table,
             StringComparison.Ordinal
         );
     }
 
-    [Fact]
-    public void The_report_names_shared_hardware_once()
-    {
-        CellResult small =
-                Result("produce-small", "records/s", 1, 1) with
-                {
-                    Measured = "2 × CPU; commit a; the last 1 on 2 × CPU; commit b",
-                },
-            soak = Result("soak", "p99.9 ms, last", 1, 1) with { Measured = "2 × CPU; commit c" };
-
-        string table = ComparisonTable.Render(Results(("produce-small", small), ("soak", soak)), Cells, "4.4.0");
-
-        Assert.Contains(
-            "- Measured on 2 × CPU.\n- produce-small: 1 run; commit a; the last 1 on commit b.\n",
-            table.ReplaceLineEndings("\n"),
-            StringComparison.Ordinal
-        );
-        Assert.Contains("- soak: 1 run; commit c.", table, StringComparison.Ordinal);
-    }
+    private static string Render(params (string Cell, CellResult Result)[] results) =>
+        ComparisonTable.Render(Results(results), Cells, "2 × CPU", "4.4.0");
 
     private static Cell CellOf(string name) => Cells.Single(cell => cell.Name == name);
 
     private static Figure FigureOf(string cell, string name) => CellOf(cell).Figures.Single(figure => figure.Name == name);
 
-    private static CellResult Result(string cell, string figure, double ours, double? peers) =>
+    private static CellResult Result(string figure, double ours, double? peers) =>
         new()
         {
-            Measured = cell,
             Figures = [figure],
             Ours =
             [
@@ -332,7 +291,7 @@ public sealed class ReportTests
 
     private static string Verdict(string cell, string figure, double ours, double? peers, params (string, CellResult)[] others)
     {
-        CellResult result = Result(cell, figure, ours, peers);
+        CellResult result = Result(figure, ours, peers);
         Spread? ratio = Spread.OfRatios(result.OursOf(figure), result.PeersOf(figure));
         return Verdicts.Of(CellOf(cell), FigureOf(cell, figure), ratio, Spread.Of([ours]), Cells, Results([(cell, result), .. others]));
     }

@@ -36,22 +36,15 @@ internal static class CompareBench
         var log = new RunLog(options.Runs);
         string measured =
             $"{Machine.Describe()}; commit {Machine.Commit(RepositoryFolder.Root)}; {state}{(options.IsQuick ? "; quick: no figure means anything" : "")}";
-        Dictionary<string, CellResult> kept = options.IsAdding ? ResultStore.Read(FromRoot(options.Json)) : [];
         string table = "";
         await new Comparison(contenders, cells, scale, log).RunAsync(options.Runs, done =>
         {
-            Dictionary<string, CellResult> results = ResultStore.Merge(
-                FromRoot(options.Json),
-                ResultStore.Join(kept, log.Results(cells, measured, done))
-            );
-            table = ComparisonTable.Render(results, CellCatalog.All, peer?.Version);
-            if (FromRoot(options.Results) is { } page)
-                ResultsFile.Write(page, "compare", table);
+            table = ComparisonTable.Render(log.Results(cells, done), CellCatalog.All, measured, peer?.Version);
+            if (options.Results is { } page)
+                ResultsFile.Write(Path.Combine(RepositoryFolder.Root, page), "compare", table);
         });
         Console.WriteLine();
         Console.WriteLine(table);
         return log.HasVoids ? 1 : 0;
     }
-
-    private static string? FromRoot(string? path) => path == null ? null : Path.Combine(RepositoryFolder.Root, path);
 }

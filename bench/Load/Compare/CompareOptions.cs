@@ -1,4 +1,5 @@
 using System.Globalization;
+using Moldau.Load.Compare.Cells;
 using Moldau.Load.Startup;
 
 namespace Moldau.Load.Compare;
@@ -24,9 +25,6 @@ internal sealed record CompareOptions
     /// <summary>Whether a busy machine is accepted.</summary>
     public bool IsBusyAccepted { get; init; }
 
-    /// <summary>Whether the runs join those that <see cref="Json"/> has, instead of taking their place.</summary>
-    public bool IsAdding { get; init; }
-
     /// <summary>Which clients make the load.</summary>
     public Driver Driver { get; init; } = Driver.Both;
 
@@ -38,26 +36,23 @@ internal sealed record CompareOptions
 
     public int SoakMinutes { get; init; } = 30;
 
-    /// <summary>Keeps the figures of this and earlier calls; null: none is kept.</summary>
-    public string? Json { get; init; } = "bench/compare.json";
-
-    /// <summary>A page that gets the table; null: it is only printed.</summary>
-    public string? Results { get; init; } = "bench/RESULTS.md";
+    /// <summary>Gets the page that gets the table; null if it is only printed. Half a comparison does not replace a whole one.</summary>
+    public string? Results =>
+        this is { Cells: [CellCatalog.Headline], Peer: not null, Driver: Driver.Both, IsQuick: false } ? "bench/RESULTS.md" : null;
 
     public const string Usage = """
           compare              Moldau and Apache Kafka one after the other, the same load, the same machine
-            --peer DIR         Apache Kafka (none: only Moldau is measured, and nothing kept unless --json says where)
+            --peer DIR         Apache Kafka (none: only Moldau is measured)
             --cells A,B        cells by name, or by how names begin (all but the long ones; an unknown name lists them)
+            --cells headline   the cells of bench/RESULTS.md, which is written anew
             --runs N           how often each is measured (5)
-            --add              adds the runs to those that are kept of the same cells, instead of replacing them
-            --quick            little data and one run: does it work; keeps nothing unless --json says where
+            --quick            little data and one run: does it work
             --node FILE        the moldau executable (published to artifacts/moldau first)
             --driver KIND      wire: the replayer; stock: librdkafka and Apache Kafka's tools; both (both)
             --gib N            gibibytes that a cell of large batches appends (1)
             --seconds N        length of cells that are bound by time (2); more of them for a profiler
             --soak-minutes N   length of the cell "soak" (30)
             --busy-ok          measure although the machine is busy; the report is marked
-            --json FILE        keeps the figures of this and earlier calls (bench/compare.json)
         """;
 
     /// <exception cref="LoadUsageException">An option is unknown, without value, or out of range.</exception>
@@ -66,14 +61,14 @@ internal sealed record CompareOptions
         var options = new CompareOptions();
         // Given before or after --quick, what is said wins over what quick means.
         if (args.Contains("--quick"))
-            options = options with { IsQuick = true, Runs = 1, Results = null, Json = null };
+            options = options with { IsQuick = true, Runs = 1 };
         for (int i = 0; i < args.Length; i++)
         {
             if (args[i] == "--quick")
                 continue;
-            if (args[i] is "--busy-ok" or "--add")
+            if (args[i] == "--busy-ok")
             {
-                options = args[i] == "--add" ? options with { IsAdding = true } : options with { IsBusyAccepted = true };
+                options = options with { IsBusyAccepted = true };
                 continue;
             }
 
@@ -92,13 +87,11 @@ internal sealed record CompareOptions
                 "--gib" => options with { Gibibytes = Number(option, value, 0.01, Limits.CellGibibytesMax) },
                 "--seconds" => options with { Seconds = Number(option, value, 0.1, Limits.CellSecondsMax) },
                 "--soak-minutes" => options with { SoakMinutes = (int)Number(option, value, 1, Limits.SoakMinutesMax) },
-                "--json" => options with { Json = value },
                 _ => throw new LoadUsageException($"no option \"{option}\""),
             };
         }
 
-        // Half a comparison would take the place of a whole one.
-        return options.Peer == null ? options with { Results = null, Json = args.Contains("--json") ? options.Json : null } : options;
+        return options;
     }
 
     private static Driver DriverOf(string value) =>

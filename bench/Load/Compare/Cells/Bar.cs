@@ -38,4 +38,7 @@ internal sealed record Figure(string Name, Bar? Bar = null)
 
     /// <summary>The cell and figure of the peer that it is compared with, where that is not the same.</summary>
     public (string Cell, string Figure)? Against { get; init; }
+
+    /// <summary>The cell and figure of Moldau itself that it is compared with, in the place of the peer.</summary>
+    public (string Cell, string Figure)? AgainstOurs { get; init; }
 }

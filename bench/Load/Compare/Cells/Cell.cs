@@ -16,14 +16,17 @@ internal abstract class Cell(string name, string what, IReadOnlyList<Figure> fig
     /// <summary>Whether it runs when nothing is chosen.</summary>
     public virtual bool IsDefault => true;
 
+    /// <summary>Whether stock clients make its load, and not the replayer.</summary>
+    public virtual bool HasStockClients => false;
+
     /// <summary>The cell whose winner this one must see too; null: it stands for itself.</summary>
     public virtual string? Confirms => null;
 
     /// <summary>The flush tier in which it runs.</summary>
     public abstract FlushTier Tier { get; }
 
-    /// <summary>Whether Apache Kafka has to run it too: not if all its figures are compared with those of other cells.</summary>
-    public virtual bool NeedsPeer => Figures.Any(static figure => figure.Against == null);
+    /// <summary>Whether Apache Kafka has to run it too.</summary>
+    public virtual bool NeedsPeer => true;
 }
 
 /// <summary>A cell that shares one running and warm broker with others of its tier.</summary>

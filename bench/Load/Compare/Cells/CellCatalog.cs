@@ -9,6 +9,9 @@ namespace Moldau.Load.Compare.Cells;
 /// <summary>All cells, in the order of the report and of a run.</summary>
 internal static class CellCatalog
 {
+    /// <summary>The name that chooses the cells of the published results.</summary>
+    public const string Headline = "headline";
+
     private const int BigBatch = 256 * 1024,
         BigRecord = 1024,
         SmallBatch = 8 * 1024,
@@ -107,13 +110,12 @@ internal static class CellCatalog
             [
                 new(Throughput, Bar.AtLeast(5)),
                 new(Cost),
-                new("MB/s beside Kafka's at T0", Bar.AtLeast(1)) { Against = ("produce-big-1-all", Throughput) },
+                new("MB/s beside Kafka on the page cache", Bar.AtLeast(1)) { Against = ("produce-big-1-all", Throughput) },
                 new("% of a bare loop that appends and syncs"),
             ]
         ),
-        new DefaultsCell(FlushTier.PageCache),
-        new DefaultsCell(FlushTier.Synced),
-        .. from tier in Enum.GetValues<FlushTier>() from partitions in (int[])[6, 500, 5000] select new WideCell(partitions, tier),
+        new DefaultsCell(),
+        .. WideCells.All,
         .. Clients(),
         new LatencyCell(
             "t1-latency",
@@ -138,6 +140,31 @@ internal static class CellCatalog
         .. ClusterCells.All,
     ];
 
+    /// <summary>The cells of the README and of bench/RESULTS.md, which <see cref="Headline"/> chooses.</summary>
+    private static readonly string[] HeadlineCells =
+    [
+        "librdkafka",
+        "java",
+        "producer-perf",
+        "wide",
+        "slow-disk",
+        "rebalance",
+        "cluster-java",
+        "cluster-librdkafka",
+        "cluster-produce-big",
+        "cluster-one-record",
+        "cluster-wide",
+        "cluster-wide-pagecache",
+        "produce-big-1-all",
+        "produce-small",
+        "one-record-100",
+        "consume-big",
+        "end-to-end-10k",
+        "memory",
+        "start",
+        "partitions-100k",
+    ];
+
     private static IReadOnlyList<Figure> BigFigures => [new(Throughput, Bar.AtLeast(1.2)), new(Cost, Bar.AtMost(0.5))];
 
     /// <summary>The cells that names choose: a whole name, or how names begin.</summary>
@@ -146,13 +173,15 @@ internal static class CellCatalog
     {
         if (names.Count == 0)
             return [.. All.Where(cell => cell.IsDefault && Drives(driver, cell))];
+        if (names is [Headline])
+            names = HeadlineCells;
         foreach (string name in names)
             if (!All.Any(cell => Matches(cell, name)))
                 throw new Startup.LoadUsageException($"no cell \"{name}\"; there are {string.Join(", ", All.Select(cell => cell.Name))}");
         return [.. All.Where(cell => Drives(driver, cell) && names.Any(name => Matches(cell, name)))];
     }
 
-    private static bool Drives(Driver driver, Cell cell) => driver == Driver.Both || driver == Driver.Stock == cell is StockCell;
+    private static bool Drives(Driver driver, Cell cell) => driver == Driver.Both || driver == Driver.Stock == cell.HasStockClients;
 
     private static bool Matches(Cell cell, string name) =>
         All.Any(each => each.Name == name) ? cell.Name == name : cell.Name.StartsWith(name + "-", StringComparison.Ordinal);

@@ -16,6 +16,9 @@ internal sealed record CellScale
     /// <summary>How long a latency is looked at, and as long as before it is not.</summary>
     public required TimeSpan LatencyTime { get; init; }
 
+    /// <summary>How long a load runs that has to include a checkpoint and the system's writeback.</summary>
+    public required TimeSpan CheckpointTime { get; init; }
+
     /// <summary>How long a broker is warmed before its first cell.</summary>
     public required TimeSpan Warmup { get; init; }
 
@@ -51,6 +54,7 @@ internal sealed record CellScale
             Time = time,
             // Twelve records stand behind the p99.9 at 1,000 records a second.
             LatencyTime = TimeSpan.FromSeconds(12),
+            CheckpointTime = TimeSpan.FromSeconds(60),
             Warmup = TimeSpan.FromSeconds(10),
             Idle = TimeSpan.FromSeconds(60),
             Attempts = 2,
@@ -69,6 +73,7 @@ internal sealed record CellScale
             BigBytes = 128L << 20,
             Time = TimeSpan.FromSeconds(0.5),
             LatencyTime = TimeSpan.FromSeconds(1),
+            CheckpointTime = TimeSpan.FromSeconds(5),
             Warmup = TimeSpan.FromSeconds(2),
             Idle = TimeSpan.FromSeconds(2),
             Attempts = 1,

@@ -19,6 +19,11 @@ internal sealed class ProduceCell(
     /// <summary>The part of the bytes that is sent before, unmeasured, so that segments and buffers are there.</summary>
     private const int WarmupPart = 8;
 
+    /// <summary>Gets whether it is only a yardstick for another cell of Moldau.</summary>
+    public bool IsOursAlone { get; init; }
+
+    public override bool NeedsPeer => !IsOursAlone;
+
     public override async Task<double[]> MeasureAsync(BrokerUnderTest broker, CellScale scale)
     {
         BatchTemplate template = batch();
@@ -44,7 +49,7 @@ internal sealed class ProduceCell(
         List<double> values = [first, effort.SecondsPerGigabyte(sent)];
         foreach (Figure more in Figures.Skip(values.Count))
             values.Add(
-                more.Against != null
+                (more.Against ?? more.AgainstOurs) != null
                     ? first
                     : 100 * megabytes / await BareMegabytesPerSecondAsync(broker, topic, how with { IsIdempotent = false }, requests)
             );

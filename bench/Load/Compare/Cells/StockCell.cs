@@ -11,11 +11,13 @@ namespace Moldau.Load.Compare.Cells;
 /// <param name="load">What is moved, but for the number of records.</param>
 /// <param name="partitions">Partitions of the topic.</param>
 /// <param name="isConsumer">Whether it reads, what the replayer then writes before.</param>
-internal sealed class StockCell(string clientName, string confirmed, StockLoad load, int partitions, bool isConsumer)
+/// <param name="prefix">Stands before the name.</param>
+internal sealed class StockCell(string clientName, string confirmed, StockLoad load, int partitions, bool isConsumer, string prefix = "")
     : ServedCell(
-        $"{clientName}-{(isConsumer ? "consume" : "produce")}-{(IsSmall(load) ? "small" : "big")}",
-        $"as {confirmed}, by {clientName}",
-        FlushTier.PageCache,
+        $"{prefix}{clientName}-{(isConsumer ? "consume" : "produce")}-{(IsSmall(load) ? "small" : "big")}",
+        $"{(clientName == "java" ? "Java" : clientName)} {(isConsumer ? "reads" : "writes")} {load.RecordBytes} B records in {load.BatchBytes / 1024} KiB batches, "
+            + $"{partitions} partition{(partitions == 1 ? "" : "s")}{(isConsumer ? "" : load.Acks == 1 ? ", acks=1" : ", acks=all")}",
+        FlushTier.Defaults,
         [new(IsSmall(load) ? "records/s" : "MB/s"), new("CPU-s per GB")]
     )
 {
@@ -24,6 +26,8 @@ internal sealed class StockCell(string clientName, string confirmed, StockLoad l
     // A client has read the topic within a second or two. That is too short for a figure: its threads and the broker's share the processors
     // differently each time.
     private const int Readings = 3;
+
+    public override bool HasStockClients => true;
 
     public override string? Confirms => confirmed;
 
@@ -41,7 +45,7 @@ internal sealed class StockCell(string clientName, string confirmed, StockLoad l
         int records = isConsumer ? (int)ledger.Total : (int)(Bytes(scale) / load.RecordBytes);
         Disk.Settle();
         if (!isConsumer)
-            Ballast.Recycle(broker.Folder, Bytes(scale));
+            Ballast.Recycle(broker.Folder, Bytes(scale) * broker.Nodes);
 
         TimeSpan before = broker.ProcessorTime;
         StockLoad whole = load with { Records = records };

@@ -1,11 +1,8 @@
 namespace Moldau.Load.Compare.Report;
 
-/// <summary>What the runs of one cell gave, as it is kept between calls.</summary>
+/// <summary>What the runs of one cell gave.</summary>
 internal sealed record CellResult
 {
-    /// <summary>The commit, machine and state of the machine that it was measured on.</summary>
-    public required string Measured { get; init; }
-
     /// <summary>The names of the figures, in the order of the values.</summary>
     public required IReadOnlyList<string> Figures { get; init; }
 
@@ -23,16 +20,6 @@ internal sealed record CellResult
 
     /// <summary>The same for Apache Kafka.</summary>
     public double?[] PeersOf(string figure) => ValuesOf(Peers, figure);
-
-    /// <summary>These runs and those of another time.</summary>
-    public CellResult With(CellResult later) =>
-        this with
-        {
-            Measured = $"{Measured}; the last {later.Ours.Count} on {later.Measured}",
-            Ours = [.. Ours, .. later.Ours],
-            Peers = [.. Peers, .. later.Peers],
-            Voids = [.. Voids, .. later.Voids],
-        };
 
     private double?[] ValuesOf(IReadOnlyList<double[]?> runs, string figure)
     {

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text;
+using Moldau.Load.Compare.Brokers;
 using Moldau.Load.Compare.Cells;
 
 namespace Moldau.Load.Compare.Report;
@@ -7,104 +8,70 @@ namespace Moldau.Load.Compare.Report;
 /// <summary>The results for people: a row for each figure.</summary>
 internal static class ComparisonTable
 {
-    public static string Render(IReadOnlyDictionary<string, CellResult> results, IReadOnlyList<Cell> cells, string? peerVersion)
-    {
-        var text = new StringBuilder();
-        text.AppendLine("## Beside Apache Kafka").AppendLine();
-        text.AppendLine(
-            "`dotnet run -c Release --project bench/Load -- compare --peer ../shared/peers/kafka` runs one broker at a time, in the order A B B A, on new folders and with the same load from the same driver."
-        );
-        text.AppendLine(
-            "Figures are medians, with the minimum and maximum in brackets. The ratio is that of the medians, with the lowest and highest ratio of a single run in brackets."
-        );
-        text.AppendLine();
-        text.AppendLine(
-            "- T0: a write is acknowledged when it is in the page cache (Kafka's default). T1: when it is on the disk (Moldau's default; Kafka with `log.flush.interval.messages=1`)."
-        );
-        text.AppendLine(
-            "- `cluster-…-synced`: Moldau counts a copy when it is on the disk, Kafka when it is in the page cache. That is the default of each."
-        );
-        text.AppendLine("- *met (replayer alone)*: stock clients could confirm the result, but were not run.");
-        text.AppendLine(
-            "- *limit*: the target was missed, and a minimal loop that does only what every broker must would have missed it in the same run too."
-        );
-        text.AppendLine(
-                CultureInfo.InvariantCulture,
-                $"- Apache Kafka {peerVersion ?? "was not measured"}; heap {KafkaHeap}, with the garbage collector options of its own scripts. Processor time is that of all processes of the broker."
-            )
-            .AppendLine();
-        text.AppendLine("| cell | tier | figure | moldau | Apache Kafka | ratio | target | |")
-            .AppendLine("|---|---|---|---:|---:|---:|---:|---|");
-        foreach (Cell cell in cells)
-            if (results.TryGetValue(cell.Name, out CellResult? result))
-                AddRows(text, cell, result, results, cells);
-        AddNotes(text, results, cells);
-        return text.ToString();
-    }
-
     /// <summary>The memory of Kafka's server, as its own start script gives it.</summary>
     public const string KafkaHeap = "-Xmx1G -Xms1G";
 
-    private static void AddRows(
-        StringBuilder text,
-        Cell cell,
-        CellResult result,
-        IReadOnlyDictionary<string, CellResult> results,
-        IReadOnlyList<Cell> cells
-    )
+    /// <summary>Returns a table for each driver and tier: stock clients first, and first the defaults.</summary>
+    /// <param name="results">What the cells gave.</param>
+    /// <param name="cells">All cells, in the order of their rows.</param>
+    /// <param name="measured">The machine, its state and the commit.</param>
+    /// <param name="peerVersion">The version of Apache Kafka; null if it was not measured.</param>
+    public static string Render(IReadOnlyDictionary<string, CellResult> results, IReadOnlyList<Cell> cells, string measured, string? peerVersion)
     {
-        for (int i = 0; i < cell.Figures.Count; i++)
+        var text = new StringBuilder();
+        int runs = results.Values.Max(static result => result.Ours.Count);
+        string peer = peerVersion == null ? "without Apache Kafka" : $"Apache Kafka {peerVersion} with {KafkaHeap}";
+        text.AppendLine(CultureInfo.InvariantCulture, $"Measured {(runs == 1 ? "once" : $"{runs} times")} on {measured}; {peer}.");
+        Cell[] shown = [.. cells.Where(cell => results.ContainsKey(cell.Name))];
+        foreach (var table in shown.GroupBy(static cell => (IsReplayed: !cell.HasStockClients, cell.Tier)).OrderBy(static table => table.Key))
         {
-            Figure figure = cell.Figures[i];
-            if (!result.Figures.Contains(figure.Name))
-                continue;
+            text.AppendLine()
+                .AppendLine(CultureInfo.InvariantCulture, $"## {(table.Key.IsReplayed ? "Our own drivers" : "Stock clients")}, {table.Key.Tier.Describe()}")
+                .AppendLine()
+                .AppendLine("| cell | figure | Moldau | Apache Kafka | ratio | target | |")
+                .AppendLine("|---|---|---:|---:|---:|---:|---|");
+            foreach (Cell cell in table)
+                AddRows(text, cell, results, cells);
+        }
+
+        foreach (Cell cell in shown)
+        foreach (string reason in results[cell.Name].Voids)
+            text.AppendLine().AppendLine(CultureInfo.InvariantCulture, $"**Void**: {cell.Name}, {reason}");
+        return text.ToString();
+    }
+
+    private static void AddRows(StringBuilder text, Cell cell, IReadOnlyDictionary<string, CellResult> results, IReadOnlyList<Cell> cells)
+    {
+        CellResult result = results[cell.Name];
+        string title = $"`{cell.Name}`: {(cell is ServedCell { Nodes: > 1 } served ? $"{served.Nodes} nodes and replicas; " : "")}{cell.What}";
+        foreach (Figure figure in cell.Figures.Where(figure => result.Figures.Contains(figure.Name)))
+        {
             double?[] ours = result.OursOf(figure.Name),
-                peers = Peers(figure, result, results);
+                others = Others(figure, result, results);
             Spread? our = Spread.Of(ours),
-                ratio = Spread.OfRatios(ours, peers);
-            string verdict = Verdicts.Of(cell, figure, ratio, our, cells, results);
+                ratio = Spread.OfRatios(ours, others);
+            string verdict = Verdicts.Of(cell, figure, ratio, our, cells, results),
+                peer = figure.AgainstOurs == null ? Show(Spread.Of(others)) : "–";
             text.AppendLine(
                 CultureInfo.InvariantCulture,
-                $"| {(i == 0 ? $"{cell.Name}: {cell.What}" : "")} | {TierOf(cell, i)} | {figure.Name} | {Show(our)} | {Show(Spread.Of(peers))} | {Show(ratio)} | {Show(figure.Bar)} | {verdict} |"
+                $"| {title} | {figure.Name} | {Show(our)} | {peer} | {Show(ratio)} | {Show(figure.Bar)} | {verdict} |"
             );
+            title = "";
         }
     }
 
-    private static string TierOf(Cell cell, int row) => row == 0 ? Brokers.FlushTierExtensions.ShortName(cell.Tier) : "";
-
-    private static double?[] Peers(Figure figure, CellResult result, IReadOnlyDictionary<string, CellResult> results)
-    {
-        if (figure.Against is not { } other)
-            return result.PeersOf(figure.Name);
-        return results.TryGetValue(other.Cell, out CellResult? there) ? there.PeersOf(other.Figure) : [];
-    }
-
-    private static void AddNotes(StringBuilder text, IReadOnlyDictionary<string, CellResult> results, IReadOnlyList<Cell> cells)
-    {
-        text.AppendLine();
-        Cell[] measured = [.. cells.Where(cell => results.ContainsKey(cell.Name))];
-        // The hardware stands once if it is the same for all cells.
-        string[] machines = [.. measured.Select(cell => results[cell.Name].Measured.Split("; ")[0]).Distinct()];
-        string shared = machines is [{ Length: > 0 } machine] ? $"{machine}; " : "";
-        if (shared.Length > 0)
-            text.AppendLine(CultureInfo.InvariantCulture, $"- Measured on {machines[0]}.");
-        foreach (IGrouping<string, Cell> group in measured.GroupBy(cell => results[cell.Name].Measured))
+    private static double?[] Others(Figure figure, CellResult result, IReadOnlyDictionary<string, CellResult> results) =>
+        figure switch
         {
-            int runs = group.Max(cell => results[cell.Name].Ours.Count);
-            string which = group.Count() == measured.Length ? "All" : string.Join(", ", group.Select(cell => cell.Name));
-            text.AppendLine(CultureInfo.InvariantCulture, $"- {which}: {runs} run{(runs == 1 ? "" : "s")}; {Without(shared, group.Key)}.");
-        }
-
-        foreach (Cell cell in measured)
-        foreach (string reason in results[cell.Name].Voids)
-            text.AppendLine(CultureInfo.InvariantCulture, $"- **Void**: {cell.Name}, {reason}");
-    }
-
-    private static string Without(string shared, string text) =>
-        shared.Length == 0 ? text : text.Replace(shared, "", StringComparison.Ordinal);
+            { AgainstOurs: var (cell, name) } => results.GetValueOrDefault(cell)?.OursOf(name) ?? [],
+            { Against: var (cell, name) } => results.GetValueOrDefault(cell)?.PeersOf(name) ?? [],
+            _ => result.PeersOf(figure.Name),
+        };
 
     private static string Show(Spread? spread) =>
-        spread == null || double.IsNaN(spread.Median) ? "–" : $"{Show(spread.Median)} ({Show(spread.Min)}–{Show(spread.Max)})";
+        spread == null || double.IsNaN(spread.Median) ? "–"
+        : spread.Min == spread.Max ? Show(spread.Median)
+        : $"{Show(spread.Median)} ({Show(spread.Min)}–{Show(spread.Max)})";
 
     private static string Show(Bar? bar)
     {

@@ -34,7 +34,7 @@ internal sealed class Comparison(IReadOnlyList<Contender> contenders, IReadOnlyL
     {
         if (served.Length == 0)
             return;
-        Console.WriteLine($"{contender.Name}, {how.Tier.ShortName()}, {how.Nodes} node{(how.Nodes == 1 ? "" : "s")}");
+        Console.WriteLine($"{contender.Name}, {how.Tier.Describe()}, {how.Nodes} node{(how.Nodes == 1 ? "" : "s")}");
         try
         {
             await using BrokerUnderTest broker = await BrokerUnderTest.StartAsync(contender, how.Tier, how.Nodes);

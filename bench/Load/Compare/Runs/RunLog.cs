@@ -30,12 +30,11 @@ internal sealed class RunLog(int runs)
     }
 
     /// <summary>What the first runs gave.</summary>
-    public Dictionary<string, CellResult> Results(IReadOnlyList<Cell> cells, string measured, int done) =>
+    public Dictionary<string, CellResult> Results(IReadOnlyList<Cell> cells, int done) =>
         cells.ToDictionary(
             cell => cell.Name,
             cell => new CellResult
             {
-                Measured = measured,
                 Figures = [.. cell.Figures.Select(figure => figure.Name)],
                 Ours = [.. (values.GetValueOrDefault((cell.Name, true)) ?? []).Take(done)],
                 Peers = [.. (values.GetValueOrDefault((cell.Name, false)) ?? []).Take(done)],

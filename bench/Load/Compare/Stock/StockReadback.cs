@@ -15,9 +15,6 @@ internal static class StockReadback
         long[] ends = await topic.EndsAsync();
         if (ends.Sum() != records)
             throw new LostRecordsException($"{records} records were acknowledged and partitions end at {ends.Sum()} in all");
-        using FetchConnection reader = Readback.Reader(topic, [.. Enumerable.Range(0, topic.Partitions)], ends, new ChecksumCheck());
-        await ReplayLoop.RunAsync([reader]);
-        if (reader.Records != records)
-            throw new LostRecordsException($"{records} records were acknowledged and {reader.Records} read back");
+        await Readback.RequireAsync(topic, ends, records, static () => new ChecksumCheck());
     }
 }

@@ -36,13 +36,18 @@ internal sealed class ProduceLoad : IDisposable
             for (int i = 0; i < producers.Length; i++)
                 producers[i] = await ProducerIdentity.NewAsync(topic.EndPoint);
         var frame = new ProduceFrame(topic.Id, plan.Acks, plan.Batch);
+        int[][] ofLeaders = [.. Enumerable.Range(0, topic.Partitions).GroupBy(topic.LeaderOf).Select(static led => led.ToArray())];
+        // Each leader gets as many connections.
+        Invariant.That(plan.Connections % ofLeaders.Length == 0);
         List<ProduceConnection> connections = [];
         for (int i = 0; i < plan.Connections; i++)
         {
-            int[] partitions = ProducePlan.PartitionsOf(i, plan.Connections, topic.Partitions);
-            IPEndPoint leader = topic.LeaderOf(partitions[0]);
-            // In a cluster there are as many connections as partitions, or more.
-            Invariant.That(Array.TrueForAll(partitions, each => topic.LeaderOf(each).Equals(leader)));
+            int[] led = ofLeaders[i % ofLeaders.Length];
+            int[] partitions = Array.ConvertAll(
+                ProducePlan.PartitionsOf(i / ofLeaders.Length, plan.Connections / ofLeaders.Length, led.Length),
+                index => led[index]
+            );
+            IPEndPoint leader = topic.LeaderOf(led[0]);
             connections.Add(
                 new ProduceConnection(other ?? leader, frame, partitions, plan.Depth, budgetOf(i), ledger, plan.Took, producers[i])
             );

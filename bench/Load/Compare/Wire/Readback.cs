@@ -12,12 +12,19 @@ internal static class Readback
     {
         long[] ends = await topic.EndsAsync();
         ledger.RequireEnds(ends);
+        await RequireAsync(topic, ends, ledger.Total, () => new BatchCheck(sent));
+    }
+
+    /// <summary>Reads each partition from its leader up to its end, and requires a number of records in all.</summary>
+    /// <exception cref="LostRecordsException">The number differs, or a check fails.</exception>
+    public static async Task RequireAsync(TestTopic topic, long[] ends, long records, Func<IArrivals> check)
+    {
         FetchConnection[] readers =
         [
             .. Enumerable
                 .Range(0, topic.Partitions)
                 .GroupBy(topic.LeaderOf)
-                .Select(led => Reader(topic, [.. led], [.. led.Select(partition => ends[partition])], new BatchCheck(sent))),
+                .Select(led => Reader(topic, [.. led], [.. led.Select(partition => ends[partition])], check())),
         ];
         try
         {
@@ -30,8 +37,8 @@ internal static class Readback
         }
 
         long read = readers.Sum(reader => reader.Records);
-        if (read != ledger.Total)
-            throw new LostRecordsException($"{ledger.Total} records were acknowledged and {read} read back");
+        if (read != records)
+            throw new LostRecordsException($"{records} records were acknowledged and {read} read back");
     }
 
     /// <summary>Reads partitions from their beginning up to the given offsets.</summary>
