@@ -2,7 +2,7 @@
 Name: moldau
 Version: %{release_version}
 Release: 1
-Summary: Apache Kafka in one small program
+Summary: Independent implementation of Apache Kafka in one small program
 License: Apache-2.0
 Requires: libc.so.6(GLIBC_2.27)(64bit), libgcc_s.so.1()(64bit), libstdc++.so.6()(64bit)
 Requires(pre): /usr/sbin/useradd
