@@ -37,29 +37,6 @@ internal static class Limits
     /// <summary>Maximum number of responses in one send.</summary>
     public const int ResponsesPerSend = 64;
 
-    /// <summary>Maximum number of connections to the HTTP server for metrics and health. Further ones wait, or displace idle ones.</summary>
-    public const int HttpConnections = 512;
-
-    /// <summary>
-    /// How long an HTTP server has to have waited for a client before another one may take its place. Longer than a request is on its way.
-    /// </summary>
-    public static readonly TimeSpan HttpDisplacementTime = TimeSpan.FromSeconds(1);
-
-    /// <summary>Maximum size of the head of an HTTP request. Prometheus and browsers send less than 1 KiB.</summary>
-    public const int HttpHeadBytes = 8 * 1024;
-
-    /// <summary>
-    /// How long an HTTP connection may be silent between two requests. Longer than the usual intervals of scrapes, so that they need one
-    /// connection.
-    /// </summary>
-    public static readonly TimeSpan HttpIdleTime = TimeSpan.FromMinutes(2);
-
-    /// <summary>How long an HTTP request may take to arrive once its first byte has.</summary>
-    public static readonly TimeSpan HttpRequestTime = TimeSpan.FromSeconds(10);
-
-    /// <summary>How long the answer to an HTTP request may take, until the client has received it.</summary>
-    public static readonly TimeSpan HttpAnswerTime = TimeSpan.FromSeconds(30);
-
     /// <summary>
     /// How long a scrape waits for a log directory. Without its answer the scrape lacks the size of its volume, and the lag of groups in
     /// partitions that this node leads there.

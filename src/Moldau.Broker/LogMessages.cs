@@ -204,20 +204,6 @@ internal static partial class LogMessages
     public static partial void LoginsRefused(this ILogger logger, string listener, int times, EndPoint remote);
 
     [LoggerMessage(
-        81,
-        LogLevel.Error,
-        "An HTTP request failed; its connection is closed. Clients of the node are not affected. This is a bug: please report it"
-    )]
-    public static partial void MonitoringFailed(this ILogger logger, Exception failure);
-
-    [LoggerMessage(
-        300,
-        LogLevel.Warning,
-        "The HTTP server at {Address} has its maximum of {Limit} connections. {Times} new ones since the last warning have waited, or taken the place of an idle one"
-    )]
-    public static partial void HttpConnectionsExhausted(this ILogger logger, EndPoint address, int limit, int times);
-
-    [LoggerMessage(
         36,
         LogLevel.Warning,
         "A snapshot of the metadata log cannot be written. The log grows until one succeeds: check the directory of the metadata log"

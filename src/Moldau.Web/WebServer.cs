@@ -1,6 +1,5 @@
 using Microsoft.Extensions.Logging;
 using Moldau.Broker.Requests.Connections;
-using Moldau.Broker.Scheduling;
 using Moldau.Protocol.Transport;
 using Moldau.Web.Serving;
 

@@ -1,4 +1,4 @@
-using Moldau.Broker.Http;
+using Moldau.Http;
 using Moldau.Web.Serving;
 
 namespace Moldau.Web;

@@ -12,7 +12,6 @@ public sealed partial class BrokerFolderTests
     private static readonly string[] Layers =
     [
         "Scheduling",
-        "Http",
         "Metrics",
         "Peers",
         "Quorum",

@@ -21,6 +21,7 @@ public sealed class DependencyRuleTests
         ["Moldau.Protocol"] = ["Moldau.Protocol.Generator"],
         ["Moldau.Protocol.Generator"] = [],
         ["Moldau.Runtime"] = ["Moldau.Protocol"],
+        ["Moldau.Http"] = ["Moldau.Protocol", "Moldau.Runtime"],
         ["Moldau.Security"] = ["Moldau.Protocol"],
         ["Moldau.Schemas"] = [],
         ["Moldau.Registry"] = ["Moldau.Schemas"],
@@ -39,6 +40,7 @@ public sealed class DependencyRuleTests
         [
             "Moldau.Protocol",
             "Moldau.Runtime",
+            "Moldau.Http",
             "Moldau.Security",
             "Moldau.Raft",
             "Moldau.Metadata",
@@ -49,7 +51,7 @@ public sealed class DependencyRuleTests
         ],
         ["Moldau.Aspire.Hosting"] = [],
         ["Moldau.Hosting"] = ["Moldau.Broker"],
-        ["Moldau.Web"] = ["Moldau.Broker", "Moldau.Client", "Moldau.Registry", "Moldau.Registry.Hosting"],
+        ["Moldau.Web"] = ["Moldau.Broker", "Moldau.Client", "Moldau.Http", "Moldau.Registry", "Moldau.Registry.Hosting"],
         ["Moldau.Testing"] = ["Moldau.Broker", "Moldau.Client", "Moldau.Hosting", "Moldau.Simulation", "Moldau.Web"],
         ["Moldau"] =
         [

@@ -8,17 +8,19 @@ public sealed partial class LogMessageTests
     [Fact]
     public void Log_messages_have_unique_event_ids()
     {
+        // Both kinds of listeners log the same event when they fail to accept.
         string[] ids =
         [
-            .. new[] { "src/Moldau.Broker/LogMessages.cs", "src/Moldau.Storage/LogMessages.cs" }.SelectMany(static file =>
-                Message().Matches(Repository.Read(file)).Select(static match => match.Groups[1].Value)
-            ),
+            .. new[] { "Broker", "Http", "Storage" }
+                .SelectMany(static project => Message().Matches(Repository.Read($"src/Moldau.{project}/LogMessages.cs")))
+                .DistinctBy(static match => match.Value)
+                .Select(static match => match.Groups[1].Value),
         ];
         Assert.True(ids.Length > 50);
         Assert.DoesNotContain("", ids);
         Assert.Empty(ids.GroupBy(static id => id).Where(static group => group.Count() > 1).Select(static group => group.Key));
     }
 
-    [GeneratedRegex(@"\[LoggerMessage\(\s*(\d*)")]
+    [GeneratedRegex(@"\[LoggerMessage\(\s*(\d*).*?partial void \w+", RegexOptions.Singleline)]
     private static partial Regex Message();
 }

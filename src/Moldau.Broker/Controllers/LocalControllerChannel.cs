@@ -1,6 +1,5 @@
 using Moldau.Broker.Publishing;
 using Moldau.Broker.Quotas;
-using Moldau.Broker.Scheduling;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
 using Moldau.Protocol.Transport;

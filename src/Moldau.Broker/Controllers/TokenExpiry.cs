@@ -1,4 +1,3 @@
-using Moldau.Broker.Scheduling;
 using Moldau.Metadata.Control;
 using Moldau.Protocol.Transport;
 using Moldau.Security;

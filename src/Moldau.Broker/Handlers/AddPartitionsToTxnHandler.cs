@@ -1,7 +1,6 @@
 using Moldau.Broker.Coordination.Transactions;
 using Moldau.Broker.Publishing;
 using Moldau.Broker.Requests;
-using Moldau.Broker.Scheduling;
 using Moldau.Coordinators.Transactions;
 using Moldau.Metadata;
 using Moldau.Protocol;

@@ -2,7 +2,6 @@ using Microsoft.Extensions.Logging;
 using Moldau.Broker.Handlers.Telemetry;
 using Moldau.Broker.Metrics;
 using Moldau.Broker.Requests;
-using Moldau.Broker.Scheduling;
 using Moldau.Protocol;
 using Moldau.Protocol.Batches;
 using Moldau.Protocol.Compression;

@@ -1,7 +1,7 @@
 using Moldau.Broker.Configuration;
 using Moldau.Broker.Requests.Connections;
-using Moldau.Broker.Scheduling;
 using Moldau.Metadata.Configuration;
+using Moldau.Protocol.Transport;
 using Moldau.Security.Tls;
 
 namespace Moldau.Broker.Node;

@@ -1,6 +1,5 @@
 using Microsoft.Extensions.Logging;
 using Moldau.Broker.Publishing;
-using Moldau.Broker.Scheduling;
 using Moldau.Metadata.Image;
 using Moldau.Protocol;
 using Moldau.Protocol.Transport;

@@ -1,4 +1,3 @@
-using Moldau.Broker.Scheduling;
 using Moldau.Metadata.Image;
 using Moldau.Protocol.Transport;
 

@@ -1,7 +1,6 @@
 using Moldau.Broker.Partitions;
 using Moldau.Broker.Peers;
 using Moldau.Broker.Quorum;
-using Moldau.Broker.Scheduling;
 using Moldau.Client;
 using Moldau.Client.Connections;
 using Moldau.Protocol;

@@ -1,7 +1,6 @@
 using Microsoft.Extensions.Logging;
 using Moldau.Broker.Coordination.Sharing;
 using Moldau.Broker.Partitions;
-using Moldau.Broker.Scheduling;
 using Moldau.Coordinators.Sharing;
 using Moldau.Coordinators.Sharing.State;
 using Moldau.Protocol;

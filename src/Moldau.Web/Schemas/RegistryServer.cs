@@ -1,10 +1,10 @@
 using System.Text;
 using System.Text.Json;
 using Microsoft.Extensions.Logging;
-using Moldau.Broker.Http;
-using Moldau.Broker.Scheduling;
 using Moldau.Client;
+using Moldau.Http;
 using Moldau.Protocol;
+using Moldau.Protocol.Transport;
 using Moldau.Registry;
 using Moldau.Registry.Hosting;
 using Moldau.Web.Serving;
@@ -45,7 +45,7 @@ internal sealed class RegistryServer : IAsyncDisposable
     {
         Invariant.That((address.Logins is null) == (users is null));
         this.logger = logger;
-        outages = new WarningLimiter(time, Broker.Limits.RepeatedWarning);
+        outages = new WarningLimiter(time, HttpLimits.RepeatedWarning);
         server = new WebServer(address, new WebSite("schema registry", Methods, AnswerTime, AnswerAsync), time, logger);
         client = KafkaClient.Create(options with { ClientId = ClientId }, time);
         topic = new SchemaTopic(client, options.OperationTimeout, new RegistryOptions(), server.Scheduler, logger);

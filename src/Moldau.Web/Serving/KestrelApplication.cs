@@ -2,7 +2,7 @@ using Microsoft.AspNetCore.Hosting.Server;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Primitives;
-using Moldau.Broker.Http;
+using Moldau.Http;
 
 namespace Moldau.Web.Serving;
 

@@ -1,8 +1,8 @@
 using System.IO.Pipelines;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Http.Features;
-using Moldau.Broker.Http;
 using Moldau.Broker.Requests.Connections;
+using Moldau.Http;
 using Moldau.Protocol.Transport;
 using Moldau.Protocol.Transport.Tls;
 

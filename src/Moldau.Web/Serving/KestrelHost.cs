@@ -5,9 +5,7 @@ using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Options;
-using Moldau.Broker;
-using Moldau.Broker.Http;
-using Moldau.Broker.Scheduling;
+using Moldau.Http;
 using Moldau.Protocol.Transport;
 
 namespace Moldau.Web.Serving;
@@ -69,11 +67,11 @@ internal sealed class KestrelHost(HttpConnections connections, WebAddress addres
             {
                 MaxRequestLineSize = WebLimits.HeadBytes,
                 MaxRequestHeadersTotalSize = WebLimits.HeadBytes,
-                KeepAliveTimeout = Limits.HttpIdleTime,
-                RequestHeadersTimeout = Limits.HttpRequestTime,
+                KeepAliveTimeout = HttpLimits.IdleTime,
+                RequestHeadersTimeout = HttpLimits.RequestTime,
                 // RequestBody has the limit. Kestrel then discards a refused body for some seconds, so that its sender gets the response.
                 MaxRequestBodySize = null,
-                MinRequestBodyDataRate = new MinDataRate(WebLimits.BodyBytesPerSecondMin, Limits.HttpRequestTime),
+                MinRequestBodyDataRate = new MinDataRate(WebLimits.BodyBytesPerSecondMin, HttpLimits.RequestTime),
                 // A download can be paused, until the site's time for an answer is over.
                 MinResponseDataRate = null,
             },
@@ -89,7 +87,7 @@ internal sealed class KestrelHost(HttpConnections connections, WebAddress addres
     private static async Task ServeAsync(KestrelConnection connection, ConnectionDelegate next, IScheduler scheduler)
     {
         Task<bool> handshake = connection.TryHandshakeAsync();
-        if (await handshake.EndsWithinAsync(Limits.HttpRequestTime, scheduler) && await handshake)
+        if (await handshake.EndsWithinAsync(HttpLimits.RequestTime, scheduler) && await handshake)
             await next(connection);
         else
             connection.Abort();

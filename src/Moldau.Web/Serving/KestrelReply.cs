@@ -1,7 +1,7 @@
 using System.IO.Pipelines;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.Extensions.Primitives;
-using Moldau.Broker.Http;
+using Moldau.Http;
 
 namespace Moldau.Web.Serving;
 

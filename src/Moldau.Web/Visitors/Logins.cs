@@ -1,7 +1,6 @@
-using Moldau.Broker.Http;
-using Moldau.Broker.Scheduling;
 using Moldau.Client;
 using Moldau.Client.Security;
+using Moldau.Http;
 using Moldau.Protocol;
 using Moldau.Protocol.Transport;
 

@@ -1,7 +1,7 @@
 using System.Security.Cryptography;
 using System.Text;
-using Moldau.Broker.Http;
 using Moldau.Client.Security;
+using Moldau.Http;
 using Moldau.Security.Sasl;
 using Moldau.Security.Sasl.OAuth;
 

@@ -1,5 +1,5 @@
 using System.Text;
-using Moldau.Broker.Http;
+using Moldau.Http;
 
 namespace Moldau.Web;
 

@@ -1,5 +1,5 @@
-using Moldau.Broker.Http;
 using Moldau.Client;
+using Moldau.Http;
 using Moldau.Output;
 using Moldau.Protocol.Transport;
 using Moldau.Security.Sasl;

@@ -1,7 +1,7 @@
 using System.Globalization;
-using Moldau.Broker.Http;
 using Moldau.Client.Producing;
 using Moldau.Commands.Connecting;
+using Moldau.Http;
 using Moldau.Web.Alerts;
 using Moldau.Web.Visitors;
 

@@ -1,6 +1,6 @@
 using Microsoft.Extensions.Logging;
-using Moldau.Broker.Http;
 using Moldau.Client;
+using Moldau.Http;
 using Moldau.Output;
 using Moldau.Protocol;
 using Moldau.Security;

@@ -1,10 +1,10 @@
 using Microsoft.Extensions.Logging.Abstractions;
 using Moldau.Broker.Configuration;
-using Moldau.Broker.Http;
 using Moldau.Broker.Metrics;
 using Moldau.Broker.Node;
 using Moldau.Broker.Node.Monitoring;
 using Moldau.Broker.Tests.Scheduling;
+using Moldau.Http;
 using Moldau.Protocol.Transport;
 using Moldau.Simulation;
 

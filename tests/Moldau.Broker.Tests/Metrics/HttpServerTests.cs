@@ -1,5 +1,5 @@
 using Microsoft.Extensions.Logging.Abstractions;
-using Moldau.Broker.Http;
+using Moldau.Http;
 using Moldau.Protocol.Transport;
 using Moldau.Simulation;
 
@@ -14,10 +14,10 @@ public sealed class HttpServerTests
         Run(
             async (world, http) =>
             {
-                List<Task<string>> hanging = await BeginAsync(world, Limits.HttpConnections, () =>
+                List<Task<string>> hanging = await BeginAsync(world, HttpLimits.Connections, () =>
                     http.SendAsync("GET /hangs HTTP/1.1\r\nHost: a\r\n\r\n")
                 );
-                await world.Driver.Scheduler.Delay(Limits.HttpAnswerTime + TimeSpan.FromSeconds(1));
+                await world.Driver.Scheduler.Delay(HttpLimits.AnswerTime + TimeSpan.FromSeconds(1));
                 foreach (Task<string> request in hanging)
                     Assert.Equal("", await request);
                 Assert.Equal((200, "answered"), await http.GetAsync("/"));
@@ -30,7 +30,7 @@ public sealed class HttpServerTests
             async (world, http) =>
             {
                 List<Task<string>> silent = [];
-                for (int i = 0; i < Limits.HttpConnections; i++)
+                for (int i = 0; i < HttpLimits.Connections; i++)
                 {
                     // The first ones are answered last.
                     silent.Add(http.SendAsync(i < 2 ? "GET /slow HTTP/1.1\r\nHost: a\r\n\r\n" : ""));
@@ -50,7 +50,7 @@ public sealed class HttpServerTests
             async (world, http) =>
             {
                 // Each answer takes longer than a connection may be idle.
-                List<Task<(int, string)>> requests = await BeginAsync<(int, string)>(world, Limits.HttpConnections + 100, () =>
+                List<Task<(int, string)>> requests = await BeginAsync<(int, string)>(world, HttpLimits.Connections + 100, () =>
                     http.GetAsync("/slower")
                 );
                 foreach (Task<(int, string)> request in requests)
@@ -63,10 +63,10 @@ public sealed class HttpServerTests
         Run(
             async (world, http) =>
             {
-                List<Task<string>> slow = await BeginAsync(world, Limits.HttpConnections + 100, () => http.SendAsync("GET / HT"));
+                List<Task<string>> slow = await BeginAsync(world, HttpLimits.Connections + 100, () => http.SendAsync("GET / HT"));
                 long start = world.Driver.Scheduler.Time.GetTimestamp();
                 Assert.Equal((200, "answered"), await http.GetAsync("/"));
-                Assert.InRange(world.Driver.Scheduler.Time.GetElapsedTime(start), TimeSpan.Zero, 2 * Limits.HttpDisplacementTime);
+                Assert.InRange(world.Driver.Scheduler.Time.GetElapsedTime(start), TimeSpan.Zero, 2 * HttpLimits.DisplacementTime);
                 Assert.InRange(slow.Count(static each => each.IsCompleted), 1, 101);
             }
         );
@@ -109,7 +109,7 @@ public sealed class HttpServerTests
         if (request.Path == "/slow")
             await world.Driver.Scheduler.Delay(TimeSpan.FromSeconds(1));
         if (request.Path == "/slower")
-            await world.Driver.Scheduler.Delay(5 * Limits.HttpDisplacementTime);
+            await world.Driver.Scheduler.Delay(5 * HttpLimits.DisplacementTime);
         await reply.SendAsync(200, "answered");
     }
 }

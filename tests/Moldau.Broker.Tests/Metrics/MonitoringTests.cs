@@ -5,6 +5,7 @@ using Moldau.Broker.Metrics;
 using Moldau.Broker.Node.Parts;
 using Moldau.Broker.Tests.Coordination;
 using Moldau.Broker.Tests.Node;
+using Moldau.Http;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
 
@@ -151,7 +152,7 @@ public sealed class MonitoringTests
                 HttpClientOfWorld http = Http(world);
                 Assert.StartsWith("HTTP/1.1 400 ", await http.SendAsync("nonsense\r\n\r\n"));
                 Assert.StartsWith("HTTP/1.1 405 ", await http.SendAsync("POST /metrics HTTP/1.1\r\nHost: a\r\nContent-Length: 1\r\n\r\nx"));
-                Assert.StartsWith("HTTP/1.1 431 ", await http.SendAsync($"GET / HTTP/1.1\r\nX: ".PadRight(Limits.HttpHeadBytes, 'x')));
+                Assert.StartsWith("HTTP/1.1 431 ", await http.SendAsync($"GET / HTTP/1.1\r\nX: ".PadRight(HttpLimits.HeadBytes, 'x')));
                 Assert.Equal("", await http.SendAsync("GET /metrics HT"));
                 string head = await http.SendAsync("HEAD /metrics HTTP/1.1\r\nHost: a\r\nConnection: close\r\n\r\n");
                 Assert.EndsWith("\r\n\r\n", head);

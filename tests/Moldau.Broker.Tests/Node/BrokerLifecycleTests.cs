@@ -4,7 +4,6 @@ using Moldau.Broker.Configuration;
 using Moldau.Broker.Node;
 using Moldau.Broker.Partitions;
 using Moldau.Broker.Publishing;
-using Moldau.Broker.Scheduling;
 using Moldau.Broker.Tests.Controllers;
 using Moldau.Metadata.Features;
 using Moldau.Metadata.Image;

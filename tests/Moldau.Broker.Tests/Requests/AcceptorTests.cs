@@ -3,7 +3,6 @@ using Microsoft.Extensions.Logging.Abstractions;
 using Moldau.Broker.Configuration;
 using Moldau.Broker.Requests;
 using Moldau.Broker.Requests.Connections;
-using Moldau.Broker.Scheduling;
 using Moldau.Protocol.Transport;
 using Moldau.Simulation;
 

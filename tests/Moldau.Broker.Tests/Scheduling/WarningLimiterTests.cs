@@ -1,5 +1,5 @@
 using Microsoft.Extensions.Time.Testing;
-using Moldau.Broker.Scheduling;
+using Moldau.Protocol.Transport;
 
 namespace Moldau.Broker.Tests.Scheduling;
 

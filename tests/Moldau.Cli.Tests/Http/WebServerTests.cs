@@ -1,7 +1,7 @@
 using System.Threading.Channels;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
-using Moldau.Broker.Http;
+using Moldau.Http;
 using Moldau.Web;
 using Moldau.Web.Serving;
 

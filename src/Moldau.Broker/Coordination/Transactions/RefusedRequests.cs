@@ -1,8 +1,8 @@
 using System.Collections.Concurrent;
 using Microsoft.Extensions.Logging;
 using Moldau.Broker.Peers;
-using Moldau.Broker.Scheduling;
 using Moldau.Protocol;
+using Moldau.Protocol.Transport;
 
 namespace Moldau.Broker.Coordination.Transactions;
 

@@ -2,13 +2,13 @@ using System.Buffers;
 using Moldau.Broker.Configuration;
 using Moldau.Broker.Controllers;
 using Moldau.Broker.Peers;
-using Moldau.Broker.Scheduling;
 using Moldau.Client;
 using Moldau.Client.Connections;
 using Moldau.Metadata.Configuration;
 using Moldau.Protocol;
 using Moldau.Protocol.Batches;
 using Moldau.Protocol.Messages;
+using Moldau.Protocol.Transport;
 using Moldau.Security;
 
 namespace Moldau.Broker.Node.Auditing;

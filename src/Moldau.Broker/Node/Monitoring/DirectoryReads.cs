@@ -1,4 +1,3 @@
-using Moldau.Broker.Scheduling;
 using Moldau.Protocol.Transport;
 
 namespace Moldau.Broker.Node.Monitoring;

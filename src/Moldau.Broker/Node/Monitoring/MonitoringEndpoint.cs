@@ -1,6 +1,5 @@
-using Moldau.Broker.Http;
 using Moldau.Broker.Metrics;
-using Moldau.Broker.Scheduling;
+using Moldau.Http;
 using Moldau.Protocol.Transport;
 
 namespace Moldau.Broker.Node.Monitoring;

@@ -1,5 +1,5 @@
 using Moldau.Broker.Node.Auditing;
-using Moldau.Broker.Scheduling;
+using Moldau.Protocol.Transport;
 
 namespace Moldau.Broker.Node.Parts;
 

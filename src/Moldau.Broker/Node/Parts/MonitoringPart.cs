@@ -1,10 +1,10 @@
 using Moldau.Broker.Configuration;
-using Moldau.Broker.Http;
 using Moldau.Broker.Metrics;
 using Moldau.Broker.Node.Monitoring;
 using Moldau.Broker.Node.Monitoring.Lag;
 using Moldau.Broker.Partitions;
 using Moldau.Broker.Publishing;
+using Moldau.Http;
 using Moldau.Metadata.Configuration;
 using Moldau.Protocol.Transport;
 

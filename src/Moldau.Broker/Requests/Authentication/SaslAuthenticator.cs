@@ -2,7 +2,6 @@ using Microsoft.Extensions.Logging;
 using Moldau.Broker.Configuration;
 using Moldau.Broker.Requests.Authentication.Kerberos;
 using Moldau.Broker.Requests.Authentication.OAuth;
-using Moldau.Broker.Scheduling;
 using Moldau.Protocol.Transport;
 using Moldau.Security.Sasl;
 using Moldau.Security.Sasl.OAuth;

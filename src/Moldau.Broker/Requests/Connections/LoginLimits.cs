@@ -1,6 +1,6 @@
 using System.Net;
 using Moldau.Broker.Requests.Authentication;
-using Moldau.Broker.Scheduling;
+using Moldau.Protocol.Transport;
 
 namespace Moldau.Broker.Requests.Connections;
 

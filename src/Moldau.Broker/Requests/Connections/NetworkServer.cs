@@ -1,7 +1,6 @@
 using System.Net;
 using Moldau.Broker.Configuration;
 using Moldau.Broker.Requests.Authentication;
-using Moldau.Broker.Scheduling;
 using Moldau.Protocol;
 using Moldau.Protocol.Transport;
 using Moldau.Protocol.Transport.Tls;

@@ -1,5 +1,5 @@
 using Microsoft.Extensions.Logging;
-using Moldau.Broker.Scheduling;
+using Moldau.Protocol.Transport;
 
 namespace Moldau.Broker.Requests.Connections;
 

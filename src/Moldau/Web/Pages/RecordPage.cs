@@ -1,6 +1,6 @@
 using System.Globalization;
-using Moldau.Broker.Http;
 using Moldau.Client.Consuming;
+using Moldau.Http;
 using Moldau.Output;
 using Moldau.Protocol;
 using Moldau.Protocol.Batches;

@@ -1,9 +1,9 @@
 using System.Text;
 using System.Text.Json.Nodes;
-using Moldau.Broker.Http;
 using Moldau.Client;
 using Moldau.Client.Clusters;
 using Moldau.Commands.Records;
+using Moldau.Http;
 using Moldau.Security;
 using Moldau.Web.Records;
 

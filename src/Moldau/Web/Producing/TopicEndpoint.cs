@@ -1,8 +1,8 @@
 using System.Globalization;
 using System.Text.Encodings.Web;
 using System.Text.Json;
-using Moldau.Broker.Http;
 using Moldau.Client;
+using Moldau.Http;
 using Moldau.Output;
 using Moldau.Web.Serving;
 using Moldau.Web.Visitors;

@@ -1,4 +1,3 @@
-using Moldau.Broker.Scheduling;
 using Moldau.Client;
 using Moldau.Client.Admin;
 using Moldau.Commands.Connecting;

@@ -1,5 +1,4 @@
 using Moldau.Broker.Replication;
-using Moldau.Broker.Scheduling;
 using Moldau.Client;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;

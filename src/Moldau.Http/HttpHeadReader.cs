@@ -1,7 +1,7 @@
 using System.Text;
 using Moldau.Protocol.Transport;
 
-namespace Moldau.Broker.Http;
+namespace Moldau.Http;
 
 /// <summary>Reads the heads of the requests on a connection, by RFC 9112.</summary>
 internal sealed class HttpHeadReader(IConnection connection)
@@ -16,7 +16,7 @@ internal sealed class HttpHeadReader(IConnection connection)
     /// <summary>Returns the next request, or why it is refused; neither if the client has closed the connection.</summary>
     public async Task<(HttpRequest? Request, HttpRefusal? Refusal)> ReadAsync()
     {
-        byte[] head = new byte[Limits.HttpHeadBytes];
+        byte[] head = new byte[HttpLimits.HeadBytes];
         received.AsSpan(start..end).CopyTo(head);
         (received, start, end) = (head, 0, end - start);
         List<string> lines = [];

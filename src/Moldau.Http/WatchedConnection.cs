@@ -2,7 +2,7 @@ using System.Net;
 using Moldau.Protocol;
 using Moldau.Protocol.Transport;
 
-namespace Moldau.Broker.Http;
+namespace Moldau.Http;
 
 /// <summary>
 /// A connection of an HTTP server that measures how long the server has waited for the client. The waits for the bytes of one request add

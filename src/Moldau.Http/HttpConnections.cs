@@ -1,9 +1,8 @@
 using System.Net;
 using Microsoft.Extensions.Logging;
-using Moldau.Broker.Scheduling;
 using Moldau.Protocol.Transport;
 
-namespace Moldau.Broker.Http;
+namespace Moldau.Http;
 
 /// <summary>
 /// Accepts the connections of an HTTP server, up to a limit. A further one takes the place of the one that has been idle for longest, so
@@ -21,8 +20,8 @@ internal sealed class HttpConnections(IListener listener, int limit, IScheduler 
     private readonly Lock gate = new();
     private readonly List<WatchedConnection> open = [];
     private readonly CancellationTokenSource closing = new();
-    private readonly WarningLimiter failures = new(scheduler.Time, Limits.RepeatedWarning),
-        crowds = new(scheduler.Time, Limits.RepeatedWarning);
+    private readonly WarningLimiter failures = new(scheduler.Time, HttpLimits.RepeatedWarning),
+        crowds = new(scheduler.Time, HttpLimits.RepeatedWarning);
     private volatile TaskCompletionSource? room;
 
     /// <summary>Gets the bound address.</summary>
@@ -46,7 +45,7 @@ internal sealed class HttpConnections(IListener listener, int limit, IScheduler 
             {
                 if (failures.ShouldLog(out int times))
                     logger.AcceptFailed($"http://{Local}", times, e.Message);
-                await scheduler.PauseAsync(Limits.AcceptRetry, closing.Token);
+                await scheduler.PauseAsync(HttpLimits.AcceptRetry, closing.Token);
             }
         }
 
@@ -102,7 +101,7 @@ internal sealed class HttpConnections(IListener listener, int limit, IScheduler 
         lock (gate)
         {
             WatchedConnection? longest = open.Count < limit ? null : open.MaxBy(static each => each.IdleTime);
-            return longest?.IdleTime >= Limits.HttpDisplacementTime ? longest : null;
+            return longest?.IdleTime >= HttpLimits.DisplacementTime ? longest : null;
         }
     }
 

@@ -1,4 +1,4 @@
-namespace Moldau.Broker.Http;
+namespace Moldau.Http;
 
 /// <summary>Represents an HTTP request.</summary>
 internal sealed record HttpRequest

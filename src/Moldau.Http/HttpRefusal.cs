@@ -1,6 +1,6 @@
 using System.Globalization;
 
-namespace Moldau.Broker.Http;
+namespace Moldau.Http;
 
 /// <summary>Represents why a request is not served, whatever its path is. The connection is closed after the response.</summary>
 /// <param name="Status">The status code.</param>

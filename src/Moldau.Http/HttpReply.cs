@@ -1,7 +1,7 @@
 using System.Text;
 using Moldau.Protocol;
 
-namespace Moldau.Broker.Http;
+namespace Moldau.Http;
 
 /// <summary>
 /// Sends the response to one request: complete, or in parts whose number is not known at the beginning. A response to HEAD has no body. All

@@ -1,9 +1,8 @@
 using Microsoft.Extensions.Logging;
-using Moldau.Broker.Scheduling;
 using Moldau.Protocol;
 using Moldau.Protocol.Transport;
 
-namespace Moldau.Broker.Http;
+namespace Moldau.Http;
 
 /// <summary>
 /// A small HTTP/1.1 server for metrics and health: GET and HEAD, without bodies, TLS or logins (docs/adr/0016). The number of connections,
@@ -17,7 +16,7 @@ internal sealed class HttpServer(IListener listener, Func<HttpRequest, HttpReply
 {
     private static readonly string[] Methods = ["GET", "HEAD"];
 
-    private readonly HttpConnections connections = new(listener, Limits.HttpConnections, scheduler, logger);
+    private readonly HttpConnections connections = new(listener, HttpLimits.Connections, scheduler, logger);
     private Task accepting = Task.CompletedTask;
 
     /// <summary>Begins to accept connections.</summary>
@@ -63,11 +62,11 @@ internal sealed class HttpServer(IListener listener, Func<HttpRequest, HttpReply
     {
         if (
             !heads.HasMore
-            && !await InTimeAsync(connection.WaitReadableAsync(CancellationToken.None).AsTask(), Limits.HttpIdleTime, connection)
+            && !await InTimeAsync(connection.WaitReadableAsync(CancellationToken.None).AsTask(), HttpLimits.IdleTime, connection)
         )
             return false;
         Task<(HttpRequest?, HttpRefusal?)> reading = heads.ReadAsync();
-        if (!await InTimeAsync(reading, Limits.HttpRequestTime, connection))
+        if (!await InTimeAsync(reading, HttpLimits.RequestTime, connection))
             return false;
         (HttpRequest? request, HttpRefusal? refusal) = await reading;
         if (request is null && refusal is null)
@@ -75,7 +74,7 @@ internal sealed class HttpServer(IListener listener, Func<HttpRequest, HttpReply
         refusal ??= HttpRefusal.Of(request!, Methods);
         var reply = new ConnectionReply(connection, request) { ClosesConnection = request is null || IsLast(request) };
         Task answered = refusal is null ? answer(request!, reply) : refusal.SendAsync(reply);
-        return await InTimeAsync(answered, Limits.HttpAnswerTime, connection) && !reply.ClosesConnection;
+        return await InTimeAsync(answered, HttpLimits.AnswerTime, connection) && !reply.ClosesConnection;
     }
 
     // A body is not read, so that no request can follow it. A client that expects 100 (Continue) gets the final response instead.

@@ -1,6 +1,4 @@
-using Moldau.Protocol.Transport;
-
-namespace Moldau.Broker.Scheduling;
+namespace Moldau.Protocol.Transport;
 
 /// <summary>
 /// Waits for tasks with a timeout. <c>Task.WhenAny</c> cannot be used: after a timeout it would continue on the thread pool, off the

@@ -1,4 +1,4 @@
-namespace Moldau.Broker.Scheduling;
+namespace Moldau.Protocol.Transport;
 
 /// <summary>
 /// Limits how often a warning is logged that every connection could cause: the first time, then once in an interval, with the number of

@@ -3,7 +3,7 @@ using System.Text;
 using Moldau.Protocol;
 using Moldau.Protocol.Transport;
 
-namespace Moldau.Broker.Http;
+namespace Moldau.Http;
 
 /// <summary>Writes a response of the <see cref="HttpServer"/> to its connection.</summary>
 /// <param name="connection">The connection.</param>

@@ -1,6 +1,4 @@
-using Moldau.Protocol.Transport;
-
-namespace Moldau.Broker.Scheduling;
+namespace Moldau.Protocol.Transport;
 
 internal static class SchedulerExtensions
 {
