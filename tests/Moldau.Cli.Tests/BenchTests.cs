@@ -1,7 +1,7 @@
 using System.CommandLine;
 using System.Text.Json;
 using Moldau.Commands.Benchmarks;
-using Moldau.Output;
+using Moldau.Operations;
 
 namespace Moldau.Cli.Tests;
 

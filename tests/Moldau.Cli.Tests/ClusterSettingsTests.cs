@@ -1,6 +1,6 @@
 using Moldau.Broker;
 using Moldau.Metadata.Configuration;
-using Moldau.Output;
+using Moldau.Operations;
 using Moldau.Starting;
 
 namespace Moldau.Cli.Tests;

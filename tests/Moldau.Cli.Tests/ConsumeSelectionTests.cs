@@ -1,6 +1,7 @@
 using Moldau.Client.Consuming;
 using Moldau.Commands.Records;
-using Moldau.Output;
+using Moldau.Operations;
+using Moldau.Operations.Records;
 using Moldau.Processes;
 using Moldau.Protocol.Batches;
 

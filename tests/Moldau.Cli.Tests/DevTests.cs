@@ -1,5 +1,5 @@
 using System.Text.Json;
-using Moldau.Output;
+using Moldau.Operations;
 using Moldau.Processes;
 using Moldau.Starting;
 

@@ -1,6 +1,6 @@
 using Moldau.Client.Admin;
-using Moldau.Commands;
-using Moldau.Output;
+using Moldau.Operations;
+using Moldau.Operations.Formats;
 
 namespace Moldau.Cli.Tests;
 

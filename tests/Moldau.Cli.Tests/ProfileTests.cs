@@ -1,6 +1,6 @@
 using System.Text.Json;
 using Moldau.Commands.Connecting;
-using Moldau.Output;
+using Moldau.Operations;
 using Moldau.Processes;
 
 namespace Moldau.Cli.Tests;

@@ -5,8 +5,8 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using Moldau.Client.Consuming;
 using Moldau.Client.Schemas;
+using Moldau.Operations.Registries;
 using Moldau.Protocol.Batches;
-using Moldau.Registries;
 using Moldau.Registry;
 
 namespace Moldau.Cli.Tests;

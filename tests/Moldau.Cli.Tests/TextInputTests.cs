@@ -1,6 +1,6 @@
 using System.Text;
-using Moldau.Commands;
 using Moldau.Commands.Records;
+using Moldau.Operations.Formats;
 
 namespace Moldau.Cli.Tests;
 

@@ -36,6 +36,7 @@ public sealed class DependencyRuleTests
         ["Moldau.Client.Schemas"] = ["Moldau.Client", "Moldau.Schemas"],
         ["Moldau.Client.ApacheAvro"] = ["Moldau.Client.Schemas"],
         ["Moldau.Registry.Hosting"] = ["Moldau.Client", "Moldau.Registry"],
+        ["Moldau.Operations"] = ["Moldau.Client", "Moldau.Client.Schemas", "Moldau.Registry.Hosting"],
         ["Moldau.Broker"] =
         [
             "Moldau.Protocol",
@@ -52,6 +53,7 @@ public sealed class DependencyRuleTests
         ["Moldau.Aspire.Hosting"] = [],
         ["Moldau.Hosting"] = ["Moldau.Broker"],
         ["Moldau.Web"] = ["Moldau.Broker", "Moldau.Client", "Moldau.Http", "Moldau.Registry", "Moldau.Registry.Hosting"],
+        ["Moldau.Web.Console"] = ["Moldau.Broker", "Moldau.Http", "Moldau.Operations", "Moldau.Web"],
         ["Moldau.Testing"] = ["Moldau.Broker", "Moldau.Client", "Moldau.Hosting", "Moldau.Simulation", "Moldau.Web"],
         ["Moldau"] =
         [
@@ -59,9 +61,11 @@ public sealed class DependencyRuleTests
             "Moldau.Client",
             "Moldau.Client.Schemas",
             "Moldau.Hosting",
+            "Moldau.Operations",
             "Moldau.Registry",
             "Moldau.Registry.Hosting",
             "Moldau.Web",
+            "Moldau.Web.Console",
         ],
     };
 
@@ -86,6 +90,14 @@ public sealed class DependencyRuleTests
         Assert.Empty(broken);
     }
 
+    /// <summary>These would bring ASP.NET or Google.Protobuf, whose version can conflict with the user's, or have no package.</summary>
+    [Theory]
+    [InlineData("Moldau.Hosting", "Moldau.Web")]
+    [InlineData("Moldau.Testing", "Moldau.Client.Schemas")]
+    [InlineData("Moldau.Testing", "Moldau.Operations")]
+    public void A_package_with_nodes_brings_nothing_that_they_do_not_need(string package, string needless) =>
+        Assert.DoesNotContain(needless, AllReferences(package));
+
     [Fact]
     public void A_pure_core_uses_no_package_and_is_guarded_by_the_banned_symbols()
     {
@@ -109,6 +121,10 @@ public sealed class DependencyRuleTests
             .ToArray();
         Assert.Empty(missing);
     }
+
+    private static IEnumerable<string> AllReferences(string project) =>
+        References(Path.Combine(Repository.Root, "src", project), project)
+            .SelectMany(static reference => AllReferences(reference).Prepend(reference));
 
     private static IEnumerable<string> References(string folder, string project) =>
         XDocument

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Globalization;
 using System.Text;
+using Moldau.Operations;
 using Moldau.Output;
 using Moldau.Protocol;
 using Moldau.Protocol.Transport;

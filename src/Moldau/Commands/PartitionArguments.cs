@@ -1,6 +1,6 @@
 using System.Globalization;
 using Moldau.Client.Clusters;
-using Moldau.Output;
+using Moldau.Operations;
 using Moldau.Protocol;
 using Moldau.Security;
 

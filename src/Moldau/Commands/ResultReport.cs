@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using Moldau.Operations.Formats;
 using Moldau.Output;
 using Moldau.Protocol;
 

@@ -5,7 +5,7 @@ using Moldau.Broker.Requests.Connections;
 using Moldau.Client;
 using Moldau.Client.Security;
 using Moldau.Metadata.Configuration;
-using Moldau.Output;
+using Moldau.Operations;
 using Moldau.Security.Sasl;
 using Moldau.Starting;
 using Moldau.Web;

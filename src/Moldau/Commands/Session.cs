@@ -2,7 +2,7 @@ using System.CommandLine;
 using Moldau.Client;
 using Moldau.Client.Admin;
 using Moldau.Commands.Connecting;
-using Moldau.Output;
+using Moldau.Operations;
 using Moldau.Starting;
 
 namespace Moldau.Commands;

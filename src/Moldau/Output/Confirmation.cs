@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Moldau.Operations;
 
 namespace Moldau.Output;
 

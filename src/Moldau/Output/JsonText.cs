@@ -19,20 +19,4 @@ internal static class JsonText
             write(writer);
         target.WriteByte((byte)'\n');
     }
-
-    public static JsonArray Array(IEnumerable<int> numbers)
-    {
-        var array = new JsonArray();
-        foreach (int number in numbers)
-            array.Add((JsonNode)number);
-        return array;
-    }
-
-    public static JsonArray Array(IEnumerable<string> texts)
-    {
-        var array = new JsonArray();
-        foreach (string text in texts)
-            array.Add((JsonNode?)text);
-        return array;
-    }
 }

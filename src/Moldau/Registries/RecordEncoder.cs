@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Text;
 using Moldau.Client.Schemas;
 using Moldau.Client.Schemas.Wire;
+using Moldau.Operations.Registries;
 using Moldau.Output;
 using Moldau.Protocol.Batches;
 using Moldau.Schemas;

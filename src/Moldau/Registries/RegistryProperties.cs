@@ -2,7 +2,7 @@ using Moldau.Client;
 using Moldau.Client.Schemas;
 using Moldau.Commands;
 using Moldau.Metadata.Configuration;
-using Moldau.Output;
+using Moldau.Operations;
 
 namespace Moldau.Registries;
 

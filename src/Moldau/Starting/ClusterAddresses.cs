@@ -1,6 +1,6 @@
 using System.Globalization;
 using Moldau.Hosting;
-using Moldau.Output;
+using Moldau.Operations;
 
 namespace Moldau.Starting;
 

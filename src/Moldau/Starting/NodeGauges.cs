@@ -1,7 +1,7 @@
 using Moldau.Broker;
 using Moldau.Broker.Metrics;
 using Moldau.Broker.Node.Parts;
-using Moldau.Web.Alerts;
+using Moldau.Operations.Alerts;
 
 namespace Moldau.Starting;
 

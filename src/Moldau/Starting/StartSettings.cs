@@ -1,6 +1,7 @@
 using Moldau.Broker;
 using Moldau.Hosting;
 using Moldau.Metadata.Configuration;
+using Moldau.Operations;
 
 namespace Moldau.Starting;
 
@@ -43,11 +44,11 @@ internal sealed record StartSettings(string? ConfigFile, string? DataDirectory, 
                 new("log.dirs", Cluster is null ? DefaultDataDirectory() : Path.Join($"{DefaultDataDirectory()}-cluster", $"node{Node}"))
             );
         if (Cluster is not null && Listen is not null)
-            throw new Output.UsageException("--listen cannot be used with --cluster, which has the address of this node");
+            throw new UsageException("--listen cannot be used with --cluster, which has the address of this node");
         if (Cluster is not null)
             sets.AddRange(ClusterAddresses.SettingsOf(Node, Cluster));
         else if (Node is not null)
-            throw new Output.UsageException("--node needs --cluster with the addresses of all nodes");
+            throw new UsageException("--node needs --cluster with the addresses of all nodes");
         if (Listen is not null)
             sets.Add(new("listeners", $"PLAINTEXT://{CheckListen(Listen)}"));
         if (Metrics is not null)
@@ -89,7 +90,7 @@ internal sealed record StartSettings(string? ConfigFile, string? DataDirectory, 
         int colon = listen.LastIndexOf(':');
         return colon >= 0 && int.TryParse(listen.AsSpan(colon + 1), out int port) && port is >= 0 and <= 65535
             ? listen
-            : throw new Output.UsageException($"--listen {listen}: expected HOST:PORT, for example 127.0.0.1:9092");
+            : throw new UsageException($"--listen {listen}: expected HOST:PORT, for example 127.0.0.1:9092");
     }
 }
 

@@ -1,6 +1,6 @@
 using CsCheck;
 using Moldau.Commands.Clusters;
-using Moldau.Commands.Clusters.Balancing;
+using Moldau.Operations.Balancing;
 using Moldau.Protocol;
 
 namespace Moldau.Cli.Tests.Clusters;

@@ -1,6 +1,6 @@
 using Microsoft.Extensions.Time.Testing;
 using Moldau.Client;
-using Moldau.Commands.Clusters.Moving;
+using Moldau.Operations.Clusters;
 using Moldau.Protocol;
 
 namespace Moldau.Cli.Tests.Clusters;

@@ -2,9 +2,9 @@ using Moldau.Client;
 using Moldau.Client.Admin;
 using Moldau.Client.Clusters;
 using Moldau.Commands.Clusters;
-using Moldau.Commands.Clusters.Status;
+using Moldau.Operations.Clusters;
+using Moldau.Operations.Health;
 using Moldau.Protocol;
-using Moldau.Web.Pages;
 
 namespace Moldau.Cli.Tests.Clusters;
 

@@ -1,7 +1,7 @@
 using Moldau.Client;
 using Moldau.Client.Admin;
-using Moldau.Commands.Clusters;
-using Moldau.Commands.Clusters.Status;
+using Moldau.Operations.Clusters;
+using Moldau.Operations.Health;
 using Moldau.Testing;
 using Moldau.Web.Visitors;
 

@@ -1,8 +1,8 @@
 using Moldau.Client.Admin;
 using Moldau.Client.Clusters;
-using Moldau.Commands.Clusters;
-using Moldau.Commands.Clusters.Balancing;
 using Moldau.Commands.Clusters.Moving;
+using Moldau.Operations.Balancing;
+using Moldau.Operations.Clusters;
 using Moldau.Protocol;
 
 namespace Moldau.Cli.Tests.Clusters;

@@ -1,5 +1,5 @@
 using CsCheck;
-using Moldau.Commands.Clusters.Balancing;
+using Moldau.Operations.Balancing;
 using Moldau.Protocol;
 
 namespace Moldau.Cli.Tests.Clusters;

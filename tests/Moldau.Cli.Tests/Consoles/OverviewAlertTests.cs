@@ -6,12 +6,12 @@ using Moldau.Client.Admin;
 using Moldau.Client.Clusters;
 using Moldau.Client.Consuming;
 using Moldau.Client.Producing;
-using Moldau.Commands.Clusters;
 using Moldau.Fixtures.Certificates;
+using Moldau.Operations.Alerts;
+using Moldau.Operations.Clusters;
 using Moldau.Processes;
 using Moldau.Protocol;
 using Moldau.Security;
-using Moldau.Web.Alerts;
 
 namespace Moldau.Cli.Tests.Consoles;
 

@@ -1,5 +1,7 @@
 using System.CommandLine;
 using Moldau.Client.Consuming;
+using Moldau.Operations;
+using Moldau.Operations.Formats;
 using Moldau.Output;
 using Moldau.Protocol;
 

@@ -4,6 +4,7 @@ using Moldau.Client;
 using Moldau.Client.Admin;
 using Moldau.Client.Consuming;
 using Moldau.Client.Producing;
+using Moldau.Operations;
 using Moldau.Output;
 using Moldau.Protocol;
 

@@ -1,5 +1,6 @@
 using System.CommandLine;
-using Moldau.Output;
+using Moldau.Operations;
+using Moldau.Operations.Formats;
 
 namespace Moldau.Commands.Benchmarks;
 

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text.Json.Nodes;
+using Moldau.Operations.Formats;
 using Moldau.Output;
 
 namespace Moldau.Commands.Benchmarks;

@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Text.Json.Nodes;
 using Moldau.Client.Admin;
 using Moldau.Client.Clusters;
+using Moldau.Operations.Formats;
 using Moldau.Output;
 
 namespace Moldau.Commands.Clusters;

@@ -2,8 +2,9 @@ using System.CommandLine;
 using Moldau.Client;
 using Moldau.Client.Admin;
 using Moldau.Client.Clusters;
-using Moldau.Commands.Clusters.Balancing;
 using Moldau.Commands.Clusters.Moving;
+using Moldau.Operations.Balancing;
+using Moldau.Operations.Clusters;
 using Moldau.Output;
 using Moldau.Protocol;
 

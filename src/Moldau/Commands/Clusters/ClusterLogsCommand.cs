@@ -1,5 +1,7 @@
 using System.CommandLine;
 using Moldau.Client.Admin;
+using Moldau.Operations.Clusters;
+using Moldau.Operations.Formats;
 using Moldau.Output;
 using Moldau.Protocol;
 

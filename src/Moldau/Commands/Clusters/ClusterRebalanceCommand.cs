@@ -1,7 +1,8 @@
 using System.CommandLine;
 using Moldau.Client.Admin;
-using Moldau.Commands.Clusters.Balancing;
 using Moldau.Commands.Clusters.Moving;
+using Moldau.Operations.Balancing;
+using Moldau.Operations.Clusters;
 using Moldau.Output;
 using Moldau.Protocol;
 

@@ -1,7 +1,8 @@
 using System.CommandLine;
 using System.Globalization;
 using Moldau.Client.Admin;
-using Moldau.Output;
+using Moldau.Operations;
+using Moldau.Operations.Formats;
 using Moldau.Protocol;
 
 namespace Moldau.Commands.Clusters;

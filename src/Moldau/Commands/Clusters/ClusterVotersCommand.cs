@@ -3,7 +3,9 @@ using System.Globalization;
 using Moldau.Client;
 using Moldau.Client.Admin;
 using Moldau.Client.Connections;
-using Moldau.Commands.Clusters.Status;
+using Moldau.Operations;
+using Moldau.Operations.Formats;
+using Moldau.Operations.Health;
 using Moldau.Output;
 using Moldau.Protocol;
 

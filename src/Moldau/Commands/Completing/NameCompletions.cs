@@ -4,8 +4,8 @@ using Moldau.Client;
 using Moldau.Commands.Connecting;
 using Moldau.Commands.Profiles;
 using Moldau.Commands.Schemas;
+using Moldau.Operations.Registries;
 using Moldau.Output;
-using Moldau.Registries;
 
 namespace Moldau.Commands.Completing;
 

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Moldau.Client.Admin;
+using Moldau.Operations.Formats;
 using Moldau.Output;
 
 namespace Moldau.Commands.Configs;

@@ -1,6 +1,7 @@
 using Moldau.Client;
 using Moldau.Metadata.Configuration;
-using Moldau.Output;
+using Moldau.Operations;
+using Moldau.Operations.Formats;
 using Moldau.Registries;
 
 namespace Moldau.Commands.Connecting;

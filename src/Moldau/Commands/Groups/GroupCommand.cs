@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Moldau.Output;
 
 namespace Moldau.Commands.Groups;
 
@@ -21,4 +22,11 @@ internal static class GroupCommand
                 }
             )
             .WithExamples("moldau group list", "moldau group describe readers", "moldau group reset readers --to beginning --dry-run");
+
+    /// <summary>Reports that there is no such group.</summary>
+    public static int ReportMissing(string name)
+    {
+        Terminal.Error($"group '{name}' does not exist");
+        return ExitCode.Failure;
+    }
 }

@@ -1,6 +1,8 @@
 using System.CommandLine;
 using System.Text.Json.Nodes;
 using Moldau.Client.Admin;
+using Moldau.Operations.Formats;
+using Moldau.Operations.Groups;
 using Moldau.Output;
 using Moldau.Protocol;
 using Moldau.Security;
@@ -25,7 +27,7 @@ internal static class GroupDescribeCommand
             return Write(session, group, await ShareOffsetsAsync(session, name));
         IReadOnlyList<CommittedOffset> committed = await session.Admin.Groups.OffsetsAsync(name, cancellation: session.Cancellation);
         return committed.Count == 0 && DescribedGroup.IsMissing(group)
-            ? DescribedGroup.ReportMissing(name)
+            ? GroupCommand.ReportMissing(name)
             : Write(session, group, await PartitionsAsync(session, group, committed));
     }
 

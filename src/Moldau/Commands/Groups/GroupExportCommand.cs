@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Moldau.Client.Admin;
+using Moldau.Operations.Groups;
 
 namespace Moldau.Commands.Groups;
 
@@ -31,7 +32,7 @@ internal static class GroupExportCommand
             GroupDescription description = await DescribedGroup.FindAsync(session, group);
             IReadOnlyList<CommittedOffset> offsets = await (await GroupPositions.OpenAsync(session, group)).ReadAsync();
             if (offsets.Count == 0 && DescribedGroup.IsMissing(description))
-                code = DescribedGroup.ReportMissing(group);
+                code = GroupCommand.ReportMissing(group);
             foreach (
                 CommittedOffset offset in offsets
                     .Where(static each => each.Offset >= 0)

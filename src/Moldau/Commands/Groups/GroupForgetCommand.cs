@@ -1,7 +1,8 @@
 using System.CommandLine;
 using Moldau.Client;
 using Moldau.Client.Admin;
-using Moldau.Output;
+using Moldau.Operations;
+using Moldau.Operations.Groups;
 using Moldau.Protocol;
 
 namespace Moldau.Commands.Groups;

@@ -1,6 +1,8 @@
 using System.Collections.Concurrent;
 using System.CommandLine;
 using Moldau.Client.Admin;
+using Moldau.Operations.Formats;
+using Moldau.Operations.Groups;
 using Moldau.Output;
 
 namespace Moldau.Commands.Groups;

@@ -1,5 +1,7 @@
 using System.CommandLine;
 using Moldau.Client.Admin;
+using Moldau.Operations.Formats;
+using Moldau.Operations.Groups;
 using Moldau.Output;
 
 namespace Moldau.Commands.Groups;
@@ -21,7 +23,7 @@ internal static class GroupMembersCommand
     {
         GroupDescription group = await DescribedGroup.FindAsync(session, session.Parsed.GetValue(Name)!);
         if (DescribedGroup.IsMissing(group))
-            return DescribedGroup.ReportMissing(group.Id);
+            return GroupCommand.ReportMissing(group.Id);
         var listing = new Listing(
             new("Member", "member"),
             new("Instance", "instanceId"),
@@ -38,9 +40,9 @@ internal static class GroupMembersCommand
                 member.InstanceId,
                 member.ClientId,
                 member.Host,
-                JsonText.Array(member.Assignment.Select(static partition => partition.ToString())),
+                JsonArrays.Of(member.Assignment.Select(static partition => partition.ToString())),
                 member.Epoch >= 0 ? member.Epoch : null,
-                JsonText.Array(member.Tasks.Select(Describe))
+                JsonArrays.Of(member.Tasks.Select(Describe))
             );
         }
 

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Moldau.Client.Admin;
-using Moldau.Output;
+using Moldau.Operations;
+using Moldau.Operations.Groups;
 using Moldau.Protocol;
 
 namespace Moldau.Commands.Groups;
@@ -40,7 +41,7 @@ internal static class GroupRemoveMemberCommand
             throw new UsageException("expected the ids of members, or --all");
         GroupDescription group = await DescribedGroup.FindAsync(session, session.Parsed.GetValue(Name)!);
         if (DescribedGroup.IsMissing(group))
-            return DescribedGroup.ReportMissing(group.Id);
+            return GroupCommand.ReportMissing(group.Id);
         if (group.Type is "share" or "streams")
         {
             throw new UsageException(

@@ -2,7 +2,9 @@ using System.CommandLine;
 using System.Globalization;
 using Moldau.Client;
 using Moldau.Client.Admin;
-using Moldau.Output;
+using Moldau.Operations;
+using Moldau.Operations.Formats;
+using Moldau.Operations.Groups;
 using Moldau.Protocol;
 
 namespace Moldau.Commands.Groups;

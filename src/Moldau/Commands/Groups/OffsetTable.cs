@@ -3,7 +3,8 @@ using System.Globalization;
 using System.Text;
 using Moldau.Client.Admin;
 using Moldau.Metadata.Configuration;
-using Moldau.Output;
+using Moldau.Operations;
+using Moldau.Operations.Formats;
 using Moldau.Protocol;
 
 namespace Moldau.Commands.Groups;

@@ -1,4 +1,4 @@
-using Moldau.Output;
+using Moldau.Operations;
 using Moldau.Storage.Inspection;
 
 namespace Moldau.Commands.Logs;

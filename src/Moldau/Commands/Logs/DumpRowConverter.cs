@@ -1,6 +1,6 @@
 using System.Globalization;
 using System.Text.Json.Nodes;
-using Moldau.Output;
+using Moldau.Operations.Formats;
 using Moldau.Protocol;
 using Moldau.Protocol.Compression;
 using Moldau.Protocol.Messages;

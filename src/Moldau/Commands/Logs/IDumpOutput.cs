@@ -1,5 +1,5 @@
 using System.Text.Json.Nodes;
-using Moldau.Output;
+using Moldau.Operations.Formats;
 using Moldau.Storage.Inspection;
 
 namespace Moldau.Commands.Logs;

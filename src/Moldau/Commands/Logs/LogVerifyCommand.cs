@@ -1,6 +1,8 @@
 using System.CommandLine;
 using System.Text.Json.Nodes;
 using Moldau.Commands.Storage;
+using Moldau.Operations;
+using Moldau.Operations.Formats;
 using Moldau.Output;
 using Moldau.Storage.Files;
 using Moldau.Storage.Verification;
@@ -137,7 +139,7 @@ internal static class LogVerifyCommand
             ["damages"] = Findings(report, isDamage: true),
             ["notes"] = Findings(report, isDamage: false),
             ["losses"] = losses,
-            ["startMessages"] = JsonText.Array(report.StartMessages),
+            ["startMessages"] = JsonArrays.Of(report.StartMessages),
         };
     }
 

@@ -2,7 +2,7 @@ using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.Unicode;
-using Moldau.Output;
+using Moldau.Operations.Formats;
 using Moldau.Protocol.Batches;
 using Moldau.Storage.Inspection;
 

@@ -1,3 +1,4 @@
+using Moldau.Operations.Formats;
 using Moldau.Output;
 using Moldau.Storage.Inspection;
 

@@ -1,4 +1,4 @@
-using Moldau.Output;
+using Moldau.Operations;
 
 namespace Moldau.Commands.Profiles;
 

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Moldau.Client;
 using Moldau.Commands.Connecting;
+using Moldau.Operations;
 using Moldau.Output;
 using Moldau.Protocol;
 using Moldau.Starting;

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Moldau.Operations.Formats;
 using Moldau.Output;
 
 namespace Moldau.Commands.Profiles;

@@ -3,6 +3,7 @@ using System.Text.RegularExpressions;
 using Moldau.Commands.Connecting;
 using Moldau.Commands.Security;
 using Moldau.Metadata.Configuration;
+using Moldau.Operations;
 using Moldau.Output;
 
 namespace Moldau.Commands.Profiles;

@@ -1,5 +1,5 @@
 using System.CommandLine;
-using Moldau.Output;
+using Moldau.Operations;
 using Moldau.Protocol;
 
 namespace Moldau.Commands.Profiles;

@@ -1,5 +1,7 @@
 using System.CommandLine;
 using System.Text.Json.Nodes;
+using Moldau.Operations;
+using Moldau.Operations.Formats;
 using Moldau.Output;
 using Moldau.Protocol.Batches.Golden;
 using Moldau.Protocol.Golden;
@@ -52,7 +54,7 @@ internal static class ProtocolVerifyCommand
                     ["right"] = report.Right,
                     ["wrong"] = report.Wrong,
                     ["files"] = listing.ToJson(),
-                    ["faults"] = JsonText.Array(report.Faults),
+                    ["faults"] = JsonArrays.Of(report.Faults),
                 }
             );
         }

@@ -3,7 +3,9 @@ using System.Text;
 using Moldau.Client.Admin;
 using Moldau.Client.Consuming;
 using Moldau.Client.Sharing;
-using Moldau.Output;
+using Moldau.Operations;
+using Moldau.Operations.Formats;
+using Moldau.Operations.Records;
 
 namespace Moldau.Commands.Records;
 
@@ -85,7 +87,7 @@ internal static class ConsumeCommand
             RecordFilter.Key,
             RecordFilter.Header,
             RecordFilter.Grep,
-            RecordPrinter.Format,
+            RecordFormat.Option,
             RecordDecoding.Option,
             KeySeparator,
             NullMarker,
@@ -224,7 +226,7 @@ internal static class ConsumeCommand
 
     private static RecordPrinter PrinterOf(Session session)
     {
-        string format = session.Json ? "json" : session.Parsed.GetValue(RecordPrinter.Format)!;
+        string format = session.Json ? "json" : session.Parsed.GetValue(RecordFormat.Option)!;
         return new RecordPrinter(
             format,
             Encoding.UTF8.GetBytes(session.Parsed.GetValue(KeySeparator)!),

@@ -2,7 +2,8 @@ using System.CommandLine;
 using Moldau.Client.Admin;
 using Moldau.Client.Clusters;
 using Moldau.Client.Consuming;
-using Moldau.Output;
+using Moldau.Operations;
+using Moldau.Operations.Formats;
 using Moldau.Protocol;
 using Moldau.Security;
 

@@ -1,6 +1,7 @@
 using Moldau.Client;
 using Moldau.Client.Admin;
 using Moldau.Client.Consuming;
+using Moldau.Operations.Formats;
 using Moldau.Output;
 using Moldau.Protocol;
 

@@ -1,5 +1,6 @@
 using Moldau.Client.Admin;
 using Moldau.Client.Consuming;
+using Moldau.Operations.Formats;
 using Moldau.Output;
 using Moldau.Protocol;
 

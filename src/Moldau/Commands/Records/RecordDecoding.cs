@@ -1,5 +1,7 @@
 using System.CommandLine;
 using Moldau.Client;
+using Moldau.Operations.Records;
+using Moldau.Operations.Registries;
 using Moldau.Output;
 using Moldau.Registries;
 using Moldau.Registry.Hosting;
@@ -24,7 +26,7 @@ internal sealed class RecordDecoding(Session session, RecordDecoder decoder)
 
     /// <summary>Returns the decoding that the options of a command ask for; null if there is none.</summary>
     public static RecordDecoding? Of(Session session) =>
-        session.Parsed.GetValue(Option) || session.Parsed.GetValue(RecordPrinter.Format) == RecordPrinter.Avro
+        session.Parsed.GetValue(Option) || session.Parsed.GetValue(RecordFormat.Option) == RecordPrinter.Avro
             ? new RecordDecoding(session, RecordDecoder.Create(session, RegistryProperties.Find(session.Properties)))
             : null;
 

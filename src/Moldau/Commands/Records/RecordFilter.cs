@@ -2,7 +2,8 @@ using System.Buffers;
 using System.CommandLine;
 using System.Text;
 using System.Text.RegularExpressions;
-using Moldau.Output;
+using Moldau.Operations;
+using Moldau.Operations.Records;
 using Moldau.Protocol.Batches;
 
 namespace Moldau.Commands.Records;

@@ -1,4 +1,5 @@
 using Moldau.Client.Consuming;
+using Moldau.Operations.Records;
 
 namespace Moldau.Commands.Records;
 

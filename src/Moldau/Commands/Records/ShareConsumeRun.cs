@@ -1,4 +1,5 @@
 using Moldau.Client.Sharing;
+using Moldau.Operations.Records;
 using Moldau.Output;
 
 namespace Moldau.Commands.Records;

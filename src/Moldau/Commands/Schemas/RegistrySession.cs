@@ -2,7 +2,8 @@ using System.CommandLine;
 using Moldau.Client.Schemas;
 using Moldau.Commands.Connecting;
 using Moldau.Metadata.Configuration;
-using Moldau.Output;
+using Moldau.Operations;
+using Moldau.Operations.Registries;
 using Moldau.Registries;
 
 namespace Moldau.Commands.Schemas;

@@ -1,6 +1,8 @@
 using System.CommandLine;
 using System.Text.Json.Nodes;
 using Moldau.Client.Schemas.Registry;
+using Moldau.Operations;
+using Moldau.Operations.Formats;
 using Moldau.Output;
 using Moldau.Schemas;
 using Moldau.Schemas.Compatibility;
@@ -62,7 +64,7 @@ internal static class SchemaCheckCommand
             : await session.Registry.CheckAsync(subject, schema);
         string[] reasons = [.. problems.Select(Explain).OfType<string>().Distinct()];
         if (session.Json)
-            JsonText.Write(new JsonObject { ["compatible"] = problems.Count == 0, ["reasons"] = JsonText.Array(reasons) });
+            JsonText.Write(new JsonObject { ["compatible"] = problems.Count == 0, ["reasons"] = JsonArrays.Of(reasons) });
         else if (problems.Count == 0)
             Console.Out.WriteLine("compatible");
         foreach (string reason in session.Json ? [] : reasons)

@@ -3,6 +3,7 @@ using System.Globalization;
 using System.Text;
 using Moldau.Client.Schemas;
 using Moldau.Client.Schemas.Registry;
+using Moldau.Operations;
 using Moldau.Output;
 using Moldau.Schemas;
 

@@ -1,4 +1,6 @@
 using System.CommandLine;
+using Moldau.Operations;
+using Moldau.Operations.Formats;
 using Moldau.Output;
 
 namespace Moldau.Commands.Schemas;

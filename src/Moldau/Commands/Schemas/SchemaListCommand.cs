@@ -1,6 +1,7 @@
 using System.CommandLine;
+using Moldau.Operations.Formats;
+using Moldau.Operations.Registries;
 using Moldau.Output;
-using Moldau.Registries;
 
 namespace Moldau.Commands.Schemas;
 
@@ -22,15 +23,6 @@ internal static class SchemaListCommand
         RegistrySession
             .SetAction(new Command("list", "List subjects with their latest schemas.") { Subjects, Versions, Deleted }, RunAsync)
             .WithExamples("moldau schema list", "moldau schema list 'orders-*'", "moldau schema list orders-value --versions");
-
-    /// <summary>Returns the table of versions.</summary>
-    public static Listing ListingOf(IEnumerable<SubjectVersion> versions)
-    {
-        var listing = new Listing(new("Subject", "subject"), new("Version", "version", true), new("Id", "id", true), new("Type", "type"));
-        foreach (SubjectVersion version in versions)
-            listing.Add(version.Subject, version.Version, version.Schema.Id, SubjectVersion.NameOf(version.Schema.Type));
-        return listing;
-    }
 
     private static async Task<int> RunAsync(RegistrySession session)
     {
@@ -63,7 +55,7 @@ internal static class SchemaListCommand
                 versions.Add((name, RegistryApi.Latest));
         }
 
-        ListingOf(await session.Registry.FindAsync(versions)).Write(session.Json);
+        SubjectVersion.ListingOf(await session.Registry.FindAsync(versions)).Write(session.Json);
         return ExitCode.Success;
     }
 }

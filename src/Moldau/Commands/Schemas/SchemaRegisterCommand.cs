@@ -1,6 +1,6 @@
 using System.CommandLine;
+using Moldau.Operations.Registries;
 using Moldau.Output;
-using Moldau.Registries;
 
 namespace Moldau.Commands.Schemas;
 
@@ -34,7 +34,7 @@ internal static class SchemaRegisterCommand
             SchemaFile.Read(session.Parsed, session.Parsed.GetValue(Source)!)
         );
         if (session.Json)
-            SchemaListCommand.ListingOf([registered]).Write(json: true);
+            SubjectVersion.ListingOf([registered]).Write(json: true);
         else
             Console.Out.WriteLine($"version {registered.Version} of '{registered.Subject}' has the id {registered.Schema.Id}");
         return ExitCode.Success;

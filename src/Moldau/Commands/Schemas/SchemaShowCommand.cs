@@ -1,8 +1,9 @@
 using System.CommandLine;
 using System.Text.Json.Nodes;
 using Moldau.Client.Schemas;
+using Moldau.Operations;
+using Moldau.Operations.Registries;
 using Moldau.Output;
-using Moldau.Registries;
 
 namespace Moldau.Commands.Schemas;
 

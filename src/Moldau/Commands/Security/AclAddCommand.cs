@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Moldau.Client.Admin;
+using Moldau.Operations.Permissions;
 using Moldau.Protocol;
 using Moldau.Security;
 

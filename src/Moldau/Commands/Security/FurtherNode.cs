@@ -1,5 +1,6 @@
 using Moldau.Broker.Quorum.Formatting;
 using Moldau.Metadata.Configuration;
+using Moldau.Operations;
 using Moldau.Output;
 using Moldau.Protocol;
 using Moldau.Protocol.Transport;

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Moldau.Client.Admin;
+using Moldau.Operations.Permissions;
 using Moldau.Protocol;
 
 namespace Moldau.Commands.Security;
@@ -39,7 +40,7 @@ internal static class QuotaDeleteCommand
         var report = new ResultReport(session.Json, DryRun.Verb(session, "removed", "remove"));
         foreach (string key in asked)
         {
-            string name = $"{key} of {QuotaEntityArguments.Text(entity)}";
+            string name = $"{key} of {QuotaText.Of(entity)}";
             if (current.ContainsKey(key))
                 report.Add(name, ErrorCode.None, null);
             else

@@ -1,15 +1,12 @@
 using System.CommandLine;
 using Moldau.Client.Admin;
-using Moldau.Output;
+using Moldau.Operations;
 
 namespace Moldau.Commands.Security;
 
 /// <summary>The options that select whom a quota applies to.</summary>
 internal static class QuotaEntityArguments
 {
-    /// <summary>The text for the default of a type, as Kafka's tools show it.</summary>
-    public const string Default = "<default>";
-
     private static readonly (QuotaEntityType Type, Option<string?> Name, Option<bool> Default)[] Types =
     [
         (
@@ -62,16 +59,4 @@ internal static class QuotaEntityArguments
             ? throw new UsageException("--ip cannot be combined with users and client ids")
             : parts;
     }
-
-    /// <summary>Returns an entity as text.</summary>
-    public static string Text(IReadOnlyList<QuotaEntityPart> entity) =>
-        string.Join(", ", entity.Select(static part => $"{NameOf(part.Type)} {part.Name ?? Default}"));
-
-    private static string NameOf(QuotaEntityType type) =>
-        type switch
-        {
-            QuotaEntityType.User => "user",
-            QuotaEntityType.ClientId => "client id",
-            _ => "IP address",
-        };
 }

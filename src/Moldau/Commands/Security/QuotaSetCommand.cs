@@ -1,7 +1,7 @@
 using System.CommandLine;
-using System.Globalization;
 using Moldau.Client.Admin;
-using Moldau.Output;
+using Moldau.Operations.Formats;
+using Moldau.Operations.Permissions;
 using Moldau.Protocol;
 
 namespace Moldau.Commands.Security;
@@ -9,8 +9,6 @@ namespace Moldau.Commands.Security;
 /// <summary><c>moldau quota set</c>.</summary>
 internal static class QuotaSetCommand
 {
-    private const string ByteRate = "_byte_rate";
-
     private static readonly Argument<string[]> Values = new("QUOTA=LIMIT")
     {
         Description =
@@ -37,21 +35,11 @@ internal static class QuotaSetCommand
         IReadOnlyList<QuotaEntityPart> entity = QuotaEntityArguments.Of(session.Parsed);
         Dictionary<string, double?> changes = KeyValueParser
             .ParseAll("set", session.Parsed.GetValue(Values)!)
-            .ToDictionary(static pair => pair.Key, static pair => (double?)Limit(pair.Key, pair.Value));
+            .ToDictionary(static pair => pair.Key, static pair => (double?)QuotaText.Limit(pair.Key, pair.Value));
         await session.Admin.Quotas.AlterAsync(entity, changes, DryRun.IsRequested(session), session.Cancellation);
         var report = new ResultReport(session.Json, DryRun.Verb(session, "set", "set"));
         foreach (string key in changes.Keys)
-            report.Add($"{key} of {QuotaEntityArguments.Text(entity)}", ErrorCode.None, null);
+            report.Add($"{key} of {QuotaText.Of(entity)}", ErrorCode.None, null);
         return report.Complete();
-    }
-
-    /// <summary>Parses the limit of a quota. Bytes may have a unit, as 10M.</summary>
-    public static double Limit(string key, string text)
-    {
-        if (key.EndsWith(ByteRate, StringComparison.Ordinal) && ByteSize.TryParse(text, out long bytes))
-            return bytes;
-        return double.TryParse(text, NumberStyles.Float, CultureInfo.InvariantCulture, out double limit)
-            ? limit
-            : throw new UsageException($"{key}={text}: expected a number");
     }
 }

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Moldau.Client.Admin;
+using Moldau.Operations.Permissions;
 using Moldau.Protocol;
 using Moldau.Security;
 
@@ -8,8 +9,6 @@ namespace Moldau.Commands.Security;
 /// <summary><c>moldau role</c>: the members of roles. What a role may do is changed with <c>moldau acl</c>.</summary>
 internal static class RoleCommand
 {
-    public const string Prefix = "Role:";
-
     private static readonly Argument<string> Role = new("ROLE") { Description = "The name of the role." };
     private static readonly Argument<string[]> Users = new("USER")
     {
@@ -32,11 +31,6 @@ internal static class RoleCommand
                 }
             )
             .WithExamples("moldau acl add Role:billing read topic:bills", "moldau role assign billing alice", "moldau role list");
-
-    /// <summary>Returns whether an entry makes users members of a role.</summary>
-    public static bool IsMembership(AclEntry entry) =>
-        entry is { ResourceType: ResourceType.User, Operation: AclOperation.All, Permission: AclPermission.Allow }
-        && entry.Principal.StartsWith(Prefix, StringComparison.Ordinal);
 
     private static async Task<int> AssignAsync(Session session)
     {
@@ -79,7 +73,10 @@ internal static class RoleCommand
                 .Select(user =>
                 {
                     (ResourceType type, string name, PatternType pattern) = AclArguments.Resource($"user:{AclArguments.Principal(user)}");
-                    return new AclEntry(type, name, $"{Prefix}{session.Parsed.GetValue(Role)}", AclOperation.All) { Pattern = pattern };
+                    return new AclEntry(type, name, $"{RoleEntries.Prefix}{session.Parsed.GetValue(Role)}", AclOperation.All)
+                    {
+                        Pattern = pattern,
+                    };
                 }),
         ];
 }

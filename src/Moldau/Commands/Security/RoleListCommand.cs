@@ -1,5 +1,7 @@
 using System.CommandLine;
 using Moldau.Client.Admin;
+using Moldau.Operations.Formats;
+using Moldau.Operations.Permissions;
 using Moldau.Output;
 using Moldau.Security;
 
@@ -22,17 +24,17 @@ internal static class RoleListCommand
         IReadOnlyList<AclEntry> entries = await session.Admin.Acls.DescribeAsync(new AclFilter(), session.Cancellation);
         foreach (
             IGrouping<string, AclEntry> role in entries
-                .Where(static entry => entry.Principal.StartsWith(RoleCommand.Prefix, StringComparison.Ordinal))
+                .Where(static entry => entry.Principal.StartsWith(RoleEntries.Prefix, StringComparison.Ordinal))
                 .GroupBy(static entry => entry.Principal)
                 .OrderBy(static role => role.Key, StringComparer.Ordinal)
         )
         {
             listing.Add(
-                role.Key[RoleCommand.Prefix.Length..],
-                string.Join(", ", role.Where(RoleCommand.IsMembership).Select(MemberOf).Order(StringComparer.Ordinal)),
+                role.Key[RoleEntries.Prefix.Length..],
+                string.Join(", ", role.Where(RoleEntries.IsMembership).Select(MemberOf).Order(StringComparer.Ordinal)),
                 string.Join(
                     ", ",
-                    role.Where(static entry => !RoleCommand.IsMembership(entry)).Select(Permission).Order(StringComparer.Ordinal)
+                    role.Where(static entry => !RoleEntries.IsMembership(entry)).Select(Permission).Order(StringComparer.Ordinal)
                 )
             );
         }

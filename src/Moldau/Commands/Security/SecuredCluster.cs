@@ -3,6 +3,7 @@ using System.Globalization;
 using System.Security.Cryptography;
 using Moldau.Broker.Quorum.Formatting;
 using Moldau.Hosting;
+using Moldau.Operations;
 using Moldau.Output;
 using Moldau.Protocol;
 using Moldau.Protocol.Transport;

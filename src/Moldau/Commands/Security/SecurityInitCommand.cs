@@ -1,6 +1,8 @@
 using System.CommandLine;
 using System.Text.Json.Nodes;
 using Moldau.Commands.Storage;
+using Moldau.Operations;
+using Moldau.Operations.Formats;
 using Moldau.Output;
 
 namespace Moldau.Commands.Security;
@@ -61,7 +63,7 @@ internal static class SecurityInitCommand
         await cluster.CreateAsync(OfflineNode.Files, OfflineNode.Scheduler);
         if (parsed.GetValue(Json))
         {
-            JsonText.Write(new JsonObject { ["nodes"] = JsonText.Array(cluster.NodeFiles), ["admin"] = cluster.AdminFile });
+            JsonText.Write(new JsonObject { ["nodes"] = JsonArrays.Of(cluster.NodeFiles), ["admin"] = cluster.AdminFile });
             return ExitCode.Success;
         }
 

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Moldau.Operations;
 using Moldau.Output;
 using Moldau.Protocol;
 

@@ -1,5 +1,7 @@
 using System.CommandLine;
 using Moldau.Client.Admin;
+using Moldau.Operations;
+using Moldau.Operations.Permissions;
 using Moldau.Output;
 using Moldau.Protocol;
 

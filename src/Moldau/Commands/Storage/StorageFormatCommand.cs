@@ -3,6 +3,8 @@ using System.Text.Json.Nodes;
 using Moldau.Broker;
 using Moldau.Broker.Quorum.Formatting;
 using Moldau.Metadata.Configuration;
+using Moldau.Operations;
+using Moldau.Operations.Formats;
 using Moldau.Output;
 using Moldau.Protocol;
 

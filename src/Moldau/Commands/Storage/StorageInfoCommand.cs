@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Moldau.Broker;
 using Moldau.Broker.Quorum.Formatting;
+using Moldau.Operations.Formats;
 using Moldau.Output;
 using Moldau.Storage;
 

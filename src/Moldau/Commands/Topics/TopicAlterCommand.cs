@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Moldau.Client.Admin;
-using Moldau.Output;
+using Moldau.Operations;
+using Moldau.Operations.Formats;
 using Moldau.Protocol;
 
 namespace Moldau.Commands.Topics;

@@ -1,9 +1,9 @@
 using System.CommandLine;
 using System.Text.Json.Nodes;
 using Moldau.Client;
-using Moldau.Commands.Connecting;
 using Moldau.Commands.Profiles;
 using Moldau.Commands.Topics.Copying;
+using Moldau.Operations;
 using Moldau.Output;
 
 namespace Moldau.Commands.Topics;

@@ -1,6 +1,6 @@
 using System.CommandLine;
 using Moldau.Client.Admin;
-using Moldau.Output;
+using Moldau.Operations;
 using Moldau.Protocol;
 
 namespace Moldau.Commands.Topics;

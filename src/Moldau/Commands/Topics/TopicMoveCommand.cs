@@ -1,7 +1,7 @@
 using System.CommandLine;
 using System.Globalization;
 using Moldau.Client.Admin;
-using Moldau.Output;
+using Moldau.Operations;
 using Moldau.Protocol;
 
 namespace Moldau.Commands.Topics;

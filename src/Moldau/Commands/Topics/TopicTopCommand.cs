@@ -1,8 +1,10 @@
 using System.CommandLine;
 using Moldau.Client.Admin;
 using Moldau.Client.Clusters;
-using Moldau.Commands.Clusters;
-using Moldau.Commands.Groups;
+using Moldau.Operations;
+using Moldau.Operations.Clusters;
+using Moldau.Operations.Formats;
+using Moldau.Operations.Groups;
 using Moldau.Output;
 using Moldau.Protocol;
 

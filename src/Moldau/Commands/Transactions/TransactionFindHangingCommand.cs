@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Moldau.Client.Admin;
 using Moldau.Client.Clusters;
+using Moldau.Operations.Formats;
 using Moldau.Output;
 using Moldau.Protocol;
 

@@ -1,7 +1,8 @@
 using Moldau.Client;
 using Moldau.Client.Admin;
 using Moldau.Client.Clusters;
-using Moldau.Commands.Clusters.Balancing;
+using Moldau.Operations.Balancing;
+using Moldau.Operations.Clusters;
 using Moldau.Output;
 using Moldau.Protocol;
 

@@ -1,7 +1,10 @@
 using System.CommandLine;
 using Moldau.Client;
 using Moldau.Client.Admin;
-using Moldau.Commands.Clusters.Balancing;
+using Moldau.Operations;
+using Moldau.Operations.Balancing;
+using Moldau.Operations.Clusters;
+using Moldau.Operations.Formats;
 using Moldau.Output;
 using Moldau.Protocol;
 

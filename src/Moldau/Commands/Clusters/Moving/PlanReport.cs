@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
-using Moldau.Commands.Clusters.Balancing;
+using Moldau.Operations.Balancing;
+using Moldau.Operations.Formats;
 using Moldau.Output;
 
 namespace Moldau.Commands.Clusters.Moving;
@@ -31,7 +32,7 @@ internal static class PlanReport
             ["copiedBytes"] = plan.CopiedBytes,
             ["moves"] = Moves(plan, plan.Moves.Count).ToJson(),
             ["brokers"] = Brokers(plan).ToJson(),
-            ["unmovable"] = JsonText.Array(plan.Unmovable.Select(static partition => $"{partition}")),
+            ["unmovable"] = JsonArrays.Of(plan.Unmovable.Select(static partition => $"{partition}")),
         };
 
     /// <summary>Returns a sentence with the size of the plan.</summary>
@@ -50,13 +51,7 @@ internal static class PlanReport
             new("Copied bytes", "copiedBytes", true)
         );
         foreach (PlannedMove move in plan.Moves.Take(count))
-            listing.Add(
-                move.Partition.Topic,
-                move.Partition.Partition,
-                JsonText.Array(move.From),
-                JsonText.Array(move.To),
-                move.CopiedBytes
-            );
+            listing.Add(move.Partition.Topic, move.Partition.Partition, JsonArrays.Of(move.From), JsonArrays.Of(move.To), move.CopiedBytes);
         return listing;
     }
 

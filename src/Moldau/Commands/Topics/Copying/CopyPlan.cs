@@ -2,6 +2,7 @@ using System.Globalization;
 using Moldau.Client;
 using Moldau.Client.Admin;
 using Moldau.Client.Clusters;
+using Moldau.Operations;
 using Moldau.Output;
 using Moldau.Protocol;
 using Moldau.Security;

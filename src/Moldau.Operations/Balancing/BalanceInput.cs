@@ -1,0 +1,51 @@
+using Moldau.Protocol;
+
+namespace Moldau.Operations.Balancing;
+
+/// <summary>Defines what a plan may do with a broker.</summary>
+internal enum BrokerUse
+{
+    /// <summary>The broker takes part: it can receive and give replicas.</summary>
+    Balanced,
+
+    /// <summary>All replicas must leave the broker.</summary>
+    Drained,
+
+    /// <summary>The broker is down. Its replicas stay, because it may return.</summary>
+    Unavailable,
+
+    /// <summary>
+    /// The controller refuses assignments with the broker, because all its log directories are cordoned. Partitions with a replica there
+    /// stay as they are.
+    /// </summary>
+    Closed,
+
+    /// <summary>
+    /// The controller refuses assignments with the broker, because it is not registered. Its replicas leave only together with one on a
+    /// drained broker.
+    /// </summary>
+    Unregistered,
+}
+
+/// <summary>Represents a broker for a plan.</summary>
+/// <param name="Id">The node id.</param>
+/// <param name="Rack">The rack; null if none is set. Brokers without a rack count as one rack.</param>
+/// <param name="Use">What the plan may do with the broker.</param>
+internal sealed record BalancedBroker(int Id, string? Rack = null, BrokerUse Use = BrokerUse.Balanced)
+{
+    /// <summary>Gets the number of bytes that can be copied to the broker.</summary>
+    public long Room { get; init; } = long.MaxValue;
+}
+
+/// <summary>Represents a partition for a plan.</summary>
+/// <param name="Partition">The partition.</param>
+/// <param name="Replicas">The node ids of the replicas, starting with the preferred leader.</param>
+/// <param name="Bytes">The size of one replica.</param>
+internal sealed record BalancedPartition(TopicPartition Partition, IReadOnlyList<int> Replicas, long Bytes)
+{
+    /// <summary>Gets the node ids of the replicas that can lead at once.</summary>
+    public IReadOnlyList<int> InSync { get; init; } = Replicas;
+
+    /// <summary>Gets the node id of the current leader; null if it is unknown.</summary>
+    public int? Leader { get; init; }
+}

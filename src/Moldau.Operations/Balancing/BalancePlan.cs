@@ -1,0 +1,43 @@
+using Moldau.Protocol;
+
+namespace Moldau.Operations.Balancing;
+
+/// <summary>Represents a change of the replicas of a partition.</summary>
+/// <param name="Partition">The partition.</param>
+/// <param name="From">The node ids of the current replicas, starting with the preferred leader.</param>
+/// <param name="To">The node ids of the new replicas, starting with the preferred leader.</param>
+/// <param name="Bytes">The size of one replica.</param>
+internal sealed record PlannedMove(TopicPartition Partition, IReadOnlyList<int> From, IReadOnlyList<int> To, long Bytes)
+{
+    /// <summary>Gets the node ids of the brokers that copy the partition. Empty if only the order of the replicas changes.</summary>
+    public IEnumerable<int> Added => To.Except(From);
+
+    /// <summary>Gets the number of bytes that are copied between brokers.</summary>
+    public long CopiedBytes => Added.Count() * Bytes;
+}
+
+/// <summary>Represents the load of a broker before and after a plan.</summary>
+/// <param name="Id">The node id.</param>
+/// <param name="Before">The current load.</param>
+/// <param name="After">The load when the plan is complete.</param>
+internal sealed record BrokerForecast(int Id, BrokerLoad Before, BrokerLoad After);
+
+/// <summary>Represents the load of a broker.</summary>
+/// <param name="Replicas">The number of replicas.</param>
+/// <param name="Leaders">The number of partitions whose preferred leader is the broker.</param>
+/// <param name="Bytes">The size of all replicas.</param>
+internal readonly record struct BrokerLoad(int Replicas, int Leaders, long Bytes);
+
+/// <summary>Represents the moves that lead from one placement of replicas to another.</summary>
+/// <param name="Moves">The partitions whose replicas change.</param>
+/// <param name="Brokers">The load of each broker, ordered by node id.</param>
+/// <param name="Unmovable">The partitions with a replica that must leave its broker, but has no other broker to go to.</param>
+internal sealed record BalancePlan(
+    IReadOnlyList<PlannedMove> Moves,
+    IReadOnlyList<BrokerForecast> Brokers,
+    IReadOnlyList<TopicPartition> Unmovable
+)
+{
+    /// <summary>Gets the number of bytes that are copied between brokers.</summary>
+    public long CopiedBytes => Moves.Sum(static move => move.CopiedBytes);
+}

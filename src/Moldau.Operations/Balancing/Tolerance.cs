@@ -1,0 +1,19 @@
+namespace Moldau.Operations.Balancing;
+
+/// <summary>Defines the differences between brokers that are not worth copying data.</summary>
+internal static class Tolerance
+{
+    // A tenth of the average, as users of Kafka know it from Cruise Control.
+    private const int Divisor = 10;
+
+    /// <summary>The difference in bytes below which no partition is copied.</summary>
+    private const long SmallBytes = 100 * 1024 * 1024;
+
+    /// <summary>Returns the accepted difference between the numbers of replicas of two brokers.</summary>
+    public static int Replicas(IReadOnlyList<PlacedBroker> brokers) =>
+        Math.Max(1, brokers.Sum(static broker => broker.Replicas) / brokers.Count / Divisor);
+
+    /// <summary>Returns the accepted difference between the sizes of two brokers.</summary>
+    public static long Bytes(IReadOnlyList<PlacedBroker> brokers) =>
+        Math.Max(SmallBytes, brokers.Sum(static broker => broker.Bytes) / brokers.Count / Divisor);
+}

@@ -1,0 +1,174 @@
+using Moldau.Client;
+using Moldau.Client.Admin;
+using Moldau.Client.Clusters;
+using Moldau.Operations.Balancing;
+using Moldau.Protocol;
+
+namespace Moldau.Operations.Clusters;
+
+/// <summary>Represents the brokers and partitions of a cluster, as its brokers describe them.</summary>
+/// <param name="Cluster">The brokers.</param>
+/// <param name="Topics">All topics.</param>
+/// <param name="Directories">The log directories of each broker that answered.</param>
+/// <param name="Moving">The reassignments in progress.</param>
+internal sealed record ClusterView(
+    ClusterDescription Cluster,
+    IReadOnlyList<TopicMetadata> Topics,
+    IReadOnlyDictionary<int, IReadOnlyList<LogDirDescription>> Directories,
+    IReadOnlyDictionary<TopicPartition, PartitionReassignment> Moving
+)
+{
+    /// <summary>
+    /// Gets why brokers could not be asked although they run, such as a wrong certificate; empty if each one has answered or is down.
+    /// </summary>
+    public IReadOnlyDictionary<int, string> Refusals { get; init; } = new Dictionary<int, string>();
+
+    public IEnumerable<(TopicPartition Id, PartitionMetadata State)> Partitions =>
+        Topics.SelectMany(static topic =>
+            topic.Partitions.Select(partition => (new TopicPartition(topic.Name, partition.Number), partition))
+        );
+
+    /// <summary>Gets the brokers that count as alive, but do not answer.</summary>
+    public IEnumerable<int> Unreachable =>
+        Cluster.Brokers.Select(static broker => broker.Id).Where(broker => !Directories.ContainsKey(broker));
+
+    /// <summary>Reads the state of the cluster.</summary>
+    /// <exception cref="KafkaException">The cluster has no controller, or no broker answers.</exception>
+    public static async Task<ClusterView> ReadAsync(IClusterAccess session)
+    {
+        ClusterDescription cluster = await session.Admin.Cluster.DescribeAsync(session.Cancellation);
+        (IReadOnlyList<TopicMetadata> topics, IReadOnlyDictionary<TopicPartition, PartitionReassignment> moving) =
+            await OngoingReassignments.ReadAsync(session);
+        return new ClusterView(cluster, topics, await ReadDirectoriesAsync(session, cluster), moving);
+    }
+
+    /// <summary>Reads the log directories of all brokers. A broker that stops meanwhile is omitted.</summary>
+    /// <param name="session">The session.</param>
+    /// <param name="cluster">The brokers.</param>
+    /// <param name="refusals">Receives why brokers that run could not be asked; null: that is an exception.</param>
+    public static Task<IReadOnlyDictionary<int, IReadOnlyList<LogDirDescription>>> ReadDirectoriesAsync(
+        IClusterAccess session,
+        ClusterDescription cluster,
+        Dictionary<int, string>? refusals = null
+    ) => ReadDirectoriesAsync(cluster, broker => session.Admin.Cluster.DescribeLogDirsAsync(broker, session.Cancellation), refusals);
+
+    /// <summary>Reads the log directories of all brokers at the same time, because each one that is down takes until the timeout.</summary>
+    /// <exception cref="KafkaException">A broker that runs could not be asked; with <paramref name="refusals"/> all of them.</exception>
+    internal static async Task<IReadOnlyDictionary<int, IReadOnlyList<LogDirDescription>>> ReadDirectoriesAsync(
+        ClusterDescription cluster,
+        Func<int, Task<IReadOnlyList<LogDirDescription>>> read,
+        Dictionary<int, string>? refusals = null
+    )
+    {
+        (int Broker, IReadOnlyList<LogDirDescription>? Directories, KafkaException? Refusal)[] answers = await Task.WhenAll(
+            cluster.Brokers.Select(async broker =>
+            {
+                (IReadOnlyList<LogDirDescription>? directories, KafkaException? refusal) = await AttemptAsync(read(broker.Id));
+                return (broker.Id, directories, refusal);
+            })
+        );
+        Dictionary<int, IReadOnlyList<LogDirDescription>> found = answers
+            .Where(static answer => answer.Directories is not null)
+            .ToDictionary(static answer => answer.Broker, static answer => answer.Directories!);
+        foreach ((int broker, _, KafkaException? refusal) in answers)
+        {
+            if (refusal is null)
+                continue;
+            if (refusals is null || found.Count == 0)
+                throw refusal;
+            refusals[broker] = refusal.Message;
+        }
+
+        return found;
+    }
+
+    /// <summary>Returns the size of all replicas in log directories.</summary>
+    public static long BytesIn(IReadOnlyDictionary<int, IReadOnlyList<LogDirDescription>> directories) =>
+        directories.Values.SelectMany(static each => each).Sum(static directory => directory.Replicas.Sum(static replica => replica.Bytes));
+
+    /// <summary>Returns the brokers for a plan, one of which can be drained.</summary>
+    public IReadOnlyList<BalancedBroker> ToPlan(int? drained = null)
+    {
+        Dictionary<TopicPartition, long> sizes = Sizes();
+        return
+        [
+            .. Cluster.Brokers.Concat(Cluster.Fenced).Select(broker => ToPlan(broker, broker.Id == drained, sizes)),
+            // Its registration was removed, but not its replicas.
+            .. drained is { } gone && !Cluster.Brokers.Concat(Cluster.Fenced).Any(broker => broker.Id == gone)
+                ? [new BalancedBroker(gone, null, BrokerUse.Drained)]
+                : Array.Empty<BalancedBroker>(),
+        ];
+    }
+
+    /// <summary>
+    /// Returns the partitions for a plan, with the replicas that they have after the moves in progress. A partition without a leader cannot
+    /// be copied and is omitted.
+    /// </summary>
+    public IReadOnlyList<BalancedPartition> PartitionsToPlan()
+    {
+        Dictionary<TopicPartition, long> sizes = Sizes();
+        return
+        [
+            .. Partitions
+                .Where(static partition => partition.State.LeaderId >= 0)
+                .Select(partition => new BalancedPartition(
+                    partition.Id,
+                    OngoingReassignments.Remaining(partition.State.Replicas, Moving.GetValueOrDefault(partition.Id)),
+                    sizes.GetValueOrDefault(partition.Id)
+                )
+                {
+                    InSync = partition.State.Isr,
+                    Leader = partition.State.LeaderId,
+                }),
+        ];
+    }
+
+    // Returns nothing if the broker is down.
+    private static async Task<(IReadOnlyList<LogDirDescription>? Found, KafkaException? Refusal)> AttemptAsync(
+        Task<IReadOnlyList<LogDirDescription>> reading
+    )
+    {
+        try
+        {
+            return (await reading, null);
+        }
+        catch (KafkaException e)
+        {
+            return (null, e.IsRetriable || e.Code == ErrorCode.BrokerNotAvailable ? null : e);
+        }
+    }
+
+    private BalancedBroker ToPlan(BrokerEndpoint broker, bool isDrained, Dictionary<TopicPartition, long> sizes)
+    {
+        if (!Directories.TryGetValue(broker.Id, out IReadOnlyList<LogDirDescription>? directories))
+            return new BalancedBroker(broker.Id, broker.Rack, isDrained ? BrokerUse.Drained : BrokerUse.Unavailable);
+        bool isCordoned =
+            directories.Any(static directory => directory.IsCordoned)
+            && directories.All(static directory => directory.IsCordoned || directory.Error != ErrorCode.None);
+        IEnumerable<TopicPartition> copying = Moving
+            .Values.Where(move => move.Adding.Contains(broker.Id))
+            .Select(static move => move.Partition);
+        return new BalancedBroker(
+            broker.Id,
+            broker.Rack,
+            isDrained ? BrokerUse.Drained
+                : isCordoned ? BrokerUse.Closed
+                : BrokerUse.Balanced
+        )
+        {
+            Room = DiskRoom.Of(directories, copying, sizes),
+        };
+    }
+
+    private Dictionary<TopicPartition, long> Sizes()
+    {
+        Dictionary<TopicPartition, long> sizes = [];
+        foreach (
+            LogDirReplica replica in Directories
+                .Values.SelectMany(static directories => directories)
+                .SelectMany(static directory => directory.Replicas)
+        )
+            sizes[replica.Partition] = Math.Max(sizes.GetValueOrDefault(replica.Partition), replica.Bytes);
+        return sizes;
+    }
+}

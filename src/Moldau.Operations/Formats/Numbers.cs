@@ -1,0 +1,33 @@
+using System.Globalization;
+
+namespace Moldau.Operations.Formats;
+
+/// <summary>Formats numbers and times for people.</summary>
+internal static class Numbers
+{
+    /// <summary>Returns a whole number with thousands separated; a dash if it is unknown.</summary>
+    public static string Of(long? number) => number is { } known ? known.ToString("N0", CultureInfo.InvariantCulture) : "–";
+
+    /// <summary>Returns a number with the name of what was counted: <c>1 topic</c>, <c>3 topics</c>.</summary>
+    public static string Of(long number, string name) => $"{Of(number)} {name}{(number == 1 ? "" : "s")}";
+
+    /// <summary>Returns a number without its fraction.</summary>
+    public static string Rounded(double number) => number.ToString("N0", CultureInfo.InvariantCulture);
+
+    /// <summary>Returns a number of seconds as people say it: <c>3 min</c>.</summary>
+    public static string Duration(long? seconds) =>
+        seconds switch
+        {
+            null => "–",
+            < 120 => $"{seconds} s",
+            < 7200 => $"{seconds / 60} min",
+            < 172_800 => $"{seconds / 3600} h",
+            _ => $"{seconds / 86_400} days",
+        };
+
+    /// <summary>Returns a timestamp of Kafka in UTC; a dash if there is none.</summary>
+    public static string Time(long timestampMs) =>
+        timestampMs is >= 0 and <= 253_402_300_799_999
+            ? DateTimeOffset.FromUnixTimeMilliseconds(timestampMs).ToString("yyyy-MM-dd HH:mm:ss.fff", CultureInfo.InvariantCulture)
+            : "–";
+}

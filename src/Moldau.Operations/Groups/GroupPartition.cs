@@ -1,0 +1,71 @@
+using Moldau.Client.Admin;
+using Moldau.Protocol;
+
+namespace Moldau.Operations.Groups;
+
+/// <summary>Represents how far a group has read a partition.</summary>
+/// <param name="Partition">The partition.</param>
+/// <param name="Committed">The committed offset; null if there is none.</param>
+/// <param name="End">The end of the partition; null if it does not answer.</param>
+/// <param name="LagSeconds">
+/// The age of the first record that was not read. Null if it is unknown: the records after the offset are gone, or are markers of
+/// transactions only.
+/// </param>
+/// <param name="Owner">The member that reads the partition; null if there is none.</param>
+internal sealed record GroupPartition(TopicPartition Partition, long? Committed, long? End, long? LagSeconds, MemberDescription? Owner)
+{
+    /// <summary>Gets the number of records that were not read; null if it is unknown.</summary>
+    public long? Lag => End - Committed;
+
+    /// <summary>Reads the partitions for which a group has offsets or members.</summary>
+    public static async Task<IReadOnlyList<GroupPartition>> ReadAsync(
+        IClusterAccess session,
+        GroupDescription group,
+        IReadOnlyList<CommittedOffset> committed
+    )
+    {
+        Dictionary<TopicPartition, MemberDescription> owners = [];
+        foreach (MemberDescription member in group.Members)
+        {
+            foreach (TopicPartition partition in member.Assignment)
+                owners[partition] = member;
+        }
+
+        Dictionary<TopicPartition, long> offsets = committed.ToDictionary(static each => each.Partition, static each => each.Offset);
+        List<TopicPartition> partitions =
+        [
+            .. offsets
+                .Keys.Union(owners.Keys)
+                .OrderBy(static each => each.Topic, StringComparer.Ordinal)
+                .ThenBy(static each => each.Partition),
+        ];
+        IReadOnlyList<ListedOffset> found = await LogOffsets.EndsAsync(session, partitions);
+        // A task of Kafka Streams reads the same partition of several topics, of which some may have fewer.
+        if (group.Type == "streams")
+            partitions.RemoveAll(partition =>
+                !offsets.ContainsKey(partition)
+                && found.Any(end => end.Partition == partition && end.Error == ErrorCode.UnknownTopicOrPartition)
+            );
+        Dictionary<TopicPartition, long> ends = found
+            .Where(static end => end.Error == ErrorCode.None)
+            .ToDictionary(static end => end.Partition, static end => end.Offset);
+        IReadOnlyDictionary<RecordPlace, long> ages = await FirstUnread.AgesAsync(
+            session,
+            offsets
+                .Where(each => each.Value >= 0 && ends.GetValueOrDefault(each.Key) > each.Value)
+                .Select(static each => new RecordPlace(each.Key, each.Value))
+        );
+        return [.. partitions.Select(Describe)];
+
+        GroupPartition Describe(TopicPartition partition)
+        {
+            long? at = offsets.TryGetValue(partition, out long offset) && offset >= 0 ? offset : null;
+            long? end = ends.TryGetValue(partition, out long last) ? last : null;
+            long? seconds =
+                end <= at ? 0
+                : ages.TryGetValue(new RecordPlace(partition, offset), out long age) ? age
+                : null;
+            return new GroupPartition(partition, at, end, seconds, owners.GetValueOrDefault(partition));
+        }
+    }
+}

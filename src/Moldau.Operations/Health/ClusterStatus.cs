@@ -1,0 +1,127 @@
+using Moldau.Client;
+using Moldau.Client.Admin;
+using Moldau.Client.Clusters;
+using Moldau.Operations.Clusters;
+using Moldau.Protocol;
+
+namespace Moldau.Operations.Health;
+
+/// <summary>Holds what <c>moldau cluster status</c> has found out.</summary>
+/// <param name="View">The brokers and partitions.</param>
+/// <param name="Quorum">The metadata quorum; null if it does not answer.</param>
+/// <param name="Partitions">The partitions that are not healthy.</param>
+/// <param name="Lags">The number of records by which the followers on each broker are behind, where known.</param>
+/// <param name="Problems">The problems, as sentences. Empty if the cluster is healthy.</param>
+internal sealed record ClusterStatus(
+    ClusterView View,
+    QuorumDescription? Quorum,
+    IReadOnlyList<PartitionStatus> Partitions,
+    IReadOnlyDictionary<int, long> Lags,
+    IReadOnlyList<string> Problems
+)
+{
+    private const int TopicsPerRequest = 500;
+    private static readonly TimeSpan SecondLookPause = TimeSpan.FromSeconds(1);
+
+    /// <summary>Reads the state of the cluster. Parts that do not answer become problems.</summary>
+    /// <exception cref="KafkaException">No broker answers.</exception>
+    public static async Task<ClusterStatus> ReadAsync(IClusterAccess session)
+    {
+        ClusterDescription cluster = await session.Admin.Cluster.DescribeAsync(session.Cancellation);
+        IReadOnlyList<TopicMetadata> topics = await session.Admin.Topics.ListAsync(session.Cancellation);
+        // Without a controller these time out, and brokers that are down still count as alive. Both are waited for together.
+        await using KafkaClient controller = session.CreateClient();
+        Task<(QuorumDescription? Found, string? Error)> quorum = AttemptAsync(controller.Admin.Quorum.DescribeAsync(session.Cancellation));
+        Task<(IReadOnlyList<PartitionReassignment>? Found, string? Error)> moving = AttemptAsync(
+            controller.Admin.Replicas.ListReassignmentsAsync(session.Cancellation)
+        );
+        Dictionary<int, string> refusals = [];
+        var view = new ClusterView(
+            cluster,
+            topics,
+            await ClusterView.ReadDirectoriesAsync(session, cluster, refusals),
+            new Dictionary<TopicPartition, PartitionReassignment>()
+        )
+        {
+            Refusals = refusals,
+        };
+        view = await ConfirmMissingLogsAsync(session, view);
+        Dictionary<string, int> minIsr = await ReadMinIsrAsync(session, view);
+        IReadOnlyDictionary<int, long> lags = await FollowerLags.ReadAsync(session, view);
+        view = view with { Moving = ((await moving).Found ?? []).ToDictionary(static move => move.Partition) };
+        List<PartitionStatus> partitions = PartitionStatus.Of(view, minIsr);
+        List<string> problems = HealthProblems.Of(view, (await quorum).Found, partitions);
+        if ((await quorum).Error is { } error)
+            problems.Insert(0, $"the metadata quorum has no leader, or does not answer: {error}");
+        return new ClusterStatus(view, (await quorum).Found, partitions, lags, problems);
+    }
+
+    /// <summary>
+    /// Reads topics and logs again if a leader lacks a log, because it does so for a moment whenever a topic is created, deleted or moved.
+    /// Topics that were created meanwhile are omitted.
+    /// </summary>
+    internal static async Task<ClusterView> ConfirmMissingLogsAsync(IClusterAccess session, ClusterView view)
+    {
+        if (!PartitionStatus.LacksLogs(view))
+            return view;
+        await Task.Delay(SecondLookPause, session.Time, session.Cancellation);
+        IReadOnlyList<TopicMetadata> topics = await session.Admin.Topics.ListAsync(session.Cancellation);
+        ClusterDescription answered = view.Cluster with
+        {
+            Brokers = [.. view.Cluster.Brokers.Where(broker => view.Directories.ContainsKey(broker.Id))],
+        };
+        return view with
+        {
+            Topics =
+            [
+                .. topics.IntersectBy(view.Topics.Select(static topic => (topic.Name, topic.Id)), static topic => (topic.Name, topic.Id)),
+            ],
+            Directories = await ClusterView.ReadDirectoriesAsync(session, answered),
+        };
+    }
+
+    private static async Task<(T? Found, string? Error)> AttemptAsync<T>(Task<T> request)
+        where T : class
+    {
+        try
+        {
+            return (await request, null);
+        }
+        catch (KafkaException e)
+        {
+            return (null, e.Message);
+        }
+    }
+
+    // Only for topics that lack replicas: the others cannot be below the minimum.
+    private static async Task<Dictionary<string, int>> ReadMinIsrAsync(IClusterAccess session, ClusterView view)
+    {
+        const string Key = "min.insync.replicas";
+        Dictionary<string, int> found = new(StringComparer.Ordinal);
+        foreach (
+            string[] topics in view
+                .Partitions.Where(static partition => partition.State.Isr.Count < partition.State.Replicas.Count)
+                .Select(static partition => partition.Id.Topic)
+                .Distinct()
+                .Chunk(TopicsPerRequest)
+        )
+        {
+            foreach (
+                (string topic, IReadOnlyList<ConfigEntry> entries) in await session.Admin.Configs.DescribeTopicsAsync(
+                    topics,
+                    [Key],
+                    session.Cancellation
+                )
+            )
+            {
+                if (
+                    entries.FirstOrDefault(static entry => entry.Name == Key) is { Value: { } value }
+                    && int.TryParse(value, out int minimum)
+                )
+                    found[topic] = minimum;
+            }
+        }
+
+        return found;
+    }
+}

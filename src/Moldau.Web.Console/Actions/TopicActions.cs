@@ -1,0 +1,65 @@
+using Moldau.Client.Admin;
+using Moldau.Operations.Formats;
+using Moldau.Protocol;
+
+namespace Moldau.Web.Actions;
+
+/// <summary>Creates, changes and deletes topics.</summary>
+internal static class TopicActions
+{
+    private const int BrokerDefault = -1;
+
+    public static async Task<string> CreateAsync(PageRequest form)
+    {
+        var topic = new NewTopic(
+            form.Required("name"),
+            form.Number("partitions") ?? BrokerDefault,
+            (short)Math.Min(form.Number("replicas") ?? BrokerDefault, short.MaxValue)
+        )
+        {
+            Configs = KeyValueParser.ParseConfigs(
+                "Settings",
+                form["settings"].Split([',', '\n'], StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries)
+            ),
+        };
+        (await form.Cluster.Admin.Topics.CreateAsync([topic], cancellation: form.Cluster.Cancellation))[0].ThrowIfFailed();
+        return AddressOf(topic.Name);
+    }
+
+    /// <summary>Sets a setting of a topic. Without a value it gets the default of the cluster again.</summary>
+    public static async Task<string> SetAsync(PageRequest form)
+    {
+        string topic = form.Required("topic"),
+            name = form.Required("setting"),
+            value = form["value"];
+        await form.Cluster.Admin.Configs.AlterAsync(
+            new ConfigResource(ConfigResourceType.Topic, topic),
+            [
+                value.Length == 0
+                    ? new ConfigChange(name, ConfigOperation.Delete, null)
+                    : new ConfigChange(name, ConfigOperation.Set, KeyValueParser.ParseConfigs(name, [$"{name}={value}"])[name]),
+            ],
+            cancellation: form.Cluster.Cancellation
+        );
+        return AddressOf(topic);
+    }
+
+    public static async Task<string> AddPartitionsAsync(PageRequest form)
+    {
+        string topic = form.Required("topic");
+        int total = form.Number("partitions") ?? throw new PageException(400, "How many partitions shall the topic have?");
+        (await form.Cluster.Admin.Topics.AddPartitionsAsync(topic, total, cancellation: form.Cluster.Cancellation)).ThrowIfFailed();
+        return AddressOf(topic);
+    }
+
+    public static async Task<string> DeleteAsync(PageRequest form)
+    {
+        string topic = form.Required("topic");
+        if (form["confirmed"] != topic)
+            throw new PageException(400, $"Type the name of the topic, {topic}, to delete it with all its records.");
+        (await form.Cluster.Admin.Topics.DeleteAsync([topic], form.Cluster.Cancellation))[0].ThrowIfFailed();
+        return "topics";
+    }
+
+    private static string AddressOf(string topic) => $"topic?name={Uri.EscapeDataString(topic)}";
+}

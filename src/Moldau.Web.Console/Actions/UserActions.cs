@@ -1,0 +1,82 @@
+using Moldau.Client.Admin;
+using Moldau.Operations.Permissions;
+using Moldau.Security;
+
+namespace Moldau.Web.Actions;
+
+/// <summary>Changes users, what they may do, and how much.</summary>
+internal static class UserActions
+{
+    private const string Result = "users";
+
+    /// <summary>Adds a user, or changes the password of one.</summary>
+    public static async Task<string> AddAsync(PageRequest form)
+    {
+        string password = form.Exact("password");
+        if (password.Length == 0)
+            throw new PageException(400, "A user needs a password.");
+        await form.Cluster.Admin.ScramUsers.SetAsync(form.Required("user"), password, cancellation: form.Cluster.Cancellation);
+        return Result;
+    }
+
+    /// <summary>Deletes a user with his permissions and quotas. The next user of this name would get them.</summary>
+    public static async Task<string> DeleteAsync(PageRequest form)
+    {
+        string name = form.Required("user");
+        if (form["confirmed"] != name)
+            throw new PageException(400, $"Type the name of the user, {name}, to delete him with his permissions.");
+        foreach (ScramUser user in await form.Cluster.Admin.ScramUsers.ListAsync(form.Cluster.Cancellation))
+        {
+            if (user.User == name)
+                await form.Cluster.Admin.ScramUsers.DeleteAsync(name, user.Mechanism, form.Cluster.Cancellation);
+        }
+
+        UserRemnants left = await UserRemnants.FindAsync(form.Cluster, name);
+        await left.DeleteAsync(form.Cluster, isDryRun: false, static _ => { });
+        return Result;
+    }
+
+    public static async Task<string> AddPermissionAsync(PageRequest form)
+    {
+        AclEntry[] entries = [.. EntriesOf(form)];
+        await form.Cluster.Admin.Acls.CreateAsync(entries, form.Cluster.Cancellation);
+        return Result;
+    }
+
+    public static async Task<string> DeletePermissionAsync(PageRequest form)
+    {
+        foreach (AclEntry entry in EntriesOf(form))
+            await form.Cluster.Admin.Acls.DeleteAsync(AclArguments.Exactly(entry), form.Cluster.Cancellation);
+        return Result;
+    }
+
+    /// <summary>Sets a quota of a user, or removes it if there is no limit.</summary>
+    public static async Task<string> SetQuotaAsync(PageRequest form)
+    {
+        string quota = form.Required("quota"),
+            user = form["user"];
+        await form.Cluster.Admin.Quotas.AlterAsync(
+            // Without a name it is that of all users who have none of their own.
+            [new QuotaEntityPart(QuotaEntityType.User, user.Length == 0 ? null : user)],
+            new Dictionary<string, double?>(StringComparer.Ordinal)
+            {
+                [quota] = form["limit"] is { Length: > 0 } limit ? QuotaText.Limit(quota, limit) : null,
+            },
+            cancellation: form.Cluster.Cancellation
+        );
+        return "quotas";
+    }
+
+    private static IEnumerable<AclEntry> EntriesOf(PageRequest form)
+    {
+        (ResourceType type, string name, PatternType pattern) = AclArguments.Resource(form.Required("resource"));
+        return AclArguments
+            .OperationsOf(form.Required("operation"))
+            .Select(operation => new AclEntry(type, name, AclArguments.Principal(form.Required("user")), operation)
+            {
+                Pattern = pattern,
+                Host = form["host"] is { Length: > 0 } host ? host : "*",
+                Permission = form["permission"] == "deny" ? AclPermission.Deny : AclPermission.Allow,
+            });
+    }
+}

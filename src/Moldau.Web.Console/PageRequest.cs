@@ -1,0 +1,47 @@
+using System.Globalization;
+using Moldau.Client.Producing;
+using Moldau.Http;
+using Moldau.Operations;
+using Moldau.Operations.Alerts;
+using Moldau.Web.Visitors;
+
+namespace Moldau.Web;
+
+/// <summary>Represents a request for a page, or a form that was sent, with the access that the reader has to the cluster.</summary>
+internal sealed class PageRequest(HttpRequest request, Visitor visitor)
+{
+    private readonly FormFields fields = new(request);
+
+    /// <summary>Gets the reader's access to the cluster.</summary>
+    public IClusterAccess Cluster => visitor.Cluster;
+
+    /// <summary>Gets the reader's producer.</summary>
+    public Producer Producer => visitor.Producer;
+
+    /// <summary>Gets what was measured since the reader came.</summary>
+    public ClusterTrends Trends => visitor.Trends;
+
+    /// <summary>Gets how far the groups that the reader may see are behind.</summary>
+    public GroupAges GroupAges => visitor.GroupAges;
+
+    /// <summary>Gets the node in which the console runs; null if it runs alone. Reading it checks no permission.</summary>
+    public INodeGauges? Node { get; init; }
+
+    /// <summary>Returns a field without blanks around it; empty if it is missing.</summary>
+    public string this[string name] => fields[name];
+
+    /// <inheritdoc cref="FormFields.Exact"/>
+    public string Exact(string name) => fields.Exact(name);
+
+    /// <summary>Returns a number; null if it is missing.</summary>
+    /// <exception cref="PageException">It is no number.</exception>
+    public int? Number(string name) =>
+        this[name] is not { Length: > 0 } text ? null
+        : int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out int number) ? number
+        : throw new PageException(400, $"{name} has to be a number, not '{text}'.");
+
+    /// <summary>Returns a field that the page cannot do without.</summary>
+    /// <exception cref="PageException">It is missing.</exception>
+    public string Required(string name) =>
+        this[name] is { Length: > 0 } text ? text : throw new PageException(400, $"'{name}' is missing.");
+}

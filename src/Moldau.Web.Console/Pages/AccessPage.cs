@@ -1,0 +1,86 @@
+using Moldau.Client;
+using Moldau.Client.Admin;
+using Moldau.Operations;
+using Moldau.Operations.Permissions;
+using Moldau.Protocol;
+using Moldau.Security;
+using Moldau.Web.Markup;
+
+namespace Moldau.Web.Pages;
+
+/// <summary>Says whether a user may do something, why, and how to change it.</summary>
+internal static class AccessPage
+{
+    /// <summary>Writes the page.</summary>
+    public static async Task WriteAsync(PageRequest page, Html html)
+    {
+        string user = page.Required("user"),
+            operation = page.Required("operation"),
+            resource = page.Required("resource");
+        // Most questions are about topics.
+        if (!resource.Contains(':', StringComparison.Ordinal) && resource != "cluster")
+            resource = $"topic:{resource}";
+        (ResourceType type, string name, PatternType pattern) = AclArguments.Resource(resource);
+        if (pattern == PatternType.Prefixed || name == "*")
+            throw new PageException(400, "Ask for one resource, without '*'.");
+        if (AclArguments.OperationsOf(operation) is not [var single])
+            throw new PageException(400, "Ask for one operation.");
+        Principal principal = Principal.Parse(AclArguments.Principal(user));
+        bool isReader = html.Reader is { } reader && principal.Text == AclArguments.Principal(reader);
+        AccessAnswer answer = isReader
+            ? await OwnAccess.FindAsync(page.Cluster, principal, single, (type, name))
+            : await AccessAnswer.FindAsync(page.Cluster, principal, single, (type, name));
+        PageFrame.Begin(html, $"May {user} {operation} {resource}?", "users");
+        html.Write(
+            $"<p class=\"health {(answer.IsAllowed ? "good" : "bad")}\">{(answer.IsAllowed ? "✓ Yes" : "✗ No")}: {answer.Reason}.</p>"
+        );
+        if (!answer.IsAllowed)
+            await WriteDoubtsAsync(page.Cluster, html, principal, (type, name));
+        if (answer.Permissions.Count > 0)
+            UsersPage.WriteEntries(html, answer.Permissions);
+        if (!answer.IsAllowed && answer.Permissions.Any(static entry => entry is { Permission: AclPermission.Deny, Host: "*" }))
+            html.Write($"<p class=\"hint\">A denial overrides every permission that allows: it has to be removed first.</p>");
+        if (!answer.IsAllowed)
+            await WriteRemedyAsync(page.Cluster, html, user, operation, resource);
+
+        html.Write($"<h2>Ask again</h2>");
+        UsersPage.WriteQuestion(html, user, operation, resource);
+        PageFrame.End(html);
+    }
+
+    // A wrong name looks like a missing permission.
+    private static async Task WriteDoubtsAsync(
+        IClusterAccess cluster,
+        Html html,
+        Principal principal,
+        (ResourceType Type, string Name) resource
+    )
+    {
+        if (
+            resource.Type == ResourceType.Topic
+            && (await cluster.Admin.Topics.DescribeAsync([resource.Name], cluster.Cancellation))[0].Error
+                == ErrorCode.UnknownTopicOrPartition
+        )
+            html.Write($"<p class=\"hint\">There is no topic '{resource.Name}' at present.</p>");
+        if (principal.Type != Principal.User)
+            return;
+        try
+        {
+            IReadOnlyList<ScramUser> users = await cluster.Admin.ScramUsers.ListAsync(cluster.Cancellation);
+            if (users.Count > 0 && users.All(user => user.User != principal.Name))
+                html.Write(
+                    $"<p class=\"hint\">No <a href=\"users\">user with a password</a> is called '{principal.Name}'. Users with certificates or access tokens, and those in the files of the nodes, are not in that list.</p>"
+                );
+        }
+        catch (KafkaException e) when (AccessErrors.IsRefusal(e.Code)) { }
+    }
+
+    private static async Task WriteRemedyAsync(IClusterAccess cluster, Html html, string user, string operation, string resource)
+    {
+        html.Write($"<h2>Allow it</h2>");
+        if ((await cluster.Admin.Acls.ClusterOperationsAsync(cluster.Cancellation)).Contains(AclOperation.Alter))
+            UsersPage.WriteNew(html, user, operation, resource);
+        else
+            html.Write($"<p>An administrator can do that here, or with <code>moldau acl add {user} {operation} {resource}</code></p>");
+    }
+}

@@ -1,0 +1,126 @@
+using Moldau.Client.Admin;
+using Moldau.Operations;
+using Moldau.Operations.Formats;
+using Moldau.Operations.Groups;
+using Moldau.Protocol;
+using Moldau.Web.Markup;
+
+namespace Moldau.Web.Pages;
+
+/// <summary>Shows how far a group has read, and its members.</summary>
+internal static class GroupPage
+{
+    private const int RefreshSeconds = 5;
+
+    /// <summary>Writes the page.</summary>
+    public static async Task WriteAsync(PageRequest page, Html html)
+    {
+        IClusterAccess cluster = page.Cluster;
+        GroupDescription group = await DescribedGroup.FindAsync(cluster, page.Required("id"));
+        Listing partitions =
+            group.Type == GroupPositions.ShareType ? await ShareAsync(cluster, group) : await ConsumersAsync(cluster, group);
+        if (partitions.Count == 0 && DescribedGroup.IsMissing(group))
+            throw new PageException(404, $"There is no group '{group.Id}'.");
+        PageFrame.Begin(html, $"Group {group.Id}", "groups", RefreshSeconds);
+        html.Write($"<p>{group.State}, {Numbers.Of(group.Members.Count, "member")}, of the kind {group.Type}</p>");
+        Sparkline.Write(html, page.Trends.LagsOf(group.Id), "Records behind since this console was opened");
+        html.Write($"<h2>Partitions</h2>");
+        HtmlTable.Write(html, partitions, "The group has no offsets yet.", static topic => $"topic?name={Uri.EscapeDataString(topic)}");
+        html.Write($"<h2>Members</h2>");
+        var members = new Listing(new("Member", "id"), new("Client", "clientId"), new("Host", "host"), new("Partitions", "partitions"));
+        foreach (MemberDescription member in group.Members)
+            members.Add(member.Id, member.ClientId, member.Host, PartitionsOf(member));
+        HtmlTable.Write(html, members, "Nobody reads in this group at present.");
+        WriteForms(html, group);
+        PageFrame.End(html);
+    }
+
+    private static string PartitionsOf(MemberDescription member) =>
+        member.Assignment.Count == 0
+            ? "none"
+            : string.Join(
+                "; ",
+                member
+                    .Assignment.GroupBy(static each => each.Topic, StringComparer.Ordinal)
+                    .OrderBy(static topic => topic.Key, StringComparer.Ordinal)
+                    .Select(static topic => $"{topic.Key}: {string.Join(", ", topic.Select(static each => each.Partition).Order())}")
+            );
+
+    private static void WriteForms(Html html, GroupDescription group)
+    {
+        html.Write($"<h2>Changes</h2>");
+        if (group.Members.Count > 0)
+        {
+            html.Write($"<p class=\"hint\">Stop the members to move the offsets of the group, or to delete it.</p>");
+            return;
+        }
+
+        html.Write(
+            $"""
+            <details><summary>Move its offsets</summary><form action="offsets"><input type="hidden" name="id" value="{group.Id}">
+            <label>To <input name="to" required size="30" placeholder="beginning, end, an offset, -1h30m or a time"></label>
+            <label>Topic <input name="topic" placeholder="all"></label><button>Show what would change</button></form></details>
+            <details><summary>Delete the group</summary>
+            """
+        );
+        html.BeginForm("delete-group");
+        html.Write(
+            $"""
+            <input type="hidden" name="id" value="{group.Id}">
+            <label>Its name, to confirm <input name="confirmed" required autocomplete="off"></label>
+            <button class="danger">Delete it with its offsets</button></form></details>
+            """
+        );
+    }
+
+    private static async Task<Listing> ConsumersAsync(IClusterAccess cluster, GroupDescription group)
+    {
+        var listing = new Listing(
+            new("Topic", "topic"),
+            new("Partition", "partition", true),
+            new("Committed", "committed", true),
+            new("End", "end", true),
+            new("Records behind", "lag", true),
+            new("Behind by", "lagSeconds", true),
+            new("Read by", "member")
+        );
+        IReadOnlyList<CommittedOffset> committed = await cluster.Admin.Groups.OffsetsAsync(group.Id, cancellation: cluster.Cancellation);
+        foreach (GroupPartition each in await GroupPartition.ReadAsync(cluster, group, committed))
+            listing.Add(
+                each.Partition.Topic,
+                each.Partition.Partition,
+                each.Committed,
+                each.End,
+                each.Lag,
+                Numbers.Duration(each.LagSeconds),
+                each.Owner?.ClientId
+            );
+        return listing;
+    }
+
+    private static async Task<Listing> ShareAsync(IClusterAccess cluster, GroupDescription group)
+    {
+        var listing = new Listing(
+            new("Topic", "topic"),
+            new("Partition", "partition", true),
+            new("Start", "start", true),
+            new("Records behind", "lag", true),
+            new("Behind by", "lagSeconds", true)
+        );
+        IReadOnlyList<ShareGroupOffset> starts = await cluster.Admin.ShareGroups.OffsetsAsync(group.Id, cancellation: cluster.Cancellation);
+        CommittedOffset[] oldest = [.. starts.Select(static start => new CommittedOffset(start.Partition, start.StartOffset))];
+        Dictionary<TopicPartition, long?> seconds = (await GroupPartition.ReadAsync(cluster, group, oldest)).ToDictionary(
+            static read => read.Partition,
+            static read => read.LagSeconds
+        );
+        foreach (ShareGroupOffset each in starts)
+            listing.Add(
+                each.Partition.Topic,
+                each.Partition.Partition,
+                each.StartOffset >= 0 ? each.StartOffset : null,
+                each.Lag >= 0 ? each.Lag : null,
+                Numbers.Duration(seconds.GetValueOrDefault(each.Partition))
+            );
+        return listing;
+    }
+}

@@ -1,0 +1,55 @@
+using Moldau.Client.Admin;
+using Moldau.Operations.Formats;
+using Moldau.Operations.Groups;
+using Moldau.Protocol;
+using Moldau.Web.Actions;
+using Moldau.Web.Markup;
+
+namespace Moldau.Web.Pages;
+
+/// <summary>Shows where a group would read after a change, and asks whether to make it.</summary>
+internal static class OffsetsPage
+{
+    /// <summary>Writes the page.</summary>
+    public static async Task WriteAsync(PageRequest page, Html html)
+    {
+        string group = page.Required("id"),
+            topic = page["topic"];
+        OffsetArgument position = OffsetArgument.Parse("To", page.Required("to"), page.Cluster.Time);
+        GroupPositions positions = await GroupPositions.OpenAsync(page.Cluster, group);
+        Dictionary<TopicPartition, long> before = (await positions.ReadAsync())
+            .Where(each => topic.Length == 0 || each.Partition.Topic == topic)
+            .ToDictionary(static each => each.Partition, static each => each.Offset);
+        if (before.Count == 0)
+            throw new PageException(404, $"Group '{group}' has no offsets{(topic.Length == 0 ? "" : $" for topic '{topic}'")}.");
+        CommittedOffset[] after =
+        [
+            .. (await LogOffsets.OfAsync(page.Cluster, "To", before.Keys, position))
+                .OrderBy(static each => each.Partition.Topic, StringComparer.Ordinal)
+                .ThenBy(static each => each.Partition.Partition),
+        ];
+        var listing = new Listing(
+            new("Topic", "topic"),
+            new("Partition", "partition", true),
+            new("Now", "before", true),
+            new("Afterwards", "after", true)
+        );
+        foreach (CommittedOffset each in after)
+            listing.Add(
+                each.Partition.Topic,
+                each.Partition.Partition,
+                before[each.Partition] >= 0 ? before[each.Partition] : null,
+                each.Offset
+            );
+        PageFrame.Begin(html, $"Move the offsets of group {group}?", "groups");
+        HtmlTable.Write(html, listing, "");
+        html.BeginForm("move-group");
+        html.Write(
+            $"""
+            <input type="hidden" name="id" value="{group}"><input type="hidden" name="offsets" value="{GroupActions.Text(after)}">
+            <button>Move them</button> <a href="group?id={Uri.EscapeDataString(group)}">Leave them</a></form>
+            """
+        );
+        PageFrame.End(html);
+    }
+}

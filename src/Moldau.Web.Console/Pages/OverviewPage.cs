@@ -1,0 +1,134 @@
+using Moldau.Client;
+using Moldau.Client.Clusters;
+using Moldau.Operations.Alerts;
+using Moldau.Operations.Clusters;
+using Moldau.Operations.Formats;
+using Moldau.Operations.Health;
+using Moldau.Security;
+using Moldau.Web.Markup;
+using Moldau.Web.Visitors;
+
+namespace Moldau.Web.Pages;
+
+/// <summary>Shows whether the cluster is healthy, which alerts are raised, and what to do about both.</summary>
+internal static class OverviewPage
+{
+    private const int RefreshSeconds = 5,
+        PartitionsMax = 100;
+
+    /// <summary>Writes the page.</summary>
+    public static async Task WriteAsync(PageRequest page, Html html)
+    {
+        ClusterStatus status;
+        try
+        {
+            status = await ClusterStatus.ReadAsync(page.Cluster);
+        }
+        catch (KafkaException e) when (AccessErrors.IsRefusal(e.Code))
+        {
+            PageFrame.Begin(html, "Overview", "./");
+            html.Write($"<p>You may not see the state of the cluster: {e.Message}.</p><p><a href=\"topics\">Your topics</a></p>");
+            PageFrame.End(html);
+            return;
+        }
+
+        PageFrame.Begin(html, "Overview", "./", RefreshSeconds);
+        WriteHealth(html, status);
+        await WriteWarningsAsync(html, page, status.View);
+        WriteFigures(html, page, status);
+        html.Write($"<h2>Brokers</h2>");
+        HtmlTable.Write(html, StatusTables.Brokers(status), "There are no brokers.");
+        if (status.Quorum is { } quorum)
+        {
+            html.Write($"<h2>Quorum</h2><p class=\"hint\">It keeps the metadata. Node {quorum.LeaderId} leads.</p>");
+            HtmlTable.Write(html, StatusTables.Nodes(quorum), "There are no voters.");
+        }
+
+        if (status.Partitions.Count > 0)
+        {
+            html.Write($"<h2>Partitions that are not healthy</h2>");
+            HtmlTable.Write(html, StatusTables.Partitions(status.Partitions.Take(PartitionsMax)), "", static topic =>
+                $"topic?name={Uri.EscapeDataString(topic)}"
+            );
+            if (status.Partitions.Count > PartitionsMax)
+                html.Write($"<p class=\"hint\">and {status.Partitions.Count - PartitionsMax} more</p>");
+        }
+
+        PageFrame.End(html);
+    }
+
+    private static void WriteHealth(Html html, ClusterStatus status)
+    {
+        if (status.Problems.Count == 0)
+        {
+            html.Write($"<p class=\"health good\">✓ The cluster is healthy.</p>");
+            return;
+        }
+
+        html.Write($"<p class=\"health bad\">✗ The cluster is not healthy:</p><ul class=\"problems\">");
+        foreach (string problem in status.Problems)
+            html.Write($"<li>{problem}</li>");
+        html.Write($"</ul>");
+        string[] steps = [.. HealthAdvice.Of(status)];
+        if (steps.Length == 0)
+            return;
+        html.Write($"<h2>What to do</h2><ul class=\"problems\">");
+        foreach (string step in steps)
+            html.Write($"<li>{step}</li>");
+        html.Write($"</ul>");
+    }
+
+    private static async Task WriteWarningsAsync(Html html, PageRequest page, ClusterView view)
+    {
+        MeasuredAges ages = await page.GroupAges.ReadAsync();
+        RaisedAlert[] alerts = [.. RaisedAlert.OfDisks(view), .. RaisedAlert.OfNode(page.Node, view), .. RaisedAlert.OfGroups(ages.Groups)];
+        if (alerts.Length > 0 || ages.Failure is not null)
+            html.Write($"<h2>Warnings</h2>");
+        if (ages.Failure is { } failure)
+            html.Write($"<div class=\"warning\"><p>It is unknown whether groups are behind: {failure}</p></div>");
+        foreach (IGrouping<AlertRule, RaisedAlert> ofRule in alerts.GroupBy(static alert => alert.Rule))
+        {
+            html.Write($"<div class=\"warning\"><ul>");
+            foreach (RaisedAlert alert in ofRule)
+            {
+                if (alert.Link is { } link)
+                    html.Write($"<li><a href=\"{link}\">{alert.Text}</a></li>");
+                else
+                    html.Write($"<li>{alert.Text}</li>");
+            }
+
+            html.Write($"</ul><p>");
+            string[] parts = ofRule.Key.Advice.Split('`');
+            for (int i = 0; i < parts.Length; i++)
+            {
+                if (i % 2 == 0)
+                    html.Write($"{parts[i]}");
+                else
+                    html.Write($"<code>{parts[i]}</code>");
+            }
+
+            html.Write($"</p></div>");
+        }
+    }
+
+    private static void WriteFigures(Html html, PageRequest page, ClusterStatus status)
+    {
+        IReadOnlyList<TopicMetadata> topics = status.View.Topics;
+        IReadOnlyList<double> rates = page.Trends.RecordRates;
+        html.Write($"<div class=\"figures\"><div>Records written per second <b>");
+        if (rates.Count > 0)
+            html.Write($"{Numbers.Rounded(rates[^1])}</b>");
+        else
+            html.Write($"–</b>");
+        Sparkline.Write(html, rates, "Records written per second since this console was opened");
+        html.Write(
+            $"""
+            </div><div>Topics <b>{topics.Count(static topic => !topic.IsInternal)}</b></div>
+            <div>Partitions <b>{topics.Sum(static topic => topic.Partitions.Count)}</b><span class="empty">with internal topics</span></div>
+            <div>On the disks <b>{ByteSize.Text(ClusterView.BytesIn(status.View.Directories))}</b>
+            """
+        );
+        Sparkline.Write(html, page.Trends.DiskBytes, "Bytes on the disks since this console was opened");
+        html.Write($"</div></div>");
+    }
+}

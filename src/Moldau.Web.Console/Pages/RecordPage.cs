@@ -1,0 +1,147 @@
+using System.Globalization;
+using Moldau.Client.Consuming;
+using Moldau.Http;
+using Moldau.Operations.Formats;
+using Moldau.Operations.Registries;
+using Moldau.Protocol;
+using Moldau.Protocol.Batches;
+using Moldau.Web.Markup;
+using Moldau.Web.Records;
+using Moldau.Web.Schemas;
+
+namespace Moldau.Web.Pages;
+
+/// <summary>Shows a record with its headers, and sends its key, its value or a header as a file.</summary>
+internal static class RecordPage
+{
+    /// <summary>Writes the page.</summary>
+    public static async Task WriteAsync(PageRequest page, Html html)
+    {
+        (TopicPartition partition, ConsumedRecord record) = await FindAsync(page);
+        string topic = Uri.EscapeDataString(partition.Topic),
+            file = $"value?topic={topic}&partition={partition.Partition}&offset={record.Offset}";
+        ConsoleSchemas schemas = ConsoleSchemas.Of(page.Cluster);
+        schemas.OnFetched();
+        PageFrame.Begin(html, $"Record {record.Offset} of {partition}", "records");
+        html.Write(
+            $"""
+            <dl><dt>Topic</dt><dd><a href="records?topic={topic}">{partition.Topic}</a></dd><dt>Partition</dt><dd>{partition.Partition}</dd>
+            <dt>Offset</dt><dd>{record.Offset}</dd><dt>Time (UTC)</dt><dd>{Numbers.Time(record.TimestampMs)}</dd></dl>
+            """
+        );
+        if (DeadLetter.Of(record) is { } letter)
+            DeadLetterNotice.Write(html, letter);
+        html.Write($"<h2>Key</h2>");
+        await WriteAsync(html, schemas, record, record.Key, isKey: true);
+        if (record.Key.Length > 0)
+            html.Write($"<p><a href=\"{file}&amp;part=key\">Save the key as a file</a></p>");
+        html.Write($"<h2>Value</h2>");
+        await WriteAsync(html, schemas, record, record.Value, isKey: false);
+        if (record.Value.Length > 0)
+            html.Write($"<p><a href=\"{file}\">Save the value as a file</a></p>");
+        WriteHeaders(html, record, file);
+        RecordCopyForm.Write(html, record);
+        PageFrame.End(html);
+    }
+
+    /// <summary>Sends a part of a record as a file. A browser saves it, and never shows it as a page of this server.</summary>
+    public static async Task SendPartAsync(PageRequest page, HttpReply reply)
+    {
+        (TopicPartition partition, ConsumedRecord record) = await FindAsync(page);
+        (NullableBytes data, string suffix) = PartOf(page, record);
+        await reply.SendAsync(
+            200,
+            "application/octet-stream",
+            data.Memory,
+            // The name of a topic has only letters, digits, dots, underscores and hyphens.
+            $"Content-Disposition: attachment; filename=\"{partition}-{record.Offset}{suffix}\"",
+            "X-Content-Type-Options: nosniff"
+        );
+    }
+
+    // A header is selected by its index: names may repeat, and are not safe in the name of a file.
+    private static (NullableBytes Data, string Suffix) PartOf(PageRequest page, ConsumedRecord record)
+    {
+        switch (page["part"])
+        {
+            case "" or "value":
+                return (record.Value, "");
+            case "key":
+                return (record.Key, "-key");
+            case "header":
+                int index = page.Number("index") ?? 0;
+                if (index >= record.Headers.Count)
+                    throw new PageException(404, $"The record has no header with the index {index}.");
+                return (record.Headers.ToArray()[index].Value, $"-header-{index}");
+            default:
+                throw new PageException(400, $"part has to be key, value or header, not '{page["part"]}'.");
+        }
+    }
+
+    private static void WriteHeaders(Html html, ConsumedRecord record, string file)
+    {
+        html.Write($"<h2>Headers</h2>");
+        if (record.Headers.Count == 0)
+            html.Write($"<p class=\"empty\">It has none.</p>");
+        html.Write($"<dl>");
+        int index = 0;
+        foreach (RecordHeader header in record.Headers)
+        {
+            RecordText text = RecordText.Of(header.Value, RecordText.ShownBytes);
+            html.Write($"<dt>{header.KeyText}</dt><dd>{text.Text}{text.Rest}");
+            if (!text.IsWhole)
+                html.Write($"<p><a href=\"{file}&amp;part=header&amp;index={index}\">Save this header as a file</a></p>");
+            html.Write($"</dd>");
+            index++;
+        }
+
+        html.Write($"</dl>");
+    }
+
+    private static async Task WriteAsync(Html html, ConsoleSchemas schemas, ConsumedRecord record, NullableBytes data, bool isKey)
+    {
+        DecodedPart decoded = await schemas.DecodeAsync(record.Partition.Topic, data, record.Headers, isKey);
+        if (decoded.Problem is not null)
+            html.Write($"<p class=\"bad\">It looks like data with a schema, but {decoded.Problem}</p>");
+        if (decoded.Schema is not { } schema)
+        {
+            Write(html, RecordText.Indent(data));
+            return;
+        }
+
+        RecordText text = RecordText.Indent(decoded.Text);
+        html.Write($"<p class=\"hint\">{SubjectVersion.NameOf(schema.Schema.Type)}, {ByteSize.Text(data.Length)}, ");
+        // A header has the global id instead.
+        if (schema.Id < 0)
+            html.Write($"schema {schema.Schema.Name}");
+        else
+        {
+            string subject = $"{record.Partition.Topic}-{(isKey ? "key" : "value")}",
+                name = await schemas.DescribeAsync(schema.Id, subject);
+            html.Write($"<a href=\"schema?id={schema.Id}&amp;subject={subject}\">{name}</a>");
+        }
+
+        html.Write($"</p><pre tabindex=\"0\">{text.Text}{text.Rest}</pre><details><summary>Its bytes</summary>");
+        Write(html, RecordText.Of(data, RecordText.ShownBytes));
+        html.Write($"</details>");
+    }
+
+    private static void Write(Html html, RecordText text)
+    {
+        if (text.Kind is "null" or "empty")
+            html.Write($"<p class=\"empty\">{text.Kind}</p>");
+        else
+            html.Write($"<p class=\"hint\">{text.Kind}, {ByteSize.Text(text.Bytes)}</p><pre tabindex=\"0\">{text.Text}{text.Rest}</pre>");
+    }
+
+    /// <summary>Reads the record that a request names.</summary>
+    public static async Task<(TopicPartition Partition, ConsumedRecord Record)> FindAsync(PageRequest page)
+    {
+        var partition = new TopicPartition(page.Required("topic"), page.Number("partition") ?? 0);
+        if (!long.TryParse(page.Required("offset"), NumberStyles.None, CultureInfo.InvariantCulture, out long offset))
+            throw new PageException(400, $"offset has to be a number, not '{page["offset"]}'.");
+        return await RecordScan.FindAsync(page.Cluster, partition, offset) is { } record
+            ? (partition, record)
+            : throw new PageException(404, $"{partition} has no record at offset {offset}. It may have been deleted.");
+    }
+}

@@ -1,0 +1,165 @@
+using Moldau.Client;
+using Moldau.Client.Admin;
+using Moldau.Metadata.Configuration;
+using Moldau.Operations;
+using Moldau.Operations.Formats;
+using Moldau.Operations.Permissions;
+using Moldau.Protocol;
+using Moldau.Security;
+using Moldau.Web.Markup;
+
+namespace Moldau.Web.Pages;
+
+/// <summary>Lists users and permissions, and answers why a user may not do something.</summary>
+internal static class UsersPage
+{
+    private const int ShownPermissions = 1000;
+
+    /// <summary>Writes the page.</summary>
+    public static async Task WriteAsync(PageRequest page, Html html)
+    {
+        PageFrame.Begin(html, "Users", "users");
+        html.Write($"<h2>May somebody do something?</h2>");
+        WriteQuestion(html, "", "write", "");
+        html.Write($"<p><a href=\"quotas\">Quotas</a></p><h2>Users with a password</h2>");
+        await html.TryAsync(() => WriteUsersAsync(page, html));
+        html.Write($"<h2>Permissions</h2>");
+        await html.TryAsync(() => WritePermissionsAsync(page, html));
+        if (await FindAuditTopicAsync(page.Cluster) is { Length: > 0 } topic)
+            html.Write($"<p><a href=\"records?topic={Uri.EscapeDataString(topic)}\">Audit log</a>: whom the cluster has refused</p>");
+        PageFrame.End(html);
+    }
+
+    /// <summary>Writes the form that leads to <see cref="AccessPage"/>.</summary>
+    public static void WriteQuestion(Html html, string user, string operation, string resource) =>
+        html.Write(
+            $"""
+            <form action="access"><label>User <input name="user" required value="{user}"></label>
+            <label>Operation <input name="operation" required value="{operation}" list="operations"></label>
+            <datalist id="operations"><option>read</option><option>write</option><option>create</option><option>delete</option><option>describe</option><option>alter</option></datalist>
+            <label>On <input name="resource" required value="{resource}" placeholder="orders, group:billing, cluster"></label>
+            <button>Ask</button></form>
+            """
+        );
+
+    // Null if there is none, or the reader may not know.
+    private static async Task<string?> FindAuditTopicAsync(IClusterAccess cluster)
+    {
+        try
+        {
+            ClusterDescription found = await cluster.Admin.Cluster.DescribeAsync(cluster.Cancellation);
+            var broker = new ConfigResource(ConfigResourceType.Broker, $"{found.Brokers[0].Id}");
+            return (await cluster.Admin.Configs.DescribeAsync(broker, cancellation: cluster.Cancellation))
+                .FirstOrDefault(static each => each.Name == MoldauKeys.AuditTopic.Name)
+                ?.Value;
+        }
+        catch (KafkaException e) when (AccessErrors.IsRefusal(e.Code))
+        {
+            return null;
+        }
+    }
+
+    private static async Task WriteUsersAsync(PageRequest page, Html html)
+    {
+        var listing = new Listing(new("User", "user"), new("Mechanisms", "mechanisms"));
+        foreach (
+            IGrouping<string, ScramUser> user in (await page.Cluster.Admin.ScramUsers.ListAsync(page.Cluster.Cancellation))
+                .GroupBy(static each => each.User, StringComparer.Ordinal)
+                .OrderBy(static user => user.Key, StringComparer.Ordinal)
+        )
+            listing.Add(user.Key, string.Join(", ", user.Select(static each => each.Mechanism)));
+        HtmlTable.Write(html, listing, "There are none.");
+        html.Write($"<details><summary>Add a user, or change a password</summary>");
+        html.BeginForm("add-user");
+        html.Write(
+            $"""
+            <label>User <input name="user" required autocomplete="off" autocapitalize="none"></label>
+            <label>Password <input name="password" type="password" required autocomplete="new-password"></label><button>Save</button></form></details>
+            <details><summary>Delete a user</summary>
+            """
+        );
+        html.BeginForm("delete-user");
+        html.Write(
+            $"""
+            <label>User <input name="user" required autocomplete="off"></label>
+            <label>The name again, to confirm <input name="confirmed" required autocomplete="off"></label>
+            <button class="danger">Delete the user with all permissions and quotas</button></form></details>
+            """
+        );
+    }
+
+    private static async Task WritePermissionsAsync(PageRequest page, Html html)
+    {
+        IReadOnlyList<AclEntry> entries;
+        try
+        {
+            entries = await page.Cluster.Admin.Acls.DescribeAsync(new AclFilter(), page.Cluster.Cancellation);
+        }
+        catch (KafkaException e) when (e.Code == ErrorCode.SecurityDisabled)
+        {
+            html.Write($"<p class=\"hint\">This cluster has no authorizer: everybody may do everything.</p>");
+            return;
+        }
+
+        AclEntry[] sorted =
+        [
+            .. entries
+                .OrderBy(static entry => entry.Principal, StringComparer.Ordinal)
+                .ThenBy(AclArguments.ResourceOf, StringComparer.Ordinal)
+                .ThenBy(static entry => entry.Operation),
+        ];
+        WriteEntries(html, sorted.Take(ShownPermissions));
+        if (sorted.Length > ShownPermissions)
+            html.Write($"<p class=\"hint\">and {sorted.Length - ShownPermissions} more; 'moldau acl list' has them all</p>");
+        html.Write($"<details><summary>Add a permission</summary>");
+        WriteNew(html, "", "", "");
+        html.Write($"</details>");
+    }
+
+    /// <summary>Writes permissions, each with a button that removes it.</summary>
+    public static void WriteEntries(Html html, IEnumerable<AclEntry> entries)
+    {
+        html.Write(
+            $"""
+            <div class="scroll" tabindex="0"><table><thead><tr><th scope="col">User</th><th scope="col">May</th><th scope="col">On</th><th scope="col">From</th>
+            <th scope="col"></th></tr></thead><tbody>
+            """
+        );
+        foreach (AclEntry entry in entries)
+        {
+            string operation = AclArguments.Text(entry.Operation),
+                resource = AclArguments.ResourceOf(entry);
+            bool isDenied = entry.Permission == AclPermission.Deny;
+            html.Write(
+                $"<tr><td>{entry.Principal}</td><td>{(isDenied ? "not " : "")}{operation}</td><td>{resource}</td><td>{entry.Host}</td><td>"
+            );
+            html.BeginForm("delete-permission");
+            html.Write(
+                $"""
+                <input type="hidden" name="user" value="{entry.Principal}"><input type="hidden" name="operation" value="{operation}">
+                <input type="hidden" name="resource" value="{resource}"><input type="hidden" name="host" value="{entry.Host}">
+                <input type="hidden" name="permission" value="{(isDenied ? "deny" : "allow")}">
+                <button aria-label="Remove: {AclArguments.Text(entry)}">Remove</button></form></td></tr>
+                """
+            );
+        }
+
+        html.Write($"</tbody></table></div>");
+    }
+
+    /// <summary>Writes the form for a new permission.</summary>
+    public static void WriteNew(Html html, string user, string operation, string resource)
+    {
+        html.BeginForm("add-permission");
+        html.Write(
+            $"""
+            <label>User <input name="user" required value="{user}" placeholder="alice, Role:billing or *"></label>
+            <label>May <input name="operation" required value="{operation}" placeholder="read, write"></label>
+            <label>On <input name="resource" required value="{resource}" placeholder="topic:orders, topic:team-*, group:*"></label>
+            <label>From address <input name="host" placeholder="everywhere"></label>
+            <label>Kind <select name="permission"><option value="allow">allow</option><option value="deny">deny</option></select></label>
+            <button>Add</button></form>
+            """
+        );
+    }
+}
