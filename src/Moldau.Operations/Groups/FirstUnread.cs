@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Moldau.Client;
+using Moldau.Client.Admin;
 using Moldau.Client.Consuming;
 using Moldau.Protocol;
 
@@ -8,7 +9,12 @@ namespace Moldau.Operations.Groups;
 /// <summary>Represents an offset in a partition.</summary>
 internal readonly record struct RecordPlace(TopicPartition Partition, long Offset);
 
-/// <summary>Finds out how old the first records are that groups have not read.</summary>
+/// <summary>Represents how far a group is behind in a partition, by <see cref="LagRule"/>.</summary>
+/// <param name="Records">The number of records.</param>
+/// <param name="Seconds">The age of the first of them, 0 if there is none; null if it is unknown.</param>
+internal readonly record struct Backlog(long Records, long? Seconds);
+
+/// <summary>Measures the lag of groups by reading the first records that they have not read.</summary>
 internal sealed class FirstUnread
 {
     private const int ParallelConsumers = 4;
@@ -43,24 +49,41 @@ internal sealed class FirstUnread
     private bool HasTime => session.Time.GetElapsedTime(begun) < Longest;
 
     /// <summary>
-    /// Returns the age of the first record at or after each place, in seconds. A place is left out if it is not read within two seconds,
-    /// if the caller may not read it, or if its record is damaged or missing.
+    /// Returns the lag at each place whose partition has a known end. Its age is unknown, and markers of transactions count, if its record
+    /// is not read within two seconds, if the caller may not read it, or if it is damaged.
     /// </summary>
-    public static async Task<IReadOnlyDictionary<RecordPlace, long>> AgesAsync(IClusterAccess session, IEnumerable<RecordPlace> places)
+    /// <param name="session">The cluster.</param>
+    /// <param name="places">The offsets of the groups.</param>
+    /// <param name="ends">The ends of the partitions.</param>
+    /// <param name="distanceMax">The number of offsets before the end beyond which no record is read.</param>
+    public static async Task<Dictionary<RecordPlace, Backlog>> MeasureAsync(
+        IClusterAccess session,
+        IEnumerable<RecordPlace> places,
+        IReadOnlyDictionary<TopicPartition, long> ends,
+        long distanceMax = long.MaxValue
+    )
     {
+        RecordPlace[] known = [.. places.Distinct().Where(place => place.Offset >= 0 && ends.ContainsKey(place.Partition))];
         using var consumers = new SemaphoreSlim(ParallelConsumers);
         var unread = new FirstUnread(session, consumers);
         RecordPlace[] sorted =
         [
-            .. places
-                .Distinct()
+            .. known
+                .Where(place => ends[place.Partition] - place.Offset is > 0 and var distance && distance <= distanceMax)
                 .OrderBy(static place => place.Partition.Topic, StringComparer.Ordinal)
                 .ThenBy(static place => place.Partition.Partition)
                 .ThenBy(static place => place.Offset),
         ];
         await unread.ReadAsync(sorted);
         long now = session.Time.GetUtcNow().ToUnixTimeMilliseconds();
-        return unread.times.ToDictionary(static each => each.Key, each => Math.Max(0, now - each.Value) / 1000);
+        return known.ToDictionary(static place => place, BacklogAt);
+
+        Backlog BacklogAt(RecordPlace place)
+        {
+            long? next = unread.times.TryGetValue(place, out long time) ? time : null;
+            (long records, double? seconds) = LagRule.Apply(place.Offset, ends[place.Partition], next, now);
+            return new Backlog(records, (long?)seconds);
+        }
     }
 
     // A place that cannot be read ends the poll of all. It is found by halving.
@@ -111,8 +134,11 @@ internal sealed class FirstUnread
 
             foreach ((TopicPartition partition, Queue<long> offsets) in open)
             {
-                if (!TryAdvance(consumer, partition, offsets))
-                    open.Remove(partition);
+                if (TryAdvance(consumer, partition, offsets))
+                    continue;
+                open.Remove(partition);
+                foreach (long offset in offsets)
+                    times[new RecordPlace(partition, offset)] = LagRule.NoRecord;
             }
         }
     }

@@ -5,19 +5,13 @@ namespace Moldau.Operations.Groups;
 /// <param name="IsComplete">Whether the age is known in every partition in which the group is behind.</param>
 internal readonly record struct GroupDelay(long? Seconds, bool IsComplete)
 {
-    /// <summary>Returns the delay of each group among the lags.</summary>
-    public static async Task<Dictionary<string, GroupDelay>> ReadAsync(IClusterAccess cluster, IReadOnlyList<GroupLag> lags)
-    {
-        IReadOnlyDictionary<RecordPlace, long> known = await FirstUnread.AgesAsync(cluster, lags.SelectMany(static each => each.Unread));
-        Dictionary<string, GroupDelay> delays = new(StringComparer.Ordinal);
-        foreach (IGrouping<string, GroupLag> topics in lags.GroupBy(static each => each.Group, StringComparer.Ordinal))
-        {
-            long?[] ages = [.. topics.SelectMany(static each => each.Unread).Select(AgeOf)];
-            delays[topics.Key] = new GroupDelay(ages.Max(), ages.Length > 0 && Array.TrueForAll(ages, static age => age is not null));
-        }
-
-        return delays;
-
-        long? AgeOf(RecordPlace place) => known.TryGetValue(place, out long age) ? age : null;
-    }
+    /// <summary>Returns the delay of each group that is behind.</summary>
+    public static Dictionary<string, GroupDelay> Of(IEnumerable<GroupLag> lags) =>
+        lags.SelectMany(static lag => lag.Ages, static (lag, age) => (lag.Group, Age: age))
+            .GroupBy(static each => each.Group, static each => each.Age, StringComparer.Ordinal)
+            .ToDictionary(
+                static ages => ages.Key,
+                static ages => new GroupDelay(ages.Max(), ages.All(static age => age is not null)),
+                StringComparer.Ordinal
+            );
 }

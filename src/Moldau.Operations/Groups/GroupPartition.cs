@@ -7,15 +7,15 @@ namespace Moldau.Operations.Groups;
 /// <param name="Partition">The partition.</param>
 /// <param name="Committed">The committed offset; null if there is none.</param>
 /// <param name="End">The end of the partition; null if it does not answer.</param>
-/// <param name="LagSeconds">
-/// The age of the first record that was not read. Null if it is unknown: the records after the offset are gone, or are markers of
-/// transactions only.
-/// </param>
+/// <param name="Backlog">How far the group is behind; null if the offset or the end is unknown.</param>
 /// <param name="Owner">The member that reads the partition; null if there is none.</param>
-internal sealed record GroupPartition(TopicPartition Partition, long? Committed, long? End, long? LagSeconds, MemberDescription? Owner)
+internal sealed record GroupPartition(TopicPartition Partition, long? Committed, long? End, Backlog? Backlog, MemberDescription? Owner)
 {
     /// <summary>Gets the number of records that were not read; null if it is unknown.</summary>
-    public long? Lag => End - Committed;
+    public long? Lag => Backlog?.Records;
+
+    /// <summary>Gets the age of the first record that was not read; null if it is unknown.</summary>
+    public long? LagSeconds => Backlog?.Seconds;
 
     /// <summary>Reads the partitions for which a group has offsets or members.</summary>
     public static async Task<IReadOnlyList<GroupPartition>> ReadAsync(
@@ -49,11 +49,10 @@ internal sealed record GroupPartition(TopicPartition Partition, long? Committed,
         Dictionary<TopicPartition, long> ends = found
             .Where(static end => end.Error == ErrorCode.None)
             .ToDictionary(static end => end.Partition, static end => end.Offset);
-        IReadOnlyDictionary<RecordPlace, long> ages = await FirstUnread.AgesAsync(
+        Dictionary<RecordPlace, Backlog> backlogs = await FirstUnread.MeasureAsync(
             session,
-            offsets
-                .Where(each => each.Value >= 0 && ends.GetValueOrDefault(each.Key) > each.Value)
-                .Select(static each => new RecordPlace(each.Key, each.Value))
+            offsets.Select(static each => new RecordPlace(each.Key, each.Value)),
+            ends
         );
         return [.. partitions.Select(Describe)];
 
@@ -61,11 +60,8 @@ internal sealed record GroupPartition(TopicPartition Partition, long? Committed,
         {
             long? at = offsets.TryGetValue(partition, out long offset) && offset >= 0 ? offset : null;
             long? end = ends.TryGetValue(partition, out long last) ? last : null;
-            long? seconds =
-                end <= at ? 0
-                : ages.TryGetValue(new RecordPlace(partition, offset), out long age) ? age
-                : null;
-            return new GroupPartition(partition, at, end, seconds, owners.GetValueOrDefault(partition));
+            Backlog? backlog = at is null || end is null ? null : backlogs[new RecordPlace(partition, offset)];
+            return new GroupPartition(partition, at, end, backlog, owners.GetValueOrDefault(partition));
         }
     }
 }

@@ -9,10 +9,10 @@ namespace Moldau.Operations.Groups;
 /// <param name="Group">The group.</param>
 /// <param name="Topic">The topic.</param>
 /// <param name="Lag">The number of records; null if no partition has a known end.</param>
-/// <param name="Unread">The offsets of the group in the partitions in which it is behind.</param>
-internal readonly record struct GroupLag(string Group, string Topic, long? Lag, IReadOnlyList<RecordPlace> Unread);
+/// <param name="Ages">The lag in seconds in each partition in which the group is behind; null where it is unknown.</param>
+internal readonly record struct GroupLag(string Group, string Topic, long? Lag, IReadOnlyList<long?> Ages);
 
-/// <summary>Adds up the lag of groups. The ends of all partitions are looked up together.</summary>
+/// <summary>Adds up the lag of groups. The ends and the next records of all partitions are looked up together.</summary>
 internal static class LagTotals
 {
     private const int ParallelGroups = 16;
@@ -21,64 +21,41 @@ internal static class LagTotals
     /// <param name="session">The cluster.</param>
     /// <param name="groups">The groups. The permission to describe the cluster lists all, also those that the caller may not describe.</param>
     /// <param name="forbidden">Gets the groups that the caller may not describe. They have no lag here.</param>
+    /// <param name="distanceMax">The number of offsets before the end beyond which no record is read.</param>
     public static async Task<List<GroupLag>> ReadAsync(
         IClusterAccess session,
         IReadOnlyList<GroupListing> groups,
-        ConcurrentBag<string>? forbidden = null
+        ConcurrentBag<string>? forbidden = null,
+        long distanceMax = long.MaxValue
     )
     {
-        List<(string Group, TopicPartition Partition, long Offset)> committed = [];
-        List<GroupLag> lags = [];
+        List<Position> positions = [];
         // A group at a time would take a round trip for each; all at once would fill the coordinators' queues.
         foreach (GroupListing[] chunk in groups.Chunk(ParallelGroups))
         {
-            var share = chunk
-                .Where(static group => group.Type == GroupPositions.ShareType)
-                .Select(group => UnlessForbiddenAsync(group.Id, ShareAsync));
-            var other = chunk
-                .Where(static group => group.Type != GroupPositions.ShareType)
-                .Select(group => UnlessForbiddenAsync(group.Id, CommittedAsync));
-            Task<List<GroupLag>[]> shared = Task.WhenAll(share);
-            foreach (var found in await Task.WhenAll(other))
-                committed.AddRange(found);
-            foreach (List<GroupLag> found in await shared)
-                lags.AddRange(found);
+            foreach (List<Position> found in await Task.WhenAll(chunk.Select(group => PositionsAsync(session, group, forbidden))))
+                positions.AddRange(found);
         }
 
         Dictionary<TopicPartition, long> ends = (
-            await LogOffsets.EndsAsync(session, [.. committed.Select(static each => each.Partition).Distinct()])
+            await LogOffsets.EndsAsync(session, [.. positions.Select(static each => each.Place.Partition).Distinct()])
         )
             .Where(static end => end.Error == ErrorCode.None)
             .ToDictionary(static end => end.Partition, static end => end.Offset);
-        lags.AddRange(
-            from each in committed
-            group each by (each.Group, each.Partition.Topic) into topic
-            select Total(
-                topic.Key.Group,
-                topic.Key.Topic,
-                topic.Select(each => (new RecordPlace(each.Partition, each.Offset), LagOf(each.Partition, each.Offset))).ToArray()
-            )
+        Dictionary<RecordPlace, Backlog> backlogs = await FirstUnread.MeasureAsync(
+            session,
+            positions.Select(static each => each.Place),
+            ends,
+            distanceMax
         );
         return
         [
-            .. lags.OrderBy(static each => each.Group, StringComparer.Ordinal).ThenBy(static each => each.Topic, StringComparer.Ordinal),
+            .. positions
+                .GroupBy(static each => (each.Group, each.Place.Partition.Topic), each => BacklogOf(each, backlogs))
+                .Select(static topic => Total(topic.Key.Group, topic.Key.Topic, topic))
+                .OrderBy(static each => each.Group, StringComparer.Ordinal)
+                .ThenBy(static each => each.Topic, StringComparer.Ordinal),
         ];
-
-        // The end may have been read before the group has committed a later offset.
-        long? LagOf(TopicPartition partition, long offset) => ends.TryGetValue(partition, out long end) ? Math.Max(0, end - offset) : null;
-
-        async Task<List<T>> UnlessForbiddenAsync<T>(string group, Func<IClusterAccess, string, Task<List<T>>> read)
-        {
-            try
-            {
-                return await read(session, group);
-            }
-            catch (KafkaException e) when (e.Code == ErrorCode.GroupAuthorizationFailed)
-            {
-                forbidden?.Add(group);
-                return [];
-            }
-        }
     }
 
     /// <summary>Returns the sum of the known numbers; null if there is none.</summary>
@@ -90,28 +67,54 @@ internal static class LagTotals
         return sum;
     }
 
-    private static GroupLag Total(string group, string topic, (RecordPlace Place, long? Lag)[] partitions) =>
+    private static GroupLag Total(string group, string topic, IEnumerable<Backlog?> partitions) =>
         new(
             group,
             topic,
-            Sum(partitions.Select(static each => each.Lag)),
-            [.. partitions.Where(static each => each.Lag > 0 && each.Place.Offset >= 0).Select(static each => each.Place)]
+            Sum(partitions.Select(static each => each?.Records)),
+            [.. partitions.Where(static each => each?.Records > 0).Select(static each => each?.Seconds)]
         );
 
-    private static (RecordPlace Place, long? Lag) StartOf(ShareGroupOffset start) =>
-        (new RecordPlace(start.Partition, start.StartOffset), start.Lag >= 0 ? start.Lag : (long?)null);
+    // Only brokers know which records after its start offset a share group has finished.
+    private static Backlog? BacklogOf(Position position, Dictionary<RecordPlace, Backlog> backlogs)
+    {
+        Backlog? measured = backlogs.TryGetValue(position.Place, out Backlog found) ? found : null;
+        return position.ShareLag switch
+        {
+            null => measured,
+            < 0 => null,
+            { } records => new Backlog(records, measured?.Seconds),
+        };
+    }
 
-    private static async Task<List<(string, TopicPartition, long)>> CommittedAsync(IClusterAccess session, string group) =>
+    private static async Task<List<Position>> PositionsAsync(IClusterAccess session, GroupListing group, ConcurrentBag<string>? forbidden)
+    {
+        try
+        {
+            return group.Type == GroupPositions.ShareType ? await ShareAsync(session, group.Id) : await CommittedAsync(session, group.Id);
+        }
+        catch (KafkaException e) when (e.Code == ErrorCode.GroupAuthorizationFailed)
+        {
+            forbidden?.Add(group.Id);
+            return [];
+        }
+    }
+
+    private static async Task<List<Position>> CommittedAsync(IClusterAccess session, string group) =>
         [
             .. (await session.Admin.Groups.OffsetsAsync(group, cancellation: session.Cancellation))
                 .Where(static each => each.Offset >= 0)
-                .Select(each => (group, each.Partition, each.Offset)),
+                .Select(each => new Position(group, new RecordPlace(each.Partition, each.Offset), null)),
         ];
 
-    private static async Task<List<GroupLag>> ShareAsync(IClusterAccess session, string group) =>
+    private static async Task<List<Position>> ShareAsync(IClusterAccess session, string group) =>
         [
-            .. (await session.Admin.ShareGroups.OffsetsAsync(group, cancellation: session.Cancellation))
-                .GroupBy(static each => each.Partition.Topic, StringComparer.Ordinal)
-                .Select(topic => Total(group, topic.Key, [.. topic.Select(StartOf)])),
+            .. (await session.Admin.ShareGroups.OffsetsAsync(group, cancellation: session.Cancellation)).Select(each => new Position(
+                group,
+                new RecordPlace(each.Partition, each.StartOffset),
+                each.Lag
+            )),
         ];
+
+    private readonly record struct Position(string Group, RecordPlace Place, long? ShareLag);
 }

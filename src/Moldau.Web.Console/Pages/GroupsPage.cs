@@ -12,7 +12,7 @@ internal static class GroupsPage
     /// <summary>The explanation of a time that is missing or incomplete.</summary>
     public const string WhyUnknown =
         "Unknown, or at least: the oldest unread record of a partition was not read. It needs the permission to read the topic "
-        + "and an answer within two seconds, or only markers of transactions are left. The page of the group shows each partition.";
+        + "and an answer within two seconds. The page of the group shows each partition.";
 
     private const int ShownGroups = 500,
         RefreshSeconds = 10;
@@ -33,10 +33,7 @@ internal static class GroupsPage
                 .OrderByDescending(static row => row.Lag ?? -1)
                 .ThenBy(static row => row.Group.Id, StringComparer.Ordinal),
         ];
-        Dictionary<string, GroupDelay> delays = await GroupDelay.ReadAsync(
-            cluster,
-            [.. rows.Take(ShownGroups).Where(static row => row.Lag > 0).SelectMany(row => lags[row.Group.Id])]
-        );
+        Dictionary<string, GroupDelay> delays = GroupDelay.Of(rows.Take(ShownGroups).SelectMany(row => lags[row.Group.Id]));
         PageFrame.Begin(html, "Groups", "groups", RefreshSeconds);
         Write(html, page, rows, delays);
         PageFrame.End(html);

@@ -14,6 +14,9 @@ namespace Moldau.Web.Visitors;
 /// </summary>
 internal sealed class ClusterTrends(IScheduler scheduler)
 {
+    // Trends need no ages: a sample reads records only this close to the end, where markers of transactions may be all that is left.
+    private const int MarkersMax = 100;
+
     private const int GroupsMax = 1000,
         ValuesMax = 180;
 
@@ -118,7 +121,7 @@ internal sealed class ClusterTrends(IScheduler scheduler)
             .ToDictionary(static end => end.Partition, static end => end.Offset);
         long now = scheduler.Time.GetTimestamp();
         IReadOnlyList<GroupListing> groups = await cluster.Admin.Groups.FindAsync(new GroupFilter(), cluster.Cancellation);
-        var measured = (await LagTotals.ReadAsync(cluster, [.. groups.Take(GroupsMax)]))
+        var measured = (await LagTotals.ReadAsync(cluster, [.. groups.Take(GroupsMax)], distanceMax: MarkersMax))
             .GroupBy(static each => each.Group, StringComparer.Ordinal)
             .Select(static group => (Group: group.Key, Lag: LagTotals.Sum(group.Select(static each => each.Lag)) ?? 0))
             .ToList();

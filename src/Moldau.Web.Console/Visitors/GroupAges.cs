@@ -82,6 +82,6 @@ internal sealed class GroupAges(IClusterAccess cluster, IScheduler scheduler)
     {
         IReadOnlyList<GroupListing> groups = await cluster.Admin.Groups.FindAsync(new GroupFilter(), cluster.Cancellation);
         List<GroupLag> lags = await LagTotals.ReadAsync(cluster, [.. groups.Take(GroupsMax)]);
-        return [.. (await GroupDelay.ReadAsync(cluster, lags)).Select(static each => (each.Key, each.Value.Seconds ?? 0))];
+        return [.. GroupDelay.Of(lags).Select(static each => (each.Key, each.Value.Seconds ?? 0))];
     }
 }

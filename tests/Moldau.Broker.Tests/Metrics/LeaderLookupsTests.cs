@@ -2,6 +2,7 @@ using Moldau.Broker.Node.Monitoring.Lag;
 using Moldau.Broker.Partitions;
 using Moldau.Broker.Replication;
 using Moldau.Broker.Tests.Node;
+using Moldau.Client.Admin;
 using Moldau.Metadata.Image;
 using Moldau.Protocol;
 using Moldau.Protocol.Batches;
@@ -44,7 +45,7 @@ public sealed class LeaderLookupsTests
             for (int i = 0; i < 3; i++)
                 await world.AppendMarkerAsync(id);
             LeaderLookups lookups = LookupsOf(world);
-            Assert.Equal(new Following(4, Following.NoRecord), Assert.Single(await FindAsync(world, lookups, 1)));
+            Assert.Equal(new Following(4, LagRule.NoRecord), Assert.Single(await FindAsync(world, lookups, 1)));
             await ProduceAsync(world, 1, 2000);
             Assert.Equal(new Following(5, 2000), Assert.Single(await FindAsync(world, lookups, 1)));
             await lookups.CloseAsync();

@@ -63,7 +63,7 @@ public sealed class MonitoringTests
         );
 
     [Fact]
-    public void A_group_that_has_read_all_but_the_marker_of_a_transaction_is_not_behind_in_seconds() =>
+    public void A_group_that_has_read_all_but_the_marker_of_a_transaction_is_not_behind() =>
         NodeWorld.Run(
             async world =>
             {
@@ -74,7 +74,7 @@ public sealed class MonitoringTests
                 Assert.Equal(ErrorCode.None, await group.CommitErrorAsync(8, 1));
                 await world.Scheduler.Delay(TimeSpan.FromMinutes(1));
                 ScrapedMetrics metrics = await ScrapeAsync(world);
-                Assert.Equal(1, metrics["""kafka_consumergroup_group_lag{group="g",topic="t",partition="0"}"""]);
+                Assert.Equal(0, metrics["""kafka_consumergroup_group_lag{group="g",topic="t",partition="0"}"""]);
                 Assert.Equal(0, metrics["""kafka_consumergroup_group_lag_seconds{group="g",topic="t",partition="0"}"""]);
                 Assert.Equal(1, metrics["""kafka_server_group_coordinator_metrics_group_count{protocol="classic"}"""]);
                 Assert.Equal(1, metrics["""kafka_server_group_coordinator_metrics_classic_group_count{state="Empty"}"""]);

@@ -1,6 +1,7 @@
 using Moldau.Broker.Coordination.Groups;
 using Moldau.Broker.Partitions;
 using Moldau.Broker.Publishing;
+using Moldau.Client.Admin;
 using Moldau.Coordinators.Groups;
 using Moldau.Metadata.Image;
 using Moldau.Protocol;
@@ -127,15 +128,14 @@ internal sealed class GroupLagCalculator(
     {
         long end = hosted.HighWatermark;
         if (place.Offset >= end)
-            return new Following(end, Following.NoRecord);
+            return new Following(end, LagRule.NoRecord);
         long? next = hosted.Log.TimestampAt((Offset)place.Offset, (Offset)end, out ErrorCode error);
-        return new Following(end, error == ErrorCode.None ? next ?? Following.NoRecord : null);
+        return new Following(end, error == ErrorCode.None ? next ?? LagRule.NoRecord : null);
     }
 
     private static PartitionLag LagOf(Place place, Following following, long nowMs)
     {
-        long records = Math.Max(0, following.End - place.Offset);
-        double? seconds = following.NextRecordMs is { } since and >= 0 ? Math.Max(0, nowMs - since) / 1000.0 : null;
+        (long records, double? seconds) = LagRule.Apply(place.Offset, following.End, following.NextRecordMs, nowMs);
         return new PartitionLag(place.Partition, place.Offset, records, seconds);
     }
 

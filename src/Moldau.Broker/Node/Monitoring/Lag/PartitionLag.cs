@@ -5,7 +5,7 @@ namespace Moldau.Broker.Node.Monitoring.Lag;
 /// <summary>Represents how far a group is behind in a partition.</summary>
 /// <param name="Partition">The partition.</param>
 /// <param name="Offset">The committed offset.</param>
-/// <param name="Records">The number of committed records after it.</param>
+/// <param name="Records">The number of offsets after it, by <see cref="Client.Admin.LagRule"/>.</param>
 /// <param name="Seconds">The age of the first of these records, 0 if there is none; null if it is not known.</param>
 internal sealed record PartitionLag(TopicPartition Partition, long Offset, long Records, double? Seconds);
 

@@ -1,3 +1,4 @@
+using Moldau.Client.Admin;
 using Moldau.Metadata.Image;
 using Moldau.Protocol;
 
@@ -29,10 +30,6 @@ internal sealed class Place(string group, Uuid topicId, TopicPartition partition
 
 /// <summary>Represents what follows a <see cref="Place"/>.</summary>
 /// <param name="End">The end of the committed records.</param>
-/// <param name="NextRecordMs">The time of the first record at the place; <see cref="NoRecord"/> if there is none, null if it is not
-/// known.</param>
-internal readonly record struct Following(long End, long? NextRecordMs)
-{
-    /// <summary>The time of a record that is still to be written: later than any other.</summary>
-    public const long NoRecord = long.MaxValue;
-}
+/// <param name="NextRecordMs">The time of the first record at the place; <see cref="LagRule.NoRecord"/> if there is none, null if it
+/// is not known.</param>
+internal readonly record struct Following(long End, long? NextRecordMs);

@@ -1,3 +1,4 @@
+using Moldau.Client.Admin;
 using Moldau.Protocol.Batches;
 
 namespace Moldau.Broker.Node.Monitoring.Lag;
@@ -43,5 +44,5 @@ internal sealed class RecordSearch
     }
 
     /// <summary>Returns what follows the place of the group in a partition with the given end.</summary>
-    public Following Until(long end) => new(end, Offset < end ? timeMs : Following.NoRecord);
+    public Following Until(long end) => new(end, Offset < end ? timeMs : LagRule.NoRecord);
 }

@@ -1,0 +1,109 @@
+using System.Text.Json.Nodes;
+using System.Text.RegularExpressions;
+using Microsoft.Extensions.Logging.Abstractions;
+using Moldau.Client;
+using Moldau.Client.Admin;
+using Moldau.Client.Consuming;
+using Moldau.Client.Producing;
+using Moldau.Processes;
+using Moldau.Protocol;
+using Moldau.Protocol.Transport;
+using Moldau.Testing;
+using Moldau.Web;
+
+namespace Moldau.Cli.Tests.Consoles;
+
+/// <summary>Compares the lag that the command line, the console and the metrics of an embedded node show.</summary>
+public sealed class LagAgreementTests
+{
+    private const string Topic = "orders",
+        Group = "billing";
+
+    private static readonly TopicPartition Partition = new(Topic, 0);
+
+    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
+
+    // The log has two records that are an hour old, and the marker of their transaction.
+    [Theory]
+    [InlineData(1, 2, 1)]
+    [InlineData(2, 0, 0)]
+    [InlineData(3, 0, 0)]
+    [InlineData(10, 0, 0)]
+    public async Task All_show_the_same_lag_and_none_if_only_a_marker_is_left(long committed, long records, int hours)
+    {
+        int port = FreePorts.NextPair();
+        await using TestKafka kafka = await TestKafka.StartAsync(
+            new TestKafkaOptions { Configuration = new Dictionary<string, string> { ["moldau.metrics.listener"] = $"127.0.0.1:{port}" } }
+        );
+        await ProduceAsync(kafka);
+        await kafka.Client.Admin.Groups.AlterOffsetsAsync(Group, [new CommittedOffset(Partition, committed)], Cancellation);
+        await using var console = new WebConsole(
+            new WebAddress(new SocketTransport().Listen("127.0.0.1", 0)),
+            ClientOptions.For(kafka.BootstrapServers),
+            TimeProvider.System,
+            NullLogger.Instance
+        );
+        using var browser = new Browser(console.Url);
+        string time = hours == 0 ? "0 s" : @"6\d min";
+
+        await ExpectAsync($"^{records} {hours}$", () => ScrapeAsync(port));
+        await ExpectAsync($"^{records} {hours}$", () => DescribeAsync(kafka));
+        await ExpectAsync($@"\t{records}\s*$", () => RunAsync(kafka, "group", "list", "--lag"));
+        await ExpectAsync($@">{Group}</a></td><td[^>]*>{time}</td>\s*<td[^>]*>{records}</td>", () => browser.PageAsync("groups"));
+        await ExpectAsync($">3</td><td[^>]*>{records}</td><td[^>]*>{time}</td>", () => browser.PageAsync($"group?id={Group}"));
+    }
+
+    private static async Task ProduceAsync(TestKafka kafka)
+    {
+        await kafka.CreateTopicAsync(Topic);
+        await using var producer = new Producer(kafka.Client, new ProducerOptions { TransactionalId = "checkout" });
+        await using (Transaction transaction = await producer.BeginTransactionAsync(cancellation: Cancellation))
+        {
+            for (int i = 0; i < 2; i++)
+                await transaction.EnqueueAsync(
+                    new ProducerRecord(Topic, new byte[1]) { Timestamp = TimeProvider.System.GetUtcNow().AddHours(-1) },
+                    Cancellation
+                );
+            await transaction.CommitAsync(Cancellation);
+        }
+
+        // The marker is written after the answer to the commit. Readers of committed records get them only then.
+        await using var consumer = new Consumer(kafka.Client, new ConsumerOptions { IsolationLevel = IsolationLevel.ReadCommitted });
+        consumer.Assign([Partition]);
+        consumer.Seek(Partition, 0);
+        Assert.NotEmpty(await consumer.PollAsync(TimeSpan.FromMinutes(1), Cancellation));
+    }
+
+    // Each of them waits two seconds for the next record, which can be too little on a busy machine.
+    private static async Task ExpectAsync(string pattern, Func<Task<string>> read)
+    {
+        string shown = await read();
+        for (int attempt = 0; attempt < 10 && !Regex.IsMatch(shown, pattern); attempt++)
+            shown = await read();
+        Assert.Matches(pattern, shown);
+    }
+
+    // Returns the lag in records and in whole hours.
+    private static async Task<string> ScrapeAsync(int port)
+    {
+        using var http = new HttpClient();
+        string metrics = await http.GetStringAsync(new Uri($"http://127.0.0.1:{port}/metrics"), Cancellation);
+        return $"{Value("lag")} {Value("lag_seconds") / 3600}";
+
+        long? Value(string name) =>
+            Regex.Match(metrics, $@"^kafka_consumergroup_group_{name}\{{.*\}} (\d+)", RegexOptions.Multiline) is { Success: true } found
+                ? long.Parse(found.Groups[1].Value)
+                : null;
+    }
+
+    private static async Task<string> DescribeAsync(TestKafka kafka)
+    {
+        JsonNode partition = JsonNode.Parse(await RunAsync(kafka, "group", "describe", Group, "--json"))!["partitions"]![0]!;
+        return $"{(long?)partition["lag"]} {(long?)partition["lagSeconds"] / 3600}";
+    }
+
+    private static async Task<string> RunAsync(TestKafka kafka, params string[] arguments) =>
+        (await ChildProcess.RunAsync(MoldauCli.Executable, [.. arguments, "--bootstrap", kafka.BootstrapServers], token: Cancellation))
+            .Succeeded()
+            .Output;
+}
