@@ -1,6 +1,5 @@
 using Moldau.Broker.Configuration;
 using Moldau.Broker.Handlers;
-using Moldau.Broker.Handlers.Fetching;
 using Moldau.Broker.Requests.Connections;
 using Moldau.Broker.Tests.Node;
 using Moldau.Broker.Tests.Partitions;

@@ -1,4 +1,4 @@
-using Moldau.Broker.Handlers.Fetching;
+using Moldau.Broker.Handlers;
 using Moldau.Broker.Partitions;
 using Moldau.Broker.Scheduling;
 using Moldau.Broker.Tests.Node;

@@ -1,7 +1,6 @@
 using Microsoft.Extensions.Logging;
 using Moldau.Broker.Configuration;
 using Moldau.Broker.Handlers;
-using Moldau.Broker.Handlers.Fetching;
 using Moldau.Broker.Partitions;
 using Moldau.Broker.Publishing;
 using Moldau.Broker.Quorum;

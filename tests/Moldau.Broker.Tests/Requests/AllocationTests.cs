@@ -4,7 +4,6 @@ using System.Reflection;
 using Microsoft.Extensions.Logging.Abstractions;
 using Moldau.Broker.Configuration;
 using Moldau.Broker.Handlers;
-using Moldau.Broker.Handlers.Fetching;
 using Moldau.Broker.Partitions;
 using Moldau.Broker.Publishing;
 using Moldau.Broker.Requests;

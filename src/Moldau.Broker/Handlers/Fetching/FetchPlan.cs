@@ -1,7 +1,7 @@
 using System.Runtime.InteropServices;
 using Moldau.Protocol;
 
-namespace Moldau.Broker.Handlers.Fetching;
+namespace Moldau.Broker.Handlers;
 
 /// <summary>
 /// Represents the partitions that a Fetch request reads, in order: those of the session, or those of the request if there is no session.

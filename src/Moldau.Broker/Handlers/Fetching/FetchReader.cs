@@ -6,7 +6,7 @@ using Moldau.Replication;
 using Moldau.Security;
 using Moldau.Storage;
 
-namespace Moldau.Broker.Handlers.Fetching;
+namespace Moldau.Broker.Handlers;
 
 /// <summary>Specifies up to which offset a fetch may read.</summary>
 internal enum FetchIsolation

@@ -6,7 +6,7 @@ using Moldau.Protocol;
 using Moldau.Protocol.Messages;
 using Moldau.Storage.Indexes;
 
-namespace Moldau.Broker.Handlers.Fetching;
+namespace Moldau.Broker.Handlers;
 
 /// <summary>Writes the results of a fetch into the response. Consecutive partitions of the same topic share one topic entry.</summary>
 internal sealed class FetchResponseWriter(MetadataCache metadata, ReplicationThrottle? throttle = null)

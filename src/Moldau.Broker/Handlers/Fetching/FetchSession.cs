@@ -1,6 +1,6 @@
 using Moldau.Protocol;
 
-namespace Moldau.Broker.Handlers.Fetching;
+namespace Moldau.Broker.Handlers;
 
 /// <summary>
 /// Represents a fetch session (KIP-227): the partitions that a client fetches, so that its later requests contain only changes. Partitions

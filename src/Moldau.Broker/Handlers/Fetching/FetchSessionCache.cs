@@ -2,7 +2,7 @@ using System.Buffers.Binary;
 using System.Diagnostics.CodeAnalysis;
 using Moldau.Protocol.Transport;
 
-namespace Moldau.Broker.Handlers.Fetching;
+namespace Moldau.Broker.Handlers;
 
 /// <summary>
 /// Stores up to <c>max.incremental.fetch.session.cache.slots</c> fetch sessions. If the cache is full, a new session replaces one that was

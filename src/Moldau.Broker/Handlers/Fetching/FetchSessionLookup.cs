@@ -1,7 +1,7 @@
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
 
-namespace Moldau.Broker.Handlers.Fetching;
+namespace Moldau.Broker.Handlers;
 
 /// <summary>Finds or creates the session of a Fetch request and applies the changes in the request to it (KIP-227).</summary>
 internal sealed class FetchSessionLookup(FetchSessionCache cache)

@@ -2,7 +2,7 @@ using Moldau.Broker.Partitions;
 using Moldau.Protocol;
 using Moldau.Storage.Indexes;
 
-namespace Moldau.Broker.Handlers.Fetching;
+namespace Moldau.Broker.Handlers;
 
 /// <summary>
 /// Represents a partition of a fetch: the values from the request, the result of the last read, and, in a session, the offsets in the last

@@ -2,7 +2,7 @@ using Moldau.Broker.Partitions;
 using Moldau.Broker.Scheduling;
 using Moldau.Protocol;
 
-namespace Moldau.Broker.Handlers.Fetching;
+namespace Moldau.Broker.Handlers;
 
 /// <summary>
 /// Waits until the partitions of a fetch have the minimum number of bytes (<c>fetch.min.bytes</c>). After a wake-up, it only computes the

@@ -5,7 +5,7 @@ using Moldau.Coordinators.Sharing;
 using Moldau.Protocol;
 using Moldau.Security;
 
-namespace Moldau.Broker.Handlers.Sharing;
+namespace Moldau.Broker.Handlers;
 
 /// <summary>Handles the acknowledgements in ShareFetch and ShareAcknowledge requests.</summary>
 internal sealed class ShareAcknowledgements(SharePartitionTable shares, PartitionFinder partitions, ShareStatistics statistics)

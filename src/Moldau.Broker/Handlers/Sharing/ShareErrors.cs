@@ -1,7 +1,7 @@
 using Moldau.Protocol;
 using Moldau.Security;
 
-namespace Moldau.Broker.Handlers.Sharing;
+namespace Moldau.Broker.Handlers;
 
 /// <summary>Describes the errors of ShareFetch and ShareAcknowledge for the users of clients. Apache Kafka describes few of them.</summary>
 internal static class ShareErrors

@@ -5,7 +5,7 @@ using Moldau.Coordinators.Sharing;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
 
-namespace Moldau.Broker.Handlers.Sharing;
+namespace Moldau.Broker.Handlers;
 
 /// <summary>Writes the results of a ShareFetch into its response.</summary>
 internal sealed class ShareFetchResponseWriter(PartitionFinder partitions, MetadataCache metadata)

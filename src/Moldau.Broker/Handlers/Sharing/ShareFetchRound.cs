@@ -6,7 +6,7 @@ using Moldau.Coordinators.Sharing;
 using Moldau.Protocol;
 using Moldau.Security;
 
-namespace Moldau.Broker.Handlers.Sharing;
+namespace Moldau.Broker.Handlers;
 
 /// <summary>Specifies what a ShareFetch asks for.</summary>
 /// <param name="GroupId">The group.</param>

@@ -1,6 +1,6 @@
 using Moldau.Broker.Scheduling;
 
-namespace Moldau.Broker.Handlers.Sharing;
+namespace Moldau.Broker.Handlers;
 
 /// <summary>Ends the waits of ShareFetch requests when the node stops, so that their connections can be closed. Thread-safe.</summary>
 internal sealed class ShareFetchStops

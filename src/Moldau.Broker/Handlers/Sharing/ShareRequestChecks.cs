@@ -5,7 +5,7 @@ using Moldau.Metadata.Features;
 using Moldau.Protocol;
 using Moldau.Security;
 
-namespace Moldau.Broker.Handlers.Sharing;
+namespace Moldau.Broker.Handlers;
 
 /// <summary>Checks what all requests of members of share groups have.</summary>
 internal static class ShareRequestChecks

@@ -3,7 +3,7 @@ using System.Text;
 using Moldau.Protocol;
 using Moldau.Protocol.Batches;
 
-namespace Moldau.Broker.Handlers.Telemetry;
+namespace Moldau.Broker.Handlers;
 
 /// <summary>
 /// Represents a client that reads its subscription or pushes metrics, until the subscriptions change. Its members are called with the lock

@@ -7,7 +7,7 @@ using Moldau.Broker.Requests.Connections;
 using Moldau.Protocol;
 using Moldau.Protocol.Transport;
 
-namespace Moldau.Broker.Handlers.Telemetry;
+namespace Moldau.Broker.Handlers;
 
 /// <summary>
 /// Holds the clients that push metrics, up to <see cref="Limits.TelemetryInstances"/>. A client is forgotten when its connection is closed,

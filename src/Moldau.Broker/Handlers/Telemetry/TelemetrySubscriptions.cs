@@ -5,7 +5,7 @@ using Moldau.Metadata;
 using Moldau.Metadata.Configuration;
 using Moldau.Metadata.Image;
 
-namespace Moldau.Broker.Handlers.Telemetry;
+namespace Moldau.Broker.Handlers;
 
 /// <summary>
 /// Holds the subscriptions to client metrics, which are configurations of the type <c>client-metrics</c> (KIP-714). Thread-safe; the

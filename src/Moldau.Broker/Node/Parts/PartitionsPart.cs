@@ -1,7 +1,6 @@
 using Moldau.Broker.Configuration;
 using Moldau.Broker.Controllers;
 using Moldau.Broker.Handlers;
-using Moldau.Broker.Handlers.Fetching;
 using Moldau.Broker.Partitions;
 using Moldau.Broker.Replication;
 using Moldau.Broker.Requests;

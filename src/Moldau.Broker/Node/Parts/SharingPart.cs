@@ -1,6 +1,5 @@
 using Moldau.Broker.Coordination;
 using Moldau.Broker.Handlers;
-using Moldau.Broker.Handlers.Sharing;
 using Moldau.Broker.Node.Monitoring;
 using Moldau.Broker.Partitions;
 using Moldau.Broker.Peers;

@@ -1,5 +1,4 @@
 using Moldau.Broker.Handlers;
-using Moldau.Broker.Handlers.Telemetry;
 using Moldau.Broker.Publishing;
 using Moldau.Broker.Requests;
 using Moldau.Metadata.Configuration;

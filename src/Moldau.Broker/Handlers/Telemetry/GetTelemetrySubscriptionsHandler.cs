@@ -1,4 +1,3 @@
-using Moldau.Broker.Handlers.Telemetry;
 using Moldau.Broker.Requests;
 using Moldau.Protocol;
 using Moldau.Protocol.Compression;

@@ -1,4 +1,3 @@
-using Moldau.Broker.Handlers.Sharing;
 using Moldau.Broker.Publishing;
 using Moldau.Broker.Requests;
 using Moldau.Broker.Requests.Pipeline;

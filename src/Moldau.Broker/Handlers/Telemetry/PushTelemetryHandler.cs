@@ -1,5 +1,4 @@
 using Microsoft.Extensions.Logging;
-using Moldau.Broker.Handlers.Telemetry;
 using Moldau.Broker.Metrics;
 using Moldau.Broker.Requests;
 using Moldau.Protocol;

@@ -1,4 +1,3 @@
-using Moldau.Broker.Handlers.Fetching;
 using Moldau.Broker.Requests;
 using Moldau.Broker.Requests.Pipeline;
 using Moldau.Broker.Scheduling;

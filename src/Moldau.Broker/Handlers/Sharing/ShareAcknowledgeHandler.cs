@@ -1,4 +1,3 @@
-using Moldau.Broker.Handlers.Sharing;
 using Moldau.Broker.Partitions;
 using Moldau.Broker.Publishing;
 using Moldau.Broker.Requests;
