@@ -3,6 +3,7 @@ using Moldau.Broker.Peers;
 using Moldau.Broker.Publishing;
 using Moldau.Broker.Scheduling;
 using Moldau.Client;
+using Moldau.Client.Waiting;
 using Moldau.Coordinators.Sharing.State;
 using Moldau.Metadata.Image;
 using Moldau.Protocol;
@@ -152,7 +153,7 @@ internal sealed class DeadLetterQueue(
         string reason = "";
         for (int attempt = 0; attempt < Attempts; attempt++)
         {
-            if (attempt > 0 && !await scheduler.PauseAsync(FirstPause * (1 << (attempt - 1)), cancellation))
+            if (attempt > 0 && !await scheduler.PauseAsync(Backoff.WithoutJitter(FirstPause, TimeLimit.Longest, attempt - 1), cancellation))
                 break;
             if (await topics.FindAsync(group.DeadLetterTopic) is not { } topic)
             {

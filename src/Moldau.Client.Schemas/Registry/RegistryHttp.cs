@@ -42,7 +42,6 @@ internal sealed class RegistryHttp : IDisposable
     /// <exception cref="SchemaRegistryException">The registry refuses the request, or none answers.</exception>
     public async Task<T> SendAsync<T>(HttpMethod method, string path, Func<JsonElement, T> read, byte[]? body = null)
     {
-        TimeSpan pause = options.RetryPause;
         for (int attempt = 0; ; attempt++)
         {
             SchemaRegistryException? failure = null;
@@ -63,8 +62,7 @@ internal sealed class RegistryHttp : IDisposable
 
             if (attempt >= options.Retries)
                 throw failure!;
-            await Task.Delay(pause, time, CancellationToken.None);
-            pause = pause * 2 < TimeLimit.Longest ? pause * 2 : TimeLimit.Longest;
+            await Task.Delay(Backoff.WithoutJitter(options.RetryPause, TimeLimit.Longest, attempt), time, CancellationToken.None);
         }
     }
 

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Moldau.Client.Waiting;
 
 namespace Moldau.Client.Security;
 
@@ -67,8 +68,7 @@ internal sealed record TokenLoginOptions
     }
 
     /// <summary>Returns the pause after a number of failed requests.</summary>
-    public TimeSpan PauseAfter(int failures) =>
-        TimeSpan.FromMilliseconds(Math.Min(RetryBackoff.TotalMilliseconds * Math.Pow(2, failures - 1), RetryBackoffMax.TotalMilliseconds));
+    public TimeSpan PauseAfter(int failures) => Backoff.WithoutJitter(RetryBackoff, RetryBackoffMax, failures - 1);
 
     /// <summary>Returns after which time a token is replaced, as Kafka's clients compute it.</summary>
     /// <param name="life">The time until the token expires.</param>

@@ -22,7 +22,13 @@ internal sealed class Backoff(IScheduler scheduler, TimeSpan first, TimeSpan lon
         Span<byte> random = stackalloc byte[sizeof(uint)];
         scheduler.FillRandom(random);
         double factor = 1 - Jitter + (2 * Jitter * (BinaryPrimitives.ReadUInt32LittleEndian(random) / (double)uint.MaxValue));
-        double milliseconds = Math.Min(first.TotalMilliseconds * Math.Pow(2, Math.Min(earlier, DoublingsMax)), longest.TotalMilliseconds);
-        return TimeSpan.FromMilliseconds(milliseconds * factor);
+        return TimeSpan.FromMilliseconds(WithoutJitter(first, longest, earlier).TotalMilliseconds * factor);
+    }
+
+    /// <summary>Returns the pause that follows a number of earlier pauses, where its length is configured or no herd can form.</summary>
+    public static TimeSpan WithoutJitter(TimeSpan first, TimeSpan longest, int earlier)
+    {
+        double ticks = first.Ticks * Math.Pow(2, Math.Clamp(earlier, 0, DoublingsMax));
+        return ticks < longest.Ticks ? TimeSpan.FromTicks((long)ticks) : longest;
     }
 }

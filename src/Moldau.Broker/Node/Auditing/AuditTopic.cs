@@ -4,6 +4,7 @@ using Moldau.Broker.Controllers;
 using Moldau.Broker.Peers;
 using Moldau.Client;
 using Moldau.Client.Connections;
+using Moldau.Client.Waiting;
 using Moldau.Metadata.Configuration;
 using Moldau.Protocol;
 using Moldau.Protocol.Batches;
@@ -39,7 +40,7 @@ internal sealed class AuditTopic(string topic, NodeContext node) : IAuditTarget
     public async Task<bool> TryWriteAsync(IReadOnlyList<AuditEntry> entries, int missing)
     {
         byte[] records = Encode(entries, missing);
-        for (TimeSpan pause = FirstRetry; ; pause = pause * 2 < LongestRetry ? pause * 2 : LongestRetry)
+        for (int failures = 0; ; failures++)
         {
             (ErrorCode error, string reason) = await TrySendAsync(records);
             if (error == ErrorCode.None)
@@ -52,6 +53,7 @@ internal sealed class AuditTopic(string topic, NodeContext node) : IAuditTarget
 
             if (closing.IsCancellationRequested)
                 return false;
+            TimeSpan pause = Backoff.WithoutJitter(FirstRetry, LongestRetry, failures);
             // The first attempts may meet a new topic or a change of the leader.
             if (IsPermanent(error) || pause > TransientTime)
                 Report(reason);

@@ -1,6 +1,7 @@
 using Microsoft.IdentityModel.Tokens;
 using Moldau.Broker.Configuration;
 using Moldau.Client.Security;
+using Moldau.Client.Waiting;
 using Moldau.Protocol;
 using Moldau.Security.Tls;
 
@@ -67,12 +68,7 @@ internal sealed class IssuerKeys(Uri source, TimeProvider time)
     }
 
     private TimeSpan RetryPause(SaslTokenOptions options) =>
-        TimeSpan.FromMilliseconds(
-            Math.Min(
-                options.KeysRetryPause.TotalMilliseconds * Math.Pow(2, Math.Max(failures - 1, 0)),
-                options.KeysRetryPauseMax.TotalMilliseconds
-            )
-        );
+        Backoff.WithoutJitter(options.KeysRetryPause, options.KeysRetryPauseMax, failures - 1);
 
     // Strangers can name unknown keys. They must not occupy all threads while the issuer hangs.
     private void WaitForReader()

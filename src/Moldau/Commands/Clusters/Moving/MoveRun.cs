@@ -1,6 +1,7 @@
 using Moldau.Client;
 using Moldau.Client.Admin;
 using Moldau.Client.Clusters;
+using Moldau.Client.Waiting;
 using Moldau.Operations.Balancing;
 using Moldau.Operations.Clusters;
 using Moldau.Output;
@@ -113,7 +114,7 @@ internal sealed class MoveRun(Session session)
     private async Task MoveAsync(Queue<PlannedMove> waiting, int active, ProgressLine progress)
     {
         int total = waiting.Count + active;
-        TimeSpan pause = FirstPause;
+        int pauses = 0;
         while (true)
         {
             List<PlannedMove> next = [];
@@ -122,7 +123,7 @@ internal sealed class MoveRun(Session session)
             if (next.Count > 0)
             {
                 await StartAsync(next);
-                pause = FirstPause;
+                pauses = 0;
             }
 
             IReadOnlyList<PartitionReassignment> moving = await session.Admin.Replicas.ListReassignmentsAsync(session.Cancellation);
@@ -134,9 +135,7 @@ internal sealed class MoveRun(Session session)
             // Moves without a leader load no broker, so others take their place.
             active = moving.Count - leaderless.Count;
             await ThrowIfBlockedAsync(moving, leaderless);
-            await Task.Delay(pause, session.Time, session.Cancellation);
-            if (pause < LongestPause)
-                pause *= 2;
+            await Task.Delay(Backoff.WithoutJitter(FirstPause, LongestPause, pauses++), session.Time, session.Cancellation);
         }
     }
 
