@@ -1,6 +1,7 @@
 using System.Net.Http.Headers;
 using System.Text;
 using System.Text.Json;
+using Moldau.Client.Security;
 using Moldau.Client.Waiting;
 
 namespace Moldau.Client.Schemas.Registry;
@@ -25,15 +26,12 @@ internal sealed class RegistryHttp : IDisposable
 #pragma warning disable RS0030 // Programs without a clock of their own have that of the system.
         time = options.Time ?? TimeProvider.System;
 #pragma warning restore RS0030
-        // Redirects could lead the password to other hosts.
-        client = new HttpClient(
-            options.Handler ?? new SocketsHttpHandler { AllowAutoRedirect = false },
-            disposeHandler: options.Handler is null
-        )
-        {
-            Timeout = options.RequestTimeout,
-            MaxResponseContentBufferSize = Limits.ResponseBytes,
-        };
+        client = DirectHttp.CreateClient(
+            options.Handler ?? new DirectHttp(),
+            options.RequestTimeout,
+            Limits.ResponseBytes,
+            ownsHandler: options.Handler is null
+        );
     }
 
     /// <summary>Sends a request and returns what the response contains.</summary>

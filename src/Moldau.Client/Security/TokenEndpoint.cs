@@ -54,7 +54,7 @@ internal sealed class TokenEndpoint(SaslOptions options)
         string body =
             "grant_type=client_credentials" + (string.IsNullOrWhiteSpace(scope) ? "" : $"&scope={Uri.EscapeDataString(scope.Trim())}");
         request.Content = new StringContent(body, Encoding.ASCII, "application/x-www-form-urlencoded");
-        using var http = new TokenHttp(login, options.TokenLogin, endpoint, now);
+        using HttpClient http = CreateHttp(login, options.TokenLogin, endpoint, now);
         using HttpResponseMessage response = http.Send(request);
         using var reader = new StreamReader(response.Content.ReadAsStream());
         string answer = reader.ReadToEnd();
@@ -111,4 +111,22 @@ internal sealed class TokenEndpoint(SaslOptions options)
     }
 
     private static KafkaException Refused(string reason) => new(ErrorCode.SaslAuthenticationFailed, reason);
+
+    // Tokens live for minutes or longer, so that each request has a client of its own.
+    private static HttpClient CreateHttp(JaasEntry? login, TokenLoginOptions options, Uri endpoint, DateTimeOffset now)
+    {
+        var handler = new DirectHttp(options.ConnectTimeout);
+        try
+        {
+            handler.Secure(login, endpoint, now);
+        }
+        catch (FormatException e)
+        {
+            handler.Dispose();
+            throw new KafkaException(ErrorCode.InvalidConfig, $"{e.Message} (in the login module of sasl.jaas.config)", e);
+        }
+
+        TimeSpan timeout = (options.ConnectTimeout ?? TimeSpan.Zero) + (options.ReadTimeout ?? Limits.TokenRequestTime);
+        return DirectHttp.CreateClient(handler, timeout, Limits.TokenResponseBytes);
+    }
 }

@@ -33,11 +33,11 @@ internal sealed class OpenIdLogin(OpenIdOptions options, IScheduler scheduler) :
     private (Task<JsonElement> Answer, long AskedAt)? description;
 
     // A new connection for each request: the provider may just be closing a kept one, and a code or refresh token cannot be sent twice.
-    private readonly HttpClient http = new(new SocketsHttpHandler { AllowAutoRedirect = false, PooledConnectionLifetime = TimeSpan.Zero })
-    {
-        Timeout = TimeSpan.FromSeconds(10),
-        MaxResponseContentBufferSize = AnswerBytesMax,
-    };
+    private readonly HttpClient http = DirectHttp.CreateClient(
+        new DirectHttp(keepsConnections: false),
+        TimeSpan.FromSeconds(10),
+        AnswerBytesMax
+    );
 
     /// <summary>Gets the name of the provider for people.</summary>
     public string Provider => options.Issuer.Host;

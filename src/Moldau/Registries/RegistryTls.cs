@@ -12,7 +12,7 @@ internal sealed class RegistryTls : HttpMessageHandler
     private readonly TlsClient client;
     private readonly bool checksHostName;
     private readonly TimeProvider time;
-    private readonly ConcurrentDictionary<string, Place> places = new(StringComparer.Ordinal);
+    private readonly ConcurrentDictionary<string, HttpMessageInvoker> hosts = new(StringComparer.Ordinal);
 
     /// <summary>Reads the certificates.</summary>
     /// <param name="get">Returns the value of a property with Kafka's name, such as <c>ssl.truststore.location</c>; null if it is missing.</param>
@@ -31,40 +31,20 @@ internal sealed class RegistryTls : HttpMessageHandler
         );
     }
 
-    protected override async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
-    {
-        Place place = places.GetOrAdd(request.RequestUri!.IdnHost, Open);
-        try
-        {
-            return await place.Invoker.SendAsync(request, cancellationToken);
-        }
-        catch (HttpRequestException e) when (place.Problem is { } problem)
-        {
-            throw new HttpRequestException(problem.Reason, e);
-        }
-    }
+    protected override Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken) =>
+        hosts.GetOrAdd(request.RequestUri!.IdnHost, Open).SendAsync(request, cancellationToken);
 
     protected override void Dispose(bool disposing)
     {
-        foreach (Place place in places.Values)
-            place.Invoker.Dispose();
+        foreach (HttpMessageInvoker host in hosts.Values)
+            host.Dispose();
         base.Dispose(disposing);
     }
 
-    private Place Open(string host)
+    private HttpMessageInvoker Open(string host)
     {
-        // Redirects could lead the password to other hosts.
-        var handler = new SocketsHttpHandler { AllowAutoRedirect = false };
-        var place = new Place(new HttpMessageInvoker(handler));
-        handler.SslOptions = client.OptionsFor(host, checksHostName, time.GetUtcNow(), problem => place.Problem = problem);
-        return place;
-    }
-
-    private sealed class Place(HttpMessageInvoker invoker)
-    {
-        public HttpMessageInvoker Invoker => invoker;
-
-        /// <summary>Gets or sets what was wrong with the last certificate of the host; null if it was accepted.</summary>
-        public CertificateProblem? Problem { get; set; }
+        var handler = new DirectHttp();
+        handler.Secure(client, host, checksHostName, time.GetUtcNow());
+        return new HttpMessageInvoker(handler);
     }
 }

@@ -3,7 +3,6 @@ using Moldau.Broker.Configuration;
 using Moldau.Client.Security;
 using Moldau.Client.Waiting;
 using Moldau.Protocol;
-using Moldau.Security.Tls;
 
 namespace Moldau.Broker.Requests.Authentication.OAuth;
 
@@ -110,30 +109,13 @@ internal sealed class IssuerKeys(Uri source, TimeProvider time)
     {
         if (source.IsFile)
             return File.ReadAllText(source.LocalPath);
-        CertificateProblem? problem = null;
-        using var handler = new SocketsHttpHandler { AllowAutoRedirect = false };
-        if (source.Scheme == Uri.UriSchemeHttps && options.Login is { } login)
-        {
-            TlsOptions tls = ClientSecurity.FromProperties(login.Option).Tls;
-            handler.SslOptions = new TlsClient(
-                StoreContents.Read(login.Option, File.ReadAllBytes).Parse(),
-                tls.Protocols,
-                tls.CipherSuites
-            ).OptionsFor(source.IdnHost, tls.ChecksHostName, time.GetUtcNow(), found => problem = found);
-        }
-
-        using var http = new HttpClient(handler) { Timeout = IssuerKeysTime, MaxResponseContentBufferSize = Limits.IssuerKeysBytes };
+        using var handler = new DirectHttp();
+        handler.Secure(options.Login, source, time.GetUtcNow());
+        using HttpClient http = DirectHttp.CreateClient(handler, IssuerKeysTime, Limits.IssuerKeysBytes);
         using var request = new HttpRequestMessage(HttpMethod.Get, source);
-        try
-        {
-            using HttpResponseMessage response = http.Send(request);
-            response.EnsureSuccessStatusCode();
-            using var reader = new StreamReader(response.Content.ReadAsStream());
-            return reader.ReadToEnd();
-        }
-        catch (HttpRequestException e) when (problem is not null)
-        {
-            throw new HttpRequestException(problem.Reason, e);
-        }
+        using HttpResponseMessage response = http.Send(request);
+        response.EnsureSuccessStatusCode();
+        using var reader = new StreamReader(response.Content.ReadAsStream());
+        return reader.ReadToEnd();
     }
 }
