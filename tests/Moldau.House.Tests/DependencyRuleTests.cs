@@ -40,6 +40,7 @@ public sealed class DependencyRuleTests
         ["Moldau.Broker"] =
         [
             "Moldau.Protocol",
+            "Moldau.Schemas",
             "Moldau.Runtime",
             "Moldau.Http",
             "Moldau.Security",

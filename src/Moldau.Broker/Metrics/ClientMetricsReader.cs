@@ -1,4 +1,6 @@
 using System.Text;
+using Moldau.Schemas;
+using Moldau.Schemas.Protobuf;
 
 namespace Moldau.Broker.Metrics;
 
@@ -60,13 +62,14 @@ internal sealed class ClientMetricsReader
     public static IReadOnlyList<ClientPoint> Read(ReadOnlySpan<byte> source, long clientBytes)
     {
         var result = new ClientMetricsReader(clientBytes);
-        var data = new ProtobufReader(source);
-        while (data.Next())
+        try
         {
-            if (data.Field == 1)
-                result.ReadResource(data.Bytes());
-            else
-                data.Skip();
+            for (var data = new ProtoInput(source); data.TryFind(1, out ReadOnlySpan<byte> resource); )
+                result.ReadResource(resource);
+        }
+        catch (SchemaDataException e)
+        {
+            throw new InvalidDataException(e.Message, e);
         }
 
         return result.points;
@@ -76,78 +79,32 @@ internal sealed class ClientMetricsReader
     private void ReadResource(ReadOnlySpan<byte> source)
     {
         resource.Clear();
-        var labels = new ProtobufReader(source);
-        while (labels.Next())
+        for (var input = new ProtoInput(source); input.TryFind(1, out ReadOnlySpan<byte> labels); )
+            ReadLabels(labels, 1, resource);
+        for (var input = new ProtoInput(source); input.TryFind(2, out ReadOnlySpan<byte> scope); )
         {
-            if (labels.Field == 1)
-                ReadLabels(labels.Bytes(), 1, resource);
-            else
-                labels.Skip();
-        }
-
-        var scopes = new ProtobufReader(source);
-        while (scopes.Next())
-        {
-            if (scopes.Field == 2)
-                ReadScope(scopes.Bytes());
-            else
-                scopes.Skip();
-        }
-    }
-
-    private void ReadScope(ReadOnlySpan<byte> source)
-    {
-        var scope = new ProtobufReader(source);
-        while (scope.Next())
-        {
-            if (scope.Field == 2)
-                ReadMetric(scope.Bytes());
-            else
-                scope.Skip();
+            for (var metrics = new ProtoInput(scope); metrics.TryFind(2, out ReadOnlySpan<byte> metric); )
+                ReadMetric(metric);
         }
     }
 
     private void ReadMetric(ReadOnlySpan<byte> source)
     {
-        string name = "",
-            unit = "";
-        ReadOnlySpan<byte> gauge = default,
-            sum = default;
-        var metric = new ProtobufReader(source);
-        while (metric.Next())
-        {
-            switch (metric.Field)
-            {
-                case 1:
-                    name = Text(metric.Bytes());
-                    break;
-                case 3:
-                    unit = Text(metric.Bytes());
-                    break;
-                case 5:
-                    gauge = metric.Bytes();
-                    break;
-                case 7:
-                    sum = metric.Bytes();
-                    break;
-                default:
-                    metric.Skip();
-                    break;
-            }
-        }
-
-        ReadPoints(gauge, name, unit, false, false);
-        var kind = new ProtobufReader(sum);
+        string name = Text(Last(source, 1)),
+            unit = Text(Last(source, 3));
+        ReadPoints(Last(source, 5), name, unit, false, false);
+        ReadOnlySpan<byte> sum = Last(source, 7);
         bool isCounter = false,
             isDifference = false;
-        while (kind.Next())
+        for (var kind = new ProtoInput(sum); !kind.IsEnd; )
         {
-            if (kind.Field == 2)
-                isDifference = kind.Varint() == Differences;
-            else if (kind.Field == 3)
-                isCounter = kind.Varint() != 0;
+            (int field, ProtoWireType type) = kind.ReadTag();
+            if ((field, type) is (2, ProtoWireType.Varint))
+                isDifference = kind.ReadVarint() == Differences;
+            else if ((field, type) is (3, ProtoWireType.Varint))
+                isCounter = kind.ReadVarint() != 0;
             else
-                kind.Skip();
+                kind.Skip(field, type);
         }
 
         ReadPoints(sum, name, unit, isCounter, isDifference);
@@ -155,16 +112,8 @@ internal sealed class ClientMetricsReader
 
     private void ReadPoints(ReadOnlySpan<byte> source, string name, string unit, bool isCounter, bool isDifference)
     {
-        var data = new ProtobufReader(source);
-        while (data.Next())
+        for (var data = new ProtoInput(source); data.TryFind(1, out ReadOnlySpan<byte> point); )
         {
-            if (data.Field != 1)
-            {
-                data.Skip();
-                continue;
-            }
-
-            ReadOnlySpan<byte> point = data.Bytes();
             List<KeyValuePair<string, string>> labels = [.. resource];
             ReadLabels(point, 7, labels);
             points.Add(new ClientPoint(name, unit, isCounter, isDifference, Value(point), labels));
@@ -178,15 +127,15 @@ internal sealed class ClientMetricsReader
     private static double Value(ReadOnlySpan<byte> source)
     {
         double value = 0;
-        var point = new ProtobufReader(source);
-        while (point.Next())
+        for (var point = new ProtoInput(source); !point.IsEnd; )
         {
-            if (point.Field == 4)
-                value = BitConverter.UInt64BitsToDouble(point.Fixed64());
-            else if (point.Field == 6)
-                value = (long)point.Fixed64();
+            (int field, ProtoWireType type) = point.ReadTag();
+            if ((field, type) is (4, ProtoWireType.Fixed64))
+                value = BitConverter.UInt64BitsToDouble(point.ReadFixed64());
+            else if ((field, type) is (6, ProtoWireType.Fixed64))
+                value = (long)point.ReadFixed64();
             else
-                point.Skip();
+                point.Skip(field, type);
         }
 
         return value;
@@ -194,58 +143,36 @@ internal sealed class ClientMetricsReader
 
     private static void ReadLabels(ReadOnlySpan<byte> source, int field, List<KeyValuePair<string, string>> labels)
     {
-        var entries = new ProtobufReader(source);
-        while (entries.Next())
-        {
-            if (entries.Field == field)
-                labels.Add(Label(entries.Bytes()));
-            else
-                entries.Skip();
-        }
-    }
-
-    private static KeyValuePair<string, string> Label(ReadOnlySpan<byte> source)
-    {
-        string name = "",
-            value = "";
-        var label = new ProtobufReader(source);
-        while (label.Next())
-        {
-            if (label.Field == 1)
-                name = Text(label.Bytes());
-            else if (label.Field == 2)
-                value = LabelValue(label.Bytes());
-            else
-                label.Skip();
-        }
-
-        return KeyValuePair.Create(name, value);
+        for (var entries = new ProtoInput(source); entries.TryFind(field, out ReadOnlySpan<byte> label); )
+            labels.Add(KeyValuePair.Create(Text(Last(label, 1)), LabelValue(Last(label, 2))));
     }
 
     private static string LabelValue(ReadOnlySpan<byte> source)
     {
         string text = "";
-        var value = new ProtobufReader(source);
-        while (value.Next())
+        for (var value = new ProtoInput(source); !value.IsEnd; )
         {
-            switch (value.Field)
-            {
-                case 1:
-                    text = Text(value.Bytes());
-                    break;
-                case 2:
-                    text = value.Varint() != 0 ? "true" : "false";
-                    break;
-                case 3:
-                    text = $"{(long)value.Varint()}";
-                    break;
-                default:
-                    value.Skip();
-                    break;
-            }
+            (int field, ProtoWireType type) = value.ReadTag();
+            if ((field, type) is (1, ProtoWireType.Bytes))
+                text = Text(value.ReadBytes());
+            else if ((field, type) is (2, ProtoWireType.Varint))
+                text = value.ReadVarint() != 0 ? "true" : "false";
+            else if ((field, type) is (3, ProtoWireType.Varint))
+                text = $"{(long)value.ReadVarint()}";
+            else
+                value.Skip(field, type);
         }
 
         return text;
+    }
+
+    // The last occurrence of a field counts. A missing one is empty.
+    private static ReadOnlySpan<byte> Last(ReadOnlySpan<byte> source, int field)
+    {
+        ReadOnlySpan<byte> last = default;
+        for (var input = new ProtoInput(source); input.TryFind(field, out ReadOnlySpan<byte> found); )
+            last = found;
+        return last;
     }
 
     private static string Text(ReadOnlySpan<byte> bytes) => Encoding.UTF8.GetString(bytes);

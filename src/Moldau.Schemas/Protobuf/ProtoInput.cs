@@ -33,6 +33,25 @@ internal ref struct ProtoInput(ReadOnlySpan<byte> data)
         return ((int)(tag >> 3), (ProtoWireType)(tag & 7));
     }
 
+    /// <summary>Skips to the next text or message with a field number, and reads it. Returns false if there is none.</summary>
+    public bool TryFind(int number, out ReadOnlySpan<byte> bytes)
+    {
+        while (!IsEnd)
+        {
+            (int next, ProtoWireType type) = ReadTag();
+            if (next == number && type == ProtoWireType.Bytes)
+            {
+                bytes = ReadBytes();
+                return true;
+            }
+
+            Skip(next, type);
+        }
+
+        bytes = default;
+        return false;
+    }
+
     public ulong ReadVarint()
     {
         ulong value = 0;
