@@ -229,9 +229,6 @@ internal sealed class LogSegment
         IndexesUnflushed = true;
     }
 
-    /// <summary>Sets the number of bytes since the last index entry.</summary>
-    public void RestartIndexInterval(int bytes = 0) => bytesSinceIndexEntry = bytes;
-
     /// <summary>
     /// Adds the final time index entry and writes the indexes to their files when the segment is rolled or closed. Does not flush.
     /// </summary>

@@ -13,9 +13,6 @@ internal sealed class ServedProtocols(MetadataCache metadata, IReadOnlyList<stri
     /// <summary>Gets whether consumer groups (KIP-848) are served.</summary>
     public bool HasConsumer => ConsumerRefusal == ErrorCode.None;
 
-    /// <summary>Gets whether share groups (KIP-932) are served. No key turns them off.</summary>
-    public bool HasShare => ShareRefusal == ErrorCode.None;
-
     /// <summary>Gets whether streams groups (KIP-1071) are served.</summary>
     public bool HasStreams => StreamsRefusal == ErrorCode.None;
 

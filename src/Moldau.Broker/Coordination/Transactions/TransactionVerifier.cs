@@ -33,9 +33,6 @@ internal sealed class TransactionVerifier(
     TimeSpan retryMax
 ) : RequestBatcher<TransactionVerifier.Question, IReadOnlyList<ErrorCode>>
 {
-    /// <summary>The first version in which brokers verify several transactions at once.</summary>
-    private const short FirstVersionForBrokers = 4;
-
     private long failures;
 
     /// <summary>Gets the number of partitions whose verification has ended with an error.</summary>

@@ -52,9 +52,6 @@ internal sealed class ConsumerGroup(string groupId, UndoLog undo) : IAssignedGro
     /// <summary>Gets whether the log has a record with the metadata of partitions, which releases before 4.1 have written.</summary>
     public bool HasPartitionMetadata => epochs.HasPartitionMetadata;
 
-    /// <summary>Gets the ids of the members, in no particular order.</summary>
-    public IEnumerable<string> MemberIds => members.Entries.Keys;
-
     public int MemberCount => members.Entries.Count;
 
     public bool IsEmpty => members.Entries.Count == 0;
