@@ -42,7 +42,7 @@ internal sealed class ConsumerGroupWork<TKey, TValue> : IWorkerGroup<TKey, TValu
                 AutoCommit = false,
                 // Their records are committed in the original topic already, and would be lost if the worker began after them.
                 TopicsFromStart = retryTopics,
-                FirstInWork = dispatcher.FirstOpen,
+                FirstInWork = dispatcher.Offsets.FirstOpen,
             },
             source.Serdes.WithCopies(settings.Topic, retryTopics)
         );
@@ -119,7 +119,7 @@ internal sealed class ConsumerGroupWork<TKey, TValue> : IWorkerGroup<TKey, TValu
     private async Task CommitAsync(CancellationToken hurry)
     {
         HashSet<TopicPartition> assigned = [.. consumer.Assignment];
-        List<CommittedOffset> offsets = dispatcher.Uncommitted(null, partition =>
+        List<CommittedOffset> offsets = dispatcher.Offsets.Uncommitted(null, partition =>
             assigned.Contains(partition) ? consumer.Position(partition) : null
         );
         if (offsets.Count == 0)
@@ -127,7 +127,7 @@ internal sealed class ConsumerGroupWork<TKey, TValue> : IWorkerGroup<TKey, TValu
         try
         {
             await consumer.CommitAsync(offsets, hurry);
-            dispatcher.Committed(offsets);
+            dispatcher.Offsets.Committed(offsets);
         }
         catch (KafkaException e) when (e.IsRetriable || IsRebalance(e.Code))
         {

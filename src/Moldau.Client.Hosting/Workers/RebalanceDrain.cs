@@ -48,7 +48,7 @@ internal sealed class RebalanceDrain(
         // A consumer that closes gives up all partitions without a drain before.
         if (current?.Partitions != partitions)
             await EndAsync(removed, cancellation);
-        List<CommittedOffset> offsets = dispatcher.Uncommitted(removed, consumer.Position);
+        List<CommittedOffset> offsets = dispatcher.Offsets.Uncommitted(removed, consumer.Position);
         logger.PartitionsRevoked(settings.Group, string.Join(", ", partitions), string.Join(", ", offsets.Select(Name)));
         if (offsets.Count == 0)
             return;

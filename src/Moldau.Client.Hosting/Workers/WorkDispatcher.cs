@@ -1,4 +1,3 @@
-using Moldau.Client.Admin;
 using Moldau.Client.Consuming;
 using Moldau.Client.Sharing;
 using Moldau.Protocol;
@@ -9,15 +8,16 @@ namespace Moldau.Client.Hosting.Workers;
 /// Gives the records of a <see cref="WorkQueue{T}"/> to the handlers of a worker, and waits for them. Thread-safe: the loop that polls adds
 /// records, and each handler has a <see cref="WorkSlot"/>.
 /// </summary>
-/// <param name="settings">The settings of the worker.</param>
-/// <param name="time">The worker's clock.</param>
-/// <param name="pause">Whether the worker pauses.</param>
-/// <param name="wakePoll">Ends the current poll, because there is room for records or a record waits for its time.</param>
-internal sealed class WorkDispatcher(WorkerSettings settings, TimeProvider time, WorkPause pause, Action wakePoll)
+internal sealed class WorkDispatcher
 {
     /// <summary>A timer takes 49 days at most, and a record may have to wait longer.</summary>
     private const long LongestWaitMs = 24 * 60 * 60 * 1000;
 
+    private readonly WorkerSettings settings;
+    private readonly TimeProvider time;
+    private readonly WorkPause pause;
+    private readonly Action wakePoll;
+    private readonly WorkRoom room;
     private readonly Lock gate = new();
     private readonly WorkQueue<ConsumedRecord> queue = new();
     private readonly Queue<TaskCompletionSource> idle = new();
@@ -25,6 +25,21 @@ internal sealed class WorkDispatcher(WorkerSettings settings, TimeProvider time,
     private readonly List<TaskCompletionSource> drains = [];
     private bool isStopping;
     private bool isOver;
+
+    /// <summary>Initializes a dispatcher without records.</summary>
+    /// <param name="settings">The settings of the worker.</param>
+    /// <param name="time">The worker's clock.</param>
+    /// <param name="pause">Whether the worker pauses.</param>
+    /// <param name="wakePoll">Ends the current poll, because there is room for records or a record waits for its time.</param>
+    public WorkDispatcher(WorkerSettings settings, TimeProvider time, WorkPause pause, Action wakePoll)
+    {
+        (this.settings, this.time, this.pause, this.wakePoll) = (settings, time, pause, wakePoll);
+        room = new WorkRoom(settings, queue);
+        Offsets = new WorkOffsets(queue, gate);
+    }
+
+    /// <summary>Gets the offsets to which the handlers have come.</summary>
+    public WorkOffsets Offsets { get; }
 
     /// <summary>Gets whether a handler is free and has no record to start, so that a member of a share group should acquire some.</summary>
     public bool NeedsRecords
@@ -70,7 +85,7 @@ internal sealed class WorkDispatcher(WorkerSettings settings, TimeProvider time,
         lock (gate)
         {
             queue.Finish(item);
-            hasRoom = HasNewRoom(item.Partition);
+            hasRoom = room.IsNew(item.Partition);
             NotifyEnded();
         }
 
@@ -212,8 +227,6 @@ internal sealed class WorkDispatcher(WorkerSettings settings, TimeProvider time,
     /// <summary>Adds polled records, and returns the partitions to pause and to resume.</summary>
     public (List<TopicPartition> Pause, List<TopicPartition> Resume) Add(IReadOnlyList<ConsumedRecord> records)
     {
-        List<TopicPartition> full = [],
-            free = [];
         lock (gate)
         {
             foreach (ConsumedRecord record in records)
@@ -227,17 +240,8 @@ internal sealed class WorkDispatcher(WorkerSettings settings, TimeProvider time,
                     record.Key.Length + record.Value.Length
                 );
             WakeNext();
-            foreach (WorkPartition<ConsumedRecord> partition in queue.Partitions)
-            {
-                bool isFull = isStopping || IsFull(partition);
-                if (isFull != partition.IsPaused)
-                    (isFull ? full : free).Add(partition.Name);
-                partition.IsPaused = isFull;
-                partition.IsContinuing = false;
-            }
+            return room.Update(isStopping);
         }
-
-        return (full, free);
     }
 
     /// <summary>Returns the time until the next probe, or the next record that waits for its time, is due; null if there is none.</summary>
@@ -255,13 +259,6 @@ internal sealed class WorkDispatcher(WorkerSettings settings, TimeProvider time,
         }
     }
 
-    /// <summary>Returns the offset of the first polled record of a partition that is not done; null if there is none.</summary>
-    public long? FirstOpen(TopicPartition name)
-    {
-        lock (gate)
-            return queue.TryGet(name, out WorkPartition<ConsumedRecord>? partition) ? partition.FirstOpen : null;
-    }
-
     /// <summary>Returns the calls of handlers that are in progress.</summary>
     public HandlerCall[] Calls()
     {
@@ -277,40 +274,6 @@ internal sealed class WorkDispatcher(WorkerSettings settings, TimeProvider time,
                         slot.LimitStartedAt
                     )),
             ];
-    }
-
-    /// <summary>Returns the offsets that have changed since the last commit, of the assigned partitions or of removed ones.</summary>
-    /// <param name="removed">The removed partitions; null for the assigned ones.</param>
-    /// <param name="positionOf">Returns the offset of the next record that the consumer will return; null if it is unknown.</param>
-    public List<CommittedOffset> Uncommitted(
-        IReadOnlyCollection<WorkPartition<ConsumedRecord>>? removed,
-        Func<TopicPartition, long?> positionOf
-    )
-    {
-        List<CommittedOffset> offsets = [];
-        lock (gate)
-        {
-            foreach (WorkPartition<ConsumedRecord> partition in removed ?? queue.Partitions)
-            {
-                if (positionOf(partition.Name) is { } position && partition.Uncommitted(position) is { } offset)
-                    offsets.Add(offset);
-            }
-        }
-
-        return offsets;
-    }
-
-    /// <summary>Notes that offsets were committed.</summary>
-    public void Committed(IEnumerable<CommittedOffset> offsets)
-    {
-        lock (gate)
-        {
-            foreach (CommittedOffset offset in offsets)
-            {
-                if (queue.TryGet(offset.Partition, out WorkPartition<ConsumedRecord>? partition))
-                    partition.Committed = offset.Offset;
-            }
-        }
     }
 
     /// <summary>Starts no further records, except those before one that has started. Handlers end when these are done.</summary>
@@ -348,7 +311,7 @@ internal sealed class WorkDispatcher(WorkerSettings settings, TimeProvider time,
                 pause.Breaker?.Count(hasFailed: false);
             if (!item.IsDone)
                 queue.Finish(item);
-            hasRoom |= HasNewRoom(item.Partition);
+            hasRoom |= room.IsNew(item.Partition);
         }
 
         queue.Reuse(slot.Items);
@@ -399,22 +362,6 @@ internal sealed class WorkDispatcher(WorkerSettings settings, TimeProvider time,
         }
 
         return hasNext;
-    }
-
-    // Tells the loop that polls only once.
-    private bool HasNewRoom(WorkPartition<ConsumedRecord> partition)
-    {
-        if (!partition.IsPaused || partition.IsContinuing || IsFull(partition))
-            return false;
-        return partition.IsContinuing = true;
-    }
-
-    // A partition continues when half of its records are done, so that it does not pause and continue with each of them.
-    private bool IsFull(WorkPartition<ConsumedRecord> partition)
-    {
-        int part = partition.IsPaused ? 2 : 1;
-        return partition.OpenCount > settings.OpenMax / part
-            || partition.OpenBytes > settings.OpenBytesMax / Math.Max(1, queue.Partitions.Count) / part;
     }
 
     private long NowMs => time.GetUtcNow().ToUnixTimeMilliseconds();
