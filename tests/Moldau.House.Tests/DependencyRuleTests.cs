@@ -21,6 +21,7 @@ public sealed class DependencyRuleTests
         ["Moldau.Protocol"] = ["Moldau.Protocol.Generator"],
         ["Moldau.Protocol.Generator"] = [],
         ["Moldau.Runtime"] = ["Moldau.Protocol"],
+        ["Moldau.Http"] = ["Moldau.Protocol", "Moldau.Runtime"],
         ["Moldau.Security"] = ["Moldau.Protocol"],
         ["Moldau.Schemas"] = [],
         ["Moldau.Registry"] = ["Moldau.Schemas"],
@@ -35,10 +36,13 @@ public sealed class DependencyRuleTests
         ["Moldau.Client.Schemas"] = ["Moldau.Client", "Moldau.Schemas"],
         ["Moldau.Client.ApacheAvro"] = ["Moldau.Client.Schemas"],
         ["Moldau.Registry.Hosting"] = ["Moldau.Client", "Moldau.Registry"],
+        ["Moldau.Operations"] = ["Moldau.Client", "Moldau.Client.Schemas", "Moldau.Registry.Hosting"],
         ["Moldau.Broker"] =
         [
             "Moldau.Protocol",
+            "Moldau.Schemas",
             "Moldau.Runtime",
+            "Moldau.Http",
             "Moldau.Security",
             "Moldau.Raft",
             "Moldau.Metadata",
@@ -49,7 +53,8 @@ public sealed class DependencyRuleTests
         ],
         ["Moldau.Aspire.Hosting"] = [],
         ["Moldau.Hosting"] = ["Moldau.Broker"],
-        ["Moldau.Web"] = ["Moldau.Broker", "Moldau.Client", "Moldau.Registry", "Moldau.Registry.Hosting"],
+        ["Moldau.Web"] = ["Moldau.Broker", "Moldau.Client", "Moldau.Http", "Moldau.Registry", "Moldau.Registry.Hosting"],
+        ["Moldau.Web.Console"] = ["Moldau.Broker", "Moldau.Http", "Moldau.Operations", "Moldau.Web"],
         ["Moldau.Testing"] = ["Moldau.Broker", "Moldau.Client", "Moldau.Hosting", "Moldau.Simulation", "Moldau.Web"],
         ["Moldau"] =
         [
@@ -57,9 +62,11 @@ public sealed class DependencyRuleTests
             "Moldau.Client",
             "Moldau.Client.Schemas",
             "Moldau.Hosting",
+            "Moldau.Operations",
             "Moldau.Registry",
             "Moldau.Registry.Hosting",
             "Moldau.Web",
+            "Moldau.Web.Console",
         ],
     };
 
@@ -84,6 +91,14 @@ public sealed class DependencyRuleTests
         Assert.Empty(broken);
     }
 
+    /// <summary>These would bring ASP.NET or Google.Protobuf, whose version can conflict with the user's, or have no package.</summary>
+    [Theory]
+    [InlineData("Moldau.Hosting", "Moldau.Web")]
+    [InlineData("Moldau.Testing", "Moldau.Client.Schemas")]
+    [InlineData("Moldau.Testing", "Moldau.Operations")]
+    public void A_package_with_nodes_brings_nothing_that_they_do_not_need(string package, string needless) =>
+        Assert.DoesNotContain(needless, AllReferences(package));
+
     [Fact]
     public void A_pure_core_uses_no_package_and_is_guarded_by_the_banned_symbols()
     {
@@ -107,6 +122,10 @@ public sealed class DependencyRuleTests
             .ToArray();
         Assert.Empty(missing);
     }
+
+    private static IEnumerable<string> AllReferences(string project) =>
+        References(Path.Combine(Repository.Root, "src", project), project)
+            .SelectMany(static reference => AllReferences(reference).Prepend(reference));
 
     private static IEnumerable<string> References(string folder, string project) =>
         XDocument

@@ -5,6 +5,7 @@ using Moldau.Broker.Metrics;
 using Moldau.Broker.Node.Parts;
 using Moldau.Broker.Tests.Coordination;
 using Moldau.Broker.Tests.Node;
+using Moldau.Http;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
 
@@ -62,7 +63,7 @@ public sealed class MonitoringTests
         );
 
     [Fact]
-    public void A_group_that_has_read_all_but_the_marker_of_a_transaction_is_not_behind_in_seconds() =>
+    public void A_group_that_has_read_all_but_the_marker_of_a_transaction_is_not_behind() =>
         NodeWorld.Run(
             async world =>
             {
@@ -73,7 +74,7 @@ public sealed class MonitoringTests
                 Assert.Equal(ErrorCode.None, await group.CommitErrorAsync(8, 1));
                 await world.Scheduler.Delay(TimeSpan.FromMinutes(1));
                 ScrapedMetrics metrics = await ScrapeAsync(world);
-                Assert.Equal(1, metrics["""kafka_consumergroup_group_lag{group="g",topic="t",partition="0"}"""]);
+                Assert.Equal(0, metrics["""kafka_consumergroup_group_lag{group="g",topic="t",partition="0"}"""]);
                 Assert.Equal(0, metrics["""kafka_consumergroup_group_lag_seconds{group="g",topic="t",partition="0"}"""]);
                 Assert.Equal(1, metrics["""kafka_server_group_coordinator_metrics_group_count{protocol="classic"}"""]);
                 Assert.Equal(1, metrics["""kafka_server_group_coordinator_metrics_classic_group_count{state="Empty"}"""]);
@@ -151,7 +152,7 @@ public sealed class MonitoringTests
                 HttpClientOfWorld http = Http(world);
                 Assert.StartsWith("HTTP/1.1 400 ", await http.SendAsync("nonsense\r\n\r\n"));
                 Assert.StartsWith("HTTP/1.1 405 ", await http.SendAsync("POST /metrics HTTP/1.1\r\nHost: a\r\nContent-Length: 1\r\n\r\nx"));
-                Assert.StartsWith("HTTP/1.1 431 ", await http.SendAsync($"GET / HTTP/1.1\r\nX: ".PadRight(Limits.HttpHeadBytes, 'x')));
+                Assert.StartsWith("HTTP/1.1 431 ", await http.SendAsync($"GET / HTTP/1.1\r\nX: ".PadRight(HttpLimits.HeadBytes, 'x')));
                 Assert.Equal("", await http.SendAsync("GET /metrics HT"));
                 string head = await http.SendAsync("HEAD /metrics HTTP/1.1\r\nHost: a\r\nConnection: close\r\n\r\n");
                 Assert.EndsWith("\r\n\r\n", head);

@@ -1,8 +1,8 @@
 using Microsoft.IdentityModel.Tokens;
 using Moldau.Broker.Configuration;
 using Moldau.Client.Security;
+using Moldau.Client.Waiting;
 using Moldau.Protocol;
-using Moldau.Security.Tls;
 
 namespace Moldau.Broker.Requests.Authentication.OAuth;
 
@@ -67,12 +67,7 @@ internal sealed class IssuerKeys(Uri source, TimeProvider time)
     }
 
     private TimeSpan RetryPause(SaslTokenOptions options) =>
-        TimeSpan.FromMilliseconds(
-            Math.Min(
-                options.KeysRetryPause.TotalMilliseconds * Math.Pow(2, Math.Max(failures - 1, 0)),
-                options.KeysRetryPauseMax.TotalMilliseconds
-            )
-        );
+        Backoff.WithoutJitter(options.KeysRetryPause, options.KeysRetryPauseMax, failures - 1);
 
     // Strangers can name unknown keys. They must not occupy all threads while the issuer hangs.
     private void WaitForReader()
@@ -114,30 +109,13 @@ internal sealed class IssuerKeys(Uri source, TimeProvider time)
     {
         if (source.IsFile)
             return File.ReadAllText(source.LocalPath);
-        CertificateProblem? problem = null;
-        using var handler = new SocketsHttpHandler { AllowAutoRedirect = false };
-        if (source.Scheme == Uri.UriSchemeHttps && options.Login is { } login)
-        {
-            TlsOptions tls = ClientSecurity.FromProperties(login.Option).Tls;
-            handler.SslOptions = new TlsClient(
-                StoreContents.Read(login.Option, File.ReadAllBytes).Parse(),
-                tls.Protocols,
-                tls.CipherSuites
-            ).OptionsFor(source.IdnHost, tls.ChecksHostName, time.GetUtcNow(), found => problem = found);
-        }
-
-        using var http = new HttpClient(handler) { Timeout = IssuerKeysTime, MaxResponseContentBufferSize = Limits.IssuerKeysBytes };
+        using var handler = new DirectHttp();
+        handler.Secure(options.Login, source, time.GetUtcNow());
+        using HttpClient http = DirectHttp.CreateClient(handler, IssuerKeysTime, Limits.IssuerKeysBytes);
         using var request = new HttpRequestMessage(HttpMethod.Get, source);
-        try
-        {
-            using HttpResponseMessage response = http.Send(request);
-            response.EnsureSuccessStatusCode();
-            using var reader = new StreamReader(response.Content.ReadAsStream());
-            return reader.ReadToEnd();
-        }
-        catch (HttpRequestException e) when (problem is not null)
-        {
-            throw new HttpRequestException(problem.Reason, e);
-        }
+        using HttpResponseMessage response = http.Send(request);
+        response.EnsureSuccessStatusCode();
+        using var reader = new StreamReader(response.Content.ReadAsStream());
+        return reader.ReadToEnd();
     }
 }

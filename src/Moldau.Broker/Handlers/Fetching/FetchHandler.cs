@@ -1,0 +1,236 @@
+using Moldau.Broker.Requests;
+using Moldau.Broker.Requests.Pipeline;
+using Moldau.Broker.Scheduling;
+using Moldau.Protocol;
+using Moldau.Protocol.Messages;
+using Moldau.Protocol.Transport;
+using Moldau.Security;
+
+namespace Moldau.Broker.Handlers;
+
+/// <summary>Fetch (key 1, v4-18): returns record batches. Waits up to <c>MaxWaitMs</c> for <c>MinBytes</c>.</summary>
+/// <remarks>
+/// Steps: <see cref="FetchSessionLookup"/> determines the partitions, <see cref="FetchReader"/> reads them, <see cref="FetchWait"/> waits
+/// if there are too few bytes, and <see cref="FetchResponseWriter"/> fills the response. Records are regions of log files, which the
+/// connection sends with sendfile.
+/// v7 has sessions (KIP-227), v9 leader epochs (KIP-320), v11 fetches from followers and the preferred replica (KIP-392), v12 diverging
+/// epochs (KIP-595), v13 topic ids (KIP-516), v16 node endpoints (KIP-951).
+/// Errors per partition: OFFSET_OUT_OF_RANGE, UNKNOWN_TOPIC_OR_PARTITION, UNKNOWN_TOPIC_ID, NOT_LEADER_OR_FOLLOWER, FENCED_LEADER_EPOCH,
+/// UNKNOWN_LEADER_EPOCH, KAFKA_STORAGE_ERROR, UNKNOWN_SERVER_ERROR (a negative size, as in Kafka), TOPIC_AUTHORIZATION_FAILED. A consumer
+/// beyond its quota gets an empty response. Errors of the request: those of <see cref="FetchSessionLookup"/>, UNKNOWN_SERVER_ERROR (an
+/// unknown isolation level, as in Kafka).
+/// </remarks>
+internal sealed class FetchHandler(
+    FetchSessionLookup sessions,
+    FetchReader reader,
+    FetchResponseWriter writer,
+    FetchWait wait,
+    Func<int> fetchMaxBytes,
+    IScheduler scheduler,
+    ApiHandler<FetchRequest, FetchResponse>? metadataLog = null,
+    bool selectsByRack = false,
+    IClientQuota? quota = null
+) : ApiHandler<FetchRequest, FetchResponse>(ApiKey.Fetch, 4, 18, metadataLog is null ? ListenerKind.Broker : ListenerKind.Both)
+{
+    private const sbyte ReadUncommitted = 0,
+        ReadCommitted = 1;
+    private const short FirstVersionWithRack = 11,
+        FirstVersionWithTopicIds = 13;
+
+    private readonly IClientQuota quota = quota ?? UnlimitedQuota.Instance;
+    private readonly DirectoryThreads threads = new(scheduler);
+
+    protected internal override async ValueTask HandleAsync(RequestContext<FetchRequest, FetchResponse> context)
+    {
+        // As in Kafka, a controller listener serves the metadata log only, and the other listeners do not serve it.
+        if (metadataLog is not null && context.Connection.Listener.Kind == ListenerKind.Controller)
+        {
+            await metadataLog.HandleAsync(context);
+            return;
+        }
+
+        if (context.Request.IsolationLevel is not (ReadUncommitted or ReadCommitted))
+        {
+            Refuse(context, ErrorCode.UnknownServerError);
+            Charge(context);
+            return;
+        }
+
+        FetchPlan plan = context.Scratch as FetchPlan ?? new FetchPlan();
+        context.Scratch = plan;
+        ErrorCode error = sessions.Begin(context.Request, context.Version, plan);
+        if (error != ErrorCode.None)
+        {
+            context.Response.ErrorCode = (short)error;
+            Charge(context);
+            return;
+        }
+
+        try
+        {
+            FetchOrigin origin = OriginOf(context.Request, context.Version, context.Access, context.Connection.Listener.Name);
+            await ReadAsync(context, plan, origin);
+            if (
+                quota.LimitsFetches
+                && !origin.IsFollower
+                && quota.RecordFetch(context, FetchResponseWriter.SizeOf(plan)) is > 0 and var throttleMs
+            )
+            {
+                AnswerEmpty(context.Response, plan, throttleMs);
+                return;
+            }
+
+            context.ResponseBytesHint = writer.Fill(context.Response, context.Version, plan, origin, context.Connection.Listener.Name);
+        }
+        catch
+        {
+            DropRecords(plan);
+            throw;
+        }
+        finally
+        {
+            FetchSessionLookup.End(plan);
+        }
+    }
+
+    // A refused request has used its thread.
+    private void Charge(RequestContext<FetchRequest, FetchResponse> context)
+    {
+        if (quota.LimitsFetches && FetchSessionLookup.ReplicaId(context.Request) < 0)
+            context.Response.ThrottleTimeMs = quota.RecordFetch(context, 0);
+    }
+
+    // Before v13, Kafka repeats an error of the whole request for each partition.
+    private static void Refuse(RequestContext<FetchRequest, FetchResponse> context, ErrorCode error)
+    {
+        context.Response.ErrorCode = (short)error;
+        if (context.Version >= FirstVersionWithTopicIds)
+            return;
+        foreach (FetchRequest.FetchTopic topic in context.Request.Topics)
+        {
+            FetchResponse.FetchableTopicResponse answer = context.Response.Responses.Add();
+            answer.Topic = topic.Topic;
+            foreach (FetchRequest.FetchPartition asked in topic.Partitions)
+            {
+                FetchResponse.PartitionData partition = answer.Partitions.Add();
+                partition.PartitionIndex = asked.Partition;
+                partition.ErrorCode = (short)error;
+                partition.HighWatermark = -1;
+                partition.AbortedTransactions = [];
+                partition.Records = RecordBytes.Empty;
+            }
+        }
+    }
+
+    // As in Kafka, a throttled client reads the same records after its pause, and gets no session before it has read something.
+    private void AnswerEmpty(FetchResponse response, FetchPlan plan, int throttleMs)
+    {
+        DropRecords(plan);
+        response.ThrottleTimeMs = throttleMs;
+        if (plan.IsIncremental)
+            response.SessionId = plan.Session!.Id;
+        else
+            sessions.Remove(plan);
+    }
+
+    private FetchOrigin OriginOf(FetchRequest request, short version, Access access, string listener)
+    {
+        int replica = FetchSessionLookup.ReplicaId(request);
+        bool isFollower = replica >= 0;
+        return new FetchOrigin(
+            replica,
+            isFollower ? FetchIsolation.LogEnd
+                : request.IsolationLevel == ReadCommitted ? FetchIsolation.LastStable
+                : FetchIsolation.HighWatermark,
+            LeaderOnly: isFollower || version < FirstVersionWithRack,
+            Rack: selectsByRack && replica < 0 && request.RackId.Length > 0 ? request.RackId : null,
+            listener,
+            request.ReplicaState.ReplicaEpoch,
+            Access: AccessOf(access, isFollower)
+        );
+    }
+
+    // Followers may read everything or nothing.
+    private static Access? AccessOf(Access access, bool isFollower)
+    {
+        if (!access.IsRestricted)
+            return null;
+        if (!isFollower)
+            return access;
+        return access.Check(ApiKey.Fetch, ResourceType.Cluster, Access.ClusterName) == ErrorCode.None ? null : Access.None;
+    }
+
+    private async ValueTask ReadAsync(RequestContext<FetchRequest, FetchResponse> context, FetchPlan plan, FetchOrigin origin)
+    {
+        int maxBytes = Math.Min(context.Request.MaxBytes, fetchMaxBytes());
+        if (quota.LimitsFetches && !origin.IsFollower)
+            maxBytes = Math.Min(maxBytes, quota.LargestFetch(context));
+        int minBytes = Math.Min(context.Request.MinBytes, maxBytes);
+        bool byId = context.Version >= 13;
+        bool isReady = ReadAll(plan, byId, maxBytes, minBytes, origin) ?? await ReadFromDiskAsync(plan, byId, maxBytes, minBytes, origin);
+        if (isReady || context.Request.MaxWaitMs <= 0 || plan.IsEmpty)
+            return;
+        DropRecords(plan);
+        origin = origin with { IsRepeated = true };
+        await wait.WaitAsync(plan, origin, minBytes, TimeSpan.FromMilliseconds(context.Request.MaxWaitMs), context.Cancellation);
+        if (ReadAll(plan, byId, maxBytes, minBytes, origin) is null)
+            await ReadFromDiskAsync(plan, byId, maxBytes, minBytes, origin);
+    }
+
+    // Reads the partitions that need the disk on the threads of their log directories.
+    private async Task<bool> ReadFromDiskAsync(FetchPlan plan, bool byId, int maxBytes, int minBytes, FetchOrigin origin)
+    {
+        DropRecords(plan);
+        long bytes = 0;
+        bool mustAnswer = false;
+        for (FetchTarget? target = plan.First; target is not null; target = target.Next)
+        {
+            int left = Left(maxBytes, bytes);
+            bool isFirst = bytes == 0;
+            reader.Read(target, byId, left, isFirst, origin, mayBlock: false);
+            if (target.Result.NeedsDisk)
+            {
+                FetchTarget slow = target;
+                await threads.RunAsync(target.Result.Source!.Log.Directory.Path, () =>
+                    reader.Read(slow, byId, left, isFirst, origin, mayBlock: true)
+                );
+            }
+
+            mustAnswer |= Count(target, ref bytes);
+        }
+
+        return mustAnswer || bytes >= minBytes;
+    }
+
+    // Returns whether the response can be sent now: there are enough bytes, or a partition has an error or a preferred replica. Null means
+    // that the read must be repeated on a thread that may block.
+    private bool? ReadAll(FetchPlan plan, bool byId, int maxBytes, int minBytes, FetchOrigin origin)
+    {
+        long bytes = 0;
+        bool mustAnswer = false;
+        for (FetchTarget? target = plan.First; target is not null; target = target.Next)
+        {
+            reader.Read(target, byId, Left(maxBytes, bytes), atLeastOneBatch: bytes == 0, origin, mayBlock: false);
+            if (target.Result.NeedsDisk)
+                return null;
+            mustAnswer |= Count(target, ref bytes);
+        }
+
+        return mustAnswer || bytes >= minBytes;
+    }
+
+    private static int Left(int maxBytes, long bytes) => maxBytes < 0 ? maxBytes : (int)Math.Max(0, maxBytes - bytes);
+
+    // Adds the bytes of a partition. Returns whether it has something that the client must learn now.
+    private static bool Count(FetchTarget target, ref long bytes)
+    {
+        bytes += target.Result.Available = target.Result.Records.Length;
+        return target.Result.Error != ErrorCode.None || target.Result.DivergingEndOffset >= 0 || target.Result.PreferredReplica >= 0;
+    }
+
+    private static void DropRecords(FetchPlan plan)
+    {
+        for (FetchTarget? target = plan.First; target is not null; target = target.Next)
+            target.DropRecords();
+    }
+}
