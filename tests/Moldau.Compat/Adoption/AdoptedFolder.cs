@@ -11,12 +11,12 @@ internal sealed partial class AdoptedFolder : IAsyncDisposable
     private NodeProcess? _node;
     private bool _wasKilled;
 
-    public AdoptedFolder()
+    public AdoptedFolder(params (string Key, string Value)[] settings)
     {
         Setup = new NodeSetup(_folder.Path, FreePorts.NextPair())
         {
             ByPropertiesFile = true,
-            Settings = new Dictionary<string, string>
+            Settings = new Dictionary<string, string>(settings.ToDictionary())
             {
                 ["group.initial.rebalance.delay.ms"] = "0",
                 ["offsets.topic.num.partitions"] = "2",
@@ -57,7 +57,8 @@ internal sealed partial class AdoptedFolder : IAsyncDisposable
                         .Where(line => Complaint().IsMatch(line) && !IsOfItsOwn(line) && !(_wasKilled && IsUnwrittenIndex(line))),
                 ]
                 : [];
-        Assert.True(complaints.Length == 0, string.Join('\n', complaints));
+        // The cause of an error is on the line after it.
+        Assert.True(complaints.Length == 0, string.Join('\n', complaints.Select(WithNextLine)));
         _wasKilled = kill;
         if (kill)
             await _node.KillAsync();
@@ -94,6 +95,8 @@ internal sealed partial class AdoptedFolder : IAsyncDisposable
             await _node.DisposeAsync();
         _folder.Dispose();
     }
+
+    private string WithNextLine(string line) => string.Join('\n', _node!.Log.Split('\n').SkipWhile(each => each != line).Take(2));
 
     // Moldau keeps the index of the segment that is appended to in memory: after a kill its file may not be there yet.
     private static bool IsUnwrittenIndex(string line) => line.Contains("Could not find offset index file", StringComparison.Ordinal);
