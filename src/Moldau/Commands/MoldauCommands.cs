@@ -77,7 +77,7 @@ internal static class MoldauCommands
     /// </summary>
     public static RootCommand Create(string[] args)
     {
-        var root = new RootCommand("Moldau, Apache Kafka in C#: a broker and its command line.");
+        var root = new RootCommand("Moldau, an implementation of Apache Kafka in C#: a broker and its command line.");
         (string Name, Func<Command> Create)[] named = [.. Commands.Where(each => args.Length > 0 && each.Name == args[0])];
         foreach ((_, Func<Command> create) in named.Length > 0 ? named : Commands)
             root.Add(create());
