@@ -127,12 +127,13 @@ internal sealed class CrashRun(CrashOptions options, NodeProgram program, Action
         var reader = new LogReader(node.Setup.Bootstrap);
         foreach (CrashClient client in clients)
             await client.StopAsync(token);
-        await LedgersOf(clients).ReadEachAsync(ledger =>
-        {
-            ledger.Catch(reader, token);
-            // What was judged round by round must still be there, all of it, as it was.
-            ledger.CompareWhole(reader, program.Name, token);
-        });
+        await LedgersOf(clients)
+            .ReadEachAsync(ledger =>
+            {
+                ledger.Catch(reader, token);
+                // What was judged round by round must still be there, all of it, as it was.
+                ledger.CompareWhole(reader, program.Name, token);
+            });
 
         int exitCode = await node.StopAsync();
         if (exitCode is not (0 or 143))

@@ -34,7 +34,13 @@ internal sealed class NodeHost(TimeProvider time, int nodes, LogLevel minimumLev
         options = options with { CachedLogFilesMax = descriptors.Files / 2, LogLevel = minimumLevel };
         BrokerNode? node = null;
         var scheduler = new ThreadPoolScheduler(time, (loop, failure) => LoopFailed(node!, loop, failure));
-        return node = new BrokerNode(options, NewTransport(options, descriptors, scheduler), Files ?? new PhysicalFileSystem(), scheduler, log);
+        return node = new BrokerNode(
+            options,
+            NewTransport(options, descriptors, scheduler),
+            Files ?? new PhysicalFileSystem(),
+            scheduler,
+            log
+        );
     }
 
     /// <summary>Creates the sockets of a node with the options that its configuration gives them.</summary>

@@ -77,7 +77,9 @@ public sealed class CellCatalogTests
                     cell.Figures.Select(figure => figure.Name),
                     CellCatalog.All.Single(each => each.Name == confirmed).Figures.Take(2).Select(figure => figure.Name)
                 );
-            foreach ((string other, string figure) in cell.Figures.Select(each => each.Against ?? each.AgainstOurs).OfType<(string, string)>())
+            foreach (
+                (string other, string figure) in cell.Figures.Select(each => each.Against ?? each.AgainstOurs).OfType<(string, string)>()
+            )
                 Assert.Contains(figure, CellCatalog.All.Single(each => each.Name == other).Figures.Select(each => each.Name));
         }
     }

@@ -256,11 +256,7 @@ public sealed class ReportTests
 
         string table = Render(("t1-produce-big", synced), ("produce-big-1-all", Result("MB/s", 500, 200)));
 
-        Assert.Contains(
-            "| MB/s beside Kafka on the page cache | 300 | 200 | 1.50 |",
-            table,
-            StringComparison.Ordinal
-        );
+        Assert.Contains("| MB/s beside Kafka on the page cache | 300 | 200 | 1.50 |", table, StringComparison.Ordinal);
     }
 
     private static string Render(params (string Cell, CellResult Result)[] results) =>

@@ -57,10 +57,14 @@ public sealed class CrashedJournalTests : IAsyncDisposable
         while (_onlyInJournal.Count == 0)
         {
             Assert.True(_written.Count < WavesMax, "no record went through the journal");
-            Dictionary<string, long> before = _folder.Files($"{Topic}-*", ".log").ToDictionary(path => path, path => new FileInfo(path).Length);
+            Dictionary<string, long> before = _folder
+                .Files($"{Topic}-*", ".log")
+                .ToDictionary(path => path, path => new FileInfo(path).Length);
             await WriteAsync();
             byte[] journal = [.. Directory.EnumerateFiles(_folder.Setup.DataFolder, "moldau.journal-*").SelectMany(File.ReadAllBytes)];
-            _onlyInJournal = before.Where(each => journal.AsSpan().IndexOf(File.ReadAllBytes(each.Key).AsSpan((int)each.Value)) >= 0).ToDictionary();
+            _onlyInJournal = before
+                .Where(each => journal.AsSpan().IndexOf(File.ReadAllBytes(each.Key).AsSpan((int)each.Value)) >= 0)
+                .ToDictionary();
         }
     }
 
@@ -68,7 +72,9 @@ public sealed class CrashedJournalTests : IAsyncDisposable
     {
         _written.Add($"record {_written.Count}");
         using var producer = _folder.Client.Producer();
-        await Task.WhenAll(Enumerable.Range(0, Partitions).Select(each => ConfluentClient.ProduceAsync(producer, Topic, [_written[^1]], each)));
+        await Task.WhenAll(
+            Enumerable.Range(0, Partitions).Select(each => ConfluentClient.ProduceAsync(producer, Topic, [_written[^1]], each))
+        );
     }
 
     private Task ReadAndWriteAsync()

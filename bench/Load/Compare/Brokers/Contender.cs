@@ -33,7 +33,8 @@ internal sealed class Contender
     public static Contender Kafka(KafkaPeer peer) =>
         new("kafka", peer, Nothing, new Dictionary<string, string> { ["log.flush.interval.messages"] = "1" });
 
-    public IReadOnlyDictionary<string, string> Settings(FlushTier tier) => tier switch
+    public IReadOnlyDictionary<string, string> Settings(FlushTier tier) =>
+        tier switch
         {
             FlushTier.PageCache => pageCache,
             FlushTier.Synced => synced,

@@ -85,5 +85,8 @@ internal static class ClusterCells
     private static string NameOf(string name, FlushTier tier) => tier == FlushTier.PageCache ? name + "-pagecache" : name;
 
     private static StockCell Stock(string client) =>
-        new(client, "cluster-produce-big", new StockLoad(0, 1024, 256 * 1024, -1), Partitions, isConsumer: false, "cluster-") { Nodes = Nodes };
+        new(client, "cluster-produce-big", new StockLoad(0, 1024, 256 * 1024, -1), Partitions, isConsumer: false, "cluster-")
+        {
+            Nodes = Nodes,
+        };
 }

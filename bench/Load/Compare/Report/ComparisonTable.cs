@@ -16,17 +16,27 @@ internal static class ComparisonTable
     /// <param name="cells">All cells, in the order of their rows.</param>
     /// <param name="measured">The machine, its state and the commit.</param>
     /// <param name="peerVersion">The version of Apache Kafka; null if it was not measured.</param>
-    public static string Render(IReadOnlyDictionary<string, CellResult> results, IReadOnlyList<Cell> cells, string measured, string? peerVersion)
+    public static string Render(
+        IReadOnlyDictionary<string, CellResult> results,
+        IReadOnlyList<Cell> cells,
+        string measured,
+        string? peerVersion
+    )
     {
         var text = new StringBuilder();
         int runs = results.Values.Max(static result => result.Ours.Count);
         string peer = peerVersion == null ? "without Apache Kafka" : $"Apache Kafka {peerVersion} with {KafkaHeap}";
         text.AppendLine(CultureInfo.InvariantCulture, $"Measured {(runs == 1 ? "once" : $"{runs} times")} on {measured}; {peer}.");
         Cell[] shown = [.. cells.Where(cell => results.ContainsKey(cell.Name))];
-        foreach (var table in shown.GroupBy(static cell => (IsReplayed: !cell.HasStockClients, cell.Tier)).OrderBy(static table => table.Key))
+        foreach (
+            var table in shown.GroupBy(static cell => (IsReplayed: !cell.HasStockClients, cell.Tier)).OrderBy(static table => table.Key)
+        )
         {
             text.AppendLine()
-                .AppendLine(CultureInfo.InvariantCulture, $"## {(table.Key.IsReplayed ? "Our own drivers" : "Stock clients")}, {table.Key.Tier.Describe()}")
+                .AppendLine(
+                    CultureInfo.InvariantCulture,
+                    $"## {(table.Key.IsReplayed ? "Our own drivers" : "Stock clients")}, {table.Key.Tier.Describe()}"
+                )
                 .AppendLine()
                 .AppendLine("| cell | figure | Moldau | Apache Kafka | ratio | target | |")
                 .AppendLine("|---|---|---:|---:|---:|---:|---|");
@@ -43,7 +53,8 @@ internal static class ComparisonTable
     private static void AddRows(StringBuilder text, Cell cell, IReadOnlyDictionary<string, CellResult> results, IReadOnlyList<Cell> cells)
     {
         CellResult result = results[cell.Name];
-        string title = $"`{cell.Name}`: {(cell is ServedCell { Nodes: > 1 } served ? $"{served.Nodes} nodes and replicas; " : "")}{cell.What}";
+        string title =
+            $"`{cell.Name}`: {(cell is ServedCell { Nodes: > 1 } served ? $"{served.Nodes} nodes and replicas; " : "")}{cell.What}";
         foreach (Figure figure in cell.Figures.Where(figure => result.Figures.Contains(figure.Name)))
         {
             double?[] ours = result.OursOf(figure.Name),

@@ -35,7 +35,9 @@ internal sealed class WideLoad : IDisposable
 
     /// <summary>Returns the load in words.</summary>
     public static string Describe(int partitions) =>
-        FormattableString.Invariant($"librdkafka writes 5,000 keyed records/s of 200 B to {partitions:N0} partitions, linger.ms=5, acks=all");
+        FormattableString.Invariant(
+            $"librdkafka writes 5,000 keyed records/s of 200 B to {partitions:N0} partitions, linger.ms=5, acks=all"
+        );
 
     /// <summary>Writes a first record to each partition, and warms the broker up.</summary>
     public async Task BeginAsync(int partitions, TimeSpan warmup)
