@@ -231,7 +231,7 @@ public sealed class ReportTests
     public void A_figure_that_is_compared_with_our_own_page_cache_shows_no_value_of_Kafka()
     {
         string table = Render(
-            ("wide-full", Result(WideCells.BesidePageCache, 60, 5)),
+            ("wide-full", Result(WidthCatalog.BesidePageCache, 60, 5)),
             ("wide-full-pagecache", Result("records/s", 100, 5))
         );
 

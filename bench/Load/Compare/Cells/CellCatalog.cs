@@ -115,7 +115,7 @@ internal static class CellCatalog
             ]
         ),
         new DefaultsCell(),
-        .. WideCells.All,
+        .. WidthCatalog.All,
         .. Clients(),
         new LatencyCell(
             "t1-latency",

@@ -25,7 +25,7 @@ internal static class ClusterCells
             Stock("java"),
             .. Of(FlushTier.Defaults),
             .. Of(FlushTier.PageCache),
-            .. WideCells.AtFullSpeed("cluster-wide", Nodes, 0.75),
+            .. WidthCatalog.AtFullSpeed("cluster-wide", Nodes, 0.75),
             new TransactionsCell("cluster-transactions", Nodes, FlushTier.PageCache) { Nodes = Nodes },
             new FailoverCell(),
         ];

@@ -4,7 +4,7 @@ using Moldau.Load.Compare.Wire;
 namespace Moldau.Load.Compare.Cells;
 
 /// <summary>The cells that tell what durability costs with many partitions.</summary>
-internal static class WideCells
+internal static class WidthCatalog
 {
     public const string BesidePageCache = "records/s beside our own page cache";
 
