@@ -36,6 +36,9 @@ internal static class Limits
     /// <summary>How long the log of a restarted node may seem shorter than what was acknowledged.</summary>
     public static readonly TimeSpan Reading = TimeSpan.FromSeconds(20);
 
+    /// <summary>Between two questions to a node that does not lead a partition yet.</summary>
+    public static readonly TimeSpan LeaderPoll = TimeSpan.FromMilliseconds(100);
+
     /// <summary>How long a producer may take to get its last acknowledgements.</summary>
     public static readonly TimeSpan ClientStop = TimeSpan.FromSeconds(60);
 

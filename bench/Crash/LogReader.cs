@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using Confluent.Kafka;
 using Moldau.Crash.Ledgers;
 using Moldau.Processes;
@@ -37,14 +38,21 @@ internal sealed class LogReader(string bootstrap) : ILogReader
     public (long Start, long End) BoundsOf(Ledger ledger)
     {
         using IConsumer<byte[], byte[]> consumer = Consumer();
-        try
+        var partition = new TopicPartition(ledger.Topic, ledger.Partition);
+        for (long began = Stopwatch.GetTimestamp(); ; Thread.Sleep(Limits.LeaderPoll))
         {
-            WatermarkOffsets bounds = consumer.QueryWatermarkOffsets(new TopicPartition(ledger.Topic, ledger.Partition), Limits.Reading);
-            return (bounds.Low.Value, bounds.High.Value);
-        }
-        catch (KafkaException failure)
-        {
-            throw new ProgramFailedException($"{ledger.Name}: the node does not say where its log begins and ends: {failure.Error.Reason}");
+            try
+            {
+                WatermarkOffsets bounds = consumer.QueryWatermarkOffsets(partition, Limits.Reading);
+                return (bounds.Low.Value, bounds.High.Value);
+            }
+            catch (KafkaException failure)
+            {
+                // A node that has just started may not lead all its partitions yet.
+                bool isEarly = failure.Error.Code is ErrorCode.NotLeaderForPartition or ErrorCode.LeaderNotAvailable;
+                if (!isEarly || Stopwatch.GetElapsedTime(began) > Limits.Reading)
+                    throw new ProgramFailedException($"{ledger.Name}: the node does not tell its offsets: {failure.Error.Reason}");
+            }
         }
     }
 
