@@ -68,19 +68,25 @@ public sealed class CrashedJournalTests : IAsyncDisposable
         }
     }
 
+    // Each partition gets other bytes, so that a search in the journal finds only its own.
     private async Task WriteAsync()
     {
         _written.Add($"record {_written.Count}");
         using var producer = _folder.Client.Producer();
         await Task.WhenAll(
-            Enumerable.Range(0, Partitions).Select(each => ConfluentClient.ProduceAsync(producer, Topic, [_written[^1]], each))
+            Enumerable
+                .Range(0, Partitions)
+                .Select(each => ConfluentClient.ProduceAsync(producer, Topic, [$"{_written[^1]} of {each}"], each))
         );
     }
 
     private Task ReadAndWriteAsync()
     {
         for (int partition = 0; partition < Partitions; partition++)
-            Assert.Equal(_written, ConfluentClient.Text(_folder.Client.ReadAll(Topic, partition)));
+            Assert.Equal(
+                _written.Select(record => $"{record} of {partition}"),
+                ConfluentClient.Text(_folder.Client.ReadAll(Topic, partition))
+            );
         return WriteAsync();
     }
 
