@@ -23,6 +23,12 @@ internal static class Limits
     /// <summary>Time until the removal of a silent member is tried again after its records could not be written.</summary>
     public const int ExpiryRetryMs = 1_000;
 
+    /// <summary>
+    /// Members of a shard that get the shortest heartbeat intervals. With twice as many the intervals are twice as long, and so on, so that
+    /// by default they add at most 500 heartbeats a second to a shard, and 2,500 while all its members wait.
+    /// </summary>
+    public const int MembersAtFullPace = 250;
+
     /// <summary>Changed topics that a shard compares with regular expressions itself. More are left to a computation.</summary>
     public const int TopicsMatchedAtOnce = 100;
 

@@ -21,4 +21,8 @@ if grep -qE '^group\.share\.persister\.class\.name *= *$' "$file"; then
   # Without a class, share groups have no state on the disk. Moldau always writes it, which one broker can do with one replica.
   for setting in num.partitions replication.factor min.isr; do sets+=(--set "share.coordinator.state.topic.$setting=1"); done
 fi
+if uses 'group.consumer.migration.policy'; then
+  # The tests of migrations compare whole responses, with the heartbeat interval that Apache Kafka always returns.
+  sets+=(--set moldau.rebalance.heartbeat.interval.ms=5000)
+fi
 exec "${MOLDAU:-$here/../../src/Moldau/bin/Release/net10.0/moldau}" start --config "$file" "${sets[@]}"

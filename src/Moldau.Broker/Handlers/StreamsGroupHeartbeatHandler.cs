@@ -119,8 +119,7 @@ internal sealed class StreamsGroupHeartbeatHandler(
             return;
         }
 
-        var pause = TimeSpan.FromMilliseconds(2L * answer.Response.HeartbeatIntervalMs);
-        creation.Begin(answer.MissingTopics, access, pause);
+        creation.Begin(answer.MissingTopics, access, TimeSpan.FromMilliseconds(answer.CreationPauseMs));
         IReadOnlyList<(string Topic, string Reason)> failures = creation.FailuresOf(names);
         if (failures.Count == 0)
             return;

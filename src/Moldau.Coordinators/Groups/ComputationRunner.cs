@@ -196,6 +196,9 @@ internal abstract class GroupWork<TRequest>
 {
     /// <summary>Gets or sets the computation that is running; null for none.</summary>
     public GroupComputation<TRequest>? Computation { get; set; }
+
+    /// <summary>Gets or sets the cost of the last assignment that was computed since the load.</summary>
+    public AssignmentCost LastAssignment { get; set; }
 }
 
 /// <summary>Represents a request of a member that can wait for a computation.</summary>

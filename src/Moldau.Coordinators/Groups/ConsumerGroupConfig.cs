@@ -24,10 +24,9 @@ public sealed record ConsumerGroupConfig
 
 /// <summary>Represents the intervals of a consumer group, which can be configured for each group.</summary>
 /// <param name="SessionTimeoutMs">consumer.session.timeout.ms: how long a member may be silent.</param>
-/// <param name="HeartbeatIntervalMs">consumer.heartbeat.interval.ms: how often members send heartbeats.</param>
-/// <param name="AssignmentIntervalMs">consumer.assignment.interval.ms: the shortest time between two assignments (KIP-1263).</param>
-public sealed record ConsumerGroupIntervals(int SessionTimeoutMs, int HeartbeatIntervalMs, int AssignmentIntervalMs)
+/// <param name="Pace">The intervals of heartbeats and assignments.</param>
+public sealed record ConsumerGroupIntervals(int SessionTimeoutMs, GroupPace Pace)
 {
-    /// <summary>Kafka's defaults.</summary>
-    public static readonly ConsumerGroupIntervals Default = new(45_000, 5_000, 1_000);
+    /// <summary>The defaults.</summary>
+    public static readonly ConsumerGroupIntervals Default = new(45_000, new GroupPace());
 }

@@ -7,8 +7,11 @@ namespace Moldau.Coordinators.Groups;
 /// Finds the groups of a shard by id, whatever their protocol. An id belongs to the protocol of its last record: when a group changes its
 /// protocol, records of the former one may still be in the log.
 /// </summary>
-internal sealed class GroupDirectory(OffsetStore offsets)
+internal sealed class GroupDirectory(OffsetStore offsets, UndoLog undo)
 {
+    /// <summary>Gets the number of members whose heartbeat interval the coordinator decides.</summary>
+    public MemberCensus Members { get; } = new(undo);
+
     /// <summary>Gets or sets the protocols. The last one gets the ids that have only offsets.</summary>
     public IReadOnlyList<IGroupProtocol> Protocols { get; set; } = [];
 

@@ -95,7 +95,9 @@ internal abstract class GroupRegistry<TGroup, TActivity>(GroupDirectory director
             groups.Set(groupId, group = Create(groupId, undo));
         if (group is null)
             return groupId;
+        int members = group.MemberCount;
         group.Replay(record);
+        directory.Members.Add(group.MemberCount - members);
         // Not reverted if the write fails: offsets are then kept a little longer.
         group.ChangedMs = Math.Max(group.ChangedMs, record.TimestampMs);
         return groupId;
@@ -103,8 +105,9 @@ internal abstract class GroupRegistry<TGroup, TActivity>(GroupDirectory director
 
     public void Forget(string groupId)
     {
-        if (!groups.Entries.ContainsKey(groupId))
+        if (Find(groupId) is not { } group)
             return;
+        directory.Members.Add(-group.MemberCount);
         groups.Remove(groupId);
 
         // What is being computed for the group must not apply to a later one with the same id.

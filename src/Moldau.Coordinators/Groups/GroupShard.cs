@@ -30,7 +30,7 @@ public sealed class GroupShard : ICoordinatorShard
     {
         this.config = config;
         OffsetStore = new OffsetStore(Undo);
-        directory = new GroupDirectory(OffsetStore);
+        directory = new GroupDirectory(OffsetStore, Undo);
         Classic = new ClassicProtocol(config, directory, OffsetStore, Undo);
         Consumer = new ConsumerProtocol(config, context, directory, Classic, Undo);
         Classic.ConsumerGroups = Consumer.ClassicProtocolAdapter;

@@ -13,6 +13,8 @@ internal interface IAssignedGroup : IGroup
     /// </summary>
     long ChangedMs { get; set; }
 
+    int MemberCount { get; }
+
     bool HasMember(string memberId);
 
     /// <summary>Called after a load. If the records have no time, or one that is yet to come, the retention of offsets begins now.</summary>

@@ -12,10 +12,9 @@ public sealed record ShareGroupConfig
 
 /// <summary>Represents the intervals of a share group, which can be configured for each group.</summary>
 /// <param name="SessionTimeoutMs">share.session.timeout.ms: how long a member may be silent.</param>
-/// <param name="HeartbeatIntervalMs">share.heartbeat.interval.ms: how often members send heartbeats.</param>
-/// <param name="AssignmentIntervalMs">share.assignment.interval.ms: the shortest time between two assignments (KIP-1263).</param>
-public sealed record ShareGroupIntervals(int SessionTimeoutMs, int HeartbeatIntervalMs, int AssignmentIntervalMs)
+/// <param name="Pace">The intervals of heartbeats and assignments.</param>
+public sealed record ShareGroupIntervals(int SessionTimeoutMs, GroupPace Pace)
 {
-    /// <summary>Kafka's defaults.</summary>
-    public static readonly ShareGroupIntervals Default = new(45_000, 5_000, 1_000);
+    /// <summary>The defaults.</summary>
+    public static readonly ShareGroupIntervals Default = new(45_000, new GroupPace());
 }

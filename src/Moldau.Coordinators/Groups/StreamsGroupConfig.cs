@@ -16,14 +16,11 @@ public sealed record StreamsGroupSettings
     /// <summary>streams.session.timeout.ms: how long a member may be silent.</summary>
     public int SessionTimeoutMs { get; init; } = 45_000;
 
-    /// <summary>streams.heartbeat.interval.ms: how often members send heartbeats.</summary>
-    public int HeartbeatIntervalMs { get; init; } = 5_000;
+    /// <summary>Gets the intervals of heartbeats and assignments.</summary>
+    public GroupPace Pace { get; init; } = new();
 
     /// <summary>streams.initial.rebalance.delay.ms: how long an empty group waits for more members before its first assignment.</summary>
     public int InitialRebalanceDelayMs { get; init; } = 3_000;
-
-    /// <summary>streams.assignment.interval.ms: the shortest time between two assignments (KIP-1263).</summary>
-    public int AssignmentIntervalMs { get; init; } = 1_000;
 
     /// <summary>streams.num.standby.replicas: the standby replicas of each task with state.</summary>
     public int StandbyReplicas { get; init; }

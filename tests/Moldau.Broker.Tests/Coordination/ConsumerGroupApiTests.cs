@@ -138,7 +138,7 @@ public sealed class ConsumerGroupApiTests
                 ConsumerGroupHeartbeatResponse joined = await client.AskAsync(first, version);
                 Assert.Equal(ErrorCode.None, (ErrorCode)joined.ErrorCode);
                 Assert.Equal(version == 0 ? 22 : 1, joined.MemberId!.Length);
-                Assert.Equal((2, 5_000), (joined.MemberEpoch, joined.HeartbeatIntervalMs));
+                Assert.Equal((2, 500), (joined.MemberEpoch, joined.HeartbeatIntervalMs));
                 Assert.NotEmpty(Assert.Single(joined.Assignment!.TopicPartitions).Partitions);
 
                 ConsumerGroupDescribeResponse.DescribedGroup described = await DescribeAsync(client, version, group);
@@ -162,7 +162,7 @@ public sealed class ConsumerGroupApiTests
         NodeWorld.Run(async world =>
         {
             RawClient client = await StartAsync(world);
-            Assert.Equal(5_000, (await client.AskAsync(Joining("a"), 1)).HeartbeatIntervalMs);
+            Assert.Equal(500, (await client.AskAsync(Joining("a"), 1)).HeartbeatIntervalMs);
             var change = new IncrementalAlterConfigsRequest
             {
                 Resources =
@@ -171,14 +171,40 @@ public sealed class ConsumerGroupApiTests
                     {
                         ResourceType = 32,
                         ResourceName = "g",
-                        Configs = [new() { Name = "consumer.heartbeat.interval.ms", Value = "7000" }],
+                        Configs =
+                        [
+                            new() { Name = "consumer.heartbeat.interval.ms", Value = "7000" },
+                            new() { Name = "consumer.assignment.interval.ms", Value = "15000" },
+                        ],
                     },
                 ],
             };
             Assert.Equal(0, (await client.AskAsync(change, 1)).Responses[0].ErrorCode);
             Assert.Equal(7_000, (await client.AskAsync(Joining("a"), 1)).HeartbeatIntervalMs);
-            Assert.Equal(5_000, (await client.AskAsync(Joining("a", "other"), 1)).HeartbeatIntervalMs);
+            Assert.Equal(500, (await client.AskAsync(Joining("a", "other"), 1)).HeartbeatIntervalMs);
+
+            Assert.Equal(7_000, (await client.AskAsync(Joining("b"), 1)).HeartbeatIntervalMs);
+            Assert.Equal("Assigning", (await DescribeAsync(client, 1)).GroupState);
         });
+
+    [Theory]
+    [InlineData("group.consumer.session.timeout.ms", "45000", 500, 100, "Reconciling")]
+    [InlineData("group.consumer.heartbeat.interval.ms", "5000", 5_000, 100, "Reconciling")]
+    [InlineData("moldau.rebalance.heartbeat.interval.ms", "5000", 5_000, 5_000, "Reconciling")]
+    [InlineData("group.consumer.assignment.interval.ms", "1000", 500, 1_000, "Assigning")]
+    [InlineData("group.consumer.min.assignment.interval.ms", "700", 500, 700, "Assigning")]
+    public void Intervals_that_are_set_for_the_node_are_kept(string key, string value, int restingMs, int waitingMs, string state) =>
+        NodeWorld.Run(
+            async world =>
+            {
+                RawClient client = await StartAsync(world);
+                Assert.Equal(restingMs, (await client.AskAsync(Joining("a"), 1)).HeartbeatIntervalMs);
+                // A part of the pause has passed with the first request.
+                Assert.InRange((await client.AskAsync(Joining("b"), 1)).HeartbeatIntervalMs, waitingMs * 9 / 10, waitingMs);
+                Assert.Equal(state, (await DescribeAsync(client, 1)).GroupState);
+            },
+            (key, value)
+        );
 
     [Fact]
     public void A_member_continues_after_a_restart_of_the_node() =>

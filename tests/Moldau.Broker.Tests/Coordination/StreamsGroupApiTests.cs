@@ -76,7 +76,7 @@ public sealed class StreamsGroupApiTests
                     string group = $"g{version}";
                     StreamsGroupHeartbeatResponse joined = await JoinAsync(world, client, version, group);
                     Assert.Equal([0, 1, 2], Assert.Single(joined.ActiveTasks!).Partitions);
-                    Assert.Equal((5_000, 60_000), (joined.HeartbeatIntervalMs, joined.TaskOffsetIntervalMs));
+                    Assert.Equal((500, 60_000), (joined.HeartbeatIntervalMs, joined.TaskOffsetIntervalMs));
 
                     StreamsGroupDescribeResponse.DescribedGroup described = await DescribeAsync(client, version, group);
                     Assert.Equal((ErrorCode.None, "Stable"), ((ErrorCode)described.ErrorCode, described.GroupState));
@@ -164,7 +164,7 @@ public sealed class StreamsGroupApiTests
             Assert.Equal(0, (await client.AskAsync(change, 1)).Responses[0].ErrorCode);
             StreamsGroupHeartbeatResponse joined = await JoinAsync(world, client, 1, "g");
             Assert.Equal(7_000, joined.HeartbeatIntervalMs);
-            Assert.Equal(5_000, (await client.AskAsync(Joining("other"), 1)).HeartbeatIntervalMs);
+            Assert.Equal(500, (await JoinAsync(world, client, 1, "other")).HeartbeatIntervalMs);
         });
 
     [Fact]

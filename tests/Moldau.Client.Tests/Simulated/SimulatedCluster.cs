@@ -74,6 +74,13 @@ internal sealed class SimulatedCluster
     /// <summary>Waits for a period of virtual time.</summary>
     public Task Delay(TimeSpan time, CancellationToken cancellation = default) => world.Driver.Scheduler.Delay(time, cancellation);
 
+    /// <summary>Makes network and disk take less than a millisecond from now on, for tests that measure time.</summary>
+    public void RemoveDelays()
+    {
+        world.Weather.LatencyMax = world.Weather.FlushMax = TimeSpan.FromMicroseconds(200);
+        world.Weather.SpikePermille = 0;
+    }
+
     /// <summary>Turns the relay off without closing its connections.</summary>
     public void PowerCut() => front.PowerCut();
 

@@ -21,12 +21,20 @@ internal sealed class KnownDifferences(Exchange now, IReadOnlyList<Exchange> ear
 
     private const string EndpointEpoch = "endpointInformationEpoch",
         Endpoints = "partitionsByUserEndpoint",
-        ActiveTasks = "activeTasks";
+        ActiveTasks = "activeTasks",
+        HeartbeatInterval = "heartbeatIntervalMs";
 
     private static readonly string[] Roles = [ActiveTasks, "standbyTasks", "warmupTasks"];
 
     /// <summary>Returns the fields in which the answers may differ without an effect on later ones, so that the sequence goes on.</summary>
     public IEnumerable<string> PassingFields() =>
+        IsIntervalShorter() ? PassingFieldsOfApi().Append(HeartbeatInterval) : PassingFieldsOfApi();
+
+    // The interval of Apache Kafka is the upper limit.
+    private bool IsIntervalShorter() =>
+        (long?)now.Ours[HeartbeatInterval] is > 0 and var ours && ours < (long?)now.Theirs[HeartbeatInterval];
+
+    private IEnumerable<string> PassingFieldsOfApi() =>
         (now.Api, now.OurError, now.TheirError) switch
         {
             // A consumer whose group is gone joins again.

@@ -15,18 +15,23 @@ internal static class DurableText
     public static string Of(GroupShard shard)
     {
         var text = new StringBuilder();
+        IGroup?[] groups = [.. shard.Directory.Ids().Select(shard.Directory.Find)];
+        Assert.Equal(
+            groups.OfType<IAssignedGroup>().Sum(group => group.MemberCount) + groups.OfType<ShareGroup>().Sum(group => group.Members.Count),
+            shard.Directory.Members.Count
+        );
         foreach (var (id, stored) in shard.Classic.Groups.Records.OrderBy(pair => pair.Key, StringComparer.Ordinal))
         {
             text.AppendLine($"group {id}: {stored.Value.ToJson(GroupRecords.GroupMetadataVersion).ToJsonString()}");
         }
 
-        foreach (ShareGroup group in shard.Directory.Ids().Select(shard.Directory.Find).OfType<ShareGroup>())
+        foreach (ShareGroup group in groups.OfType<ShareGroup>())
             AppendShareGroup(text, group);
 
-        foreach (ConsumerGroup consumers in shard.Directory.Ids().Select(shard.Directory.Find).OfType<ConsumerGroup>())
+        foreach (ConsumerGroup consumers in groups.OfType<ConsumerGroup>())
             Append(text, consumers);
 
-        foreach (StreamsGroup streams in shard.Directory.Ids().Select(shard.Directory.Find).OfType<StreamsGroup>())
+        foreach (StreamsGroup streams in groups.OfType<StreamsGroup>())
             Append(text, streams);
 
         foreach (string id in shard.OffsetStore.Committed.Groups.Order(StringComparer.Ordinal))

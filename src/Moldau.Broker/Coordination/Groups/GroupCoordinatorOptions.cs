@@ -69,10 +69,13 @@ internal sealed record GroupCoordinatorOptions
         // The limits may be narrower than when a group was configured.
         int minSessionTimeoutMs = values.Get(GroupKeys.GroupConsumerMinSessionTimeoutMs);
         int maxSessionTimeoutMs = values.Get(GroupKeys.GroupConsumerMaxSessionTimeoutMs);
-        int minHeartbeatIntervalMs = values.Get(GroupKeys.GroupConsumerMinHeartbeatIntervalMs);
-        int maxHeartbeatIntervalMs = values.Get(GroupKeys.GroupConsumerMaxHeartbeatIntervalMs);
-        int minAssignmentIntervalMs = values.Get(GroupKeys.GroupConsumerMinAssignmentIntervalMs);
-        int maxAssignmentIntervalMs = values.Get(GroupKeys.GroupConsumerMaxAssignmentIntervalMs);
+        var pace = new GroupPaceOptions(
+            values.Get(MoldauKeys.RebalanceHeartbeatIntervalMs),
+            GroupConfigKeys.ConsumerHeartbeatIntervalMs,
+            (values.Get(GroupKeys.GroupConsumerMinHeartbeatIntervalMs), values.Get(GroupKeys.GroupConsumerMaxHeartbeatIntervalMs)),
+            GroupConfigKeys.ConsumerAssignmentIntervalMs,
+            (values.Get(GroupKeys.GroupConsumerMinAssignmentIntervalMs), values.Get(GroupKeys.GroupConsumerMaxAssignmentIntervalMs))
+        );
         return new ConsumerGroupConfig
         {
             MaxSize = values.Get(GroupKeys.GroupConsumerMaxSize),
@@ -85,8 +88,7 @@ internal sealed record GroupCoordinatorOptions
                 ConfigValues own = settings.Of(group);
                 return new ConsumerGroupIntervals(
                     Math.Clamp(own.Get(GroupConfigKeys.ConsumerSessionTimeoutMs), minSessionTimeoutMs, maxSessionTimeoutMs),
-                    Math.Clamp(own.Get(GroupConfigKeys.ConsumerHeartbeatIntervalMs), minHeartbeatIntervalMs, maxHeartbeatIntervalMs),
-                    Math.Clamp(own.Get(GroupConfigKeys.ConsumerAssignmentIntervalMs), minAssignmentIntervalMs, maxAssignmentIntervalMs)
+                    pace.Of(own)
                 );
             },
         };
@@ -96,10 +98,13 @@ internal sealed record GroupCoordinatorOptions
     {
         int minSessionTimeoutMs = values.Get(ShareGroupKeys.GroupShareMinSessionTimeoutMs);
         int maxSessionTimeoutMs = values.Get(ShareGroupKeys.GroupShareMaxSessionTimeoutMs);
-        int minHeartbeatIntervalMs = values.Get(ShareGroupKeys.GroupShareMinHeartbeatIntervalMs);
-        int maxHeartbeatIntervalMs = values.Get(ShareGroupKeys.GroupShareMaxHeartbeatIntervalMs);
-        int minAssignmentIntervalMs = values.Get(ShareGroupKeys.GroupShareMinAssignmentIntervalMs);
-        int maxAssignmentIntervalMs = values.Get(ShareGroupKeys.GroupShareMaxAssignmentIntervalMs);
+        var pace = new GroupPaceOptions(
+            values.Get(MoldauKeys.RebalanceHeartbeatIntervalMs),
+            GroupConfigKeys.ShareHeartbeatIntervalMs,
+            (values.Get(ShareGroupKeys.GroupShareMinHeartbeatIntervalMs), values.Get(ShareGroupKeys.GroupShareMaxHeartbeatIntervalMs)),
+            GroupConfigKeys.ShareAssignmentIntervalMs,
+            (values.Get(ShareGroupKeys.GroupShareMinAssignmentIntervalMs), values.Get(ShareGroupKeys.GroupShareMaxAssignmentIntervalMs))
+        );
 
         ConfigKey<IReadOnlyList<string>?> assignors = ShareGroupKeys.GroupShareAssignors;
         if (AssignorsOf(values, assignors, "simple").Count > 1)
@@ -112,8 +117,7 @@ internal sealed record GroupCoordinatorOptions
                 ConfigValues own = settings.Of(group);
                 return new ShareGroupIntervals(
                     Math.Clamp(own.Get(GroupConfigKeys.ShareSessionTimeoutMs), minSessionTimeoutMs, maxSessionTimeoutMs),
-                    Math.Clamp(own.Get(GroupConfigKeys.ShareHeartbeatIntervalMs), minHeartbeatIntervalMs, maxHeartbeatIntervalMs),
-                    Math.Clamp(own.Get(GroupConfigKeys.ShareAssignmentIntervalMs), minAssignmentIntervalMs, maxAssignmentIntervalMs)
+                    pace.Of(own)
                 );
             },
         };
@@ -126,10 +130,19 @@ internal sealed record GroupCoordinatorOptions
         // The limits may be narrower than when a group was configured.
         int minSessionTimeoutMs = values.Get(StreamsGroupKeys.GroupStreamsMinSessionTimeoutMs);
         int maxSessionTimeoutMs = values.Get(StreamsGroupKeys.GroupStreamsMaxSessionTimeoutMs);
-        int minHeartbeatIntervalMs = values.Get(StreamsGroupKeys.GroupStreamsMinHeartbeatIntervalMs);
-        int maxHeartbeatIntervalMs = values.Get(StreamsGroupKeys.GroupStreamsMaxHeartbeatIntervalMs);
-        int minAssignmentIntervalMs = values.Get(StreamsGroupKeys.GroupStreamsMinAssignmentIntervalMs);
-        int maxAssignmentIntervalMs = values.Get(StreamsGroupKeys.GroupStreamsMaxAssignmentIntervalMs);
+        var pace = new GroupPaceOptions(
+            values.Get(MoldauKeys.RebalanceHeartbeatIntervalMs),
+            GroupConfigKeys.StreamsHeartbeatIntervalMs,
+            (
+                values.Get(StreamsGroupKeys.GroupStreamsMinHeartbeatIntervalMs),
+                values.Get(StreamsGroupKeys.GroupStreamsMaxHeartbeatIntervalMs)
+            ),
+            GroupConfigKeys.StreamsAssignmentIntervalMs,
+            (
+                values.Get(StreamsGroupKeys.GroupStreamsMinAssignmentIntervalMs),
+                values.Get(StreamsGroupKeys.GroupStreamsMaxAssignmentIntervalMs)
+            )
+        );
         int minTaskOffsetIntervalMs = values.Get(StreamsGroupKeys.GroupStreamsMinTaskOffsetIntervalMs);
         int maxStandbyReplicas = values.Get(StreamsGroupKeys.GroupStreamsMaxStandbyReplicas);
         return new StreamsGroupConfig
@@ -146,16 +159,7 @@ internal sealed record GroupCoordinatorOptions
                         minSessionTimeoutMs,
                         maxSessionTimeoutMs
                     ),
-                    HeartbeatIntervalMs = Math.Clamp(
-                        own.Get(GroupConfigKeys.StreamsHeartbeatIntervalMs),
-                        minHeartbeatIntervalMs,
-                        maxHeartbeatIntervalMs
-                    ),
-                    AssignmentIntervalMs = Math.Clamp(
-                        own.Get(GroupConfigKeys.StreamsAssignmentIntervalMs),
-                        minAssignmentIntervalMs,
-                        maxAssignmentIntervalMs
-                    ),
+                    Pace = pace.Of(own),
                     InitialRebalanceDelayMs = own.Get(GroupConfigKeys.StreamsInitialRebalanceDelayMs),
                     StandbyReplicas = Math.Min(own.Get(GroupConfigKeys.StreamsNumStandbyReplicas), maxStandbyReplicas),
                     RackAwareAssignmentTags = own.Get(GroupConfigKeys.StreamsRackAwareAssignmentTags) ?? [],

@@ -38,6 +38,12 @@ internal sealed class ConsumerRebalance(GroupConfig config, IShardContext contex
     /// <summary>Returns whether the next JoinGroup or heartbeat of the consumer protocol would begin an assignment.</summary>
     public bool NeedsAssignment(ConsumerGroup group, long nowMs) => IsAssignmentDue(group, nowMs) || HaveTopicsChanged(group);
 
+    /// <summary>Returns how soon a heartbeat can bring a member something new; null if it waits for nothing.</summary>
+    public long? NewsInMs(ConsumerGroup group, ConsumerMember member, long nowMs) =>
+        !member.Assignment.IsReconciledTo(group.AssignmentEpoch) || groups.ActivityOf(group.GroupId).Computation is not null
+            ? 0
+            : UntilAssignmentMs(group, nowMs);
+
     /// <summary>Removes members, and begins a group epoch.</summary>
     public void Remove(RecordDraft draft, ConsumerGroup group, IReadOnlyCollection<ConsumerMember> members)
     {
@@ -142,15 +148,15 @@ internal sealed class ConsumerRebalance(GroupConfig config, IShardContext contex
         );
     }
 
-    private bool IsAssignmentDue(ConsumerGroup group, long nowMs)
-    {
-        if (group.AssignmentEpoch >= group.Epoch)
-            return false;
-        long sinceMs = nowMs - group.AssignmentTimestampMs;
+    private bool IsAssignmentDue(ConsumerGroup group, long nowMs) => UntilAssignmentMs(group, nowMs) == 0;
 
-        // The clock may have been set back.
-        return sinceMs < 0 || sinceMs >= config.Consumers.Of(group.GroupId).AssignmentIntervalMs;
-    }
+    /// <summary>Returns how long the next assignment has to wait; null if the group needs none.</summary>
+    private long? UntilAssignmentMs(ConsumerGroup group, long nowMs) =>
+        group.AssignmentEpoch >= group.Epoch
+            ? null
+            : config
+                .Consumers.Of(group.GroupId)
+                .Pace.UntilAssignmentMs(nowMs - group.AssignmentTimestampMs, groups.ActivityOf(group.GroupId).LastAssignment);
 
     private void WriteTopics(
         RecordDraft draft,
@@ -175,10 +181,13 @@ internal sealed class ConsumerRebalance(GroupConfig config, IShardContext contex
     /// Writes the targets that have changed. The group may be in a later epoch, for which the next assignment is computed: what has changed
     /// meanwhile is treated as if it had happened after the assignment.
     /// </summary>
-    private static void WriteTargets(RecordDraft draft, ConsumerGroup group, int epoch, IReadOnlyList<ComputedTarget> computed)
+    private void WriteTargets(RecordDraft draft, ConsumerGroup group, int epoch, IReadOnlyList<ComputedTarget> computed)
     {
         if (epoch <= group.AssignmentEpoch || epoch > group.Epoch)
             return;
+        groups.ActivityOf(group.GroupId).LastAssignment = AssignmentCost.OfPartitions(
+            computed.Select(static target => (target.Topics, target.Partitions.Values))
+        );
 
         // The targets of a large group do not fit into one batch. If only some are written, the assignment epoch is not, and all are computed
         // again.

@@ -212,18 +212,24 @@ internal sealed class HeartbeatRequests(
             Owned = heartbeat.Owned,
             IsSubscriptionChanged = isSubscriptionChanged,
             Token = heartbeat.Token,
-            Answer = (group, member, _) =>
-                Accepted(group, member, heartbeat.IsComplete || !MemberAssignment.AreSame(before.Assigned, member.Assignment.Assigned)),
+            Answer = (group, member, result) =>
+                Accepted(
+                    group,
+                    member,
+                    heartbeat.IsComplete || !MemberAssignment.AreSame(before.Assigned, member.Assignment.Assigned),
+                    result.NowMs
+                ),
             Refuse = static error => Refused(new Refusal(error)),
         };
 
-    private ConsumerGroupHeartbeatResponse Accepted(ConsumerGroup group, ConsumerMember member, bool includesAssignment)
+    private ConsumerGroupHeartbeatResponse Accepted(ConsumerGroup group, ConsumerMember member, bool includesAssignment, long nowMs)
     {
+        GroupPace pace = config.Consumers.Of(group.GroupId).Pace;
         var response = new ConsumerGroupHeartbeatResponse
         {
             MemberId = member.Id,
             MemberEpoch = member.Assignment.Epoch,
-            HeartbeatIntervalMs = config.Consumers.Of(group.GroupId).HeartbeatIntervalMs,
+            HeartbeatIntervalMs = pace.NextHeartbeatMs(directory.Members, rebalance.NewsInMs(group, member, nowMs)),
         };
         if (!includesAssignment)
             return response;

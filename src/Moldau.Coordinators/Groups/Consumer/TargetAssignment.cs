@@ -33,7 +33,7 @@ internal sealed class TargetAssignment(ConsumerGroup group, IPartitionAssignor a
         }
 
         IReadOnlyDictionary<string, IReadOnlyDictionary<Uuid, int[]>> targets = assignor.Assign(assigned, cluster);
-        return [.. assigned.Select(member => new ComputedTarget(member.Id, member.InstanceId, targets[member.Id]))];
+        return [.. assigned.Select(member => new ComputedTarget(member.Id, member.InstanceId, member.Topics.Count, targets[member.Id]))];
     }
 
     /// <summary>Returns whether two members' partitions are the same.</summary>
@@ -42,5 +42,10 @@ internal sealed class TargetAssignment(ConsumerGroup group, IPartitionAssignor a
         && one.All(topic => other.TryGetValue(topic.Key, out int[]? partitions) && topic.Value.AsSpan().SequenceEqual(partitions));
 }
 
-/// <summary>Represents the computed partitions of a member, by topic.</summary>
-internal readonly record struct ComputedTarget(string MemberId, string? InstanceId, IReadOnlyDictionary<Uuid, int[]> Partitions);
+/// <summary>Represents the computed partitions of a member, by topic, and the number of topics that it subscribes to.</summary>
+internal readonly record struct ComputedTarget(
+    string MemberId,
+    string? InstanceId,
+    int Topics,
+    IReadOnlyDictionary<Uuid, int[]> Partitions
+);

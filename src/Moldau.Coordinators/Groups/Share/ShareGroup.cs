@@ -41,6 +41,10 @@ internal sealed record ShareGroup(string GroupId) : IGroup
     public IEnumerable<string> SubscribedTopics =>
         Members.Values.SelectMany(static member => member.Topics).Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal);
 
+    /// <summary>Returns the cost of the assignment that the members have as their targets.</summary>
+    public AssignmentCost LastAssignment() =>
+        AssignmentCost.OfPartitions(Members.Values.Select(static member => (member.Topics.Count, member.Target.Values)));
+
     /// <summary>Returns the group after a record of it, which does not delete the group.</summary>
     public ShareGroup With(CoordinatorRecord record) =>
         (record.Key, record.Value) switch

@@ -4,7 +4,7 @@ using Moldau.Protocol.Messages;
 namespace Moldau.Coordinators.Groups.Share;
 
 /// <summary>Represents the share groups of a shard. Only replayed records change them.</summary>
-internal sealed class ShareGroupTable(UndoLog undo)
+internal sealed class ShareGroupTable(MemberCensus members, UndoLog undo)
 {
     private readonly ReplayedDictionary<string, ShareGroup> groups = new(undo, StringComparer.Ordinal);
     private readonly HashSet<string> settled = new(StringComparer.Ordinal);
@@ -40,14 +40,21 @@ internal sealed class ShareGroupTable(UndoLog undo)
             Remove(groupId);
         // A tombstone may outlive its group.
         else if (group is not null || record.Value is not null)
-            groups.Set(groupId, (group ?? new ShareGroup(groupId)).With(record));
+        {
+            ShareGroup next = (group ?? new ShareGroup(groupId)).With(record);
+            groups.Set(groupId, next);
+            members.Add(next.Members.Count - (group?.Members.Count ?? 0));
+        }
+
         return groupId;
     }
 
     public void Remove(string groupId)
     {
         settled.Remove(groupId);
-        if (groups.Entries.ContainsKey(groupId))
-            groups.Remove(groupId);
+        if (Find(groupId) is not { } group)
+            return;
+        members.Add(-group.Members.Count);
+        groups.Remove(groupId);
     }
 }

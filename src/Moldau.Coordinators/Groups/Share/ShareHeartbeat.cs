@@ -47,7 +47,8 @@ internal sealed class ShareHeartbeat(
             update.RaiseEpoch(hash);
         Assign(update);
         ShareMember member = Reconcile(update, request.MemberId);
-        if (!isSettled && !initialization.Begin(update, result) && result.Records.Count == 0)
+        bool areStatesMissing = !isSettled && initialization.Begin(update, result);
+        if (!isSettled && !areStatesMissing && result.Records.Count == 0)
             groups.Settle(request.GroupId, context.Cluster);
         ShareGroupIntervals intervals = config.Shares.Of(request.GroupId);
         result.SetTimer(new ShareSessionTimer(request.GroupId, request.MemberId), intervals.SessionTimeoutMs);
@@ -55,7 +56,7 @@ internal sealed class ShareHeartbeat(
         {
             MemberId = request.MemberId,
             MemberEpoch = member.Epoch,
-            HeartbeatIntervalMs = intervals.HeartbeatIntervalMs,
+            HeartbeatIntervalMs = intervals.Pace.NextHeartbeatMs(directory.Members, areStatesMissing ? 0 : UntilAssignmentMs(update)),
         };
         // A request with all topics comes from a member that does not know what it has.
         bool isFull = request.MemberEpoch == Joining || request.SubscribedTopicNames is not null;
@@ -122,7 +123,7 @@ internal sealed class ShareHeartbeat(
     private void Assign(ShareGroupUpdate update)
     {
         ShareGroup group = update.Group;
-        if (group.AssignmentEpoch >= group.Epoch || !IsAssignmentDue(group, update.NowMs))
+        if (UntilAssignmentMs(update) != 0)
             return;
         List<AssignedMember> members =
         [
@@ -151,12 +152,11 @@ internal sealed class ShareHeartbeat(
         update.Append(ShareGroupRecords.AssignmentEpoch(group.GroupId, group.Epoch, update.NowMs));
     }
 
-    private bool IsAssignmentDue(ShareGroup group, long nowMs)
-    {
-        long sinceMs = nowMs - group.AssignmentTimestampMs;
-        // The clock may have been set back.
-        return sinceMs < 0 || sinceMs >= config.Shares.Of(group.GroupId).AssignmentIntervalMs;
-    }
+    /// <summary>Returns how long the next assignment has to wait; null if the group needs none.</summary>
+    private long? UntilAssignmentMs(ShareGroupUpdate update) =>
+        update.Group is var group && group.AssignmentEpoch < group.Epoch
+            ? config.Shares.Of(group.GroupId).Pace.UntilAssignmentMs(update.NowMs - group.AssignmentTimestampMs, group.LastAssignment())
+            : null;
 
     private ShareMember Reconcile(ShareGroupUpdate update, string memberId)
     {

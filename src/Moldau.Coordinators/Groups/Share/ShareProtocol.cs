@@ -27,7 +27,7 @@ public sealed class ShareProtocol : IGroupProtocol
         this.directory = directory;
         this.assignor = assignor;
         this.context = context;
-        groups = new ShareGroupTable(undo);
+        groups = new ShareGroupTable(directory.Members, undo);
         heartbeat = new ShareHeartbeat(config, directory, groups, new ShareInitialization(groups, context), assignor, context);
     }
 

@@ -15,6 +15,15 @@ internal sealed class StreamsActivity : GroupWork<TaskRequest>
     /// <summary>Returns whether the first assignment waits for more members. The clock may have been set back.</summary>
     public bool IsDelayed(long nowMs, int delayMs) => nowMs < DelayedUntilMs && DelayedUntilMs - nowMs <= delayMs;
 
+    /// <summary>Gets or sets when the last member has joined; null if none has since the load.</summary>
+    public long? JoinedMs { get; set; }
+
+    /// <summary>Returns how long the next assignment has to wait; null if the group needs none.</summary>
+    public long? UntilAssignmentMs(StreamsGroup group, StreamsGroupSettings settings, long nowMs) =>
+        group.AssignmentEpoch >= group.Epoch ? null
+        : IsDelayed(nowMs, settings.InitialRebalanceDelayMs) ? DelayedUntilMs - nowMs
+        : settings.Pace.UntilAssignmentMs(nowMs - group.AssignmentTimestampMs, LastAssignment);
+
     /// <summary>Gets whether a member wants the whole application to shut down.</summary>
     public ShutdownRequest Shutdown { get; } = new();
 

@@ -16,7 +16,7 @@ internal sealed class StreamsHeartbeatRequests(
     StreamsRebalance rebalance
 )
 {
-    private readonly StreamsHeartbeatWriter answers = new(config, context, groups);
+    private readonly StreamsHeartbeatWriter answers = new(config, context, directory.Members, groups);
 
     /// <summary>Handles the heartbeat of a member, which may be its first one.</summary>
     public void Beat(StreamsHeartbeat heartbeat, CoordinatorResult result) => Handle(heartbeat, result, Apply);
@@ -224,6 +224,8 @@ internal sealed class StreamsHeartbeatRequests(
             draft.Result.SetTimer(new FirstAssignmentTimer(group.GroupId), settings.InitialRebalanceDelayMs);
         }
 
+        if (request.MemberEpoch == 0)
+            activity.JoinedMs = nowMs;
         draft.Result.SetTimer(new StreamsSessionTimer(group.GroupId, request.MemberId), settings.SessionTimeoutMs);
         if (request.ShutdownApplication)
             activity.Shutdown.Ask(request.MemberId);

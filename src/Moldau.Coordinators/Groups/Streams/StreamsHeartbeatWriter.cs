@@ -8,7 +8,7 @@ using TaskIds = Moldau.Protocol.Messages.StreamsGroupHeartbeatResponse.TaskIds;
 namespace Moldau.Coordinators.Groups.Streams;
 
 /// <summary>Creates the answers to StreamsGroupHeartbeat.</summary>
-internal sealed class StreamsHeartbeatWriter(GroupConfig config, IShardContext context, StreamsGroupRegistry groups)
+internal sealed class StreamsHeartbeatWriter(GroupConfig config, IShardContext context, MemberCensus members, StreamsGroupRegistry groups)
 {
     private const sbyte StaleTopology = 0,
         ShutdownApplication = 4,
@@ -17,6 +17,9 @@ internal sealed class StreamsHeartbeatWriter(GroupConfig config, IShardContext c
 
     /// <summary>The first version in which clients know <see cref="MissingClientTags"/>.</summary>
     private const short MissingClientTagsSince = 1;
+
+    /// <summary>How often a member that has just joined asks whether the internal topics have been created.</summary>
+    private const long TopicCreationMs = 500;
 
     public static StreamsHeartbeatAnswer Refused(ErrorCode error) => Refused(new Refusal(error));
 
@@ -51,20 +54,48 @@ internal sealed class StreamsHeartbeatWriter(GroupConfig config, IShardContext c
         StreamsGroupSettings settings = config.Streams.Of(group.GroupId);
         StreamsActivity activity = groups.ActivityOf(group.GroupId);
         CheckedTopology topology = activity.TopologyOf(group.Topology!, context.Cluster);
+        MessageArray<Status> statuses = [.. Statuses(group, member, topology, heartbeat, settings, nowMs)];
         var response = new StreamsGroupHeartbeatResponse
         {
             MemberId = member.Id,
             MemberEpoch = member.Tasks.Epoch,
-            HeartbeatIntervalMs = settings.HeartbeatIntervalMs,
+            HeartbeatIntervalMs = NextHeartbeatMs(group, member, settings, statuses.Count > 0, nowMs),
             TaskOffsetIntervalMs = settings.TaskOffsetIntervalMs,
             AcceptableRecoveryLag = settings.AcceptableRecoveryLag,
-            Status = [.. Statuses(group, member, topology, heartbeat, settings, nowMs)],
+            Status = statuses,
         };
         bool isChanged = !MemberAssignment.AreSame((before?.Tasks ?? TaskHoldings.None).Assigned, member.Tasks.Assigned);
         if (isChanged || NeedsTasks(member, before, heartbeat))
             AddTasks(response, member);
         AddEndpoints(response, group, member, before, isChanged, heartbeat);
-        return new StreamsHeartbeatAnswer(response, [.. topology.MissingTopics.Select(ToRequest)]);
+        return new StreamsHeartbeatAnswer(response, [.. topology.MissingTopics.Select(ToRequest)])
+        {
+            CreationPauseMs = 2L * settings.Pace.HeartbeatIntervalMs,
+        };
+    }
+
+    /// <summary>
+    /// Returns the interval of a member. One with a status that may last gets the longest: Kafka Streams logs a warning for each response with a
+    /// status, and ends if source topics are missing for two intervals.
+    /// </summary>
+    private int NextHeartbeatMs(StreamsGroup group, StreamsMember member, StreamsGroupSettings settings, bool hasStatus, long nowMs)
+    {
+        GroupPace pace = settings.Pace;
+        StreamsActivity activity = groups.ActivityOf(group.GroupId);
+        long? newsInMs =
+            !member.Tasks.IsReconciledTo(group.AssignmentEpoch) || activity.Computation is not null
+                ? 0
+                : activity.UntilAssignmentMs(group, settings, nowMs);
+        return activity.TopologyOf(group.Topology!, context.Cluster).Status switch
+        {
+            TopologyStatus.Ready when newsInMs is not null || !hasStatus => pace.NextHeartbeatMs(members, newsInMs),
+            // They are being created. If that takes longer than an interval, something is wrong.
+            TopologyStatus.MissingInternalTopics when nowMs - activity.JoinedMs < pace.HeartbeatIntervalMs => pace.NextHeartbeatMs(
+                members,
+                Math.Max(newsInMs ?? 0, TopicCreationMs)
+            ),
+            _ => pace.HeartbeatIntervalMs,
+        };
     }
 
     /// <summary>Returns whether a member may not know its tasks: when it joins, and when it has lost a response.</summary>
@@ -186,4 +217,8 @@ internal sealed class StreamsHeartbeatWriter(GroupConfig config, IShardContext c
 public sealed record StreamsHeartbeatAnswer(
     StreamsGroupHeartbeatResponse Response,
     IReadOnlyList<CreateTopicsRequest.CreatableTopic> MissingTopics
-);
+)
+{
+    /// <summary>Gets how long a topic whose creation has failed is not tried again.</summary>
+    public long CreationPauseMs { get; init; }
+}

@@ -127,25 +127,20 @@ internal sealed class StreamsRebalance(GroupConfig config, IShardContext context
             : [standby, ("rack.aware.assignment.tags", string.Join(',', settings.RackAwareAssignmentTags))];
     }
 
-    private bool IsAssignmentDue(StreamsGroup group, long nowMs)
-    {
-        StreamsGroupSettings settings = config.Streams.Of(group.GroupId);
-        if (group.AssignmentEpoch >= group.Epoch || groups.ActivityOf(group.GroupId).IsDelayed(nowMs, settings.InitialRebalanceDelayMs))
-            return false;
-        long sinceMs = nowMs - group.AssignmentTimestampMs;
-
-        // The clock may have been set back.
-        return sinceMs < 0 || sinceMs >= settings.AssignmentIntervalMs;
-    }
+    private bool IsAssignmentDue(StreamsGroup group, long nowMs) =>
+        groups.ActivityOf(group.GroupId).UntilAssignmentMs(group, config.Streams.Of(group.GroupId), nowMs) == 0;
 
     /// <summary>
     /// Writes the targets that have changed. The group may be in a later epoch, for which the next assignment is computed: what has changed
     /// meanwhile is treated as if it had happened after the assignment.
     /// </summary>
-    private static void WriteTargets(RecordDraft draft, StreamsGroup group, int epoch, IReadOnlyList<ComputedTasks> computed)
+    private void WriteTargets(RecordDraft draft, StreamsGroup group, int epoch, IReadOnlyList<ComputedTasks> computed)
     {
         if (epoch <= group.AssignmentEpoch || epoch > group.Epoch)
             return;
+        groups.ActivityOf(group.GroupId).LastAssignment = AssignmentCost.OfTasks(
+            computed.Select(static target => target.Tasks.All().Count())
+        );
 
         // The targets of a large group do not fit into one batch. If only some are written, the assignment epoch is not, and all are computed
         // again.

@@ -13,7 +13,10 @@ public static class GroupConfigKeys
         "consumer.assignment.interval.ms",
         1000,
         ConfigRule.AtLeast(0),
-        Medium(UpdateMode.ClusterWide, "Minimum time between two assignments of a consumer group, in milliseconds.")
+        Medium(
+                UpdateMode.ClusterWide,
+                "Minimum time between two assignments of a consumer group, in milliseconds. If it is not set, the time depends on the size of the last assignment, and the default is its limit."
+            )
             .From("group.consumer.assignment.interval.ms")
     );
 
@@ -33,7 +36,10 @@ public static class GroupConfigKeys
         "consumer.heartbeat.interval.ms",
         5000,
         ConfigRule.AtLeast(1),
-        Medium(UpdateMode.ClusterWide, "How often members of a consumer group send heartbeats, in milliseconds.")
+        Medium(
+                UpdateMode.ClusterWide,
+                "How often members of a consumer group send heartbeats outside of a rebalance, in milliseconds. If it is not set: every 500 ms, and on a coordinator with many members up to the default."
+            )
             .From("group.consumer.heartbeat.interval.ms")
     );
 
@@ -62,7 +68,10 @@ public static class GroupConfigKeys
         "share.assignment.interval.ms",
         1000,
         ConfigRule.AtLeast(0),
-        Medium(UpdateMode.ClusterWide, "Minimum time between two assignments of a share group, in milliseconds.")
+        Medium(
+                UpdateMode.ClusterWide,
+                "Minimum time between two assignments of a share group, in milliseconds. If it is not set, the time depends on the size of the last assignment, and the default is its limit."
+            )
             .From("group.share.assignment.interval.ms")
     );
 
@@ -100,7 +109,10 @@ public static class GroupConfigKeys
         "share.heartbeat.interval.ms",
         5000,
         ConfigRule.AtLeast(1),
-        Medium(UpdateMode.ClusterWide, "How often members of a share group send heartbeats, in milliseconds.")
+        Medium(
+                UpdateMode.ClusterWide,
+                "How often members of a share group send heartbeats outside of a rebalance, in milliseconds. If it is not set: every 500 ms, and on a coordinator with many members up to the default."
+            )
             .From("group.share.heartbeat.interval.ms")
     );
 
@@ -154,7 +166,10 @@ public static class GroupConfigKeys
         "streams.assignment.interval.ms",
         1000,
         ConfigRule.AtLeast(0),
-        Medium(UpdateMode.ClusterWide, "Minimum time between two assignments of a streams group, in milliseconds.")
+        Medium(
+                UpdateMode.ClusterWide,
+                "Minimum time between two assignments of a streams group, in milliseconds. If it is not set, the time depends on the size of the last assignment, and the default is its limit."
+            )
             .From("group.streams.assignment.interval.ms")
     );
 
@@ -182,7 +197,10 @@ public static class GroupConfigKeys
         "streams.heartbeat.interval.ms",
         5000,
         ConfigRule.AtLeast(1),
-        Medium(UpdateMode.ClusterWide, "How often members of a streams group send heartbeats, in milliseconds.")
+        Medium(
+                UpdateMode.ClusterWide,
+                "How often members of a streams group send heartbeats outside of a rebalance, in milliseconds. If it is not set: every 500 ms, and on a coordinator with many members up to the default."
+            )
             .From("group.streams.heartbeat.interval.ms")
     );
 

@@ -83,7 +83,10 @@ public static class GroupKeys
         "group.consumer.assignment.interval.ms",
         1000,
         ConfigRule.AtLeast(0),
-        Medium(ClusterWide, "Minimum time between two assignments of a consumer group, in milliseconds.")
+        Medium(
+            ClusterWide,
+            "Minimum time between two assignments of a consumer group, in milliseconds. If it is not set, the time depends on the size of the last assignment, and the default is its limit."
+        )
     );
 
     public static readonly ConfigKey<int> GroupConsumerMinAssignmentIntervalMs = Section.Int(
@@ -122,7 +125,10 @@ public static class GroupKeys
         "group.consumer.heartbeat.interval.ms",
         5000,
         ConfigRule.AtLeast(1),
-        Medium(ReadOnly, "How often members of consumer groups send heartbeats, in milliseconds.")
+        Medium(
+            ReadOnly,
+            "How often members of consumer groups send heartbeats outside of a rebalance, in milliseconds. If it is not set: every 500 ms, and on a coordinator with many members up to the default."
+        )
     );
 
     public static readonly ConfigKey<int> GroupConsumerMinHeartbeatIntervalMs = Section.Int(

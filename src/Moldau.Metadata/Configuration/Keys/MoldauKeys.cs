@@ -31,6 +31,16 @@ public static class MoldauKeys
         )
     );
 
+    public static readonly ConfigKey<int> RebalanceHeartbeatIntervalMs = Section.Int(
+        "moldau.rebalance.heartbeat.interval.ms",
+        100,
+        ConfigRule.AtLeast(1),
+        Low(
+            ReadOnly,
+            "How often a member of a consumer, share or streams group sends heartbeats while it has something to give up or to wait for, in milliseconds. Longer on a coordinator with many members, and never longer than the heartbeat interval of the group."
+        )
+    );
+
     public static readonly ConfigKey<string?> AnonymousPrincipal = Section.String(
         "moldau.anonymous.principal",
         "User:ANONYMOUS",

@@ -12,7 +12,10 @@ public static class ShareGroupKeys
         "group.share.assignment.interval.ms",
         1000,
         ConfigRule.AtLeast(0),
-        Medium(ClusterWide, "Minimum time between two assignments of a share group, in milliseconds.")
+        Medium(
+            ClusterWide,
+            "Minimum time between two assignments of a share group, in milliseconds. If it is not set, the time depends on the size of the last assignment, and the default is its limit."
+        )
     );
 
     public static readonly ConfigKey<int> GroupShareMinAssignmentIntervalMs = Section.Int(
@@ -76,7 +79,10 @@ public static class ShareGroupKeys
         "group.share.heartbeat.interval.ms",
         5000,
         ConfigRule.AtLeast(1),
-        Medium(ReadOnly, "How often members of share groups send heartbeats, in milliseconds.")
+        Medium(
+            ReadOnly,
+            "How often members of share groups send heartbeats outside of a rebalance, in milliseconds. If it is not set: every 500 ms, and on a coordinator with many members up to the default."
+        )
     );
 
     public static readonly ConfigKey<int> GroupShareMinHeartbeatIntervalMs = Section.Int(

@@ -8,7 +8,7 @@ namespace Moldau.Coordinators.Tests.Groups.Consumer;
 
 public sealed class ConsumerGroupTests
 {
-    private readonly ShardDriver driver = new();
+    private readonly ShardDriver driver = new(Paces.Config(Paces.SecondBetweenAssignments));
     private readonly GroupClient group;
     private readonly ConsumerClient a,
         b;

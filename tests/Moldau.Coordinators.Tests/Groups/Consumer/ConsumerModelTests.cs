@@ -44,7 +44,10 @@ public sealed class ConsumerModelTests
         Gen.Select(Moves(hasClassicMembers), Gen.Int[0, Members - 1], Gen.Int[0, 10_000])
             .Array[20, 150]
             .Sample(
-                moves => new Model(hasClassicMembers).Play(moves.Select(static move => (move.Item1, move.Item2, move.Item3))),
+                moves =>
+                    new Model(hasClassicMembers, Paces.Draw(moves[0].Item3)).Play(
+                        moves.Select(static move => (move.Item1, move.Item2, move.Item3))
+                    ),
                 iter: 200,
                 threads: 1
             );
@@ -58,11 +61,12 @@ public sealed class ConsumerModelTests
         private readonly bool hasClassicMembers;
         private readonly ConsumerClient[] clients;
         private readonly ClassicClient[] classics;
-        private ShardDriver driver = new();
+        private ShardDriver driver;
         private int restarts;
 
-        public Model(bool hasClassicMembers)
+        public Model(bool hasClassicMembers, GroupPace pace)
         {
+            driver = new ShardDriver(Paces.Config(pace));
             this.hasClassicMembers = hasClassicMembers;
             driver.Cluster.SetTopic("in", 5);
             driver.Cluster.SetTopic("more", 2);

@@ -23,12 +23,13 @@ public sealed class ShareGroupModelTests
         private static readonly string[] Names = ["t", "u", "v"];
 
         private readonly Random random;
-        private readonly ShareClient group = new(new ShardDriver());
+        private readonly ShareClient group;
         private readonly Dictionary<string, (int Epoch, string[] Topics)> members = new(StringComparer.Ordinal);
 
         public Run(int seed)
         {
             random = new Random(seed);
+            group = new ShareClient(new ShardDriver(Paces.Config(Paces.Draw(seed))));
             group.Answer = _ => random.Next(5) == 0 ? ErrorCode.CoordinatorNotAvailable : ErrorCode.None;
         }
 
@@ -41,7 +42,7 @@ public sealed class ShareGroupModelTests
             // States begin with one heartbeat, partitions are assigned with the second, and each member learns of it with its next one.
             for (int turn = 0; turn < 4; turn++)
             {
-                group.Driver.Advance(ShareGroupIntervals.Default.HeartbeatIntervalMs);
+                group.Driver.Advance(ShareGroupIntervals.Default.Pace.HeartbeatIntervalMs);
                 foreach ((string memberId, (int Epoch, string[] Topics) member) in members.ToArray())
                     Beat(memberId, member.Topics);
             }

@@ -12,12 +12,7 @@ public sealed class ShareGroupTests
 {
     private static readonly Uuid Topic = new(0, 1);
 
-    private readonly ShardDriver driver = new(
-        new GroupConfig
-        {
-            Shares = new ShareGroupConfig { MaxSize = 3, Of = static _ => ShareGroupIntervals.Default with { AssignmentIntervalMs = 0 } },
-        }
-    );
+    private readonly ShardDriver driver = new(new GroupConfig { Shares = new ShareGroupConfig { MaxSize = 3 } });
     private readonly ShareClient group;
 
     public ShareGroupTests()
@@ -88,7 +83,7 @@ public sealed class ShareGroupTests
     public void Partitions_are_assigned_once_their_state_exists()
     {
         ShareGroupHeartbeatResponse joined = group.Heartbeat("a", 0, "t");
-        Assert.Equal((2, "", 5000), (joined.MemberEpoch, ShareClient.Text(joined), joined.HeartbeatIntervalMs));
+        Assert.Equal((2, ""), (joined.MemberEpoch, ShareClient.Text(joined)));
         Assert.Equal([0, 1, 2, 3], group.Begun.Select(static state => state.Key.Partition));
         Assert.All(group.Begun, static state => Assert.Equal((2, ShareState.NotBegun), (state.StateEpoch, state.StartOffset)));
         ShareGroupHeartbeatResponse next = group.Heartbeat("a", 2);
@@ -102,7 +97,7 @@ public sealed class ShareGroupTests
     [Fact]
     public void Assignments_follow_each_other_at_the_configured_interval()
     {
-        var driver = new ShardDriver();
+        var driver = new ShardDriver(Paces.Config(Paces.SecondBetweenAssignments));
         driver.Cluster.SetTopic("t", 4);
         driver.Cluster.SetTopic("u", 1);
         var group = new ShareClient(driver);
@@ -128,7 +123,7 @@ public sealed class ShareGroupTests
     [Fact]
     public void Partitions_that_are_ready_before_a_due_assignment_need_no_further_epoch()
     {
-        var driver = new ShardDriver();
+        var driver = new ShardDriver(Paces.Config(Paces.SecondBetweenAssignments));
         var group = new ShareClient(driver);
         group.Heartbeat("a", 0, "t");
         driver.Change(driver.Cluster.SetTopic("t", 4));

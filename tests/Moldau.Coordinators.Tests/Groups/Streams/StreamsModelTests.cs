@@ -37,7 +37,7 @@ public sealed class StreamsModelTests
     public void Random_members_never_share_a_task() =>
         Gen.Select(Moves, Gen.Int[0, Members - 1], Gen.Int[0, 10_000])
             .Array[20, 150]
-            .Sample(moves => new Model().Play(moves), iter: 200, threads: 1);
+            .Sample(moves => new Model(Paces.Draw(moves[0].Item3)).Play(moves), iter: 200, threads: 1);
 
     private static Gen<Move> Moves =>
         Gen.Frequency((30, Gen.Const(Move.BeatAll)), (30, Gen.Const(Move.Beat)), (20, Gen.Const(Move.Wait)), (40, Gen.Enum<Move>()));
@@ -50,11 +50,16 @@ public sealed class StreamsModelTests
             replicas,
             restarts;
 
-        public Model()
+        public Model(GroupPace pace)
         {
             var streams = new StreamsGroupConfig
             {
-                Of = _ => new StreamsGroupSettings { InitialRebalanceDelayMs = 1_000, StandbyReplicas = replicas },
+                Of = _ => new StreamsGroupSettings
+                {
+                    InitialRebalanceDelayMs = 1_000,
+                    StandbyReplicas = replicas,
+                    Pace = pace,
+                },
             };
             driver = new ShardDriver(new GroupConfig { Streams = streams });
             CreateTopics();
