@@ -123,8 +123,7 @@ internal static class CellCatalog
             [new("p50 ms"), new("p99 ms", Bar.AtMost(0.3)) { Floor = LatencyCell.BareP99 }, new("p99.9 ms"), new(LatencyCell.BareP99)]
         ),
         new TransactionsCell("transactions", 1, FlushTier.PageCache),
-        new RebalanceCell(assignsAtOnce: false),
-        new RebalanceCell(assignsAtOnce: true),
+        new RebalanceCell(),
         new ShareCell(),
         new StartCell(),
         new RecoveryCell(1, isStoppedToo: false),

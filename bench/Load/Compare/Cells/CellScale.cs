@@ -39,6 +39,9 @@ internal sealed record CellScale
 
     public required int IdleConnections { get; init; }
 
+    /// <summary>Consumers of a group that rebalances.</summary>
+    public required int GroupMembers { get; init; }
+
     public required TimeSpan Soak { get; init; }
 
     /// <summary>Apache Kafka's tools, which serve as clients; null: they are not here.</summary>
@@ -59,6 +62,7 @@ internal sealed record CellScale
             Partitions = 10_000,
             FailoverPartitions = 1000,
             IdleConnections = 5000,
+            GroupMembers = 10,
             Soak = soak,
         };
 
@@ -77,6 +81,7 @@ internal sealed record CellScale
             Partitions = 500,
             FailoverPartitions = 60,
             IdleConnections = 200,
+            GroupMembers = 2,
             Soak = soak,
         };
 }
