@@ -21,8 +21,10 @@ if grep -qE '^group\.share\.persister\.class\.name *= *$' "$file"; then
   # Without a class, share groups have no state on the disk. Moldau always writes it, which one broker can do with one replica.
   for setting in num.partitions replication.factor min.isr; do sets+=(--set "share.coordinator.state.topic.$setting=1"); done
 fi
-if uses 'group.consumer.migration.policy'; then
-  # The tests of migrations compare whole responses, with the heartbeat interval that Apache Kafka always returns.
+# The suite names the working folder after the test class.
+if [[ ${KIT_WORK:-} =~ (ConsumerProtocolMigration|(Consumer|Share)GroupHeartbeatRequest)Test ]]; then
+  # These compare whole responses, with Apache Kafka's fixed heartbeat interval and the epochs that follow from its pause between assignments.
   sets+=(--set moldau.rebalance.heartbeat.interval.ms=5000)
+  for key in group.{consumer,share}.assignment.interval.ms; do uses "$key" || sets+=(--set "$key=1000"); done
 fi
 exec "${MOLDAU:-$here/../../src/Moldau/bin/Release/net10.0/moldau}" start --config "$file" "${sets[@]}"
