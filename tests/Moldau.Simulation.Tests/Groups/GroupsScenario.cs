@@ -262,7 +262,7 @@ internal sealed class GroupsScenario
         // Members that are gone are removed first.
         await world.Driver.Scheduler.Delay(hasClassicMembers ? ManagedMember.SessionTimeout : TimeSpan.FromMilliseconds(SessionMs));
         foreach (MembershipWatch group in settling)
-            group.BeginCount();
+            group.BeginCount(TimeSpan.FromMilliseconds(HeartbeatMs));
         foreach (Func<string?> find in unsettled)
             await WithinAsync(HealingTime, find);
     }

@@ -41,6 +41,7 @@ internal sealed class MembershipWatch(string group, bool isExclusive, TimeProvid
     private readonly SortedDictionary<string, Member> members = new(StringComparer.Ordinal); // by client, the latest one
     private OwnershipLedger ownership = new(group);
     private int latestEpoch;
+    private TimeSpan countedInterval;
 
     /// <summary>Returns the member that a heartbeat is of, which <see cref="Answered"/> needs.</summary>
     public object? Asked(Beat beat)
@@ -97,7 +98,7 @@ internal sealed class MembershipWatch(string group, bool isExclusive, TimeProvid
                 )
             );
         (member.HasJoined, member.RenewedAt) = (true, beat.SentAt);
-        member.Beats++;
+        Tally(member, beat);
         // A generation is written with its assignment, as in Kafka: after JoinGroup, another coordinator may not know of it.
         if (!beat.IsRejoin)
             (member.Epoch, latestEpoch) = (answer.Epoch, Math.Max(latestEpoch, answer.Epoch));
@@ -117,9 +118,10 @@ internal sealed class MembershipWatch(string group, bool isExclusive, TimeProvid
     /// <summary>Returns whether a client's member has a partition or task.</summary>
     public bool Owns(string client, string item) => members.GetValueOrDefault(client)?.Held.Contains(item) == true;
 
-    /// <summary>Counts heartbeats from now on.</summary>
-    public void BeginCount()
+    /// <summary>Counts heartbeats from now on, one for each interval: a member that waits for another one sends many more.</summary>
+    public void BeginCount(TimeSpan interval)
     {
+        countedInterval = interval;
         foreach (Member member in members.Values)
             member.Beats = 0;
     }
@@ -141,6 +143,14 @@ internal sealed class MembershipWatch(string group, bool isExclusive, TimeProvid
             return $"{revoking.Owner} of group {group} has not given up everything";
         int assigned = all.SelectMany(static member => member.Assigned).Distinct(StringComparer.Ordinal).Count();
         return assigned == items ? null : $"group {group} has assigned {assigned} of {items}";
+    }
+
+    private void Tally(Member member, Beat beat)
+    {
+        if (member.Beats > 0 && time.GetElapsedTime(member.CountedAt, beat.SentAt) < countedInterval)
+            return;
+        member.CountedAt = beat.SentAt;
+        member.Beats++;
     }
 
     // Whether the sessions of all members may have ended.
@@ -191,5 +201,8 @@ internal sealed class MembershipWatch(string group, bool isExclusive, TimeProvid
         public IReadOnlySet<string> Held { get; set; } = Nothing;
 
         public int Beats { get; set; }
+
+        /// <summary>Gets or sets the time at which the last heartbeat was sent that was counted.</summary>
+        public long CountedAt { get; set; }
     }
 }
