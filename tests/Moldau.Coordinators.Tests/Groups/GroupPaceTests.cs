@@ -220,6 +220,8 @@ public sealed class GroupPaceTests
         Assert.Equal(Resting, Beat(a).IntervalMs);
         driver.Advance(1);
         Assert.Equal(Longest, Beat(a).IntervalMs);
+        driver.Advance(-2 * Longest);
+        Assert.Equal(Longest, Beat(a).IntervalMs);
     }
 
     [Fact]

@@ -86,11 +86,13 @@ internal sealed class StreamsHeartbeatWriter(GroupConfig config, IShardContext c
             !member.Tasks.IsReconciledTo(group.AssignmentEpoch) || activity.Computation is not null
                 ? 0
                 : activity.UntilAssignmentMs(group, settings, nowMs);
+        // The clock may have been set back.
+        bool isJoinRecent = activity.JoinedMs <= nowMs && nowMs - activity.JoinedMs < pace.HeartbeatIntervalMs;
         return activity.TopologyOf(group.Topology!, context.Cluster).Status switch
         {
             TopologyStatus.Ready when newsInMs is not null || !hasStatus => pace.NextHeartbeatMs(members, newsInMs),
             // They are being created. If that takes longer than an interval, something is wrong.
-            TopologyStatus.MissingInternalTopics when nowMs - activity.JoinedMs < pace.HeartbeatIntervalMs => pace.NextHeartbeatMs(
+            TopologyStatus.MissingInternalTopics when isJoinRecent => pace.NextHeartbeatMs(
                 members,
                 Math.Max(newsInMs ?? 0, TopicCreationMs)
             ),
