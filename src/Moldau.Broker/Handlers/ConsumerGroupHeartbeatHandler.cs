@@ -31,6 +31,8 @@ internal sealed class ConsumerGroupHeartbeatHandler(GroupCoordinator coordinator
                 : RequestChecks.ConsumerGroupHeartbeat(context.Request, context.Version, coordinator.Config.Consumers)
                     ?? await ExecuteAsync(context);
 
+        if (answer.ErrorCode == (short)ErrorCode.None)
+            context.Connection.HasConsumerHeartbeat = true;
         ConsumerGroupHeartbeatResponse response = context.Response;
         response.ErrorCode = answer.ErrorCode;
         response.ErrorMessage = answer.ErrorMessage;
@@ -61,7 +63,9 @@ internal sealed class ConsumerGroupHeartbeatHandler(GroupCoordinator coordinator
     )
     {
         ConsumerGroupHeartbeatRequest request = context.Request;
-        RequestOrigin origin = RequestOriginFactory.Of(context);
+        // Tools that send bare requests, each on a new connection, name no software and get Kafka's responses.
+        bool isConnectionNew = context.Connection is { HasSoftwareName: true, HasConsumerHeartbeat: false };
+        RequestOrigin origin = RequestOriginFactory.Of(context) with { MayHaveLostResponse = isConnectionNew };
         var client = new TopicVisibility(context.Access with { IsQuiet = true });
         string newMemberId = request.MemberId.Length > 0 ? "" : coordinator.NewMemberId();
         return coordinator.Shards.ExecuteAsync(

@@ -206,6 +206,41 @@ public sealed class ConsumerGroupApiTests
             (key, value)
         );
 
+    // librdkafka sends no complete heartbeat after a timeout.
+    [Fact]
+    public void A_member_that_connects_again_learns_what_was_in_the_last_response() =>
+        NodeWorld.Run(async world =>
+        {
+            RawClient client = await StartAsync(world);
+            int epoch = (await client.AskAsync(Joining("a"), 1)).MemberEpoch;
+            await client.AskAsync(Joining("b"), 1);
+            var beat = new ConsumerGroupHeartbeatRequest
+            {
+                GroupId = "g",
+                MemberId = "a",
+                MemberEpoch = epoch,
+            };
+            int[] kept = [.. Assert.Single((await client.AskAsync(beat, 1)).Assignment!.TopicPartitions).Partitions];
+
+            await ExpectAfterConnectingAsync(epoch);
+            Assert.Null((await client.AskAsync(beat, 1)).Assignment);
+
+            beat.TopicPartitions = [];
+            Assert.Equal(epoch + 1, (await client.AskAsync(beat, 1)).MemberEpoch);
+            beat.TopicPartitions = null;
+            await ExpectAfterConnectingAsync(epoch + 1);
+
+            async Task ExpectAfterConnectingAsync(int expectedEpoch)
+            {
+                client = await world.ConnectAsync();
+                await client.AskAsync(new ApiVersionsRequest { ClientSoftwareName = "librdkafka", ClientSoftwareVersion = "2.16.0" }, 3);
+                ConsumerGroupHeartbeatResponse response = await client.AskAsync(beat, 1);
+                Assert.Equal((ErrorCode.None, expectedEpoch), ((ErrorCode)response.ErrorCode, response.MemberEpoch));
+                int[] told = [.. Assert.Single(response.Assignment!.TopicPartitions).Partitions];
+                Assert.Equal(kept, told);
+            }
+        });
+
     [Fact]
     public void A_member_continues_after_a_restart_of_the_node() =>
         NodeWorld.Run(async world =>

@@ -21,6 +21,8 @@ namespace Moldau.Broker.Requests.Connections;
 /// </remarks>
 internal sealed class ClientConnection : IResponseOwner
 {
+    private const string UnknownSoftware = "unknown";
+
     private static readonly byte[] NoTls = "This listener does not use TLS.\n"u8.ToArray();
 
     private readonly IConnection connection;
@@ -96,14 +98,20 @@ internal sealed class ClientConnection : IResponseOwner
     {
         get;
         set => field = ClientNames.Cut(value);
-    } = "unknown";
+    } = UnknownSoftware;
 
     /// <summary>Gets or sets the version of <see cref="SoftwareName"/>.</summary>
     public string SoftwareVersion
     {
         get;
         set => field = ClientNames.Cut(value);
-    } = "unknown";
+    } = UnknownSoftware;
+
+    /// <summary>Gets whether the client has named its software.</summary>
+    public bool HasSoftwareName => SoftwareName != UnknownSoftware;
+
+    /// <summary>Gets or sets whether a ConsumerGroupHeartbeat has been accepted on this connection.</summary>
+    public bool HasConsumerHeartbeat { get; set; }
 
     /// <summary>Gets a token that is cancelled when the connection is closed.</summary>
     public CancellationToken Closed { get; }

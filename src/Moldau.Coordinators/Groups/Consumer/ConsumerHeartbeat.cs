@@ -41,4 +41,7 @@ internal sealed class ConsumerHeartbeat(
             request is { RebalanceTimeoutMs: >= 0, TopicPartitions: not null }
             && (request.SubscribedTopicNames is not null || request.SubscribedTopicRegex is not null)
         );
+
+    /// <summary>Gets whether the answer has the assignment although it has not changed.</summary>
+    public bool NeedsAssignment => IsComplete || Origin.MayHaveLostResponse;
 }

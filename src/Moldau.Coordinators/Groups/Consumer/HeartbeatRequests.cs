@@ -177,7 +177,10 @@ internal sealed class HeartbeatRequests(
         MemberAssignment assignment = member.Assignment;
         if (heartbeat.Joins || epoch == assignment.Epoch)
             return null;
-        bool hasLostResponse = epoch == assignment.PreviousEpoch && heartbeat.Owned?.All(assignment.Assigned.ContainsKey) == true;
+        // A member that does not say what it has cannot have too much: it has entered its epoch with nothing left to give up.
+        bool hasNothingElse =
+            heartbeat.Owned?.All(assignment.Assigned.ContainsKey) ?? (heartbeat.Origin.MayHaveLostResponse && !member.IsAway);
+        bool hasLostResponse = epoch == assignment.PreviousEpoch && hasNothingElse;
         return hasLostResponse
             ? null
             : new Refusal(
@@ -216,7 +219,7 @@ internal sealed class HeartbeatRequests(
                 Accepted(
                     group,
                     member,
-                    heartbeat.IsComplete || !MemberAssignment.AreSame(before.Assigned, member.Assignment.Assigned),
+                    heartbeat.NeedsAssignment || !MemberAssignment.AreSame(before.Assigned, member.Assignment.Assigned),
                     result.NowMs
                 ),
             Refuse = static error => Refused(new Refusal(error)),
