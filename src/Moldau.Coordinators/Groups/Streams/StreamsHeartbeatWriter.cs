@@ -92,7 +92,10 @@ internal sealed class StreamsHeartbeatWriter(GroupConfig config, IShardContext c
         {
             TopologyStatus.Ready when newsInMs is not null || !hasStatus => pace.NextHeartbeatMs(members, newsInMs),
             // They are being created. If that takes longer than an interval, something is wrong.
-            TopologyStatus.MissingInternalTopics when isJoinRecent => pace.NextHeartbeatMs(members, Math.Max(newsInMs ?? 0, TopicCreationMs)),
+            TopologyStatus.MissingInternalTopics when isJoinRecent => pace.NextHeartbeatMs(
+                members,
+                Math.Max(newsInMs ?? 0, TopicCreationMs)
+            ),
             _ => pace.HeartbeatIntervalMs,
         };
     }
