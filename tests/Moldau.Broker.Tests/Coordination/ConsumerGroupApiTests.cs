@@ -138,7 +138,7 @@ public sealed class ConsumerGroupApiTests
                 ConsumerGroupHeartbeatResponse joined = await client.AskAsync(first, version);
                 Assert.Equal(ErrorCode.None, (ErrorCode)joined.ErrorCode);
                 Assert.Equal(version == 0 ? 22 : 1, joined.MemberId!.Length);
-                Assert.Equal((2, 5_000), (joined.MemberEpoch, joined.HeartbeatIntervalMs));
+                Assert.Equal((2, 500), (joined.MemberEpoch, joined.HeartbeatIntervalMs));
                 Assert.NotEmpty(Assert.Single(joined.Assignment!.TopicPartitions).Partitions);
 
                 ConsumerGroupDescribeResponse.DescribedGroup described = await DescribeAsync(client, version, group);
@@ -162,7 +162,7 @@ public sealed class ConsumerGroupApiTests
         NodeWorld.Run(async world =>
         {
             RawClient client = await StartAsync(world);
-            Assert.Equal(5_000, (await client.AskAsync(Joining("a"), 1)).HeartbeatIntervalMs);
+            Assert.Equal(500, (await client.AskAsync(Joining("a"), 1)).HeartbeatIntervalMs);
             var change = new IncrementalAlterConfigsRequest
             {
                 Resources =
@@ -171,13 +171,74 @@ public sealed class ConsumerGroupApiTests
                     {
                         ResourceType = 32,
                         ResourceName = "g",
-                        Configs = [new() { Name = "consumer.heartbeat.interval.ms", Value = "7000" }],
+                        Configs =
+                        [
+                            new() { Name = "consumer.heartbeat.interval.ms", Value = "7000" },
+                            new() { Name = "consumer.assignment.interval.ms", Value = "15000" },
+                        ],
                     },
                 ],
             };
             Assert.Equal(0, (await client.AskAsync(change, 1)).Responses[0].ErrorCode);
             Assert.Equal(7_000, (await client.AskAsync(Joining("a"), 1)).HeartbeatIntervalMs);
-            Assert.Equal(5_000, (await client.AskAsync(Joining("a", "other"), 1)).HeartbeatIntervalMs);
+            Assert.Equal(500, (await client.AskAsync(Joining("a", "other"), 1)).HeartbeatIntervalMs);
+
+            Assert.Equal(7_000, (await client.AskAsync(Joining("b"), 1)).HeartbeatIntervalMs);
+            Assert.Equal("Assigning", (await DescribeAsync(client, 1)).GroupState);
+        });
+
+    [Theory]
+    [InlineData("group.consumer.session.timeout.ms", "45000", 500, 100, "Reconciling")]
+    [InlineData("group.consumer.heartbeat.interval.ms", "5000", 5_000, 100, "Reconciling")]
+    [InlineData("moldau.rebalance.heartbeat.interval.ms", "5000", 5_000, 5_000, "Reconciling")]
+    [InlineData("group.consumer.assignment.interval.ms", "1000", 500, 1_000, "Assigning")]
+    [InlineData("group.consumer.min.assignment.interval.ms", "700", 500, 700, "Assigning")]
+    public void Intervals_that_are_set_for_the_node_are_kept(string key, string value, int restingMs, int waitingMs, string state) =>
+        NodeWorld.Run(
+            async world =>
+            {
+                RawClient client = await StartAsync(world);
+                Assert.Equal(restingMs, (await client.AskAsync(Joining("a"), 1)).HeartbeatIntervalMs);
+                // A part of the pause has passed with the first request.
+                Assert.InRange((await client.AskAsync(Joining("b"), 1)).HeartbeatIntervalMs, waitingMs * 9 / 10, waitingMs);
+                Assert.Equal(state, (await DescribeAsync(client, 1)).GroupState);
+            },
+            (key, value)
+        );
+
+    // librdkafka sends no complete heartbeat after a timeout.
+    [Fact]
+    public void A_member_that_connects_again_learns_what_was_in_the_last_response() =>
+        NodeWorld.Run(async world =>
+        {
+            RawClient client = await StartAsync(world);
+            int epoch = (await client.AskAsync(Joining("a"), 1)).MemberEpoch;
+            await client.AskAsync(Joining("b"), 1);
+            var beat = new ConsumerGroupHeartbeatRequest
+            {
+                GroupId = "g",
+                MemberId = "a",
+                MemberEpoch = epoch,
+            };
+            int[] kept = [.. Assert.Single((await client.AskAsync(beat, 1)).Assignment!.TopicPartitions).Partitions];
+
+            await ExpectAfterConnectingAsync(epoch);
+            Assert.Null((await client.AskAsync(beat, 1)).Assignment);
+
+            beat.TopicPartitions = [];
+            Assert.Equal(epoch + 1, (await client.AskAsync(beat, 1)).MemberEpoch);
+            beat.TopicPartitions = null;
+            await ExpectAfterConnectingAsync(epoch + 1);
+
+            async Task ExpectAfterConnectingAsync(int expectedEpoch)
+            {
+                client = await world.ConnectAsync();
+                await client.AskAsync(new ApiVersionsRequest { ClientSoftwareName = "librdkafka", ClientSoftwareVersion = "2.16.0" }, 3);
+                ConsumerGroupHeartbeatResponse response = await client.AskAsync(beat, 1);
+                Assert.Equal((ErrorCode.None, expectedEpoch), ((ErrorCode)response.ErrorCode, response.MemberEpoch));
+                int[] told = [.. Assert.Single(response.Assignment!.TopicPartitions).Partitions];
+                Assert.Equal(kept, told);
+            }
         });
 
     [Fact]

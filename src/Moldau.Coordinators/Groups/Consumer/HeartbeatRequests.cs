@@ -177,7 +177,10 @@ internal sealed class HeartbeatRequests(
         MemberAssignment assignment = member.Assignment;
         if (heartbeat.Joins || epoch == assignment.Epoch)
             return null;
-        bool hasLostResponse = epoch == assignment.PreviousEpoch && heartbeat.Owned?.All(assignment.Assigned.ContainsKey) == true;
+        // A member that does not say what it has cannot have too much: it has entered its epoch with nothing left to give up.
+        bool hasNothingElse =
+            heartbeat.Owned?.All(assignment.Assigned.ContainsKey) ?? (heartbeat.Origin.MayHaveLostResponse && !member.IsAway);
+        bool hasLostResponse = epoch == assignment.PreviousEpoch && hasNothingElse;
         return hasLostResponse
             ? null
             : new Refusal(
@@ -212,18 +215,24 @@ internal sealed class HeartbeatRequests(
             Owned = heartbeat.Owned,
             IsSubscriptionChanged = isSubscriptionChanged,
             Token = heartbeat.Token,
-            Answer = (group, member, _) =>
-                Accepted(group, member, heartbeat.IsComplete || !MemberAssignment.AreSame(before.Assigned, member.Assignment.Assigned)),
+            Answer = (group, member, result) =>
+                Accepted(
+                    group,
+                    member,
+                    heartbeat.NeedsAssignment || !MemberAssignment.AreSame(before.Assigned, member.Assignment.Assigned),
+                    result.NowMs
+                ),
             Refuse = static error => Refused(new Refusal(error)),
         };
 
-    private ConsumerGroupHeartbeatResponse Accepted(ConsumerGroup group, ConsumerMember member, bool includesAssignment)
+    private ConsumerGroupHeartbeatResponse Accepted(ConsumerGroup group, ConsumerMember member, bool includesAssignment, long nowMs)
     {
+        GroupPace pace = config.Consumers.Of(group.GroupId).Pace;
         var response = new ConsumerGroupHeartbeatResponse
         {
             MemberId = member.Id,
             MemberEpoch = member.Assignment.Epoch,
-            HeartbeatIntervalMs = config.Consumers.Of(group.GroupId).HeartbeatIntervalMs,
+            HeartbeatIntervalMs = pace.NextHeartbeatMs(directory.Members, rebalance.NewsInMs(group, member, nowMs)),
         };
         if (!includesAssignment)
             return response;
