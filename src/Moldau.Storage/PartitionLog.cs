@@ -37,10 +37,8 @@ public sealed class PartitionLog
     /// <summary>Gets the topic id; zero while it is unknown.</summary>
     public Uuid TopicId => log.TopicId;
 
-    /// <summary>
-    /// Gets whether the first append is still to come, which blocks until the topic id is on the disk (<see cref="PersistTopicId"/>).
-    /// </summary>
-    public bool IsFirstAppendSlow => log.TopicIdUnflushed;
+    /// <summary>Gets whether the first append is still to come, and blocks for <see cref="PrepareFirstAppend"/>.</summary>
+    public bool IsFirstAppendSlow => FirstAppend.IsSlow(log);
 
     /// <summary>Gets the directory of the log.</summary>
     public LogDirectory Directory => log.Directory;
@@ -182,7 +180,7 @@ public sealed class PartitionLog
         {
             try
             {
-                PersistTopicId();
+                FirstAppend.Prepare(log);
                 LogState used;
                 // If the log was moved meanwhile its old state is closed, and the batch goes to the new one.
                 do result = LeaderAppend.Append(used = log, batch, context, out rolled);
@@ -224,7 +222,7 @@ public sealed class PartitionLog
         bool rolled;
         try
         {
-            PersistTopicId();
+            FirstAppend.Prepare(log);
             LogState used;
             do result = FollowerAppend.Append(used = log, records[..found.ValidBytes], found, leaderEpoch, out rolled);
             while (result.Error == ErrorCode.NotLeaderOrFollower && used != log);
@@ -344,31 +342,18 @@ public sealed class PartitionLog
             return true;
         });
 
-    /// <summary>
-    /// Writes the topic id to the disk unless it is there, as Kafka does before the first record: nobody could tell later whether a log
-    /// without it belongs to a deleted topic of the same name. Blocking the first time.
-    /// </summary>
+    /// <summary>Runs the flushes that must precede the first append, such as that of the topic id. Blocking the first time.</summary>
     /// <exception cref="IOException">The directory fails, or resources are missing.</exception>
-    public void PersistTopicId()
+    public void PrepareFirstAppend()
     {
-        LogState now = log;
-        if (!now.TopicIdUnflushed)
-            return;
-        lock (now.FlushGate)
+        try
         {
-            if (!now.TopicIdUnflushed || now.Closed)
-                return;
-            try
-            {
-                Checkpoints.PartitionMetadataFile.Flush(now.Files, now.Folder);
-                now.Files.FlushDirectory(now.Folder);
-                now.TopicIdUnflushed = false;
-            }
-            catch (IOException broken)
-            {
-                HandleFailure(broken);
-                throw;
-            }
+            FirstAppend.Prepare(log);
+        }
+        catch (IOException broken)
+        {
+            HandleFailure(broken);
+            throw;
         }
     }
 

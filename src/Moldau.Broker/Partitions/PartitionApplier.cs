@@ -262,7 +262,7 @@ internal sealed class PartitionApplier(
         PartitionLog log = store.Create(name, change.TopicId, config, DirectoryFor(change.After!));
         // Coordinators write on threads that must not block.
         if (TopicNames.IsInternal(change.Topic))
-            log.PersistTopicId();
+            log.PrepareFirstAppend();
         return log;
     }
 

@@ -48,17 +48,21 @@ internal static class OffsetCheckpointFile
             return offsets;
         var lines = new CheckpointLines(Path.Join(directory, name), text);
         int count = lines.Header();
+        Span<Range> parts = stackalloc Range[4];
+        string topic = "";
         for (int i = 0; i < count; i++)
         {
             string line = lines.Next();
-            string[] parts = line.Split(' ');
             if (
-                parts.Length != 3
-                || !int.TryParse(parts[1], NumberStyles.None, CultureInfo.InvariantCulture, out int partition)
-                || !long.TryParse(parts[2], NumberStyles.None, CultureInfo.InvariantCulture, out long offset)
+                line.AsSpan().Split(parts, ' ') != 3
+                || !int.TryParse(line.AsSpan(parts[1]), NumberStyles.None, CultureInfo.InvariantCulture, out int partition)
+                || !long.TryParse(line.AsSpan(parts[2]), NumberStyles.None, CultureInfo.InvariantCulture, out long offset)
             )
                 throw lines.Malformed(line);
-            offsets[new TopicPartition(parts[0], partition)] = offset;
+            // The partitions of a topic share its name, which stays in memory.
+            if (!line.AsSpan(parts[0]).SequenceEqual(topic))
+                topic = line[parts[0]];
+            offsets[new TopicPartition(topic, partition)] = offset;
         }
 
         lines.End();

@@ -342,8 +342,11 @@ internal sealed class StoreOpening(LogStore store, IProgress<RecoveryProgress>? 
     public static PartitionLog Open(LogStore store, in FoundLog item, LogConfig config, long nowMs)
     {
         LogState state = LogLoader.Load(item.Directory, item.Partition, item.Folder, config, item.Checkpoints, nowMs);
+        // The checkpoints that vouch for the log may have their names in the page cache only.
+        if (state.IsFlushDeferred)
+            item.Directory.FlushNames();
         // Recovered data may be in the page cache only, and counts as flushed after this.
-        if (state.NamesUnflushed && store.Options.FlushPolicy == FlushPolicy.Fsync)
+        else if (state.NamesUnflushed && store.Options.FlushPolicy == FlushPolicy.Fsync)
         {
             LogFlush.Run(state, FlushScope.All);
             state.IsCut = false;
@@ -351,7 +354,8 @@ internal sealed class StoreOpening(LogStore store, IProgress<RecoveryProgress>? 
 
         var log = new PartitionLog(state);
         // Not with the first append, which may be that of a coordinator, whose thread must not block.
-        log.PersistTopicId();
+        if (!state.IsFlushDeferred)
+            log.PrepareFirstAppend();
         store.Add(log);
         return log;
     }

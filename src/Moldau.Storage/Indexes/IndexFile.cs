@@ -34,8 +34,10 @@ internal sealed class IndexFile(IFileSystem files, IndexPageCache cache, string 
             if (now != View.Unknown)
                 return now;
             bool exists = files.FileExists(path);
-            view = now = new View(exists ? checked((int)(files.FileLength(path) / entryBytes)) : 0, exists, generation: 0);
-            return now;
+            now = new View(exists ? checked((int)(files.FileLength(path) / entryBytes)) : 0, exists, generation: 0);
+            // A reader must not replace the view of an append that came first.
+            Interlocked.CompareExchange(ref view, now, View.Unknown);
+            return view;
         }
     }
 

@@ -10,15 +10,7 @@ internal sealed class FlushTicket
 {
     private long begunAt;
 
-    public FlushTicket(LogState log, PartitionLog owner)
-    {
-        (Log, Owner) = (log, owner);
-        Run = () =>
-        {
-            JournalMark.CreateIfWanted(log);
-            LogFlush.Run(log, Covered);
-        };
-    }
+    public FlushTicket(LogState log, PartitionLog owner) => (Log, Owner) = (log, owner);
 
     /// <summary>Gets the state of the log in this directory.</summary>
     public LogState Log { get; }
@@ -46,5 +38,11 @@ internal sealed class FlushTicket
     }
 
     /// <summary>Gets the action that flushes <see cref="Covered"/>. Blocking.</summary>
-    public Action Run { get; }
+    public Action Run => field ??= Flush;
+
+    private void Flush()
+    {
+        JournalMark.CreateIfWanted(Log);
+        LogFlush.Run(Log, Covered);
+    }
 }

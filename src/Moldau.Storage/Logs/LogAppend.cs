@@ -20,8 +20,6 @@ internal static class LogAppend
     )
     {
         CutFlush.Run(log);
-        // An append that fails is cut off.
-        log.IsCut = true;
         if (LogRoll.IsDue(log, batches.Length, shape.MaxTimestampMs, shape.LastOffset, nowMs))
         {
             // The new segment starts at the log end even if the batches leave a gap, since recovery takes a gap between segments for lost
@@ -31,6 +29,8 @@ internal static class LogAppend
         }
 
         LogSegment active = log.Active;
+        // An append that fails is cut off.
+        log.IsCut = true;
         active.Append(batches, log.Config.IndexIntervalBytes);
         log.IsCut = false;
         // After the write: one that lacks space is repeated, and would then remove the epochs of earlier batches. Readers see the batches

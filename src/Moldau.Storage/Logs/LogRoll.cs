@@ -32,6 +32,8 @@ internal static class LogRoll
         Invariant.That(baseOffset >= log.End.Offset);
         if (active.Size == 0 && active.BaseOffset == baseOffset)
             return active;
+        // Removed records that a power cut brings back would overlap the next segment.
+        CutFlush.Run(log);
         active.Trim();
         active.FinishIndexes();
         log.Producers.EndOffset = baseOffset;

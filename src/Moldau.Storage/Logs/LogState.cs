@@ -164,6 +164,11 @@ internal sealed class LogState(LogDirectory directory, TopicPartition partition,
     /// <summary>Gets or sets whether <c>partition.metadata</c> is not flushed.</summary>
     public bool TopicIdUnflushed { get; set; }
 
+    /// <summary>
+    /// Gets or sets whether the log was recovered without a flush (<see cref="Recovery.IdleLogs"/>), which its first append waits for.
+    /// </summary>
+    public bool IsFlushDeferred { get; set; }
+
     /// <summary>Gets or sets whether each append requests a flush (<see cref="FlushPolicy.Fsync"/>).</summary>
     public bool FlushOnAppend { get; set; }
 

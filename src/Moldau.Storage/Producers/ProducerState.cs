@@ -1,9 +1,11 @@
 using System.Runtime.CompilerServices;
+using System.Runtime.InteropServices;
 using Moldau.Protocol;
 
 namespace Moldau.Storage.Producers;
 
 /// <summary>Represents a batch of a producer: its sequence numbers, by which a retry is recognised, and its offsets.</summary>
+[StructLayout(LayoutKind.Auto)]
 internal readonly record struct ProducedBatch(int LastSequence, long LastOffset, int OffsetDelta, long TimestampMs)
 {
     /// <summary>Gets the first sequence number. Numbers wrap from the largest int32 to 0.</summary>

@@ -1,4 +1,5 @@
 using Moldau.Storage.Files;
+using Moldau.Storage.Journaling;
 using Moldau.Storage.Logs;
 using Moldau.Storage.Segments;
 
@@ -7,12 +8,16 @@ namespace Moldau.Storage.Recovery;
 /// <summary>
 /// Resolves files that an interrupted cleaning or deletion left in the folder of a log. <c>.cleaned</c> files are incomplete and are
 /// deleted. <c>.swap</c> files are complete and replace the segments that they were made from. <c>.deleted</c> files are deleted after the
-/// delay of the topic, which is not known yet. Indexes without a log file are deleted, and so is the mark of a move that has ended.
+/// delay of the topic, which is not known yet. Indexes without a log file are deleted, and so are the marks of the journal and of a
+/// move that has ended.
 /// </summary>
 internal static class LeftoverFiles
 {
-    /// <summary>Resolves the files before the segments are opened.</summary>
-    public static void Clear(LogState log, long nowMs)
+    /// <summary>
+    /// Resolves the files before the segments are opened. Returns the names in the folder in ordinal order. Those of log files, their indexes
+    /// and snapshots are current; others may have been deleted.
+    /// </summary>
+    public static IReadOnlyList<string> Clear(LogState log, long nowMs)
     {
         IReadOnlyList<string> names = log.Files.ListFiles(log.Folder);
         bool swaps = false,
@@ -21,9 +26,12 @@ internal static class LeftoverFiles
         {
             if (name.EndsWith(SegmentNames.Deleted, StringComparison.Ordinal))
                 log.RemovedFiles.Add(name);
-            swaps |=
-                name.EndsWith(SegmentNames.Swap, StringComparison.Ordinal) || name.EndsWith(SegmentNames.Cleaned, StringComparison.Ordinal);
-            strays |= name.EndsWith(SegmentNames.Temporary, StringComparison.Ordinal);
+            if (IsStray(name))
+                strays = true;
+            else if (
+                name.EndsWith(SegmentNames.Swap, StringComparison.Ordinal) || name.EndsWith(SegmentNames.Cleaned, StringComparison.Ordinal)
+            )
+                swaps = true;
         }
 
         if (names.Contains(MoveCompleteFile.Name))
@@ -33,11 +41,19 @@ internal static class LeftoverFiles
         }
 
         if (strays)
-            RemoveWhere(log, names, static name => name.EndsWith(SegmentNames.Temporary, StringComparison.Ordinal));
+            RemoveWhere(log, names, IsStray);
         if (swaps)
+        {
             FinishCleaning(log, names, nowMs);
-        RemoveOrphans(log, swaps ? log.Files.ListFiles(log.Folder) : names);
+            names = log.Files.ListFiles(log.Folder);
+        }
+
+        RemoveOrphans(log, names);
+        return names;
     }
+
+    private static bool IsStray(string name) =>
+        name.EndsWith(SegmentNames.Temporary, StringComparison.Ordinal) || JournalMark.HasName(name);
 
     private static void FinishCleaning(LogState log, IReadOnlyList<string> names, long nowMs)
     {

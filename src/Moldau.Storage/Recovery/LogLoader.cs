@@ -44,20 +44,12 @@ internal static class LogLoader
             CheckpointedRecoveryPoint = checkpoints.RecoveryPoint,
             ConfirmedRecoveryPoint = checkpoints.RecoveryPoint,
             CleanedTo = checkpoints.CleanedTo,
-            // The last process may have ended right after a truncation.
-            IsCut = !checkpoints.Clean,
-            // A killed process may have written it to the page cache only.
-            TopicIdUnflushed = !checkpoints.Clean,
         };
-        LeftoverFiles.Clear(log, nowMs);
-        bool complete = OpenSegments(log, nowMs);
+        bool complete = OpenSegments(log, LeftoverFiles.Clear(log, nowMs), nowMs);
         if (log.Segments.Length == 0)
             Begin(log, checkpoints.LogStartOffset, nowMs);
         log.LogStartOffset = Math.Max(checkpoints.LogStartOffset, log.Segments[0].BaseOffset);
-        if (LacksEpochs(log))
-            LogRecovery.Run(log, log.Segments[0].BaseOffset, nowMs);
-        else if (!checkpoints.Clean || !complete || !CleanOpening.Try(log, nowMs))
-            LogRecovery.Run(log, checkpoints.Clean ? log.Active.BaseOffset : checkpoints.RecoveryPoint, nowMs);
+        bool isRecovered = FindEnd(log, checkpoints, complete, nowMs);
         if (log.End.Offset < log.LogStartOffset)
             StartOver(log, nowMs);
         // An epoch that starts at the log end has no record yet, but is valid.
@@ -65,7 +57,35 @@ internal static class LogLoader
         log.Epochs.TruncateFromStart(log.LogStartOffset);
         log.SetHighWatermark(checkpoints.HighWatermark);
         log.Verify();
+        if (isRecovered)
+            MarkUnflushed(log, checkpoints);
+        log.Active.UnloadIndexes();
         return log;
+    }
+
+    // Returns whether the log had to be recovered.
+    private static bool FindEnd(LogState log, in LogCheckpoints checkpoints, bool complete, long nowMs)
+    {
+        if (LacksEpochs(log))
+            LogRecovery.Run(log, log.Segments[0].BaseOffset, nowMs);
+        else if (checkpoints.Clean && complete && CleanOpening.Try(log, nowMs))
+            return false;
+        else
+            LogRecovery.Run(log, checkpoints.Clean ? log.Active.BaseOffset : checkpoints.RecoveryPoint, nowMs);
+        return true;
+    }
+
+    private static void MarkUnflushed(LogState log, in LogCheckpoints checkpoints)
+    {
+        // First, while the flags show only what recovery has changed.
+        log.IsFlushDeferred = IdleLogs.Includes(log, checkpoints);
+        log.Active.IndexesUnflushed = log.NamesUnflushed = log.Touched = true;
+        if (checkpoints.Clean)
+            return;
+        // A killed process may have left a truncation, the topic id and the removal of segments in the page cache only.
+        log.IsCut = log.TopicIdUnflushed = true;
+        if (log.IsFlushDeferred && log.Segments[0].BaseOffset > 0)
+            log.Removals++;
     }
 
     // Without epochs, the metadata log would seem to be older than its latest snapshot, and be replaced by it. They are in the batches.
@@ -97,12 +117,12 @@ internal static class LogLoader
     }
 
     // Returns whether the last segment has its indexes. Those of the others are rebuilt here.
-    private static bool OpenSegments(LogState log, long nowMs)
+    private static bool OpenSegments(LogState log, IReadOnlyList<string> files, long nowMs)
     {
         var segments = new List<LogSegment>();
         bool complete = true;
-        HashSet<string> names = [.. log.Files.ListFiles(log.Folder)];
-        foreach (string name in names.Order(StringComparer.Ordinal))
+        HashSet<string> names = [.. files];
+        foreach (string name in files)
         {
             if (!SegmentNames.TryParse(name, out long offset, out ReadOnlySpan<char> suffix))
                 continue;

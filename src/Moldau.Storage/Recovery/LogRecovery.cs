@@ -222,9 +222,6 @@ internal static class LogRecovery
     private static void Finish(LogState log, long recoveryPoint, long next, long nowMs)
     {
         LogSegment active = log.Active;
-        active.IndexesUnflushed = true;
-        log.Touched = true;
-        log.NamesUnflushed = true;
         log.End = new LogMark(next, active.BaseOffset, active.Size);
         log.Flushed = recoveryPoint >= next ? log.End : MarkAt(log, Math.Max(recoveryPoint, log.Segments[0].BaseOffset));
         if (log.Producers.EndOffset > next)

@@ -20,7 +20,7 @@ internal readonly record struct RecoveryStart(int Position, long Offset, Timesta
     public static RecoveryStart Find(LogState log, LogSegment segment, long recoveryPoint)
     {
         var whole = new RecoveryStart(0, segment.BaseOffset, new TimestampOffset(-1, segment.BaseOffset), segment.BaseOffset);
-        if (!log.Files.FileExists(segment.Offsets.File.Path))
+        if (!segment.Offsets.File.Current.Exists)
             return whole;
         OffsetPosition entry = segment.Offsets.LookupBeforeZeros(recoveryPoint);
         if (entry.Position <= 0 || entry.Position >= segment.Size)

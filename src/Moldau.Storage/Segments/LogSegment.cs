@@ -11,8 +11,14 @@ namespace Moldau.Storage.Segments;
 /// </summary>
 internal sealed class LogSegment
 {
-    private readonly IFileSystem files;
     private readonly FileHandleCache cache;
+
+    // For the indexes, which are created at their first use: most segments are neither searched nor written. A rename uses them all.
+    private readonly string firstFolder,
+        firstSuffix;
+    private OffsetIndex? offsets;
+    private TimeIndex? times;
+    private TransactionIndex? transactions;
     private volatile int size;
     private TimestampOffset? largest;
     private long firstTimestampMs = long.MinValue;
@@ -23,26 +29,10 @@ internal sealed class LogSegment
     public LogSegment(FileHandleCache cache, string directory, long baseOffset, long createdMs, string suffix = "")
     {
         this.cache = cache;
-        files = cache.Files;
+        (firstFolder, firstSuffix) = (directory, suffix);
         BaseOffset = baseOffset;
         CreatedMs = createdMs;
-        Log = new LogFile(cache, System.IO.Path.Join(directory, SegmentNames.File(baseOffset, SegmentNames.Log + suffix)));
-        Offsets = new OffsetIndex(
-            files,
-            cache.IndexPages,
-            System.IO.Path.Join(directory, SegmentNames.File(baseOffset, SegmentNames.OffsetIndex + suffix)),
-            baseOffset
-        );
-        Times = new TimeIndex(
-            files,
-            cache.IndexPages,
-            System.IO.Path.Join(directory, SegmentNames.File(baseOffset, SegmentNames.TimeIndex + suffix)),
-            baseOffset
-        );
-        Transactions = new TransactionIndex(
-            files,
-            System.IO.Path.Join(directory, SegmentNames.File(baseOffset, SegmentNames.TransactionIndex + suffix))
-        );
+        Log = new LogFile(cache, FirstPath(SegmentNames.Log));
     }
 
     /// <summary>Gets the base offset: at most that of the first record.</summary>
@@ -59,11 +49,17 @@ internal sealed class LogSegment
 
     public LogFile Log { get; }
 
-    public OffsetIndex Offsets { get; }
+    public OffsetIndex Offsets =>
+        offsets ?? SetOnce(ref offsets, new(cache.Files, cache.IndexPages, FirstPath(SegmentNames.OffsetIndex), BaseOffset));
 
-    public TimeIndex Times { get; }
+    public TimeIndex Times =>
+        times ?? SetOnce(ref times, new(cache.Files, cache.IndexPages, FirstPath(SegmentNames.TimeIndex), BaseOffset));
 
-    public TransactionIndex Transactions { get; }
+    public TransactionIndex Transactions =>
+        transactions ?? SetOnce(ref transactions, new(cache.Files, FirstPath(SegmentNames.TransactionIndex)));
+
+    /// <summary>Gets whether the transaction index has changes, or a name, that are not durable.</summary>
+    public bool HasUnflushedTransactions => transactions is { Dirty: true } or { NameUnflushed: true };
 
     /// <summary>Gets the size of the complete batches in the log file.</summary>
     public int Size => size;
@@ -139,6 +135,20 @@ internal sealed class LogSegment
     {
         size = bytes;
         FlushedSize = durable ? bytes : 0;
+    }
+
+    /// <summary>
+    /// Frees the indexes that have nothing in memory that their files lack. Called when the log was opened, before it is in use.
+    /// </summary>
+    public void UnloadIndexes()
+    {
+        if (offsets is { File.Current.Pending: 0 })
+            offsets = null;
+        if (times is { File.Current.Pending: 0 })
+            times = null;
+        // Entries stay, so that no fetch or append has to read them.
+        if (!HasUnflushedTransactions && transactions is { IsLoaded: true, Entries.Count: 0 })
+            transactions = null;
     }
 
     /// <summary>Sets the largest timestamp below the position where recovery starts.</summary>
@@ -277,6 +287,11 @@ internal sealed class LogSegment
             firstTimestampMs = long.MinValue;
         }
     }
+
+    private static T SetOnce<T>(ref T? index, T created)
+        where T : class => Interlocked.CompareExchange(ref index, created, null) ?? created;
+
+    private string FirstPath(string kind) => System.IO.Path.Join(firstFolder, SegmentNames.File(BaseOffset, kind + firstSuffix));
 
     private void SetLength(int bytes)
     {

@@ -1,6 +1,7 @@
 using Moldau.Fixtures;
 using Moldau.Simulation.Disk;
 using Moldau.Storage.Checkpoints;
+using Moldau.Storage.Directories;
 using Moldau.Storage.Files;
 using Moldau.Storage.Tests.Cleaning;
 
@@ -68,6 +69,30 @@ public sealed class StoreLifeTests
             disk.Kill();
             await LifeAudit.AssertRecoversAsync(disk, image.Promises, $"killed at {image.Operation}");
         }
+    }
+
+    [Theory]
+    [MemberData(nameof(AllShards))]
+    public async Task A_power_cut_soon_after_a_kill_loses_nothing_of_logs_whose_flush_was_deferred(int shard)
+    {
+        int deferred = 0;
+        foreach (LifeImage image in await RecordAsync(shard, JournalBytes))
+        {
+            SimulatedDisk disk = image.Disk.Clone((ulong)image.Operation.Number);
+            disk.Kill();
+            DateTimeOffset now = image.Promises is [var first, ..] ? DateTimeOffset.FromUnixTimeMilliseconds(first.NowMs) : TestStore.Epoch;
+            await using (TestStore store = await TestStore.Open(disk, StoreLife.Directories, now: now, configOf: StoreLife.ConfigOf))
+            {
+                deferred += store.Logs.Logs.Count(static log => log is { IsFirstAppendSlow: true, SizeInBytes: > 0 });
+                foreach (LogDirectory directory in store.Logs.Directories)
+                    OffsetCheckpoints.WriteAll(directory, store.Logs);
+            }
+
+            disk.PowerCut();
+            await LifeAudit.AssertRecoversAsync(disk, image.Promises, $"killed at {image.Operation}, started, and the power cut");
+        }
+
+        Assert.True(deferred > 10, $"{deferred} deferred flushes");
     }
 
     [Theory]

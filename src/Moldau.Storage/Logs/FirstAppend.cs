@@ -1,0 +1,54 @@
+using Moldau.Storage.Checkpoints;
+
+namespace Moldau.Storage.Logs;
+
+/// <summary>
+/// Runs the flushes that must precede the first append to a log: that of the topic id of a new log, and the one that a start after a crash
+/// has deferred (<see cref="LogState.IsFlushDeferred"/>).
+/// </summary>
+internal static class FirstAppend
+{
+    /// <summary>Returns whether <see cref="Prepare"/> has to wait for the disk.</summary>
+    public static bool IsSlow(LogState log) => log.TopicIdUnflushed || log.IsFlushDeferred;
+
+    /// <summary>Flushes what is due. Blocking if <see cref="IsSlow"/>. Called without the lock.</summary>
+    /// <exception cref="IOException">The directory fails, or resources are missing.</exception>
+    public static void Prepare(LogState log)
+    {
+        if (!IsSlow(log))
+            return;
+        lock (log.FlushGate)
+        {
+            if (log is { IsFlushDeferred: true, Closed: false })
+                RunDeferredFlush(log);
+            if (log is { TopicIdUnflushed: true, Closed: false })
+                FlushTopicId(log);
+        }
+    }
+
+    private static void RunDeferredFlush(LogState log)
+    {
+        // For DiskWatch: the log may be the only one that is written to.
+        log.Ticket.BegunAt = Math.Max(1, log.Directory.Scheduler.Time.GetTimestamp());
+        try
+        {
+            LogFlush.Run(log, FlushScope.All);
+        }
+        finally
+        {
+            log.Ticket.BegunAt = 0;
+        }
+
+        // Nothing was cut meanwhile: appends and truncations wait for the FlushGate.
+        lock (log.Gate)
+            log.IsCut = log.IsFlushDeferred = false;
+    }
+
+    // As in Kafka. Nobody could tell later whether records without it belong to a deleted topic of the same name.
+    private static void FlushTopicId(LogState log)
+    {
+        PartitionMetadataFile.Flush(log.Files, log.Folder);
+        log.Files.FlushDirectory(log.Folder);
+        log.TopicIdUnflushed = false;
+    }
+}
