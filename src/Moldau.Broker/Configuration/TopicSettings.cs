@@ -14,19 +14,17 @@ internal sealed class TopicSettings(DynamicConfig config)
     private static readonly Dictionary<string, string> Nothing = [];
 
     // The settings of topics without own configuration, which most topics are. Cached, because a node may open thousands of them at once.
-    private volatile Defaults? defaults;
+    private volatile Resolved? defaults;
+
+    // Those of the last other topic. Its partitions are opened one after the other, and share them.
+    private volatile Resolved? last;
 
     /// <summary>Returns the log configuration and <c>min.insync.replicas</c> of a topic.</summary>
     public (LogConfig Log, int MinInSyncReplicas) Of(MetadataImage image, string topic)
     {
         ConfigLayers layers = config.LayersOf(image.Configs);
         IReadOnlyDictionary<string, string> own = image.Configs.Of(ConfigResource.Topic(topic));
-        if (own.Count > 0)
-            return Read(layers.Topic(own));
-        Defaults? known = defaults;
-        if (known?.Layers != layers)
-            defaults = known = new Defaults(layers, Read(layers.Topic(Nothing)));
-        return known.Settings;
+        return (own.Count > 0 ? last = Resolve(last, layers, own) : defaults = Resolve(defaults, layers, Nothing)).Settings;
     }
 
     /// <summary>Returns whether a topic has tiered storage, which only Apache Kafka's controllers enable.</summary>
@@ -37,6 +35,9 @@ internal sealed class TopicSettings(DynamicConfig config)
 
     /// <summary>Returns the defaults from the node's file, for logs that are opened before the metadata is available.</summary>
     public static LogConfig OfNode(IReadOnlyDictionary<string, string> file) => ToLog(new ConfigLayers(file).Topic(Nothing));
+
+    private static Resolved Resolve(Resolved? known, ConfigLayers layers, IReadOnlyDictionary<string, string> own) =>
+        known?.Layers == layers && ReferenceEquals(known.Own, own) ? known : new Resolved(layers, own, Read(layers.Topic(own)));
 
     private static (LogConfig Log, int MinInSyncReplicas) Read(ConfigValues values)
     {
@@ -80,5 +81,9 @@ internal sealed class TopicSettings(DynamicConfig config)
         };
     }
 
-    private sealed record Defaults(ConfigLayers Layers, (LogConfig Log, int MinInSyncReplicas) Settings);
+    private sealed record Resolved(
+        ConfigLayers Layers,
+        IReadOnlyDictionary<string, string> Own,
+        (LogConfig Log, int MinInSyncReplicas) Settings
+    );
 }

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Moldau.Broker.Scheduling;
 using Moldau.Metadata.Image;
 using Moldau.Protocol;
@@ -434,12 +435,13 @@ internal sealed class HostedPartition
 
             isSuspended = registration.DirectoryOf(self) == Uuid.LostDirectory;
             isFreshCopy = isFreshCopy && ContinuesCopy(registration);
+            BrokerId[] replicas = IdsOf(registration.Replicas, state.Replicas);
             state.Apply(
                 new BrokerId(registration.Leader),
                 epoch,
                 registration.PartitionEpoch,
-                [.. registration.Replicas.Select(id => new BrokerId(id))],
-                [.. registration.Isr.Select(id => new BrokerId(id))],
+                replicas,
+                IdsOf(registration.Isr, replicas),
                 nowMs
             );
             state.SetLost(
@@ -511,6 +513,13 @@ internal sealed class HostedPartition
     // partition has none.
     private bool ContinuesCopy(PartitionRegistration next) =>
         next.Leader == state.Leader && next.LeaderEpoch <= state.LeaderEpoch + 1 && (state.Isr.Contains(self) || !next.Isr.Contains(self));
+
+    // Most changes keep the replicas, and most ISRs have them all: one array then serves for both.
+    private static BrokerId[] IdsOf(ImmutableArray<int> ids, IReadOnlyList<BrokerId> likely)
+    {
+        BrokerId[] all = [.. ids.Select(static id => new BrokerId(id))];
+        return likely is BrokerId[] known && known.AsSpan().SequenceEqual(all) ? known : all;
+    }
 
     // Waits for a change of the epoch that is being applied.
     private int SettledLeadingEpoch()

@@ -81,7 +81,7 @@ internal sealed class PartitionTable
         }
     }
 
-    // Immutable, so that readers need no lock.
+    // Readers need no lock: a partition is added with one write, and removed from a copy.
     private sealed record HostedTopic(string Name, Uuid Id, HostedPartition?[] Partitions)
     {
         public bool IsEmpty => Array.TrueForAll(Partitions, partition => partition is null);
@@ -90,10 +90,13 @@ internal sealed class PartitionTable
 
         public HostedTopic With(HostedPartition partition)
         {
-            var all = new HostedPartition?[Math.Max(Partitions.Length, partition.Name.Partition + 1)];
-            Partitions.CopyTo(all, 0);
-            all[partition.Name.Partition] = partition;
-            return this with { Partitions = all };
+            int number = partition.Name.Partition;
+            HostedPartition?[] all = Partitions;
+            // Doubled, so that adding all partitions of a topic takes linear time.
+            if (number >= all.Length)
+                Array.Resize(ref all, Math.Max(number + 1, 2 * all.Length));
+            Volatile.Write(ref all[number], partition);
+            return all == Partitions ? this : this with { Partitions = all };
         }
 
         public HostedTopic Without(int partition)

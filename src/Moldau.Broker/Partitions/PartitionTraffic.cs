@@ -27,13 +27,16 @@ internal sealed class PartitionTraffic
     /// <summary>The number of <see cref="TrafficKind"/>s.</summary>
     public const int Kinds = (int)TrafficKind.ReplicationBytesOut + 1;
 
-    private readonly long[] counts = new long[Kinds];
+    // Null while the partition is idle.
+    private long[]? counts;
 
     /// <summary>Adds the current counts to sums by <see cref="TrafficKind"/>.</summary>
     public void AddTo(long[] sums)
     {
+        if (Volatile.Read(ref counts) is not { } known)
+            return;
         for (int i = 0; i < Kinds; i++)
-            sums[i] += Volatile.Read(ref counts[i]);
+            sums[i] += Volatile.Read(ref known[i]);
     }
 
     /// <summary>
@@ -68,5 +71,6 @@ internal sealed class PartitionTraffic
     /// <summary>Counts records that were fetched from the leader.</summary>
     public void Replicated(int bytes) => Add(TrafficKind.ReplicationBytesIn, bytes);
 
-    private void Add(TrafficKind kind, long count) => Interlocked.Add(ref counts[(int)kind], count);
+    private void Add(TrafficKind kind, long count) =>
+        Interlocked.Add(ref LazyInitializer.EnsureInitialized(ref counts, static () => new long[Kinds])[(int)kind], count);
 }

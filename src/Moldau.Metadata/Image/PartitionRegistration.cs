@@ -79,16 +79,16 @@ public sealed record PartitionRegistration
     /// <summary>Returns the partition that a PartitionRecord describes.</summary>
     public static PartitionRegistration From(PartitionRecord record)
     {
-        ImmutableArray<int> replicas = [.. record.Replicas];
+        ImmutableArray<int> replicas = Shared(record.Replicas);
         return new PartitionRegistration
         {
             Replicas = replicas,
-            Directories = DirectoriesFor(replicas, [.. record.Directories]),
-            Isr = [.. record.Isr],
-            RemovingReplicas = [.. record.RemovingReplicas],
-            AddingReplicas = [.. record.AddingReplicas],
-            Elr = record.EligibleLeaderReplicas is { } elr ? [.. elr] : [],
-            LastKnownElr = record.LastKnownElr is { } last ? [.. last] : [],
+            Directories = DirectoriesFor(replicas, Shared(record.Directories)),
+            Isr = Shared(record.Isr),
+            RemovingReplicas = Shared(record.RemovingReplicas),
+            AddingReplicas = Shared(record.AddingReplicas),
+            Elr = record.EligibleLeaderReplicas is { } elr ? Shared(elr) : [],
+            LastKnownElr = record.LastKnownElr is { } last ? Shared(last) : [],
             Leader = record.Leader,
             RecoveryState = RecoveryStateOf(record.LeaderRecoveryState),
             LeaderEpoch = record.LeaderEpoch,
@@ -102,19 +102,19 @@ public sealed record PartitionRegistration
     public PartitionRegistration Merge(PartitionChangeRecord change)
     {
         bool hasLeader = change.Leader != NoLeaderChange;
-        ImmutableArray<int> replicas = change.Replicas is { } list ? [.. list] : Replicas;
-        ImmutableArray<Uuid> directories = change.Directories is { } dirs ? [.. dirs] : Directories;
+        ImmutableArray<int> replicas = change.Replicas is { } list ? Shared(list) : Replicas;
+        ImmutableArray<Uuid> directories = change.Directories is { } dirs ? Shared(dirs) : Directories;
         if (change.Directories is null && directories.Length != replicas.Length)
             directories = [];
         return this with
         {
             Replicas = replicas,
             Directories = DirectoriesFor(replicas, directories),
-            Isr = change.Isr is { } isr ? [.. isr] : Isr,
-            RemovingReplicas = change.RemovingReplicas is { } removing ? [.. removing] : RemovingReplicas,
-            AddingReplicas = change.AddingReplicas is { } adding ? [.. adding] : AddingReplicas,
-            Elr = change.EligibleLeaderReplicas is { } elr ? [.. elr] : Elr,
-            LastKnownElr = change.LastKnownElr is { } last ? [.. last] : LastKnownElr,
+            Isr = change.Isr is { } isr ? Shared(isr) : Isr,
+            RemovingReplicas = change.RemovingReplicas is { } removing ? Shared(removing) : RemovingReplicas,
+            AddingReplicas = change.AddingReplicas is { } adding ? Shared(adding) : AddingReplicas,
+            Elr = change.EligibleLeaderReplicas is { } elr ? Shared(elr) : Elr,
+            LastKnownElr = change.LastKnownElr is { } last ? Shared(last) : LastKnownElr,
             Leader = hasLeader ? change.Leader : Leader,
             LeaderEpoch = hasLeader ? LeaderEpoch + 1 : LeaderEpoch,
             RecoveryState = change.LeaderRecoveryState == -1 ? RecoveryState : RecoveryStateOf(change.LeaderRecoveryState),
@@ -174,6 +174,9 @@ public sealed record PartitionRegistration
         );
 
     public override int GetHashCode() => HashCode.Combine(Leader, LeaderEpoch, PartitionEpoch, PreferredReplica);
+
+    private static ImmutableArray<T> Shared<T>(MessageArray<T> items)
+        where T : struct, IEquatable<T> => SharedArrays<T>.Of(items.AsSpan());
 
     private static ImmutableArray<Uuid> DirectoriesFor(ImmutableArray<int> replicas, ImmutableArray<Uuid> directories)
     {

@@ -65,6 +65,16 @@ public sealed class TopicSettingsTests
         );
     }
 
+    [Fact]
+    public void The_partitions_of_a_topic_share_its_settings()
+    {
+        var stored = new StoredConfigs();
+        var settings = new TopicSettings(new DynamicConfig(NodeOptions.Parse([new("node.id", "1")]), stored));
+        stored.Store((Topic, "retention.ms", "5"));
+        Assert.Same(settings.Of(stored.Image, "t").Log, settings.Of(stored.Image, "t").Log);
+        Assert.NotEqual(5, settings.Of(stored.Image, "other").Log.RetentionMs);
+    }
+
     private static void AssertKeepsAll(LogConfig log)
     {
         Assert.False(log.Delete);
