@@ -32,6 +32,7 @@ internal static class NodeRun
         }
 
         progress.End();
+        StartupGarbage.Collect();
         pages.Serve(node, host.Time, logger);
         var notice = new SystemdNotifier(Environment.GetEnvironmentVariable("NOTIFY_SOCKET"));
         notice.Ready();
