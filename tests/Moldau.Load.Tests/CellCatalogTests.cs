@@ -36,13 +36,15 @@ public sealed class CellCatalogTests
         Assert.Equal("soak", Assert.Single(CellCatalog.Chosen(["soak"], Driver.Both)).Name);
     }
 
-    [Fact]
-    public void The_console_is_measured_only_when_it_is_named_and_without_the_peer()
+    [Theory]
+    [InlineData("console")]
+    [InlineData("partitions-100k")]
+    public void Cells_of_Moldau_alone_are_measured_only_when_named_and_without_the_peer(string name)
     {
-        Cell console = Assert.Single(CellCatalog.Chosen(["console"], Driver.Wire));
+        Cell cell = Assert.Single(CellCatalog.Chosen([name], Driver.Wire));
 
-        Assert.False(console.IsDefault);
-        Assert.False(console.NeedsPeer);
+        Assert.False(cell.IsDefault);
+        Assert.False(cell.NeedsPeer);
     }
 
     [Fact]

@@ -90,7 +90,7 @@ internal static class PartitionsBench
         }
     }
 
-    private static async Task CreateAsync(KafkaClient client, int count)
+    internal static async Task CreateAsync(KafkaClient client, int count)
     {
         NewTopic[] topics = [.. Topics(count).Select(topic => new NewTopic(topic.Name, topic.Partitions, 1))];
         // A request may make 10,000 records of metadata at most, and a topic is one beside its partitions.
@@ -102,7 +102,7 @@ internal static class PartitionsBench
             await pace.WaitForNextTickAsync();
     }
 
-    private static async Task ProduceAsync(KafkaClient client, int count)
+    internal static async Task ProduceAsync(KafkaClient client, int count)
     {
         await using var producer = new Producer(client, new ProducerOptions { DeliveryTimeout = Limits.PartitionsStep });
         var deliveries = new List<Delivery>(count);
@@ -113,7 +113,7 @@ internal static class PartitionsBench
             await delivery;
     }
 
-    private static IEnumerable<(string Name, int Partitions)> Topics(int count)
+    internal static IEnumerable<(string Name, int Partitions)> Topics(int count)
     {
         for (int made = 0; made < count; made += Limits.PartitionsPerTopic)
             yield return ($"many-{made / Limits.PartitionsPerTopic}", Math.Min(Limits.PartitionsPerTopic, count - made));

@@ -131,6 +131,7 @@ internal static class CellCatalog
         new RecoveryCell(50, isStoppedToo: false),
         new RecoveryCell(1000, isStoppedToo: true),
         new ManyPartitionsCell(),
+        new IdlePartitionsCell(),
         new ConnectionsCell(),
         new TlsCell(),
         new SoakCell(),

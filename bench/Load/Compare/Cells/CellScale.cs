@@ -34,6 +34,9 @@ internal sealed record CellScale
     /// <summary>Partitions of the cell with many.</summary>
     public required int Partitions { get; init; }
 
+    /// <summary>Partitions of the cell in which a node is killed while they are idle.</summary>
+    public required int IdlePartitions { get; init; }
+
     /// <summary>Partitions of the cell in which a node of a cluster is killed.</summary>
     public required int FailoverPartitions { get; init; }
 
@@ -57,6 +60,7 @@ internal sealed record CellScale
             DiskCalmWait = TimeSpan.FromSeconds(15),
             FillBytes = 10_000_000_000,
             Partitions = 10_000,
+            IdlePartitions = 100_000,
             FailoverPartitions = 1000,
             IdleConnections = 5000,
             Soak = soak,
@@ -75,6 +79,7 @@ internal sealed record CellScale
             DiskCalmWait = TimeSpan.Zero,
             FillBytes = 200_000_000,
             Partitions = 500,
+            IdlePartitions = 500,
             FailoverPartitions = 60,
             IdleConnections = 200,
             Soak = soak,
