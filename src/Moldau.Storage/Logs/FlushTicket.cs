@@ -11,15 +11,7 @@ internal sealed class FlushTicket
     private long begunAt;
     private int paceWindow;
 
-    public FlushTicket(LogState log, PartitionLog owner)
-    {
-        (Log, Owner) = (log, owner);
-        Run = () =>
-        {
-            JournalMark.CreateIfWanted(log);
-            LogFlush.Run(log, Covered);
-        };
-    }
+    public FlushTicket(LogState log, PartitionLog owner) => (Log, Owner) = (log, owner);
 
     /// <summary>Gets the state of the log in this directory.</summary>
     public LogState Log { get; }
@@ -50,5 +42,11 @@ internal sealed class FlushTicket
     }
 
     /// <summary>Gets the action that flushes <see cref="Covered"/>. Blocking.</summary>
-    public Action Run { get; }
+    public Action Run => field ??= Flush;
+
+    private void Flush()
+    {
+        JournalMark.CreateIfWanted(Log);
+        LogFlush.Run(Log, Covered);
+    }
 }
