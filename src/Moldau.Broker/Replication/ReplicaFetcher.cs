@@ -6,6 +6,7 @@ using Moldau.Client.Connections;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
 using Moldau.Protocol.Transport;
+using Moldau.Storage;
 
 namespace Moldau.Broker.Replication;
 
@@ -178,6 +179,8 @@ internal sealed class ReplicaFetcher(LeaderConnection leader, FollowerServices s
 
     private async Task<bool> HandleAsync(FetchResponse response)
     {
+        if (UnpreparedLogs(response) is { } logs)
+            await services.Logs.PrepareAsync(logs);
         bool hasReceived = false;
         foreach (FetchResponse.FetchableTopicResponse topic in response.Responses)
         {
@@ -200,6 +203,22 @@ internal sealed class ReplicaFetcher(LeaderConnection leader, FollowerServices s
         }
 
         return hasReceived;
+    }
+
+    private List<PartitionLog>? UnpreparedLogs(FetchResponse response)
+    {
+        List<PartitionLog>? logs = null;
+        foreach (FetchResponse.FetchableTopicResponse topic in response.Responses)
+        foreach (FetchResponse.PartitionData data in topic.Partitions)
+        {
+            if (
+                data.Records.Length > 0
+                && partitions.Find(new ReplicaKey(topic.TopicId, data.PartitionIndex))?.Partition.Log is { IsFirstAppendSlow: true } log
+            )
+                (logs ??= []).Add(log);
+        }
+
+        return logs;
     }
 
     // A partition may have been removed, or added again with another epoch, since the request was sent.

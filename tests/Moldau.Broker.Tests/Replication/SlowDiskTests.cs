@@ -58,6 +58,23 @@ public sealed class SlowDiskTests
             Settings
         );
 
+    [Fact]
+    public void A_follower_flushes_many_new_logs_at_the_same_time()
+    {
+        const int Partitions = 64;
+        using var cluster = new ReplicaCluster(seed: 1);
+        cluster.CreateTopic(Partitions, 1, 2);
+        TimeSpan flush = cluster.MachineOf(2).DiskDelay = TimeSpan.FromMilliseconds(500);
+        TimeProvider time = cluster.MachineOf(2).Process!.Scheduler.Time;
+        long began = time.GetTimestamp();
+
+        for (int partition = 0; partition < Partitions; partition++)
+            cluster.Append(1, partition, "a");
+        cluster.WaitFor(() => Enumerable.Range(0, Partitions).All(partition => cluster.PartitionOf(2, partition).Log.LogEndOffset == 1));
+
+        Assert.InRange(time.GetElapsedTime(began), TimeSpan.Zero, Partitions / 4 * flush);
+    }
+
     private static PartitionRegistration? PartitionOf(MetadataImage image) => image.Topics.Find("t")?.Partition(0);
 
     private static async Task CreateTopicAsync(ClusterWorld cluster)
