@@ -60,6 +60,16 @@ internal sealed class Journal
     /// <summary>Gets whether the current file is half full, so that the other one is needed soon.</summary>
     public bool NeedsRoom => Current.Position >= fileBytes / 2;
 
+    /// <summary>Gets the number of logs with entries in the current file.</summary>
+    public int CurrentLogs
+    {
+        get
+        {
+            lock (logsGate)
+                return Current.Logs.Count;
+        }
+    }
+
     private bool IsFull => isReleasing && Current.Position >= fileBytes;
 
     private JournalFile Current => files[Volatile.Read(ref generation) & 1];

@@ -6,11 +6,17 @@ namespace Moldau.Storage.Journaling;
 /// and the waits gather appends: producers that wait for their answers send nothing meanwhile, and would only be slowed down. Not
 /// thread-safe.
 /// </summary>
-/// <param name="interval">The average time between rounds; zero for no waits.</param>
+/// <param name="interval">The average time between rounds with few logs in the journal; zero for no waits.</param>
 internal sealed class JournalPace(TimeSpan interval)
 {
     /// <summary>The logs with appends in one <see cref="Window"/> from which rounds are paced.</summary>
     public const int ManyLogs = 32;
+
+    /// <summary>
+    /// The logs in the journal with which the interval reaches twice its length. Each is flushed in place once a minute, and these flushes
+    /// then take as many operations as the rounds save.
+    /// </summary>
+    public const int LogsAtTwiceTheInterval = 10_000;
 
     /// <summary>The futile waits in a row after which only one is tried in each <see cref="TrialInterval"/>.</summary>
     public const int FutileWaitsMax = 8;
@@ -43,12 +49,15 @@ internal sealed class JournalPace(TimeSpan interval)
     }
 
     /// <summary>Returns how long the next round waits, in whole milliseconds, since threads sleep no finer. Called once for each round.</summary>
-    public TimeSpan NextWait(TimeSpan now)
+    /// <param name="now">The time of a clock that only runs forward.</param>
+    /// <param name="journaledLogs">The logs that have entries in the current file of the journal.</param>
+    public TimeSpan NextWait(TimeSpan now, int journaledLogs)
     {
+        TimeSpan apart = interval * (1 + Math.Min(1, (double)journaledLogs / LogsAtTwiceTheInterval));
         bool isPaced = now < wideUntil && (futileWaits < FutileWaitsMax || now >= nextTrial);
         TimeSpan wait = isPaced && due > now ? TimeSpan.FromMilliseconds(Math.Round((due - now).TotalMilliseconds)) : TimeSpan.Zero;
         // From the time at which this round was due, so that rounding evens out, unless it is much later.
-        due = (isPaced && now - due < interval / 2 ? due : now) + interval;
+        due = (isPaced && now - due < apart / 2 ? due : now) + apart;
         return wait;
     }
 

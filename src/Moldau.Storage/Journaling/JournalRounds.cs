@@ -130,8 +130,9 @@ internal sealed class JournalRounds
     {
         TimeSpan from = Now,
             wait;
+        int journaledLogs = directory.Journal.CurrentLogs;
         lock (gate)
-            wait = queue.Count > 0 ? pace.NextWait(from) : TimeSpan.Zero;
+            wait = queue.Count > 0 ? pace.NextWait(from, journaledLogs) : TimeSpan.Zero;
         if (wait == TimeSpan.Zero)
             return;
         // Not a timer, which fires up to 4 ms late.

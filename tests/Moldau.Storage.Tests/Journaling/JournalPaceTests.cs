@@ -22,6 +22,13 @@ public sealed class JournalPaceTests
         Assert.InRange(played.MeanLatency, Flush, Flush + 0.7 * Interval);
     }
 
+    [Theory]
+    [InlineData(5_000, 333)]
+    [InlineData(10_000, 250)]
+    [InlineData(100_000, 250)]
+    public void Rounds_leave_operations_to_the_flushes_in_place_of_very_many_logs(int logs, int roundsPerSecond) =>
+        Assert.InRange(Play(Interval, logs, Steady(200, 1)).RoundsPerSecond, roundsPerSecond - 15, roundsPerSecond + 15);
+
     [Fact]
     public void Few_logs_never_wait() => Assert.Equal(0, Play(Interval, JournalPace.ManyLogs - 1, Steady(200, 1)).Waits);
 
@@ -78,7 +85,7 @@ public sealed class JournalPaceTests
         {
             while (unanswered.Count == 0)
                 Pass(Step);
-            (TimeSpan from, TimeSpan wait) = (now, pace.NextWait(now));
+            (TimeSpan from, TimeSpan wait) = (now, pace.NextWait(now, logs));
             if (wait > TimeSpan.Zero)
             {
                 Pass(wait > shortestSleep ? wait : shortestSleep);
