@@ -21,7 +21,7 @@ internal sealed record PartitionsOptions
     public bool IsQuick { get; init; }
 
     /// <summary>A page that gets the table; null: it is only printed.</summary>
-    public string? Results { get; init; } = "bench/RESULTS.md";
+    public string? Results { get; init; }
 
     /// <exception cref="LoadUsageException">An option is unknown, without value, or out of range.</exception>
     public static PartitionsOptions Parse(string[] args)
@@ -31,7 +31,7 @@ internal sealed record PartitionsOptions
         {
             if (args[i] == "--quick")
             {
-                options = options with { IsQuick = true, Count = 500, Results = null };
+                options = options with { IsQuick = true, Count = 500 };
                 continue;
             }
 

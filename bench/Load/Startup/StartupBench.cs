@@ -35,8 +35,6 @@ internal static class StartupBench
         string table = StartupTable.Render(samples, options, peer?.Version);
         Console.WriteLine();
         Console.WriteLine(table);
-        if (options.Results is { } page)
-            ResultsFile.Write(Path.Combine(RepositoryFolder.Root, page), "startup", table);
     }
 
     private static async Task<StartupSample> MeasureAsync(NodeProgram program, TimeSpan idle)

@@ -22,9 +22,6 @@ internal sealed record StartupOptions
     /// <summary>Whether this is only to see that it works.</summary>
     public bool IsQuick { get; init; }
 
-    /// <summary>A page that gets the table; null: it is only printed.</summary>
-    public string? Results { get; init; } = "bench/RESULTS.md";
-
     public const string Usage =
         """
             load: measures whole nodes.
@@ -34,11 +31,11 @@ internal sealed record StartupOptions
                 --runs N           starts of each, alternating (5)
                 --idle-seconds N   idle time before the memory is read (60)
                 --node FILE        the moldau executable (published to artifacts/moldau first)
-                --quick            one run of the built executable, two seconds of idle time, no results file
+                --quick            one run of the built executable, two seconds of idle time
               partitions           many partitions on one node: created, listed, produced to, idle, restarted
                 --count N          partitions (10000)
                 --idle-seconds N   time over which the idle node is watched (10)
-                --peer --node --quick  as above; quick: 500 partitions of the built executable, no results file
+                --peer --node --quick  as above; quick: 500 partitions of the built executable
               batches DIR          batches, records and bytes of a partition's segments
 
             """ + Compare.CompareOptions.Usage;
@@ -51,7 +48,7 @@ internal sealed record StartupOptions
         {
             if (args[i] == "--quick")
             {
-                options = options with { IsQuick = true, Runs = 1, Idle = TimeSpan.FromSeconds(2), Results = null };
+                options = options with { IsQuick = true, Runs = 1, Idle = TimeSpan.FromSeconds(2) };
                 continue;
             }
 

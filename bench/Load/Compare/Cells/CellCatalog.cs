@@ -162,6 +162,7 @@ internal static class CellCatalog
         "end-to-end-10k",
         "memory",
         "start",
+        "partitions-100k",
     ];
 
     private static IReadOnlyList<Figure> BigFigures => [new(Throughput, Bar.AtLeast(1.2)), new(Cost, Bar.AtMost(0.5))];

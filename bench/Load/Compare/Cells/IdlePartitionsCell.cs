@@ -22,7 +22,7 @@ internal sealed class IdlePartitionsCell()
 
     public override bool NeedsPeer => false;
 
-    public override FlushTier Tier => FlushTier.Synced;
+    public override FlushTier Tier => FlushTier.Defaults;
 
     public override async Task<double[]> MeasureAsync(Contender contender, CellScale scale)
     {
