@@ -32,6 +32,7 @@ internal static class CompareBench
         ) with
         {
             Tools = peer,
+            Attempts = options.Attempts,
         };
         var log = new RunLog(options.Runs);
         string measured =

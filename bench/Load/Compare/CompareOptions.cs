@@ -10,6 +10,9 @@ internal sealed record CompareOptions
     /// <summary>How often each cell is measured with each broker.</summary>
     public int Runs { get; init; } = 5;
 
+    /// <summary>How often a cell is measured at most in one run while the host of a virtual machine disturbs it.</summary>
+    public int Attempts { get; init; } = 2;
+
     /// <summary>Cells by name, or by how names begin; none: the default ones.</summary>
     public IReadOnlyList<string> Cells { get; init; } = [];
 
@@ -46,6 +49,7 @@ internal sealed record CompareOptions
             --cells A,B        cells by name, or by how names begin (all but the long ones; an unknown name lists them)
             --cells headline   the cells of bench/RESULTS.md, which is written anew
             --runs N           how often each is measured (5)
+            --attempts N       measurements of a cell in one run, while the host of a virtual machine disturbs it (2)
             --quick            little data and one run: does it work
             --node FILE        the moldau executable (published to artifacts/moldau first)
             --driver KIND      wire: the replayer; stock: librdkafka and Apache Kafka's tools; both (both)
@@ -61,7 +65,7 @@ internal sealed record CompareOptions
         var options = new CompareOptions();
         // Given before or after --quick, what is said wins over what quick means.
         if (args.Contains("--quick"))
-            options = options with { IsQuick = true, Runs = 1 };
+            options = options with { IsQuick = true, Runs = 1, Attempts = 1 };
         for (int i = 0; i < args.Length; i++)
         {
             if (args[i] == "--quick")
@@ -77,6 +81,7 @@ internal sealed record CompareOptions
             options = option switch
             {
                 "--runs" => options with { Runs = (int)Number(option, value, 1, Limits.RunsMax) },
+                "--attempts" => options with { Attempts = (int)Number(option, value, 1, Limits.RunsMax) },
                 "--cells" => options with
                 {
                     Cells = value.Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries),

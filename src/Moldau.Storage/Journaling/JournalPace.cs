@@ -16,7 +16,7 @@ internal sealed class JournalPace(TimeSpan interval)
     /// The logs in the journal with which the interval reaches twice its length. Each is flushed in place once a minute, and these flushes
     /// then take as many operations as the rounds save.
     /// </summary>
-    public const int LogsAtTwiceTheInterval = 10_000;
+    public const int LogsAtTwiceTheInterval = 5_000;
 
     /// <summary>The futile waits in a row after which only one is tried in each <see cref="TrialInterval"/>.</summary>
     public const int FutileWaitsMax = 8;

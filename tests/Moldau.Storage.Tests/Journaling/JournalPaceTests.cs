@@ -23,8 +23,8 @@ public sealed class JournalPaceTests
     }
 
     [Theory]
-    [InlineData(5_000, 333)]
-    [InlineData(10_000, 250)]
+    [InlineData(2_500, 333)]
+    [InlineData(5_000, 250)]
     [InlineData(100_000, 250)]
     public void Rounds_leave_operations_to_the_flushes_in_place_of_very_many_logs(int logs, int roundsPerSecond) =>
         Assert.InRange(Play(Interval, logs, Steady(200, 1)).RoundsPerSecond, roundsPerSecond - 15, roundsPerSecond + 15);

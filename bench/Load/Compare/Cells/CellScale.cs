@@ -26,7 +26,7 @@ internal sealed record CellScale
     public required TimeSpan Idle { get; init; }
 
     /// <summary>How often a cell is measured at most until the host of a virtual machine leaves it alone.</summary>
-    public required int Attempts { get; init; }
+    public int Attempts { get; init; } = 1;
 
     /// <summary>How long the disk is given before a cell to become calm.</summary>
     public required TimeSpan DiskCalmWait { get; init; }
@@ -63,7 +63,6 @@ internal sealed record CellScale
             CheckpointTime = TimeSpan.FromSeconds(60),
             Warmup = TimeSpan.FromSeconds(10),
             Idle = TimeSpan.FromSeconds(60),
-            Attempts = 2,
             DiskCalmWait = TimeSpan.FromSeconds(15),
             FillBytes = 10_000_000_000,
             Partitions = 10_000,
@@ -84,7 +83,6 @@ internal sealed record CellScale
             CheckpointTime = TimeSpan.FromSeconds(5),
             Warmup = TimeSpan.FromSeconds(2),
             Idle = TimeSpan.FromSeconds(2),
-            Attempts = 1,
             DiskCalmWait = TimeSpan.Zero,
             FillBytes = 200_000_000,
             Partitions = 500,

@@ -37,7 +37,7 @@ public static class MoldauKeys
         ConfigRule.Between(0, 50),
         Low(
             ReadOnly,
-            "The time between two flushes of a journal while many partitions are written by producers that do not wait for each answer. It saves operations of the disk, and adds half of it to the latency. With 10,000 such partitions it is twice as long. 0 flushes as often as the disk allows."
+            "The time between two flushes of a journal while many partitions are written by producers that do not wait for each answer. It saves operations of the disk, and adds half of it to the latency. With 5,000 such partitions it is twice as long. 0 flushes as often as the disk allows."
         )
     );
 
