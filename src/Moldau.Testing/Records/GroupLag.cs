@@ -14,7 +14,10 @@ internal static class GroupLag
     public static async Task<long?> OfAsync(KafkaClient client, string group, TimeSpan time, Poll poll)
     {
         GroupDescription described = await client.Admin.Groups.DescribeAsync(group);
-        if (described.Error is not (ErrorCode.None or ErrorCode.GroupIdNotFound))
+        // Its offsets are not asked for: by then it may exist, as a share group that refuses that request.
+        if (described.Error == ErrorCode.GroupIdNotFound)
+            return null;
+        if (described.Error != ErrorCode.None)
             throw new KafkaException(described.Error, $"group '{group}': {described.Error}");
         if (described.Type == "share")
             return await OfShareGroupAsync(client, described);
