@@ -40,27 +40,7 @@ internal sealed class FetchedDataApplier(IScheduler scheduler, ILogger logger)
     // take.
     private const int ErrorsOfOutdatedLeader = 20;
 
-    // A quarter of the threads of a directory, whose other flushes go on.
-    private const int PreparedAtOnce = 16;
-
     private readonly WritePressure pressure = new(scheduler.Time);
-
-    /// <summary>
-    /// Runs the flushes that precede the first appends to logs, several at a time. One after the other, those of some thousand new or
-    /// recovered logs would take longer than a follower may lag.
-    /// </summary>
-    public async Task PrepareAsync(List<PartitionLog> logs)
-    {
-        try
-        {
-            foreach (PartitionLog[] some in logs.Chunk(PreparedAtOnce))
-                await Task.WhenAll(Array.ConvertAll(some, log => scheduler.RunBlockingOn(log.Directory.Path, log.PrepareFirstAppend)));
-        }
-        catch (IOException)
-        {
-            // The appends try again, and each reports its own failure.
-        }
-    }
 
     /// <summary>Appends the records of a response, or truncates the log if it differs from the leader's.</summary>
     public async ValueTask<FetchOutcome> ApplyAsync(FollowedPartition followed, FetchResponse.PartitionData data)

@@ -180,7 +180,7 @@ internal sealed class ReplicaFetcher(LeaderConnection leader, FollowerServices s
     private async Task<bool> HandleAsync(FetchResponse response)
     {
         if (UnpreparedLogs(response) is { } logs)
-            await services.Logs.PrepareAsync(logs);
+            await FirstAppends.PrepareAsync(services.Scheduler, logs);
         bool hasReceived = false;
         foreach (FetchResponse.FetchableTopicResponse topic in response.Responses)
         {

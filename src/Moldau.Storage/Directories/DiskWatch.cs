@@ -32,7 +32,7 @@ internal sealed class DiskWatch(LogStore store, LogDirectory directory)
     private const int IdleRoundsMax = 10;
 
     private readonly Lock gate = new();
-    private readonly List<long> creations = [];
+    private readonly List<long> operations = [];
     private readonly CancellationTokenSource closed = new();
     private volatile bool isAwake,
         isBlocked,
@@ -54,25 +54,40 @@ internal sealed class DiskWatch(LogStore store, LogDirectory directory)
     }
 
     /// <summary>Runs the creation of a log, which may hang too.</summary>
-    public T Watch<T>(Func<T> creation)
+    public T Watch<T>(Func<T> creation) => Watch(creation, directory.UptimeMs);
+
+    /// <summary>
+    /// Runs flushes that an append waits for on its own thread. They may be slow, but count as a blocked write when the disk counts as
+    /// hanging: the caller may also serve other directories.
+    /// </summary>
+    public void WatchFlushes(Action flushes) =>
+        Watch(
+            () =>
+            {
+                flushes();
+                return true;
+            },
+            directory.UptimeMs + (long)(HangingTime - BlockedTime).TotalMilliseconds
+        );
+
+    /// <summary>Ends the loop. It changes nothing, so that nobody waits for its end.</summary>
+    public void Stop() => closed.Cancel();
+
+    private T Watch<T>(Func<T> operation, long countedFromMs)
     {
-        long begun = directory.UptimeMs;
         lock (gate)
-            creations.Add(begun);
+            operations.Add(countedFromMs);
         Wake();
         try
         {
-            return creation();
+            return operation();
         }
         finally
         {
             lock (gate)
-                creations.Remove(begun);
+                operations.Remove(countedFromMs);
         }
     }
-
-    /// <summary>Ends the loop. It changes nothing, so that nobody waits for its end.</summary>
-    public void Stop() => closed.Cancel();
 
     private void Start()
     {
@@ -121,8 +136,8 @@ internal sealed class DiskWatch(LogStore store, LogDirectory directory)
         TimeSpan flush = directory.JournalRounds.BegunAt is > 0 and var round ? store.Scheduler.Time.GetElapsedTime(round) : TimeSpan.Zero;
         lock (gate)
         {
-            foreach (long creation in creations)
-                begun = Math.Min(begun, creation);
+            foreach (long operation in operations)
+                begun = Math.Min(begun, operation);
         }
 
         store.AnyLog(log =>

@@ -15,30 +15,36 @@ internal static class FirstAppend
     /// <exception cref="IOException">The directory fails, or resources are missing.</exception>
     public static void Prepare(LogState log)
     {
-        if (!IsSlow(log))
-            return;
+        if (IsSlow(log))
+            RunWatched(log);
+    }
+
+    // A method of its own, so that other appends allocate no closure.
+    private static void RunWatched(LogState log) => log.Directory.Watch.WatchFlushes(() => Run(log));
+
+    private static void Run(LogState log)
+    {
         lock (log.FlushGate)
         {
-            if (log is { IsFlushDeferred: true, Closed: false })
-                RunDeferredFlush(log);
-            if (log is { TopicIdUnflushed: true, Closed: false })
-                FlushTopicId(log);
+            // For DiskWatch: the log may be the only one that is written to.
+            log.Ticket.BegunAt = Math.Max(1, log.Directory.Scheduler.Time.GetTimestamp());
+            try
+            {
+                if (log is { IsFlushDeferred: true, Closed: false })
+                    RunDeferredFlush(log);
+                if (log is { TopicIdUnflushed: true, Closed: false })
+                    FlushTopicId(log);
+            }
+            finally
+            {
+                log.Ticket.BegunAt = 0;
+            }
         }
     }
 
     private static void RunDeferredFlush(LogState log)
     {
-        // For DiskWatch: the log may be the only one that is written to.
-        log.Ticket.BegunAt = Math.Max(1, log.Directory.Scheduler.Time.GetTimestamp());
-        try
-        {
-            LogFlush.Run(log, FlushScope.All);
-        }
-        finally
-        {
-            log.Ticket.BegunAt = 0;
-        }
-
+        LogFlush.Run(log, FlushScope.All);
         // Nothing was cut meanwhile: appends and truncations wait for the FlushGate.
         lock (log.Gate)
             log.IsCut = log.IsFlushDeferred = false;

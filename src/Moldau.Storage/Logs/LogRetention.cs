@@ -11,8 +11,8 @@ namespace Moldau.Storage.Logs;
 internal static class LogRetention
 {
     /// <summary>
-    /// Determines the age of the segments in advance, so that an index that has to be rebuilt for it does not delay appends. Called without
-    /// the lock.
+    /// Determines the age of the segments in advance, so that an index that has to be rebuilt for it does not delay appends, and
+    /// runs a deferred flush that the roll would need. Called without the lock.
     /// </summary>
     public static void Prepare(LogState log, long nowMs)
     {
@@ -23,6 +23,9 @@ internal static class LogRetention
             if (!new TooOld(log.Config.RetentionMs).IsDue(log, segment, null, nowMs))
                 return;
         }
+
+        if (log.IsFlushDeferred && log.Active.Size > 0)
+            FirstAppend.Prepare(log);
     }
 
     /// <summary>Removes the segments that are due. Returns their number. Called with the lock held.</summary>

@@ -75,9 +75,29 @@ public sealed class SlowDiskTests
         Assert.InRange(time.GetElapsedTime(began), TimeSpan.Zero, Partitions / 4 * flush);
     }
 
+    [Fact]
+    public void A_leader_flushes_the_new_logs_of_a_request_at_the_same_time() => ClusterWorld.Run(1, static async cluster =>
+        {
+            const int Partitions = 64;
+            await CreateTopicAsync(cluster, Partitions, [1]);
+            TimeProvider time = cluster.World.Driver.Scheduler.Time;
+            var request = new ProduceRequest { Acks = 1, TimeoutMs = 5_000 };
+            for (int partition = 0; partition < Partitions; partition++)
+                Batches.Add(request, "t", partition, Batches.Of(time.GetUtcNow().ToUnixTimeMilliseconds(), "a"));
+            RawClient client = await cluster.ConnectAsync(1);
+            await cluster.World.Driver.Scheduler.Delay(TimeSpan.FromSeconds(5));
+            TimeSpan flush = cluster.Machines[0].DiskDelay = TimeSpan.FromMilliseconds(100);
+            long began = time.GetTimestamp();
+
+            ProduceResponse response = await client.AskAsync(request, 9);
+
+            Assert.All(response.Responses, static topic => Assert.Equal(0, topic.PartitionResponses[0].ErrorCode));
+            Assert.InRange(time.GetElapsedTime(began), 4 * flush, Partitions / 4 * flush);
+        });
+
     private static PartitionRegistration? PartitionOf(MetadataImage image) => image.Topics.Find("t")?.Partition(0);
 
-    private static async Task CreateTopicAsync(ClusterWorld cluster)
+    private static async Task CreateTopicAsync(ClusterWorld cluster, int partitions = 1, int[]? replicas = null)
     {
         var create = new CreateTopicsRequest
         {
@@ -89,7 +109,16 @@ public sealed class SlowDiskTests
                     Name = "t",
                     NumPartitions = -1,
                     ReplicationFactor = -1,
-                    Assignments = [new() { PartitionIndex = 0, BrokerIds = [1, 2, 3] }],
+                    Assignments =
+                    [
+                        .. Enumerable
+                            .Range(0, partitions)
+                            .Select(partition => new CreateTopicsRequest.CreatableReplicaAssignment
+                            {
+                                PartitionIndex = partition,
+                                BrokerIds = [.. replicas ?? [1, 2, 3]],
+                            }),
+                    ],
                 },
             ],
         };

@@ -138,8 +138,24 @@ public sealed class IdleLogTests
         Assert.Equal((1, Batches), (store.Failures.Count, store["t", 0].LogEndOffset.Value));
     }
 
+    [Fact]
+    public async Task Retention_runs_the_flush_before_it_takes_the_lock_for_a_roll()
+    {
+        await WriteAsync("t");
+        disk.Kill();
+        await using TestStore store = await TestStore.Open(disk, "/data");
+        PartitionLog log = store["t", 0];
+        log.SetHighWatermark(log.LogEndOffset);
+        bool isFlushedWithLock = false;
+        disk.BeforeOperation += operation =>
+            isFlushedWithLock |= operation.Kind == DiskOperationKind.Flush && log.State.Gate.IsHeldByCurrentThread;
+        Housekeeping.Retain(log, store.Logs.Logger, nowMs: long.MaxValue / 2);
+        Assert.Equal((Batches, false), (log.LogStartOffset.Value, isFlushedWithLock));
+    }
+
+    // Only the fetchers of a blocked directory are replaced, and one that waits here may also serve other directories.
     [Fact(Timeout = 60_000)]
-    public async Task A_disk_that_hangs_in_the_flush_is_noticed()
+    public async Task A_disk_that_hangs_in_the_flush_is_noticed_and_blocks_its_directory()
     {
         CancellationToken timeout = TestContext.Current.CancellationToken;
         await WriteAsync("t");
@@ -149,14 +165,14 @@ public sealed class IdleLogTests
         disk.BeforeOperation += operation =>
         {
             // The watch runs on other threads as time passes.
-            while (operation.Kind == DiskOperationKind.Flush && log.CanStoreRecords)
+            while (operation.Kind == DiskOperationKind.Flush && !(log.IsBlocked && log.Directory.IsHanging))
             {
                 timeout.ThrowIfCancellationRequested();
                 store.Time.Advance(TimeSpan.FromMilliseconds(500));
                 Thread.Yield();
             }
         };
-        log.AppendAsFollower(Batch(Batches, 'l'));
+        log.PrepareFirstAppend();
         Assert.True(log.Directory.IsHanging);
     }
 

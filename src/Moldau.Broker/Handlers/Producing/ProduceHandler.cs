@@ -78,7 +78,7 @@ internal sealed class ProduceHandler(
             // The turn includes the append. Connections yield after 1 ms, between requests, so a much longer turn is due to the append.
             pressure.Record(context.Connection.TurnTime);
             if (pending.FirstOfLogs is { Count: > 0 } first)
-                await AppendOnBlockingThreadsAsync(context, pending, first, isMeasured: false);
+                await AppendFirstAsync(context, pending, first);
         }
 
         // The order of appends is settled, and the frame is free. The connection reads its next request while this one waits for the flush,
@@ -114,6 +114,17 @@ internal sealed class ProduceHandler(
         return appends;
     }
 
+    private async Task AppendFirstAsync(
+        RequestContext<ProduceRequest, ProduceResponse> context,
+        PendingAppends pending,
+        List<PostponedAppend> appends
+    )
+    {
+        if (appends.Count > 1)
+            await FirstAppends.PrepareAsync(scheduler, appends.Select(static append => append.Log).OfType<PartitionLog>());
+        await AppendOnBlockingThreadsAsync(context, pending, appends, isMeasured: false);
+    }
+
     // Only the append itself is measured: if the time in the queue or for decompression counted, busy threads would look like a slow disk,
     // and appends would never return to the network threads.
     private async Task AppendOnBlockingThreadsAsync(
@@ -123,7 +134,7 @@ internal sealed class ProduceHandler(
         bool isMeasured
     )
     {
-        foreach (IGrouping<string?, PostponedAppend> directory in appends.GroupBy(static append => append.Directory))
+        foreach (IGrouping<string?, PostponedAppend> directory in appends.GroupBy(static append => append.Log?.Directory.Path))
         {
             await threads.RunAsync(directory.Key, () =>
             {
@@ -191,7 +202,7 @@ internal sealed class ProduceHandler(
                 if (postponed is null)
                     Append(context, topic, data, partition, pending);
                 else
-                    postponed.Add(new PostponedAppend(DirectoryOf(context.Version, topic, data.Index), topic, data, partition));
+                    postponed.Add(new PostponedAppend(LogOf(context.Version, topic, data.Index), topic, data, partition));
             }
         }
     }
@@ -207,7 +218,7 @@ internal sealed class ProduceHandler(
     {
         if (!TryAppendRecords(context, topic, data, answer, pending, mayBlock))
         {
-            (pending.FirstOfLogs ??= []).Add(new PostponedAppend(DirectoryOf(context.Version, topic, data.Index), topic, data, answer));
+            (pending.FirstOfLogs ??= []).Add(new PostponedAppend(LogOf(context.Version, topic, data.Index), topic, data, answer));
             return;
         }
 
@@ -319,10 +330,10 @@ internal sealed class ProduceHandler(
     }
 
     // Null if this node does not have the partition.
-    private string? DirectoryOf(short version, ProduceRequest.TopicProduceData topic, int partition)
+    private PartitionLog? LogOf(short version, ProduceRequest.TopicProduceData topic, int partition)
     {
         Find(version, topic, partition, out _, out HostedPartition? hosted);
-        return hosted?.Log.Directory.Path;
+        return hosted?.Log;
     }
 
     // An id without a topic has no name, and is answered as such to everybody.
@@ -427,7 +438,7 @@ internal sealed class ProduceHandler(
     }
 
     private readonly record struct PostponedAppend(
-        string? Directory,
+        PartitionLog? Log,
         ProduceRequest.TopicProduceData Topic,
         ProduceRequest.PartitionProduceData Data,
         ProduceResponse.PartitionProduceResponse Answer
