@@ -55,6 +55,9 @@ internal sealed class JournalPace(TimeSpan interval)
     {
         TimeSpan apart = interval * (1 + Math.Min(1, (double)journaledLogs / LogsAtTwiceTheInterval));
         bool isPaced = now < wideUntil && (futileWaits < FutileWaitsMax || now >= nextTrial);
+        // A trial lasts the whole interval: the rest of one may be shorter than the pauses of producers that do not wait.
+        if (isPaced && futileWaits == FutileWaitsMax && due > now)
+            due = now + apart;
         TimeSpan wait = isPaced && due > now ? TimeSpan.FromMilliseconds(Math.Round((due - now).TotalMilliseconds)) : TimeSpan.Zero;
         // From the time at which this round was due, so that rounding evens out, unless it is much later.
         due = (isPaced && now - due < apart / 2 ? due : now) + apart;

@@ -89,11 +89,12 @@ public sealed class LastRunTests
     {
         await CrashAsync(5);
         TestStore store = await TestStore.Open(disk, "/a,/b");
+        PartitionLog log = store["ta", 0];
+        log.PrepareFirstAppend();
         disk.Faults.Rule = static operation =>
             operation.Kind == DiskOperationKind.Flush && operation.Path.EndsWith(".log", StringComparison.Ordinal)
                 ? DiskFailure.Exhausted
                 : null;
-        PartitionLog log = store["ta", 0];
         log.AppendAsLeader(TestBatch.Of(5, "in the cache only"), Client);
         log.SetHighWatermark(log.LogEndOffset);
         Assert.True(log.FlushedOffset < log.HighWatermark);

@@ -13,13 +13,17 @@ public sealed class JournalPaceTests
 
     [Theory]
     [InlineData(200, 1)]
+    [InlineData(900, 4)]
+    [InlineData(1050, 5)]
     [InlineData(1100, 5)]
+    [InlineData(1150, 5)]
+    [InlineData(1300, 6)]
     public void Steady_appends_to_many_logs_get_one_round_in_each_interval(int everyMicroseconds, int atOnce)
     {
         Played played = Play(Interval, logs: 500, Steady(everyMicroseconds, atOnce));
 
         Assert.InRange(played.RoundsPerSecond, 450, 520);
-        Assert.InRange(played.MeanLatency, Flush, Flush + 0.7 * Interval);
+        Assert.InRange(played.MeanLatency, Flush, Flush + 0.8 * Interval);
     }
 
     [Theory]
