@@ -12,14 +12,13 @@ internal sealed class JournalPace(TimeSpan interval)
     /// <summary>The logs with appends in one <see cref="Window"/> from which rounds are paced.</summary>
     public const int ManyLogs = 32;
 
-    /// <summary>
-    /// The logs in the journal with which the interval reaches twice its length. Each is flushed in place once a minute, and these flushes
-    /// then take as many operations as the rounds save.
-    /// </summary>
-    public const int LogsAtTwiceTheInterval = 5_000;
-
     /// <summary>The futile waits in a row after which only one is tried in each <see cref="TrialInterval"/>.</summary>
     public const int FutileWaitsMax = 8;
+
+    // The interval grows in steps to twice its length. Each log in the journal is flushed in place once a minute, and these flushes take
+    // about as many operations as the rounds then save.
+    private const int LogsInStep = 1000,
+        StepsMax = 5;
 
     private static readonly TimeSpan Window = TimeSpan.FromMilliseconds(100),
         TrialInterval = TimeSpan.FromSeconds(1),
@@ -53,11 +52,11 @@ internal sealed class JournalPace(TimeSpan interval)
     /// <param name="journaledLogs">The logs that have entries in the current file of the journal.</param>
     public TimeSpan NextWait(TimeSpan now, int journaledLogs)
     {
-        TimeSpan apart = interval * (1 + Math.Min(1, (double)journaledLogs / LogsAtTwiceTheInterval));
+        TimeSpan apart = interval + interval * Math.Min(StepsMax, journaledLogs / LogsInStep) / StepsMax;
         bool isPaced = now < wideUntil && (futileWaits < FutileWaitsMax || now >= nextTrial);
-        // A trial lasts the whole interval: the rest of one may be shorter than the pauses of producers that do not wait.
-        if (isPaced && futileWaits == FutileWaitsMax && due > now)
-            due = now + apart;
+        // The waits that decide are long: a steady producer that sends once a millisecond may miss the second half of many short ones.
+        if (isPaced && futileWaits >= FutileWaitsMax - 1 && due > now)
+            due = now + 2 * interval;
         TimeSpan wait = isPaced && due > now ? TimeSpan.FromMilliseconds(Math.Round((due - now).TotalMilliseconds)) : TimeSpan.Zero;
         // From the time at which this round was due, so that rounding evens out, unless it is much later.
         due = (isPaced && now - due < apart / 2 ? due : now) + apart;

@@ -27,11 +27,15 @@ public sealed class JournalPaceTests
     }
 
     [Theory]
-    [InlineData(2_500, 333)]
+    [InlineData(2_500, 357)]
     [InlineData(5_000, 250)]
     [InlineData(100_000, 250)]
     public void Rounds_leave_operations_to_the_flushes_in_place_of_very_many_logs(int logs, int roundsPerSecond) =>
         Assert.InRange(Play(Interval, logs, Steady(200, 1)).RoundsPerSecond, roundsPerSecond - 15, roundsPerSecond + 15);
+
+    [Fact]
+    public void A_producer_in_step_with_the_rounds_is_not_taken_for_one_that_waits() =>
+        Assert.InRange(Play(TimeSpan.FromMicroseconds(2200), logs: 500, Steady(1100, 5)).RoundsPerSecond, 300, 470);
 
     [Fact]
     public void Few_logs_never_wait() => Assert.Equal(0, Play(Interval, JournalPace.ManyLogs - 1, Steady(200, 1)).Waits);
