@@ -143,8 +143,12 @@ internal static class CellCatalog
     /// <summary>The cells of the README and of bench/RESULTS.md, which <see cref="Headline"/> chooses.</summary>
     private static readonly string[] HeadlineCells =
     [
-        "librdkafka",
-        "java",
+        "librdkafka-produce-big",
+        "librdkafka-produce-small",
+        "librdkafka-consume-big",
+        "java-produce-big",
+        "java-produce-small",
+        "java-consume-big",
         "producer-perf",
         "wide",
         "slow-disk",

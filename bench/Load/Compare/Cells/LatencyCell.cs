@@ -14,8 +14,10 @@ internal sealed class LatencyCell(string name, string what, int requestsPerSecon
     /// <summary>The figure that says what a bare loop needed; it is measured if the cell has it.</summary>
     public const string BareP99 = "p99 ms of a bare loop that appends and syncs";
 
-    private const int Producers = 10,
-        RecordBytes = 1024;
+    private const int RecordBytes = 1024;
+
+    // Each leader gets as many.
+    private int Producers => Nodes == 1 ? 10 : 4 * Nodes;
 
     public override async Task<double[]> MeasureAsync(BrokerUnderTest broker, CellScale scale)
     {

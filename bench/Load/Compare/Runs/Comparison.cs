@@ -92,5 +92,9 @@ internal sealed class Comparison(IReadOnlyList<Contender> contenders, IReadOnlyL
                 or System.Net.Sockets.SocketException
                 or HttpRequestException
                 or IOException
+                // A mistake in one cell must not cost the others, which may have taken half an hour.
+                or Moldau.Protocol.InvariantViolationException
+                or InvalidOperationException
+                or TimeoutException
                 or OperationCanceledException;
 }
