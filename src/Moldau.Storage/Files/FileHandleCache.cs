@@ -9,8 +9,12 @@ namespace Moldau.Storage.Files;
 /// </summary>
 internal sealed class FileHandleCache(IFileSystem files, int capacity = Limits.CachedFilesMax)
 {
+    // While more files are held than the capacity, as by a response with thousands of partitions, whole rounds would be quadratic work.
+    private const int CrowdedMissesMax = 16;
+
     private readonly Lock gate = new();
     private readonly Queue<OpenFile> clock = new();
+    private bool isCrowded;
 
     public IFileSystem Files => files;
 
@@ -70,12 +74,16 @@ internal sealed class FileHandleCache(IFileSystem files, int capacity = Limits.C
         {
             clock.Enqueue(opened);
             // Two rounds, since the first may only clear the marks of recent use.
-            for (int steps = clock.Count * 2; clock.Count > capacity && steps > 0; steps--)
+            for (int misses = isCrowded ? CrowdedMissesMax : clock.Count * 2; clock.Count > capacity && misses > 0; )
             {
                 OpenFile candidate = clock.Dequeue();
-                if (!candidate.TryEvict())
-                    clock.Enqueue(candidate);
+                if (candidate.TryEvict())
+                    continue;
+                clock.Enqueue(candidate);
+                misses--;
             }
+
+            isCrowded = clock.Count > capacity;
         }
     }
 }
