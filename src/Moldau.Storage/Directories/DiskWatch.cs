@@ -57,8 +57,8 @@ internal sealed class DiskWatch(LogStore store, LogDirectory directory)
     public T Watch<T>(Func<T> creation) => Watch(creation, directory.UptimeMs);
 
     /// <summary>
-    /// Runs flushes that an append waits for on its own thread. They may be slow, but count as a blocked write when the disk counts as
-    /// hanging: the caller may also serve other directories.
+    /// Runs flushes that an append waits for on its own thread. After <see cref="HangingTime"/> they block the directory, so that a
+    /// fetcher that waits here is replaced, and its partitions in other directories go on.
     /// </summary>
     public void WatchFlushes(Action flushes) =>
         Watch(

@@ -14,7 +14,7 @@ internal static class GroupLag
     public static async Task<long?> OfAsync(KafkaClient client, string group, TimeSpan time, Poll poll)
     {
         GroupDescription described = await client.Admin.Groups.DescribeAsync(group);
-        // Its offsets are not asked for: by then it may exist, as a share group that refuses that request.
+        // Without asking for offsets: the group may be created meanwhile as a share group, for which that request fails.
         if (described.Error == ErrorCode.GroupIdNotFound)
             return null;
         if (described.Error != ErrorCode.None)

@@ -16,7 +16,7 @@ internal sealed class LatencyCell(string name, string what, int requestsPerSecon
 
     private const int RecordBytes = 1024;
 
-    // Each leader gets as many.
+    // A multiple of the nodes, because the replayer opens the same number of connections to each leader.
     private int Producers => Nodes == 1 ? 10 : 4 * Nodes;
 
     public override async Task<double[]> MeasureAsync(BrokerUnderTest broker, CellScale scale)
