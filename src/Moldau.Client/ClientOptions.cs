@@ -117,6 +117,12 @@ public sealed record ClientOptions
     /// </summary>
     public IReadOnlyCollection<string> PushedMeters { get; init; } = [];
 
+    /// <summary>
+    /// Gets how long admin calls wait for one broker, in a client that prefers a partial answer to a late one (see
+    /// <see cref="Connections.BrokerPatience"/>). Default null: they retry until <see cref="OperationTimeout"/>.
+    /// </summary>
+    internal TimeSpan? BrokerWaitMax { get; init; }
+
     /// <summary>Creates options for a comma-separated list of brokers.</summary>
     /// <exception cref="FormatException">The list is empty, or an item is not <c>host:port</c>.</exception>
     public static ClientOptions For(string bootstrapServers)

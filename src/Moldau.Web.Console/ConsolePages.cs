@@ -15,11 +15,17 @@ internal static class ConsolePages
             ["/topics"] = TopicsPage.WriteAsync,
             ["/topic"] = TopicPage.WriteAsync,
             ["/record"] = RecordPage.WriteAsync,
+            ["/tail"] = TailPage.WriteAsync,
             ["/schemas"] = SchemasPage.WriteAsync,
             ["/schema"] = SchemaPage.WriteAsync,
+            ["/edit-schema"] = SchemaEditor.WriteAsync,
             ["/groups"] = GroupsPage.WriteAsync,
             ["/group"] = GroupPage.WriteAsync,
             ["/offsets"] = OffsetsPage.WriteAsync,
+            ["/transactions"] = TransactionsPage.WriteAsync,
+            ["/brokers"] = BrokersPage.WriteAsync,
+            ["/broker"] = BrokerPage.WriteAsync,
+            ["/reassignments"] = ReassignmentsPage.WriteAsync,
             ["/users"] = UsersPage.WriteAsync,
             ["/access"] = AccessPage.WriteAsync,
             ["/quotas"] = QuotasPage.WriteAsync,
@@ -35,6 +41,11 @@ internal static class ConsolePages
             ["/delete-topic"] = TopicActions.DeleteAsync,
             ["/write-record"] = RecordActions.WriteAsync,
             ["/copy-record"] = RecordActions.CopyAsync,
+            ["/register-schema"] = SchemaActions.RegisterAsync,
+            ["/set-compatibility"] = SchemaActions.SetLevelAsync,
+            ["/delete-schema"] = SchemaActions.DeleteAsync,
+            ["/terminate-transaction"] = ClusterActions.TerminateAsync,
+            ["/set-broker"] = ClusterActions.SetOfBrokerAsync,
             ["/move-group"] = GroupActions.MoveAsync,
             ["/delete-group"] = GroupActions.DeleteAsync,
             ["/add-user"] = UserActions.AddAsync,
@@ -42,5 +53,18 @@ internal static class ConsolePages
             ["/add-permission"] = UserActions.AddPermissionAsync,
             ["/delete-permission"] = UserActions.DeletePermissionAsync,
             ["/set-quota"] = UserActions.SetQuotaAsync,
+        };
+
+    /// <summary>Gets the pages that answer a form without changing anything, by path.</summary>
+    public static IReadOnlyDictionary<string, Func<PageRequest, Html, Task>> Previews { get; } =
+        new Dictionary<string, Func<PageRequest, Html, Task>>(StringComparer.Ordinal) { ["/check-schema"] = SchemaEditor.CheckAsync };
+
+    /// <summary>Gets the forms that are shown again below their failure, because their text is too long to type twice, by path.</summary>
+    public static IReadOnlyDictionary<string, Action<PageRequest, Html>> Corrections { get; } =
+        new Dictionary<string, Action<PageRequest, Html>>(StringComparer.Ordinal)
+        {
+            ["/write-record"] = RecordForm.WriteAgain,
+            ["/check-schema"] = SchemaEditor.WriteAgain,
+            ["/register-schema"] = SchemaEditor.WriteAgain,
         };
 }

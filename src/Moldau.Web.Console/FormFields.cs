@@ -26,5 +26,17 @@ internal sealed class FormFields
     /// <summary>Returns a field as it was typed; empty if it is missing. Browsers send the ends of lines as two characters.</summary>
     public string Exact(string name) => values.GetValueOrDefault(name, "").Replace("\r\n", "\n", StringComparison.Ordinal);
 
+    /// <summary>Returns the address of the same page with other values for some fields. Empty fields are left out.</summary>
+    public string With(params (string Name, string Value)[] changes)
+    {
+        Dictionary<string, string> changed = new(values, StringComparer.Ordinal);
+        foreach ((string name, string value) in changes)
+            changed[name] = value;
+        IEnumerable<string> pairs = changed
+            .Where(static field => field.Value.Length > 0)
+            .Select(static field => $"{Uri.EscapeDataString(field.Key)}={Uri.EscapeDataString(field.Value)}");
+        return $"?{string.Join('&', pairs)}";
+    }
+
     private static string Decode(string text) => Uri.UnescapeDataString(text.Replace('+', ' '));
 }

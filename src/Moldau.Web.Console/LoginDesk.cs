@@ -33,12 +33,14 @@ internal sealed class LoginDesk : IAsyncDisposable
     /// <summary>Initializes the desk.</summary>
     /// <param name="address">The address of the console.</param>
     /// <param name="options">How to connect to the cluster, without a user.</param>
+    /// <param name="console">The options of the console.</param>
     /// <param name="scheduler">Runs what is measured for users.</param>
     /// <param name="send">Sends a page with a status.</param>
     /// <param name="stopping">Cancelled when the console stops.</param>
     public LoginDesk(
         WebAddress address,
         ClientOptions options,
+        ConsoleOptions console,
         IScheduler scheduler,
         Func<byte[], int, HttpReply, Task> send,
         CancellationToken stopping
@@ -50,7 +52,7 @@ internal sealed class LoginDesk : IAsyncDisposable
         // Browsers send the cookies of a host to all of its ports.
         cookie = $"moldau-{address.Listener.Local.Port}";
         attemptCookie = $"{cookie}-state";
-        logins = new Logins<Visitor>(options, (name, own, _, ending) => new Visitor(name, own, scheduler, ending), scheduler, stopping);
+        logins = new Logins<Visitor>(options, (name, own, _, ending) => new Visitor(name, own, console, scheduler, ending), scheduler, stopping);
         openId = ways.OpenId is { } provider ? new OpenIdLogin(provider, scheduler) : null;
     }
 

@@ -15,6 +15,9 @@ internal static class PageFrame
         ("records", "Records"),
         ("groups", "Groups"),
         ("schemas", "Schemas"),
+        ("transactions", "Transactions"),
+        ("brokers", "Brokers"),
+        ("reassignments", "Reassignments"),
         ("users", "Users"),
     ];
 
@@ -28,12 +31,20 @@ internal static class PageFrame
         html.Write(
             $"""
             <!doctype html>
-            <html lang="en"><head><meta charset="utf-8"><title>{title} · Moldau</title>
-            <meta name="viewport" content="width=device-width, initial-scale=1">
+            <html lang="en"><head><meta charset="utf-8"><title>{title} · {(html.Cluster.Length > 0 ? html.Cluster : "Moldau")}</title>
+            <meta name="viewport" content="width=device-width, initial-scale=1"><link rel="icon" href="icon.svg">
             <link rel="stylesheet" href="console.css"><script src="console.js" defer></script></head>
-            <body><a class="skip" href="#main">Skip to content</a><header><span class="name">Moldau</span><nav aria-label="Sections">
+            <body><a class="skip" href="#main">Skip to content</a>
+            <header><div class="cluster"><span>Moldau</span><b>{html.Cluster}</b>
             """
         );
+        if (html.Reader is { } reader)
+        {
+            html.BeginForm("logout");
+            html.Write($"<span>{reader}</span><button>Log out</button></form>");
+        }
+
+        html.Write($"</div><nav aria-label=\"Sections\">");
         foreach ((string address, string name) in Sections)
         {
             if (address == section)
@@ -42,14 +53,8 @@ internal static class PageFrame
                 html.Write($"<a href=\"{address}\">{name}</a>");
         }
 
-        html.Write($"</nav>");
-        if (html.Reader is { } reader)
-        {
-            html.BeginForm("logout");
-            html.Write($"<span>{reader}</span><button>Log out</button></form>");
-        }
-
-        html.Write($"</header><main id=\"main\" data-refresh=\"{refreshSeconds}\"><h1>{title}</h1>");
+        html.Write($"</nav></header><main id=\"main\" data-refresh=\"{refreshSeconds}\"><h1>{title}</h1>");
+        html.MarkTop();
     }
 
     /// <summary>Ends a page.</summary>

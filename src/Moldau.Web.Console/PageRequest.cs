@@ -3,6 +3,7 @@ using Moldau.Client.Producing;
 using Moldau.Http;
 using Moldau.Operations;
 using Moldau.Operations.Alerts;
+using Moldau.Web.Schemas;
 using Moldau.Web.Visitors;
 
 namespace Moldau.Web;
@@ -12,8 +13,14 @@ internal sealed class PageRequest(HttpRequest request, Visitor visitor)
 {
     private readonly FormFields fields = new(request);
 
-    /// <summary>Gets the reader's access to the cluster.</summary>
-    public IClusterAccess Cluster => visitor.Cluster;
+    /// <summary>Gets the reader's access to the cluster. That of a page gives up on a silent broker soon; that of a form retries.</summary>
+    public IClusterAccess Cluster => request.Method == "POST" ? visitor.Cluster : visitor.PromptCluster;
+
+    /// <summary>Gets the reader's access to the cluster that retries, for downloads.</summary>
+    public IClusterAccess PatientCluster => visitor.Cluster;
+
+    /// <summary>Gets the schemas that the reader may see.</summary>
+    public ConsoleSchemas Schemas => visitor.Schemas;
 
     /// <summary>Gets the reader's producer.</summary>
     public Producer Producer => visitor.Producer;

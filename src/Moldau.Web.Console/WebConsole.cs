@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Logging;
 using Moldau.Client;
+using Moldau.Client.Schemas;
 using Moldau.Http;
 using Moldau.Operations;
 using Moldau.Operations.Alerts;
@@ -40,6 +41,7 @@ internal sealed class WebConsole : IAsyncDisposable
     private readonly LoginDesk? logins;
     private readonly ILogger logger;
     private readonly INodeGauges? node;
+    private readonly ConsoleOptions console;
 
     /// <summary>Initializes the console and begins to serve it.</summary>
     /// <param name="address">Where it is reached. The console disposes the listener.</param>
@@ -47,15 +49,24 @@ internal sealed class WebConsole : IAsyncDisposable
     /// <param name="time">The clock.</param>
     /// <param name="logger">The log.</param>
     /// <param name="node">The node in which the console runs; null if it runs alone.</param>
-    public WebConsole(WebAddress address, ClientOptions options, TimeProvider time, ILogger logger, INodeGauges? node = null)
+    /// <param name="console">The options of the console; null for the defaults.</param>
+    public WebConsole(
+        WebAddress address,
+        ClientOptions options,
+        TimeProvider time,
+        ILogger logger,
+        INodeGauges? node = null,
+        ConsoleOptions? console = null
+    )
     {
+        this.console = console ??= new ConsoleOptions();
         this.logger = logger;
         this.node = node;
         options = options with { ClientId = "moldau-console" };
         server = new WebServer(address, new WebSite("console", Methods, AnswerTime, AnswerAsync), time, logger);
-        everybody = new Visitor(user: null, options, server.Scheduler, server.Stopping);
+        everybody = new Visitor(user: null, options, console, server.Scheduler, server.Stopping);
         if (address.Logins is not null)
-            logins = new LoginDesk(address, options, server.Scheduler, SendPageAsync, server.Stopping);
+            logins = new LoginDesk(address, options, console, server.Scheduler, SendPageAsync, server.Stopping);
         server.Start();
     }
 
@@ -83,26 +94,40 @@ internal sealed class WebConsole : IAsyncDisposable
 
         Visitor? visitor = logins is null ? everybody : logins.Find(request);
         reply.IsForUser = visitor is not null;
-        var html = new Html { Reader = visitor?.User, FormToken = visitor?.FormToken ?? "" };
+        var html = new Html
+        {
+            Cluster = console.Name,
+            Reader = visitor?.User,
+            FormToken = visitor?.FormToken ?? "",
+            Query = request.Method == "POST" ? null : new FormFields(request),
+        };
+        PageRequest? form = null;
         try
         {
-            if (await ConsoleAssets.TrySendAsync(request.Path, reply))
+            if (await ConsoleAssets.TrySendAsync(request.Path, console.Color, reply))
                 return;
             if (logins is not null && await logins.TryAnswerAsync(request, body, reply, html, visitor))
                 return;
             if (request.Method == "POST")
-                await ActAsync(request with { Body = await body.ReadAsync(FormBytes) }, reply, visitor!);
+                await ActAsync(request.Path, form = await ReadFormAsync(request, body, visitor!), reply, html);
             else
                 await ShowAsync(request, reply, html, visitor!);
         }
         catch (Exception e) when (!reply.HasBegun && Explain(e) is { } found)
         {
-            html.Take();
-            PageFrame.Begin(html, request.Method == "POST" ? "This was not done" : "This page cannot be shown", "");
-            html.Write($"<p class=\"bad\" role=\"alert\">{found.Message}</p>");
-            PageFrame.End(html);
-            await SendPageAsync(html.Take(), found.Status, reply);
+            await SendPageAsync(FailurePage(request, form, html, found.Message), found.Status, reply);
         }
+    }
+
+    private static byte[] FailurePage(HttpRequest request, PageRequest? form, Html html, string message)
+    {
+        html.Take();
+        PageFrame.Begin(html, request.Method == "POST" ? "This was not done" : "This page cannot be shown", "");
+        html.Write($"<p class=\"bad\" role=\"alert\">{message}</p>");
+        if (form is not null && ConsolePages.Corrections.TryGetValue(request.Path, out Action<PageRequest, Html>? write))
+            write(form, html);
+        PageFrame.End(html);
+        return html.Take();
     }
 
     private static Task SendPageAsync(byte[] page, int status, HttpReply reply) => reply.SendAsync(status, PageType, page, PageHeaders);
@@ -110,11 +135,12 @@ internal sealed class WebConsole : IAsyncDisposable
     private async Task ShowAsync(HttpRequest request, HttpReply reply, Html html, Visitor visitor)
     {
         var page = new PageRequest(request, visitor) { Node = node };
+        var silence = new SilenceNotice(page.Cluster, html);
         visitor.Trends.Use(visitor.Cluster);
         switch (request.Path)
         {
             case "/records":
-                await RecordsPage.WriteAsync(page, html, new PageStream(reply, html, PageType, PageHeaders));
+                await RecordsPage.WriteAsync(page, html, new PageStream(reply, html, silence, PageType, PageHeaders));
                 return;
             case "/export":
                 await RecordsExport.SendAsync(page, reply);
@@ -127,17 +153,30 @@ internal sealed class WebConsole : IAsyncDisposable
         if (!ConsolePages.All.TryGetValue(request.Path, out Func<PageRequest, Html, Task>? write))
             throw new PageException(404, $"There is no page '{request.Path}'.");
         await write(page, html);
+        silence.Write();
         await SendPageAsync(html.Take(), 200, reply);
     }
 
-    private static async Task ActAsync(HttpRequest request, HttpReply reply, Visitor visitor)
+    private static async Task<PageRequest> ReadFormAsync(HttpRequest request, RequestBody body, Visitor visitor)
     {
-        var form = new PageRequest(request, visitor);
-        if (!ConsolePages.Actions.TryGetValue(request.Path, out Func<PageRequest, Task<string>>? act))
+        var form = new PageRequest(request with { Body = await body.ReadAsync(FormBytes) }, visitor);
+        if (!ConsolePages.Actions.ContainsKey(request.Path) && !ConsolePages.Previews.ContainsKey(request.Path))
             throw new PageException(404, $"Nothing is done at '{request.Path}'.");
         if (ForeignRequests.IsFromOtherPage(request) || !visitor.HasSent(form["token"]))
             throw new PageException(403, "This form is too old, or not from this console. Open the page again, and repeat it.");
-        await reply.RedirectAsync(await act(form));
+        return form;
+    }
+
+    private static async Task ActAsync(string path, PageRequest form, HttpReply reply, Html html)
+    {
+        if (ConsolePages.Actions.TryGetValue(path, out Func<PageRequest, Task<string>>? act))
+        {
+            await reply.RedirectAsync(await act(form));
+            return;
+        }
+
+        await ConsolePages.Previews[path](form, html);
+        await SendPageAsync(html.Take(), 200, reply);
     }
 
     private (int Status, string Message)? Explain(Exception failure)
@@ -150,6 +189,9 @@ internal sealed class WebConsole : IAsyncDisposable
                 return (400, failure.Message);
             case KafkaException { Code: ErrorCode.UnknownTopicOrPartition } missing:
                 return (404, missing.Message.Replace(missing.Code.KafkaName(), "no such topic or partition", StringComparison.Ordinal));
+            // Browsers would ask for a login of their own after 401.
+            case SchemaRegistryException { Status: >= 400 and < 500 } refusal:
+                return (refusal.Status == 401 ? 403 : refusal.Status.Value, refusal.Message);
             case KafkaException kafka:
                 return (StatusOf(kafka.Code), FailureText.Of(kafka));
             case OperationCanceledException when server.Stopping.IsCancellationRequested:
@@ -178,7 +220,7 @@ internal sealed class WebConsole : IAsyncDisposable
             or ErrorCode.RecordListTooLarge
             or ErrorCode.PolicyViolation
             or ErrorCode.UnacceptableCredential => 400,
-            ErrorCode.GroupIdNotFound or ErrorCode.ResourceNotFound => 404,
+            ErrorCode.GroupIdNotFound or ErrorCode.ResourceNotFound or ErrorCode.TransactionalIdNotFound => 404,
             ErrorCode.TopicAlreadyExists or ErrorCode.NonEmptyGroup => 409,
             _ => AccessErrors.IsRefusal(error) ? 403 : 503,
         };

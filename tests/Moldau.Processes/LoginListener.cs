@@ -30,6 +30,8 @@ public static class LoginListener
             ["authorizer.class.name"] = "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
             ["super.users"] = "User:ANONYMOUS;User:admin",
             ["moldau.console.listener"] = $"{console}",
+            // On a busy machine a login alone can take the default.
+            ["moldau.console.wait.ms"] = "60000",
         };
         foreach ((string key, string value) in settings)
             all[key] = value;

@@ -23,6 +23,10 @@ internal sealed class BrokerLink(
     private TimeSpan pause;
     private bool disposed;
     private bool isRetired;
+    private long openingSince;
+
+    /// <summary>Gets a limit for waits that is shorter than the timeouts; null if there is none.</summary>
+    public BrokerPatience? Patience { get; init; }
 
     /// <summary>Gets whether the connection is open.</summary>
     public bool IsOpen => connection is { IsCompletedSuccessfully: true } open && !open.Result.IsClosed;
@@ -54,10 +58,11 @@ internal sealed class BrokerLink(
             if (!isUsable)
             {
                 TimeSpan wait = pause;
+                openingSince = scheduler.Time.GetTimestamp();
                 connection = scheduler.StartShared("broker connection", () => OpenAsync(wait));
             }
 
-            opening = connection!;
+            opening = Patience?.ConnectAsync(connection!, openingSince) ?? connection!;
         }
 
         return opening.IsCompleted || !cancellation.CanBeCanceled ? opening : opening.OrCancelled(cancellation);
@@ -135,6 +140,7 @@ internal sealed class BrokerLink(
                 closing.Token
             );
             opened.LimitIdleTime();
+            opened.Patience = Patience;
             opened.Latency = meter?.Open(endpoint.Id);
             lock (gate)
             {

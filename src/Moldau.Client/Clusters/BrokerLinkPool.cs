@@ -19,7 +19,8 @@ internal sealed class BrokerLinkPool(ITransport transport, IScheduler scheduler,
     [
         .. options
             .BootstrapServers.Select(HostAndPort.Parse)
-            .Select((at, index) => new BrokerLink(new BrokerEndpoint(-1 - index, at.Host, at.Port), transport, scheduler, options, null)),
+            .Select((at, index) => new BrokerEndpoint(-1 - index, at.Host, at.Port))
+            .Select(at => new BrokerLink(at, transport, scheduler, options, null) { Patience = PatienceWith(at, scheduler, options) }),
     ];
     private readonly Dictionary<BrokerLink, int> retired = [];
     private readonly CancellationTokenSource closing = new();
@@ -84,6 +85,27 @@ internal sealed class BrokerLinkPool(ITransport transport, IScheduler scheduler,
                 // Try the next broker.
             }
         }
+    }
+
+    /// <summary>Returns an attempt to connect to each known broker and each bootstrap address.</summary>
+    public IEnumerable<Task<KafkaConnection>> ConnectAll(ClusterSnapshot known, CancellationToken cancellation) =>
+        known
+            .Brokers.Select(broker => LinkTo(broker, LinkPurpose.General, 0))
+            .Concat(bootstrap)
+            .Select(link => link.ConnectAsync(cancellation));
+
+    /// <summary>Returns the brokers on which calls have given up since a timestamp, because of <see cref="ClientOptions.BrokerWaitMax"/>.</summary>
+    public IReadOnlyList<int> SilentSince(long timestamp)
+    {
+        lock (gate)
+            return
+            [
+                .. links
+                    .Where(link => link.Value.Patience?.HasGivenUpSince(timestamp) == true)
+                    .Select(static link => link.Key.Broker)
+                    .Distinct()
+                    .Order(),
+            ];
     }
 
     /// <exception cref="KafkaException">The client is closed, by its owner or because of an internal error.</exception>
@@ -173,9 +195,16 @@ internal sealed class BrokerLinkPool(ITransport transport, IScheduler scheduler,
                 Retire(link, owner);
             }
 
-            return links[key] = new BrokerLink(broker, transport, scheduler, options, meterOf(owner));
+            return links[key] = new BrokerLink(broker, transport, scheduler, options, meterOf(owner))
+            {
+                // Producers and consumers have time limits of their own.
+                Patience = owner == 0 ? PatienceWith(broker, scheduler, options) : null,
+            };
         }
     }
+
+    private static BrokerPatience? PatienceWith(BrokerEndpoint broker, IScheduler scheduler, ClientOptions options) =>
+        options.BrokerWaitMax is { } limit ? new BrokerPatience(broker, limit, scheduler.Time) : null;
 
     // With the lock held.
     private void Retire(BrokerLink link, int owner)

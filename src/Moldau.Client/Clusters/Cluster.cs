@@ -65,6 +65,12 @@ internal sealed class Cluster
     /// <summary>Gets the latest metadata.</summary>
     public ClusterSnapshot Snapshot => snapshot;
 
+    /// <summary>
+    /// Gets whether requests may go to the leader, coordinator or broker that was right last time. With
+    /// <see cref="ClientOptions.BrokerWaitMax"/> there is no time to retry after a wrong guess.
+    /// </summary>
+    public bool MayGuess => Options.BrokerWaitMax is null;
+
     /// <summary>Returns an id for a producer or consumer that has connections and topics of its own.</summary>
     public int NextOwner() => Interlocked.Increment(ref owners);
 
@@ -187,7 +193,7 @@ internal sealed class Cluster
     /// <param name="isRepeated">Whether the same request was sent before. Then it can go to another broker.</param>
     /// <param name="cancellation">Stops waiting for the connection.</param>
     public Task<KafkaConnection> AnyAsync(bool isRepeated, CancellationToken cancellation) =>
-        Links.ConnectAnyAsync(snapshot, isRepeated, cancellation);
+        MayGuess ? Links.ConnectAnyAsync(snapshot, isRepeated, cancellation) : ResponsiveBroker.ConnectAsync(this, cancellation);
 
     /// <summary>Returns a connection to a broker for general requests. An unknown id is looked up.</summary>
     /// <exception cref="KafkaException">The broker is not alive or cannot be reached.</exception>

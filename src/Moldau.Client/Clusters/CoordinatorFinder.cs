@@ -18,7 +18,7 @@ internal sealed class CoordinatorFinder(Cluster cluster)
     {
         lock (gate)
         {
-            if (known.TryGetValue(key, out BrokerEndpoint? found))
+            if (cluster.MayGuess && known.TryGetValue(key, out BrokerEndpoint? found))
                 return found;
         }
 

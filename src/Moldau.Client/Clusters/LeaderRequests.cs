@@ -57,7 +57,7 @@ internal sealed class LeaderRequests(Cluster cluster)
     private Task FindAsync(List<TopicPartition> partitions, string what, Deadline deadline, CancellationToken cancellation)
     {
         ClusterSnapshot known = cluster.Snapshot;
-        return partitions.TrueForAll(partition => known.LeaderOf(partition) is not null)
+        return partitions.TrueForAll(partition => cluster.MayGuess && known.LeaderOf(partition) is not null)
             ? Task.CompletedTask
             : RefreshAsync(partitions, what, deadline, cancellation);
     }
@@ -115,7 +115,7 @@ internal sealed class LeaderRequests(Cluster cluster)
             KafkaConnection connection = await cluster.Links.ConnectAsync(leader, LinkPurpose.General, 0, cancellation);
             return await send(connection, partitions, cancellation);
         }
-        catch (KafkaException e) when (e.IsRetriable)
+        catch (KafkaException e) when (e.IsRetriable || e.Code == ErrorCode.BrokerNotAvailable)
         {
             return [.. partitions.Select(partition => (partition, e.Code))];
         }

@@ -56,6 +56,9 @@ public sealed class KafkaConnection : IAsyncDisposable
     /// <summary>Gets or sets the meter for the time until responses arrive; null if it is not measured.</summary>
     internal TimeMeter? Latency { get; set; }
 
+    /// <summary>Gets or sets a limit for waits that is shorter than the timeout of requests; null if there is none.</summary>
+    internal BrokerPatience? Patience { get; set; }
+
     /// <summary>Gets the number of requests without a response.</summary>
     internal int InFlight => requests.Load().Count;
 
@@ -192,9 +195,9 @@ public sealed class KafkaConnection : IAsyncDisposable
         CancellationToken cancellation = default
     )
         where TResponse : IResponse, new() =>
-        slots.TryAcquire(1)
-            ? SendNowAsync(request, timeout, version, null, cancellation)
-            : SendLaterAsync(request, timeout, version, null, cancellation);
+        Patience is null
+            ? SendInTurnAsync(request, timeout, version, null, cancellation)
+            : SendWithPatienceAsync(request, timeout, version, cancellation);
 
     /// <summary>Sends a Fetch request and returns the response, whose records are in a buffer that the caller releases.</summary>
     /// <param name="request">The request, which is encoded before the call returns.</param>
@@ -225,9 +228,7 @@ public sealed class KafkaConnection : IAsyncDisposable
 
     /// <inheritdoc cref="FetchAsync(FetchRequest, ResponseBuffer, short?)"/>
     internal Task<FetchResponse> FetchAsync(FetchRequest request, ResponseBuffer buffer, TimeSpan? timeout, short? version) =>
-        slots.TryAcquire(1)
-            ? SendNowAsync(request, timeout, version, buffer, default)
-            : SendLaterAsync(request, timeout, version, buffer, default);
+        SendInTurnAsync(request, timeout, version, buffer, default);
 
     /// <summary>Closes the connection after the responses to all requests that were sent before this call. Later requests fail.</summary>
     internal async Task DrainAsync()
@@ -269,6 +270,28 @@ public sealed class KafkaConnection : IAsyncDisposable
         session = new SaslSession(this, new SaslLogin(this, options, broker, scheduler), scheduler);
         return session.BeginAsync(cancellation);
     }
+
+    // Separate method, so that other clients allocate no closure.
+    private Task<TResponse> SendWithPatienceAsync<TResponse>(
+        IRequest<TResponse> request,
+        TimeSpan? timeout,
+        short? version,
+        CancellationToken cancellation
+    )
+        where TResponse : IResponse, new() =>
+        Patience!.WaitAsync(() => SendInTurnAsync(request, timeout, version, null, cancellation), () => requests.Load().OldestQueuedAt);
+
+    private Task<TResponse> SendInTurnAsync<TResponse>(
+        IRequest<TResponse> request,
+        TimeSpan? timeout,
+        short? version,
+        ResponseBuffer? buffer,
+        CancellationToken cancellation
+    )
+        where TResponse : IResponse, new() =>
+        slots.TryAcquire(1)
+            ? SendNowAsync(request, timeout, version, buffer, cancellation)
+            : SendLaterAsync(request, timeout, version, buffer, cancellation);
 
     private async Task<TResponse> SendLaterAsync<TResponse>(
         IRequest<TResponse> request,

@@ -23,6 +23,9 @@ internal sealed class GroupPositions
     /// <summary>Gets whether the group is a share group, which has offsets for whole topics only.</summary>
     public bool IsShare { get; }
 
+    /// <summary>Returns the positions of a group whose type is known.</summary>
+    public static GroupPositions Of(IClusterAccess cluster, GroupListing group) => new(cluster, group.Id, group.Type == ShareType);
+
     /// <summary>Looks up the type of a group. One that does not exist counts as a consumer group.</summary>
     public static async Task<GroupPositions> OpenAsync(IClusterAccess cluster, string group)
     {

@@ -29,6 +29,9 @@ internal readonly record struct PrintedRecord(
     /// <summary>Gets whether the value is the JSON of decoded data.</summary>
     public bool HasJsonValue { get; init; }
 
+    /// <summary>Gets the state of the record's transaction, such as <c>aborted</c>; null if it is committed, or there is none.</summary>
+    public string? Transaction { get; init; }
+
     public static PrintedRecord Of(in ConsumedRecord record) =>
         new(record.Partition, record.Offset, record.TimestampMs, record.Key, record.Value, record.Headers, null);
 

@@ -88,6 +88,8 @@ internal sealed class RecordPrinter(string format, byte[] keySeparator, byte[] n
         json.WriteEndArray();
         if (record.DeliveryCount is { } deliveries)
             json.WriteNumber("deliveries", deliveries);
+        if (record.Transaction is { } state)
+            json.WriteString("transaction", state);
         json.WriteEndObject();
     }
 

@@ -31,6 +31,22 @@ internal sealed class ProtoKnownJson(Utf8JsonWriter writer)
         return text.ToString();
     }
 
+    /// <summary>Returns the scalar type that a message of <c>google.protobuf</c> wraps; null if it is no wrapper.</summary>
+    public static string? WrappedType(string name) =>
+        name switch
+        {
+            "DoubleValue" => "double",
+            "FloatValue" => "float",
+            "Int64Value" => "int64",
+            "UInt64Value" => "uint64",
+            "Int32Value" => "int32",
+            "UInt32Value" => "uint32",
+            "BoolValue" => "bool",
+            "StringValue" => "string",
+            "BytesValue" => "bytes",
+            _ => null,
+        };
+
     /// <summary>Writes a message; false if it has no form of its own.</summary>
     /// <param name="writeAny">Writes a message of any type, given the address of the type and the bytes.</param>
     public bool TryWrite(string type, Dictionary<int, List<ProtoPart>> parts, Action<string, ArraySegment<byte>> writeAny)
@@ -74,19 +90,7 @@ internal sealed class ProtoKnownJson(Utf8JsonWriter writer)
 
     private bool TryWriteWrapper(string name, Dictionary<int, List<ProtoPart>> parts)
     {
-        string? type = name switch
-        {
-            "DoubleValue" => "double",
-            "FloatValue" => "float",
-            "Int64Value" => "int64",
-            "UInt64Value" => "uint64",
-            "Int32Value" => "int32",
-            "UInt32Value" => "uint32",
-            "BoolValue" => "bool",
-            "StringValue" => "string",
-            "BytesValue" => "bytes",
-            _ => null,
-        };
+        string? type = WrappedType(name);
         if (type is not null)
             ProtoScalar.Write(writer, type, Last(parts, 1));
         return type is not null;

@@ -31,7 +31,7 @@ internal sealed class ProtoOutput
         return AddTag(number, ProtoWireType.EndGroup);
     }
 
-    private ProtoOutput AddBytes(int number, IReadOnlyCollection<byte> data)
+    public ProtoOutput AddBytes(int number, IReadOnlyCollection<byte> data)
     {
         AddTag(number, ProtoWireType.Bytes).AddVarint(data.Count).Bytes.AddRange(data);
         return this;

@@ -7,6 +7,7 @@ internal sealed class ProtoType(ProtoTypeTable table, string fullName)
 {
     private Dictionary<int, ProtoMember>? byNumber;
     private Dictionary<string, ProtoMember>? byName;
+    private Dictionary<string, ProtoMember>? byJsonName;
     private Dictionary<int, string>? constantNames;
     private Dictionary<string, int>? constantNumbers;
     private int[]? withDefault;
@@ -63,6 +64,13 @@ internal sealed class ProtoType(ProtoTypeTable table, string fullName)
             .DistinctBy(static pair => pair.key)
             .ToDictionary();
         return byName.GetValueOrDefault(name);
+    }
+
+    /// <summary>Returns a field by its name in JSON, or by its declared name.</summary>
+    public ProtoMember? FindJsonField(string name)
+    {
+        byJsonName ??= ByNumber.Values.DistinctBy(static member => member.JsonName).ToDictionary(static member => member.JsonName);
+        return byJsonName.GetValueOrDefault(name) ?? FindField(name);
     }
 
     /// <summary>Returns the first constant with a number; null if there is none.</summary>

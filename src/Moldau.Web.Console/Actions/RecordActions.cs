@@ -1,8 +1,13 @@
 using System.Text;
+using Moldau.Client;
 using Moldau.Client.Consuming;
 using Moldau.Client.Producing;
+using Moldau.Client.Schemas;
+using Moldau.Operations.Registries;
 using Moldau.Protocol;
 using Moldau.Protocol.Batches;
+using Moldau.Schemas;
+using Moldau.Security;
 using Moldau.Web.Pages;
 using Moldau.Web.Records;
 
@@ -11,8 +16,8 @@ namespace Moldau.Web.Actions;
 /// <summary>Writes records: new ones, and copies of others.</summary>
 internal static class RecordActions
 {
-    /// <summary>Writes a record from the texts of a form.</summary>
-    public static Task<string> WriteAsync(PageRequest form)
+    /// <summary>Writes a record from the texts of a form. They are encoded with the schemas of the topic, unless the form forbids it.</summary>
+    public static async Task<string> WriteAsync(PageRequest form)
     {
         RecordHeader[] headers =
         [
@@ -24,19 +29,12 @@ internal static class RecordActions
                         : throw new PageException(400, $"Headers: expected 'name: value' on each line, not '{line}'.")
                 ),
         ];
-        string key = form.Exact("key");
-        return WriteAsync(
-            form,
-            new ProducerRecord(
-                form.Required("topic"),
-                key.Length == 0 ? default : Encoding.UTF8.GetBytes(key),
-                form["empty"].Length > 0 ? default : (NullableBytes)Encoding.UTF8.GetBytes(form.Exact("value"))
-            )
-            {
-                Partition = form.Number("partition"),
-                Headers = headers,
-            }
-        );
+        string topic = form.Required("topic");
+        NullableBytes key = form.Exact("key") is { Length: > 0 } typed ? Encoding.UTF8.GetBytes(typed) : default(NullableBytes),
+            value = form["empty"].Length > 0 ? default : (NullableBytes)Encoding.UTF8.GetBytes(form.Exact("value"));
+        if (form["plain"].Length == 0)
+            (key, value) = await EncodeAsync(form, topic, key, value);
+        return await WriteAsync(form, new ProducerRecord(topic, key, value) { Partition = form.Number("partition"), Headers = headers });
     }
 
     /// <summary>
@@ -44,7 +42,7 @@ internal static class RecordActions
     /// </summary>
     public static async Task<string> CopyAsync(PageRequest form)
     {
-        (_, ConsumedRecord record) = await RecordPage.FindAsync(form);
+        (ConsumedRecord record, _) = await RecordPage.FindAsync(form, form.Cluster);
         if (DeadLetter.RefusalOf(record) is { } refusal)
             throw new PageException(409, refusal);
         string target = form.Required("target");
@@ -52,6 +50,42 @@ internal static class RecordActions
         if (DeadLetter.Of(record)?.Topic == target)
             headers = headers.Where(static header => !DeadLetter.IsAbout(header));
         return await WriteAsync(form, new ProducerRecord(target, record.Key, record.Value) { Headers = headers.ToArray() });
+    }
+
+    private static async Task<(NullableBytes Key, NullableBytes Value)> EncodeAsync(PageRequest form, string topic, NullableBytes key, NullableBytes value)
+    {
+        string chosen = form["value-subject"];
+        string[] subjects = [$"{topic}-key", chosen.Length > 0 ? chosen : $"{topic}-value"];
+        RegisteredSchema?[] schemas;
+        try
+        {
+            schemas = await form.Schemas.FindLatestAsync(subjects);
+        }
+        catch (KafkaException e)
+        {
+            // Plain text in a topic with a schema stops its consumers.
+            throw new PageException(
+                AccessErrors.IsRefusal(e.Code) || e is SchemaRegistryException { Status: 401 or 403 } ? 403 : 503,
+                $"It is unknown whether the topic has a schema: {e.Message}. If it has none, choose 'As typed'."
+            );
+        }
+
+        if (chosen.Length > 0 && schemas[1] is null)
+            throw new PageException(404, $"There is no subject '{chosen}'.");
+        string? message = form["message"] is { Length: > 0 } type ? type : null;
+        return (Encode("key", subjects[0], schemas[0], null, key), Encode("value", subjects[1], schemas[1], message, value));
+    }
+
+    private static NullableBytes Encode(string part, string subject, RegisteredSchema? schema, string? message, NullableBytes text)
+    {
+        try
+        {
+            return schema is null ? text : new RecordEncoder(schema, message).Encode(text);
+        }
+        catch (Exception e) when (e is SchemaDataException or SchemaException)
+        {
+            throw new PageException(400, $"The {part} does not match the latest schema of {subject}: {e.Message}");
+        }
     }
 
     private static async Task<string> WriteAsync(PageRequest form, ProducerRecord record)

@@ -1,6 +1,5 @@
 using Moldau.Client.Admin;
 using Moldau.Operations.Formats;
-using Moldau.Protocol;
 
 namespace Moldau.Web.Actions;
 
@@ -29,18 +28,8 @@ internal static class TopicActions
     /// <summary>Sets a setting of a topic. Without a value it gets the default of the cluster again.</summary>
     public static async Task<string> SetAsync(PageRequest form)
     {
-        string topic = form.Required("topic"),
-            name = form.Required("setting"),
-            value = form["value"];
-        await form.Cluster.Admin.Configs.AlterAsync(
-            new ConfigResource(ConfigResourceType.Topic, topic),
-            [
-                value.Length == 0
-                    ? new ConfigChange(name, ConfigOperation.Delete, null)
-                    : new ConfigChange(name, ConfigOperation.Set, KeyValueParser.ParseConfigs(name, [$"{name}={value}"])[name]),
-            ],
-            cancellation: form.Cluster.Cancellation
-        );
+        string topic = form.Required("topic");
+        await ClusterActions.SetAsync(form, new ConfigResource(ConfigResourceType.Topic, topic));
         return AddressOf(topic);
     }
 

@@ -12,6 +12,13 @@ namespace Moldau.Web.Markup;
 internal sealed class Html
 {
     private readonly StringBuilder text = new();
+    private int top;
+
+    /// <summary>Gets the name of the cluster; empty if it has none.</summary>
+    public string Cluster { get; init; } = "";
+
+    /// <summary>Gets the query of the page's address, from which links to other orders and time spans follow; null if it answers a form.</summary>
+    public FormFields? Query { get; init; }
 
     /// <summary>Gets the name with which the reader has logged in; null where there are no logins.</summary>
     public string? Reader { get; init; }
@@ -47,11 +54,36 @@ internal sealed class Html
         }
     }
 
+    /// <summary>Appends a text in which backticks mark code.</summary>
+    public void WriteWithCode(string sentences)
+    {
+        foreach ((int index, string part) in sentences.Split('`').Index())
+        {
+            if (index % 2 == 0)
+                Write($"{part}");
+            else
+                Write($"<code>{part}</code>");
+        }
+    }
+
+    /// <summary>Marks the present end as the place for <see cref="WriteAtTop"/>.</summary>
+    public void MarkTop() => top = text.Length;
+
+    /// <summary>Writes below the title what is known only at the end; if that was sent already, at the beginning of the rest.</summary>
+    public void WriteAtTop(Action write)
+    {
+        string below = text.ToString(top, text.Length - top);
+        text.Length = top;
+        write();
+        text.Append(below);
+    }
+
     /// <summary>Returns the markup as UTF-8, and clears it.</summary>
     public byte[] Take()
     {
         byte[] bytes = Encoding.UTF8.GetBytes(text.ToString());
         text.Clear();
+        top = 0;
         return bytes;
     }
 

@@ -13,39 +13,34 @@ internal static class HtmlTable
     /// <param name="link">Returns the address behind the first cell; null: it has none.</param>
     public static void Write(Html html, Listing listing, string empty, Func<string, string>? link = null)
     {
-        if (listing.Count == 0)
-        {
-            html.Write($"<p class=\"empty\">{empty}</p>");
-            return;
-        }
-
-        html.Write($"<div class=\"scroll\" tabindex=\"0\"><table><thead><tr>");
-        foreach (Column column in listing.Columns)
-            html.Write($"<th scope=\"col\" class=\"{Class(column)}\">{column.Title}</th>");
-        html.Write($"</tr></thead><tbody>");
+        var table = new Table([.. listing.Columns]);
         foreach (string[] row in listing.Texts)
         {
-            html.Write($"<tr>");
-            for (int i = 0; i < row.Length; i++)
-            {
-                html.Write($"<td class=\"{Class(listing.Columns[i])}\">");
-                if (i == 0 && link is not null)
-                    html.Write($"<a href=\"{link(row[0])}\">{row[0]}</a>");
-                else
-                    html.Write($"{Shown(listing.Columns[i], row[i])}");
-                html.Write($"</td>");
-            }
-
-            html.Write($"</tr>");
+            Cell[] cells = [.. row.Select((text, index) => CellOf(listing.Columns[index], text))];
+            cells[0] = cells[0] with { Link = link?.Invoke(row[0]) };
+            table.Add(cells);
         }
 
-        html.Write($"</tbody></table></div>");
+        table.Write(html, empty);
     }
 
-    private static string Shown(Column column, string text) =>
-        column.Name == "bytes" && long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out long bytes)
-            ? ByteSize.Text(bytes)
-            : text;
+    private static Cell CellOf(Column column, string text)
+    {
+        if (!column.IsNumber || !long.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out long number))
+            return new Cell(text) { Tone = column.Name is "state" or "health" ? ToneOf(text) : Tone.Plain };
+        return column.Name switch
+        {
+            "bytes" => Cell.Bytes(number),
+            "lag" => Cell.Count(number),
+            _ => Cell.Id(number),
+        };
+    }
 
-    private static string Class(Column column) => column.IsNumber ? "number" : "text";
+    private static Tone ToneOf(string state) =>
+        state switch
+        {
+            "up" => Tone.Good,
+            "down" or "offline" or "under-min-isr" => Tone.Bad,
+            _ => Tone.Warning,
+        };
 }

@@ -17,15 +17,18 @@ internal static class GroupPage
     {
         IClusterAccess cluster = page.Cluster;
         GroupDescription group = await DescribedGroup.FindAsync(cluster, page.Required("id"));
-        Listing partitions =
+        Table partitions =
             group.Type == GroupPositions.ShareType ? await ShareAsync(cluster, group) : await ConsumersAsync(cluster, group);
         if (partitions.Count == 0 && DescribedGroup.IsMissing(group))
             throw new PageException(404, $"There is no group '{group.Id}'.");
         PageFrame.Begin(html, $"Group {group.Id}", "groups", RefreshSeconds);
-        html.Write($"<p>{group.State}, {Numbers.Of(group.Members.Count, "member")}, of the kind {group.Type}</p>");
-        Sparkline.Write(html, page.Trends.LagsOf(group.Id), "Records behind since this console was opened");
+        Cell state = GroupTable.StateOf(group.State);
+        html.Write($"<p><b class=\"{state.ToneClass}\">{state.Text}</b>, {Numbers.Of(group.Members.Count, "member")}, {group.Type} group</p>");
+        var chart = new Chart(html, cluster.Time.GetUtcNow());
+        chart.WriteCounts("Records behind", page.Trends.LagsOf(group.Id));
+        chart.WriteSpans();
         html.Write($"<h2>Partitions</h2>");
-        HtmlTable.Write(html, partitions, "The group has no offsets yet.", static topic => $"topic?name={Uri.EscapeDataString(topic)}");
+        partitions.Write(html, "The group has no offsets yet.");
         html.Write($"<h2>Members</h2>");
         var members = new Listing(new("Member", "id"), new("Client", "clientId"), new("Host", "host"), new("Partitions", "partitions"));
         foreach (MemberDescription member in group.Members)
@@ -73,9 +76,9 @@ internal static class GroupPage
         );
     }
 
-    private static async Task<Listing> ConsumersAsync(IClusterAccess cluster, GroupDescription group)
+    private static async Task<Table> ConsumersAsync(IClusterAccess cluster, GroupDescription group)
     {
-        var listing = new Listing(
+        var table = new Table(
             new("Topic", "topic"),
             new("Partition", "partition", true),
             new("Committed", "committed", true),
@@ -86,21 +89,21 @@ internal static class GroupPage
         );
         IReadOnlyList<CommittedOffset> committed = await cluster.Admin.Groups.OffsetsAsync(group.Id, cancellation: cluster.Cancellation);
         foreach (GroupPartition each in await GroupPartition.ReadAsync(cluster, group, committed))
-            listing.Add(
-                each.Partition.Topic,
-                each.Partition.Partition,
-                each.Committed,
-                each.End,
-                each.Lag,
-                Numbers.Duration(each.LagSeconds),
-                each.Owner?.ClientId
+            table.Add(
+                Cell.Topic(each.Partition.Topic),
+                Cell.Id(each.Partition.Partition),
+                Cell.Id(each.Committed),
+                Cell.Id(each.End),
+                Cell.Count(each.Lag),
+                Cell.Seconds(each.LagSeconds),
+                Cell.Of(each.Owner?.ClientId)
             );
-        return listing;
+        return table;
     }
 
-    private static async Task<Listing> ShareAsync(IClusterAccess cluster, GroupDescription group)
+    private static async Task<Table> ShareAsync(IClusterAccess cluster, GroupDescription group)
     {
-        var listing = new Listing(
+        var table = new Table(
             new("Topic", "topic"),
             new("Partition", "partition", true),
             new("Start", "start", true),
@@ -114,13 +117,13 @@ internal static class GroupPage
             static read => read.LagSeconds
         );
         foreach (ShareGroupOffset each in starts)
-            listing.Add(
-                each.Partition.Topic,
-                each.Partition.Partition,
-                each.StartOffset >= 0 ? each.StartOffset : null,
-                each.Lag >= 0 ? each.Lag : null,
-                Numbers.Duration(seconds.GetValueOrDefault(each.Partition))
+            table.Add(
+                Cell.Topic(each.Partition.Topic),
+                Cell.Id(each.Partition.Partition),
+                Cell.Id(each.StartOffset >= 0 ? each.StartOffset : null),
+                Cell.Count(each.Lag >= 0 ? each.Lag : null),
+                Cell.Seconds(seconds.GetValueOrDefault(each.Partition))
             );
-        return listing;
+        return table;
     }
 }

@@ -1,4 +1,5 @@
 using Moldau.Client;
+using Moldau.Client.Admin;
 using Moldau.Client.Clusters;
 using Moldau.Operations.Alerts;
 using Moldau.Operations.Clusters;
@@ -37,7 +38,7 @@ internal static class OverviewPage
         await WriteWarningsAsync(html, page, status.View);
         WriteFigures(html, page, status);
         html.Write($"<h2>Brokers</h2>");
-        HtmlTable.Write(html, StatusTables.Brokers(status), "There are no brokers.");
+        HtmlTable.Write(html, StatusTables.Brokers(status), "There are no brokers.", static id => $"broker?id={id}");
         if (status.Quorum is { } quorum)
         {
             html.Write($"<h2>Quorum</h2><p class=\"hint\">It keeps the metadata. Node {quorum.LeaderId} leads.</p>");
@@ -114,21 +115,19 @@ internal static class OverviewPage
     private static void WriteFigures(Html html, PageRequest page, ClusterStatus status)
     {
         IReadOnlyList<TopicMetadata> topics = status.View.Topics;
-        IReadOnlyList<double> rates = page.Trends.RecordRates;
-        html.Write($"<div class=\"figures\"><div>Records written per second <b>");
-        if (rates.Count > 0)
-            html.Write($"{Numbers.Rounded(rates[^1])}</b>");
-        else
-            html.Write($"–</b>");
-        Sparkline.Write(html, rates, "Records written per second since this console was opened");
+        ClusterDescription cluster = status.View.Cluster;
         html.Write(
             $"""
-            </div><div>Topics <b>{topics.Count(static topic => !topic.IsInternal)}</b></div>
-            <div>Partitions <b>{topics.Sum(static topic => topic.Partitions.Count)}</b><span class="empty">with internal topics</span></div>
-            <div>On the disks <b>{ByteSize.Text(ClusterView.BytesIn(status.View.Directories))}</b>
+            <div class="figures"><div>Brokers that answer <b>{status.View.Directories.Count} of {cluster.Brokers.Count + cluster.Fenced.Count}</b></div>
+            <div>Topics <b>{Numbers.Of(topics.Count(static topic => !topic.IsInternal))}</b></div>
+            <div>Partitions <b>{Numbers.Of(topics.Sum(static topic => topic.Partitions.Count))}</b><span class="empty">with internal topics</span></div>
+            <div>On the disks <b>{ByteSize.Text(ClusterView.BytesIn(status.View.Directories))}</b></div></div><div class="charts">
             """
         );
-        Sparkline.Write(html, page.Trends.DiskBytes, "Bytes on the disks since this console was opened");
-        html.Write($"</div></div>");
+        var chart = new Chart(html, page.Cluster.Time.GetUtcNow());
+        chart.WriteCounts("Records written per second", page.Trends.RecordRates);
+        chart.WriteBytes("On the disks", page.Trends.DiskBytes);
+        html.Write($"</div>");
+        chart.WriteSpans();
     }
 }

@@ -1,6 +1,7 @@
 using System.Globalization;
 using Moldau.Client.Consuming;
 using Moldau.Http;
+using Moldau.Operations;
 using Moldau.Operations.Formats;
 using Moldau.Operations.Registries;
 using Moldau.Protocol;
@@ -17,12 +18,15 @@ internal static class RecordPage
     /// <summary>Writes the page.</summary>
     public static async Task WriteAsync(PageRequest page, Html html)
     {
-        (TopicPartition partition, ConsumedRecord record) = await FindAsync(page);
+        (ConsumedRecord record, string? transaction) = await FindAsync(page, page.Cluster);
+        TopicPartition partition = record.Partition;
         string topic = Uri.EscapeDataString(partition.Topic),
             file = $"value?topic={topic}&partition={partition.Partition}&offset={record.Offset}";
-        ConsoleSchemas schemas = ConsoleSchemas.Of(page.Cluster);
+        ConsoleSchemas schemas = page.Schemas;
         schemas.OnFetched();
         PageFrame.Begin(html, $"Record {record.Offset} of {partition}", "records");
+        if (transaction is not null)
+            html.Write($"<p class=\"warning\"><span class=\"mark {transaction}\">{transaction} transaction</span> {RecordTable.MeaningOf(transaction)}</p>");
         html.Write(
             $"""
             <dl><dt>Topic</dt><dd><a href="records?topic={topic}">{partition.Topic}</a></dd><dt>Partition</dt><dd>{partition.Partition}</dd>
@@ -47,14 +51,14 @@ internal static class RecordPage
     /// <summary>Sends a part of a record as a file. A browser saves it, and never shows it as a page of this server.</summary>
     public static async Task SendPartAsync(PageRequest page, HttpReply reply)
     {
-        (TopicPartition partition, ConsumedRecord record) = await FindAsync(page);
+        (ConsumedRecord record, _) = await FindAsync(page, page.PatientCluster);
         (NullableBytes data, string suffix) = PartOf(page, record);
         await reply.SendAsync(
             200,
             "application/octet-stream",
             data.Memory,
             // The name of a topic has only letters, digits, dots, underscores and hyphens.
-            $"Content-Disposition: attachment; filename=\"{partition}-{record.Offset}{suffix}\"",
+            $"Content-Disposition: attachment; filename=\"{record.Partition}-{record.Offset}{suffix}\"",
             "X-Content-Type-Options: nosniff"
         );
     }
@@ -121,27 +125,52 @@ internal static class RecordPage
             html.Write($"<a href=\"schema?id={schema.Id}&amp;subject={subject}\">{name}</a>");
         }
 
-        html.Write($"</p><pre tabindex=\"0\">{text.Text}{text.Rest}</pre><details><summary>Its bytes</summary>");
-        Write(html, RecordText.Of(data, RecordText.ShownBytes));
+        html.Write($"</p>");
+        WriteBlock(html, text);
+        html.Write($"<details><summary>Its bytes</summary>");
+        // With the id in a header the bytes can be JSON, which is shown as it is.
+        RecordText bytes = RecordText.Of(data, RecordText.ShownBytes);
+        Write(html, bytes.IsJson ? bytes with { Kind = "text" } : bytes);
         html.Write($"</details>");
     }
 
     private static void Write(Html html, RecordText text)
     {
         if (text.Kind is "null" or "empty")
+        {
             html.Write($"<p class=\"empty\">{text.Kind}</p>");
-        else
-            html.Write($"<p class=\"hint\">{text.Kind}, {ByteSize.Text(text.Bytes)}</p><pre tabindex=\"0\">{text.Text}{text.Rest}</pre>");
+            return;
+        }
+
+        html.Write($"<p class=\"hint\">{text.Kind}, {ByteSize.Text(text.Bytes)}</p>");
+        WriteBlock(html, text);
     }
 
-    /// <summary>Reads the record that a request names.</summary>
-    public static async Task<(TopicPartition Partition, ConsumedRecord Record)> FindAsync(PageRequest page)
+    private static void WriteBlock(Html html, RecordText text)
+    {
+        if (text is { IsJson: true, IsWhole: true })
+        {
+            JsonMarkup.WriteFoldable(html, text.Text);
+            return;
+        }
+
+        html.Write($"<pre tabindex=\"0\">");
+        if (text.IsJson)
+            JsonMarkup.Write(html, text.Text);
+        else
+            html.Write($"{text.Text}");
+        html.Write($"{text.Rest}</pre>");
+    }
+
+    /// <summary>Reads the record that a request names, with the state of its transaction.</summary>
+    /// <param name="page">The request.</param>
+    /// <param name="reader">The access with which the record is fetched.</param>
+    public static async Task<(ConsumedRecord Record, string? Transaction)> FindAsync(PageRequest page, IClusterAccess reader)
     {
         var partition = new TopicPartition(page.Required("topic"), page.Number("partition") ?? 0);
         if (!long.TryParse(page.Required("offset"), NumberStyles.None, CultureInfo.InvariantCulture, out long offset))
             throw new PageException(400, $"offset has to be a number, not '{page["offset"]}'.");
-        return await RecordScan.FindAsync(page.Cluster, partition, offset) is { } record
-            ? (partition, record)
-            : throw new PageException(404, $"{partition} has no record at offset {offset}. It may have been deleted.");
+        return await RecordScan.FindAsync(new ScanOptions(page.Cluster, page.Schemas) { Reader = reader }, partition, offset)
+            ?? throw new PageException(404, $"{partition} has no record at offset {offset}. It may have been deleted.");
     }
 }

@@ -18,15 +18,16 @@ internal static class RecordsExport
     /// <exception cref="IOException">The file is incomplete. The server closes the connection, so that the download fails.</exception>
     public static async Task SendAsync(PageRequest page, HttpReply reply)
     {
-        TopicMetadata topic = await RecordsPage.FindAsync(page.Cluster, page.Required("topic"));
-        await using RecordScan scan = await RecordsPage.BeginAsync(page, topic);
+        var selection = new RecordSelection(page);
+        TopicMetadata topic = await RecordSelection.FindTopicAsync(page.Cluster, page.Required("topic"));
+        await using RecordScan scan = await selection.BeginAsync(topic, selection.Options with { Reader = page.PatientCluster });
         if (scan.Unread.Count > 0)
             throw new PageException(503, $"{RecordScan.Describe(scan.Unread)}: the file would lack records. Choose a partition, or wait.");
         var printer = new RecordPrinter("json", [], []);
         string? problem;
         try
         {
-            await scan.ReadAllAsync(new ContentFilter(page["q"], page["key"]), record =>
+            await scan.ReadAllAsync(selection.Filter, record =>
             {
                 printer.Print(record);
                 return printer.IsFull ? FlushAsync() : Task.CompletedTask;

@@ -1,5 +1,6 @@
 using Moldau.Client.Schemas;
 using Moldau.Operations.Registries;
+using Moldau.Schemas;
 using Moldau.Web.Markup;
 using Moldau.Web.Schemas;
 
@@ -11,7 +12,7 @@ internal static class SchemaPage
     /// <summary>Writes the page.</summary>
     public static async Task WriteAsync(PageRequest page, Html html)
     {
-        using RegistryApi registry = ConsoleSchemas.Of(page.Cluster).Open();
+        using RegistryApi registry = await page.Schemas.OpenAsync();
         try
         {
             SubjectVersion shown = page.Number("id") is { } id
@@ -45,16 +46,41 @@ internal static class SchemaPage
             """
         );
         WriteForm(html, shown, versions, earlier);
-        html.Write($"<pre tabindex=\"0\">{text}</pre>");
+        if (page.Schemas.CanChange && shown.Subject.Length > 0)
+            html.Write($"<p><a href=\"edit-schema?subject={Uri.EscapeDataString(shown.Subject)}&amp;version={shown.Version}\">Edit it as the next version</a></p>");
+        // Only JSON that could be indented has lines.
+        if (shown.Schema.Type != SchemaType.Protobuf && text != shown.Schema.Text)
+            JsonMarkup.WriteFoldable(html, text);
+        else
+            html.Write($"<pre tabindex=\"0\">{text}</pre>");
         WriteReferences(html, shown.Schema.References);
         if (compared is not null)
-        {
-            html.Write($"<h2>Changes since version {compared.Version}</h2><pre tabindex=\"0\">");
-            WriteChanges(html, SchemaText.Indent(compared.Schema.Type, compared.Schema.Text), text);
-            html.Write($"</pre>");
-        }
-
+            WriteChanges(html, compared, text);
+        if (!page.Schemas.CanChange)
+            html.Write($"<p class=\"hint\">{ConsoleSchemas.WhyUnchangeable}</p>");
+        else if (shown.Subject.Length > 0)
+            WriteChangeForms(html, shown, isOwn ? level : null);
         PageFrame.End(html);
+    }
+
+    private static void WriteChangeForms(Html html, SubjectVersion shown, string? level)
+    {
+        html.Write($"<h2>Changes</h2><details><summary>Change the compatibility</summary>");
+        html.BeginForm("set-compatibility");
+        html.Write($"<input type=\"hidden\" name=\"subject\" value=\"{shown.Subject}\"><label>Compatibility <select name=\"level\">");
+        html.Write($"<option value=\"\">as for all subjects</option>");
+        foreach (string name in CompatibilityNames.All)
+            html.Write($"<option{new Flag("selected", name.Equals(level, StringComparison.OrdinalIgnoreCase))}>{name}</option>");
+        html.Write($"</select></label><button>Set</button></form></details><details><summary>Delete</summary>");
+        html.BeginForm("delete-schema");
+        html.Write(
+            $"""
+            <input type="hidden" name="subject" value="{shown.Subject}"><label>What <select name="version">
+            <option value="{shown.Version}">version {shown.Version}</option><option value="">all versions</option></select></label>
+            <label>The subject, to confirm <input name="confirmed" required autocomplete="off"></label><button class="danger">Delete</button>
+            <p class="hint">Producers cannot use it any more. Records that were written with it can still be read.</p></form></details>
+            """
+        );
     }
 
     private static void WriteForm(Html html, SubjectVersion shown, int[] versions, int? earlier)
@@ -89,8 +115,11 @@ internal static class SchemaPage
         html.Write($"</dl>");
     }
 
-    private static void WriteChanges(Html html, string earlier, string text)
+    /// <summary>Writes in which lines an indented text differs from an earlier version.</summary>
+    public static void WriteChanges(Html html, SubjectVersion compared, string text)
     {
+        string earlier = SchemaText.Indent(compared.Schema.Type, compared.Schema.Text);
+        html.Write($"<h2>Changes since version {compared.Version}</h2><pre tabindex=\"0\">");
         foreach ((string sign, string line) in LineChanges.Find(earlier.Split('\n'), text.Split('\n')))
         {
             if (sign == LineChanges.Same)
@@ -98,5 +127,7 @@ internal static class SchemaPage
             else
                 html.Write($"<span class=\"{(sign == LineChanges.Added ? "good" : "bad")}\">{sign} {line}</span>\n");
         }
+
+        html.Write($"</pre>");
     }
 }

@@ -1,9 +1,7 @@
 using Moldau.Client;
-using Moldau.Operations.Formats;
 using Moldau.Operations.Registries;
 using Moldau.Protocol;
 using Moldau.Web.Markup;
-using Moldau.Web.Schemas;
 
 namespace Moldau.Web.Pages;
 
@@ -15,52 +13,36 @@ internal static class SchemasPage
     /// <summary>Writes the page.</summary>
     public static async Task WriteAsync(PageRequest page, Html html)
     {
-        string wanted = page["q"];
-        int number = Math.Max(1, page.Number("page") ?? 1);
-        using RegistryApi registry = ConsoleSchemas.Of(page.Cluster).Open();
-        string[] subjects = await FindAsync(registry, wanted);
-        IReadOnlyList<SubjectVersion> latest = await registry.FindAsync(
-            subjects.Skip((number - 1) * PageSize).Take(PageSize).Select(static subject => (subject, RegistryApi.Latest))
-        );
+        var list = new NamedList(page, PageSize);
+        (int count, IReadOnlyList<SubjectVersion> latest) = await FindAsync(page, list);
+        var table = new Table(new("Subject", "subject"), new("Version", "version", true), new("Id", "id", true), new("Type", "type"));
+        foreach (SubjectVersion each in latest)
+        {
+            Cell subject = new(each.Subject) { Link = $"schema?subject={Uri.EscapeDataString(each.Subject)}" };
+            table.Add(subject, Cell.Id(each.Version), Cell.Id(each.Schema.Id), Cell.Of(SubjectVersion.NameOf(each.Schema.Type)));
+        }
+
         PageFrame.Begin(html, "Schemas", "schemas");
-        html.Write(
-            $"""
-            <form action="schemas"><label>Subject <input name="q" value="{wanted}" placeholder="part of a name, or orders-*"></label>
-            <button>Show</button></form>
-            """
-        );
-        HtmlTable.Write(
-            html,
-            SubjectVersion.ListingOf(latest),
-            wanted.Length > 0
-                ? "There are no such subjects."
-                : "There are no schemas. Serializers register them with a registry: 'moldau start --registry 8081'.",
-            static subject => $"schema?subject={Uri.EscapeDataString(subject)}"
-        );
-        string others = $"q={Uri.EscapeDataString(wanted)}";
-        html.Write($"<p class=\"hint\">{Numbers.Of(subjects.Length, "subject")}");
-        if (number > 1)
-            html.Write($" · <a href=\"schemas?{others}&page={number - 1}\">previous page</a>");
-        if (number * PageSize < subjects.Length)
-            html.Write($" · <a href=\"schemas?{others}&page={number + 1}\">next page</a>");
-        html.Write($"</p>");
+        html.Write($"<form action=\"schemas\">");
+        list.WriteField(html, "Subject", "orders-*");
+        html.Write($"<button>Show</button></form>");
+        list.Write(html, table, count, "subject", "There are no schemas. Serializers register them with a registry: 'moldau start --registry 8081'.");
+        if (page.Schemas.CanChange)
+            html.Write($"<p><a href=\"edit-schema\">Register a schema</a></p>");
         PageFrame.End(html);
     }
 
-    private static async Task<string[]> FindAsync(RegistryApi registry, string wanted)
+    private static async Task<(int Count, IReadOnlyList<SubjectVersion> Latest)> FindAsync(PageRequest page, NamedList list)
     {
-        string[] all;
         try
         {
-            all = await registry.SubjectsAsync();
+            using RegistryApi registry = await page.Schemas.OpenAsync();
+            string[] subjects = list.Select(await registry.SubjectsAsync(), static subject => subject);
+            return (subjects.Length, await registry.FindAsync(list.Needed(subjects).Select(static subject => (subject, RegistryApi.Latest))));
         }
         catch (KafkaException e) when (e.Code == ErrorCode.UnknownTopicOrPartition)
         {
-            return [];
+            return (0, []);
         }
-
-        return wanted.Length == 0 ? all
-            : NamePatterns.IsPattern(wanted) ? [.. NamePatterns.Filter(all, static subject => subject, [wanted])]
-            : Array.FindAll(all, subject => subject.Contains(wanted, StringComparison.OrdinalIgnoreCase));
     }
 }

@@ -27,6 +27,15 @@ internal static partial class SettingsList
         html.Write($"</dl>");
     }
 
+    /// <summary>Writes the fields of a form that changes one of these settings.</summary>
+    public static void WriteFields(Html html, IEnumerable<ConfigEntry> settings)
+    {
+        html.Write($"<label>Setting <input name=\"setting\" required list=\"settings\" size=\"34\"></label><datalist id=\"settings\">");
+        foreach (ConfigEntry each in settings.Where(static each => !each.IsReadOnly))
+            html.Write($"<option value=\"{each.Name}\">{each.Value}</option>");
+        html.Write($"</datalist><label>Value <input name=\"value\" placeholder=\"the default\"></label>");
+    }
+
     /// <summary>Writes the explanation of a setting. Moldau marks code with backticks; Apache Kafka uses HTML, which is removed.</summary>
     public static void WriteExplanation(Html html, string text)
     {
@@ -34,16 +43,8 @@ internal static partial class SettingsList
             .Replace(text, static tag => tag.Groups["code"].Success ? "`"
                 : tag.Groups["block"].Success ? " "
                 : "");
-        string[] parts = plain.Split('`');
         html.Write($"<dd class=\"hint\">");
-        for (int i = 0; i < parts.Length; i++)
-        {
-            if (i % 2 == 0)
-                html.Write($"{parts[i]}");
-            else
-                html.Write($"<code>{parts[i]}</code>");
-        }
-
+        html.WriteWithCode(plain);
         html.Write($"</dd>");
     }
 

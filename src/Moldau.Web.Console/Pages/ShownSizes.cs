@@ -3,6 +3,8 @@ using Moldau.Client.Admin;
 using Moldau.Client.Clusters;
 using Moldau.Operations;
 using Moldau.Protocol;
+using Moldau.Security;
+using Moldau.Web.Markup;
 
 namespace Moldau.Web.Pages;
 
@@ -16,54 +18,69 @@ internal static class ShownSizes
     private static readonly TimeSpan LongestWait = TimeSpan.FromMilliseconds(500);
 
     /// <summary>Returns the bytes of all replicas by topic. A topic is omitted if the size of one of its replicas is unknown.</summary>
-    public static async Task<Dictionary<string, long>> ReadAsync(IClusterAccess cluster, IReadOnlyList<TopicMetadata> topics)
+    /// <param name="cluster">The cluster.</param>
+    /// <param name="topics">The topics.</param>
+    /// <param name="silent">Receives the brokers that are down or too slow.</param>
+    public static async Task<Dictionary<string, long>> ReadAsync(IClusterAccess cluster, IReadOnlyList<TopicMetadata> topics, ISet<int>? silent = null)
+    {
+        Dictionary<(int, TopicPartition), long> replicas = await OfReplicasAsync(cluster, topics.SelectMany(ReplicasOf), silent);
+        return topics
+            .Where(topic => topic.Partitions.Count > 0 && ReplicasOf(topic).All(replicas.ContainsKey))
+            .ToDictionary(static topic => topic.Name, topic => ReplicasOf(topic).Sum(replica => replicas[replica]), StringComparer.Ordinal);
+    }
+
+    /// <summary>Returns the bytes of each replica whose size is reported.</summary>
+    /// <param name="cluster">The cluster.</param>
+    /// <param name="replicas">The replicas.</param>
+    /// <param name="silent">Receives the brokers that are down or too slow.</param>
+    public static async Task<Dictionary<(int Broker, TopicPartition Partition), long>> OfReplicasAsync(
+        IClusterAccess cluster,
+        IEnumerable<(int Broker, TopicPartition Partition)> replicas,
+        ISet<int>? silent
+    )
     {
         using var over = new CancellationTokenSource(LongestWait, cluster.Time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(over.Token, cluster.Cancellation);
-        Dictionary<int, Task<Dictionary<TopicPartition, long>>> answers = topics
-            .SelectMany(ReplicasOf)
+        Dictionary<int, Task<IReadOnlyList<LogDirDescription>?>> answers = replicas
             .GroupBy(static replica => replica.Broker, static replica => replica.Partition)
             .ToDictionary(static partitions => partitions.Key, partitions => AskAsync(cluster, partitions.Key, partitions, either.Token));
-        await Task.WhenAll(answers.Values);
-        Dictionary<string, long> sizes = new(StringComparer.Ordinal);
-        foreach (TopicMetadata topic in topics)
+        Dictionary<(int, TopicPartition), long> sizes = [];
+        foreach ((int broker, Task<IReadOnlyList<LogDirDescription>?> answer) in answers)
         {
-            long? sum = 0;
-            foreach ((int broker, TopicPartition partition) in ReplicasOf(topic))
-                sum = (await answers[broker]).TryGetValue(partition, out long bytes) ? sum + bytes : null;
-            if (sum is { } complete && topic.Partitions.Count > 0)
-                sizes[topic.Name] = complete;
+            IReadOnlyList<LogDirDescription>? directories = await answer;
+            if (directories is null)
+                silent?.Add(broker);
+            foreach (LogDirReplica replica in (directories ?? []).SelectMany(static each => each.Replicas).Where(static each => !each.IsFuture))
+                sizes[(broker, replica.Partition)] = replica.Bytes;
         }
 
         return sizes;
     }
+
+    /// <summary>Writes why sizes are missing, with the brokers that have not reported them.</summary>
+    public static void WriteWhyUnknown(Html html, IReadOnlyCollection<int> silent) =>
+        html.Write($"<p class=\"hint\">{WhyUnknown}{(silent.Count == 0 ? "" : $" Missing: broker {string.Join(", ", silent.Order())}.")}</p>");
 
     private static IEnumerable<(int Broker, TopicPartition Partition)> ReplicasOf(TopicMetadata topic) =>
         from partition in topic.Partitions
         from broker in partition.Replicas
         select (broker, new TopicPartition(topic.Name, partition.Number));
 
-    // Returns no sizes if the broker refuses the request, is down, or is too slow.
-    private static async Task<Dictionary<TopicPartition, long>> AskAsync(
+    // Returns null if the broker is down or too slow, and no directories if it refuses the request.
+    private static async Task<IReadOnlyList<LogDirDescription>?> AskAsync(
         IClusterAccess cluster,
         int broker,
         IEnumerable<TopicPartition> partitions,
         CancellationToken cancellation
     )
     {
-        IReadOnlyList<LogDirDescription> directories;
         try
         {
-            directories = await cluster.Admin.Cluster.DescribeLogDirsOnceAsync(broker, partitions, cancellation);
+            return await cluster.Admin.Cluster.DescribeLogDirsOnceAsync(broker, partitions, cancellation);
         }
         catch (Exception e) when (e is KafkaException or OperationCanceledException)
         {
-            return [];
+            return e is KafkaException { Code: var code } && AccessErrors.IsRefusal(code) ? [] : null;
         }
-
-        Dictionary<TopicPartition, long> sizes = [];
-        foreach (LogDirReplica replica in directories.SelectMany(static each => each.Replicas).Where(static each => !each.IsFuture))
-            sizes[replica.Partition] = replica.Bytes;
-        return sizes;
     }
 }

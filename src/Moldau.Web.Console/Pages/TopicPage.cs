@@ -1,78 +1,140 @@
+using System.Globalization;
+using Moldau.Client;
 using Moldau.Client.Admin;
 using Moldau.Client.Clusters;
-using Moldau.Operations.Clusters;
+using Moldau.Client.Schemas;
+using Moldau.Operations;
 using Moldau.Operations.Formats;
-using Moldau.Protocol;
+using Moldau.Operations.Registries;
 using Moldau.Web.Markup;
 
 namespace Moldau.Web.Pages;
 
-/// <summary>Shows the partitions and settings of a topic.</summary>
+/// <summary>Shows a topic: its health, traffic, groups, schemas, partitions and settings.</summary>
 internal static class TopicPage
 {
-    private const int RefreshSeconds = 5;
+    private const int RefreshSeconds = 10;
 
-    /// <summary>Writes the page.</summary>
+    /// <summary>Writes the page. Its parts are read at the same time, and each can be refused or missing without the others.</summary>
     public static async Task WriteAsync(PageRequest page, Html html)
     {
-        string name = page.Required("name");
-        TopicMetadata topic = await RecordsPage.FindAsync(page.Cluster, name);
-        Task<Dictionary<string, long>> sizes = ShownSizes.ReadAsync(page.Cluster, [topic]);
-        Listing partitions = await TopicTables.PartitionsAsync(page.Cluster, topic);
-        PageFrame.Begin(html, $"Topic {name}", "topics", RefreshSeconds);
-        if ((await sizes).TryGetValue(topic.Name, out long bytes))
-            html.Write($"<p><b>{ByteSize.Text(bytes)}</b> on the disks, replicas included.</p>");
-        else
-            html.Write($"<p class=\"hint\">{ShownSizes.WhyUnknown}</p>");
-        html.Write($"<p><a href=\"records?topic={Uri.EscapeDataString(name)}\">Show its records</a></p><h2>Partitions</h2>");
-        HtmlTable.Write(html, partitions, "The topic has no partitions.");
+        IClusterAccess cluster = page.Cluster;
+        TopicMetadata topic = await RecordSelection.FindTopicAsync(cluster, page.Required("name"));
+        HashSet<int> silent = [];
+        Task<Dictionary<string, long>> sizes = ShownSizes.ReadAsync(cluster, [topic], silent);
+        Task<GroupTable> groups = GroupTable.ReadOfTopicAsync(cluster, topic.Name);
+        Task<RegisteredSchema?[]> schemas = page.Schemas.FindLatestAsync($"{topic.Name}-key", $"{topic.Name}-value");
+        var resource = new ConfigResource(ConfigResourceType.Topic, topic.Name);
+        Task<IReadOnlyList<ConfigEntry>> reading = cluster.Admin.Configs.DescribeAsync(resource, documentation: true, cluster.Cancellation);
+        TopicPartitionTable partitions = await TopicPartitionTable.ReadAsync(cluster, topic);
+        IReadOnlyList<ConfigEntry> settings = await OrNullAsync(reading) ?? [];
+        int minIsr = MinIsrOf(settings);
+        PageFrame.Begin(html, $"Topic {topic.Name}", "topics", RefreshSeconds);
+        WriteFigures(html, topic, TopicHealth.CellOf(topic, minIsr), partitions.Records, await sizes);
+        if ((await sizes).Count == 0)
+            ShownSizes.WriteWhyUnknown(html, silent);
+        WriteRate(html, page, topic);
+        html.Write($"<h2>Groups</h2>");
+        await html.TryAsync(async () => (await groups).WriteOfTopic(html));
+        html.Write($"<h2>Schemas</h2>");
+        await html.TryAsync(async () => WriteSchemas(html, page, topic.Name, await schemas));
+        html.Write($"<h2>Partitions</h2>");
+        partitions.Write(html, minIsr);
         html.Write($"<h2>Settings of this topic</h2>");
-        // Settings need a permission of their own, which readers and writers of a topic often lack.
-        IReadOnlyList<ConfigEntry> settings = [];
-        await html.TryAsync(async () => settings = await WriteSettingsAsync(page, html, name));
-        WriteForms(html, topic, settings);
+        await html.TryAsync(async () => WriteSettings(html, await reading));
+        WriteForms(html, topic, settings, EncodingOf(await OrNullAsync(schemas)));
         PageFrame.End(html);
     }
 
-    private static async Task<IReadOnlyList<ConfigEntry>> WriteSettingsAsync(PageRequest page, Html html, string name)
+    // The part of the page that shows the result also shows the failure.
+    private static async Task<T?> OrNullAsync<T>(Task<T> reading)
+        where T : class
     {
-        IReadOnlyList<ConfigEntry> settings = await page.Cluster.Admin.Configs.DescribeAsync(
-            new ConfigResource(ConfigResourceType.Topic, name),
-            documentation: true,
-            page.Cluster.Cancellation
+        try
+        {
+            return await reading;
+        }
+        catch (KafkaException)
+        {
+            return null;
+        }
+    }
+
+    private static int MinIsrOf(IReadOnlyList<ConfigEntry> settings) =>
+        int.TryParse(settings.FirstOrDefault(static each => each.Name == "min.insync.replicas")?.Value, CultureInfo.InvariantCulture, out int minimum)
+            ? minimum
+            : 1;
+
+    private static void WriteFigures(Html html, TopicMetadata topic, Cell health, long? records, Dictionary<string, long> sizes)
+    {
+        string name = Uri.EscapeDataString(topic.Name);
+        html.Write(
+            $"""
+            <p class="links"><a href="records?topic={name}">Show its records</a><a href="tail?topic={name}">Live tail</a></p>
+            <div class="figures"><div>Health <b class="{health.ToneClass}">{health.Text}</b></div>
+            <div>Records <b>{Numbers.Of(records)}</b><span class="empty">at most, by its offsets</span></div>
+            <div>Size <b>{(sizes.TryGetValue(topic.Name, out long bytes) ? ByteSize.Text(bytes) : "–")}</b> on the disks, with replicas</div>
+            <div>Partitions <b>{topic.Partitions.Count}</b></div></div>
+            """
         );
+    }
+
+    private static void WriteRate(Html html, PageRequest page, TopicMetadata topic)
+    {
+        if (topic.IsInternal)
+            return;
+        var chart = new Chart(html, page.Cluster.Time.GetUtcNow());
+        chart.WriteCounts("Records written per second", page.Trends.RatesOf(topic.Name));
+        chart.WriteSpans();
+    }
+
+    private static void WriteSchemas(Html html, PageRequest page, string topic, RegisteredSchema?[] schemas)
+    {
+        html.Write($"<dl>");
+        foreach ((string part, RegisteredSchema? schema) in new[] { ("Key", schemas[0]), ("Value", schemas[1]) })
+        {
+            string subject = $"{topic}-{part.ToLowerInvariant()}",
+                query = $"subject={Uri.EscapeDataString(subject)}";
+            html.Write($"<dt>{part}</dt><dd>");
+            if (schema is not null)
+                html.Write($"<a href=\"schema?{query}\">{subject}</a>: {SubjectVersion.NameOf(schema.Schema.Type)} {schema.Schema.Name}");
+            else if (page.Schemas.CanChange)
+                html.Write($"none · <a href=\"edit-schema?{query}\">register one</a>");
+            else
+                html.Write($"none");
+            html.Write($"</dd>");
+        }
+
+        html.Write($"</dl>");
+    }
+
+    private static string EncodingOf(RegisteredSchema?[]? schemas) =>
+        schemas switch
+        {
+            null => "It is unknown whether the topic has a schema. If it has none, choose 'As typed'.",
+            [null, null] => "The topic has no schema: key and value are written as typed.",
+            [null, _] => "Type the value as JSON. It is encoded with the latest schema of the topic.",
+            [_, null] => "Type the key as JSON. It is encoded with the latest schema of the topic.",
+            _ => "Type key and value as JSON. They are encoded with the latest schemas of the topic.",
+        };
+
+    private static void WriteSettings(Html html, IReadOnlyList<ConfigEntry> settings)
+    {
         ConfigEntry[] own = [.. settings.Where(static each => each.Source == ConfigSource.DynamicTopic)];
         SettingsList.Write(html, own, "It has the defaults of the cluster.");
         html.Write($"<details><summary>All settings</summary>");
         SettingsList.Write(html, settings, "");
         html.Write($"</details>");
-        return settings;
     }
 
-    private static void WriteForms(Html html, TopicMetadata topic, IReadOnlyList<ConfigEntry> settings)
+    private static void WriteForms(Html html, TopicMetadata topic, IReadOnlyList<ConfigEntry> settings, string encoding)
     {
         html.Write($"<h2>Changes</h2><details><summary>Write a record</summary>");
-        Begin("write-record");
-        html.Write(
-            $"""
-            <label>Key <input name="key" placeholder="none"></label>
-            <label>Partition <input name="partition" inputmode="numeric" size="4" placeholder="by key"></label>
-            <label class="wide">Value <textarea name="value" rows="6"></textarea></label>
-            <label class="wide">Headers <textarea name="headers" rows="2" placeholder="name: value"></textarea></label>
-            <label class="choice"><input type="checkbox" name="empty" value="1"> No value: deletes the key in a compacted topic</label>
-            <button>Write</button></form></details><details><summary>Change a setting</summary>
-            """
-        );
+        RecordForm.Write(html, topic.Name, encoding);
+        html.Write($"</details><details><summary>Change a setting</summary>");
         Begin("set-topic");
-        html.Write($"<label>Setting <input name=\"setting\" required list=\"settings\" size=\"34\"></label><datalist id=\"settings\">");
-        foreach (ConfigEntry each in settings.Where(static each => !each.IsReadOnly))
-            html.Write($"<option value=\"{each.Name}\">{each.Value}</option>");
-        html.Write(
-            $"""
-            </datalist><label>Value <input name="value" placeholder="default of the cluster"></label><button>Set</button></form></details>
-            <details><summary>Add partitions</summary>
-            """
-        );
+        SettingsList.WriteFields(html, settings);
+        html.Write($"<button>Set</button></form></details><details><summary>Add partitions</summary>");
         Begin("add-partitions");
         html.Write(
             $"""

@@ -42,7 +42,7 @@ internal static class UsersPage
             """
         );
 
-    // Null if there is none, or the reader may not know.
+    // Null if there is none, the reader may not know, or the broker does not answer.
     private static async Task<string?> FindAuditTopicAsync(IClusterAccess cluster)
     {
         try
@@ -53,7 +53,7 @@ internal static class UsersPage
                 .FirstOrDefault(static each => each.Name == MoldauKeys.AuditTopic.Name)
                 ?.Value;
         }
-        catch (KafkaException e) when (AccessErrors.IsRefusal(e.Code))
+        catch (KafkaException e) when (AccessErrors.IsRefusal(e.Code) || e.IsRetriable || e.Code == ErrorCode.BrokerNotAvailable)
         {
             return null;
         }

@@ -1,3 +1,5 @@
+using Moldau.Protocol.Batches;
+
 namespace Moldau.Web.Records;
 
 /// <summary>
@@ -12,9 +14,13 @@ internal sealed class BatchSkipper(Action endPoll)
     /// <summary>Gets or sets the filter; null to skip nothing.</summary>
     public ContentFilter? Filter { get; set; }
 
+    /// <summary>Gets whether a batch of a transaction has passed. Until then, the state of records need not be looked up.</summary>
+    public bool HasSeenTransaction { get; private set; }
+
     /// <summary>Returns whether to skip a batch.</summary>
     public bool Skips(ReadOnlyMemory<byte> batch)
     {
+        HasSeenTransaction |= new RecordBatchHeader(batch.Span).IsTransactional;
         if (Filter?.RulesOut(batch) != true)
             return false;
         if (!hasSkipped)

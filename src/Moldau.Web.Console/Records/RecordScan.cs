@@ -14,13 +14,20 @@ namespace Moldau.Web.Records;
 /// </summary>
 internal sealed class RecordScan : IAsyncDisposable
 {
-    private static readonly TimeSpan PollTimeout = TimeSpan.FromMilliseconds(500);
+    // The offsets of a partition that a search reads at a time.
+    private const int FirstSpan = 1000,
+        LargestSpan = 50_000;
+
+    private static readonly TimeSpan PollTimeout = TimeSpan.FromMilliseconds(100);
 
     private readonly IClusterAccess cluster;
     private readonly ConsoleSchemas schemas;
     private readonly SearchPace pace;
     private readonly Consumer consumer;
-    private readonly bool isBackwards;
+    private readonly bool isBackwards,
+        showsUncommitted;
+    private readonly TransactionLookup transactions;
+    private readonly SortedSet<string> hidden = new(StringComparer.Ordinal);
     private readonly BatchSkipper skipper;
 
     // The records between the two are left to read.
@@ -29,12 +36,12 @@ internal sealed class RecordScan : IAsyncDisposable
     // A partition whose bounds are unknown has no entry in the ranges above.
     private readonly OrderedDictionary<TopicPartition, ErrorCode> unread = [];
 
-    private RecordScan(IClusterAccess cluster, bool isBackwards)
+    private RecordScan(ScanOptions options)
     {
-        this.cluster = cluster;
+        (cluster, schemas) = (options.Reader, options.Schemas);
+        (isBackwards, showsUncommitted) = (options.IsBackwards, options.ShowsUncommitted);
         pace = new SearchPace(cluster);
-        schemas = ConsoleSchemas.Of(cluster);
-        this.isBackwards = isBackwards;
+        transactions = new TransactionLookup(cluster);
         skipper = new BatchSkipper(() => consumer!.Wake());
         consumer = new Consumer(
             cluster.Client,
@@ -42,6 +49,7 @@ internal sealed class RecordScan : IAsyncDisposable
             {
                 AutoCommit = false,
                 OffsetReset = OffsetReset.Earliest,
+                IsolationLevel = IsolationLevel.ReadUncommitted,
                 AllowTopicCreation = false,
                 SkipsBatch = skipper.Skips,
                 // Producers on the same socket thread of the broker wait while it sends a response.
@@ -55,11 +63,11 @@ internal sealed class RecordScan : IAsyncDisposable
     /// <summary>Gets the offsets that are left to read, also in partitions that have stopped answering. Not each has a record.</summary>
     public long Left => left.Values.Sum(static range => range.To - range.From);
 
-    /// <summary>Gets whether a partition that answers has offsets left.</summary>
-    public bool CanContinue => left.Keys.Any(IsOpen);
-
     /// <summary>Gets the partitions that do not answer, in the order in which they were left out.</summary>
     public IReadOnlyList<int> Unread => [.. unread.Keys.Select(static each => each.Partition)];
+
+    /// <summary>Gets the states of the transactions whose records were selected, but are hidden.</summary>
+    public IReadOnlyCollection<string> Hidden => hidden;
 
     /// <summary>Gets where the next range begins in each partition that has one; null in a partition whose bounds are unknown.</summary>
     public IEnumerable<(int Partition, long? Offset)> Positions =>
@@ -68,27 +76,23 @@ internal sealed class RecordScan : IAsyncDisposable
             .Concat(unread.Keys.Except(left.Keys).Select(static each => (each.Partition, (long?)null)))
             .Order();
 
-    /// <summary>Begins at positions.</summary>
-    /// <param name="cluster">The cluster.</param>
+    /// <summary>Begins to read.</summary>
+    /// <param name="options">How to read.</param>
     /// <param name="partitions">The partitions.</param>
-    /// <param name="isBackwards">Whether to read from newer records to older ones.</param>
-    /// <param name="start">Returns where to begin in a partition with these bounds.</param>
+    /// <param name="select">Returns the offsets to read in a partition with these bounds. What lies outside of them is cut off.</param>
     public static async Task<RecordScan> BeginAsync(
-        IClusterAccess cluster,
+        ScanOptions options,
         IReadOnlyCollection<TopicPartition> partitions,
-        bool isBackwards,
-        Func<TopicPartition, (long First, long End), long> start
+        Func<TopicPartition, (long First, long End), (long From, long To)> select
     )
     {
-        Task<IReadOnlyList<ListedOffset>> firsts = cluster.Admin.Partitions.ListOffsetsAsync(
-            partitions,
-            OffsetSpec.Earliest,
-            cancellation: cluster.Cancellation
-        );
+        PartitionAdmin logs = options.Cluster.Admin.Partitions;
+        CancellationToken cancellation = options.Cluster.Cancellation;
+        Task<IReadOnlyList<ListedOffset>> firsts = logs.ListOffsetsAsync(partitions, OffsetSpec.Earliest, cancellation: cancellation);
         Dictionary<TopicPartition, ListedOffset> ends = (
-            await cluster.Admin.Partitions.ListOffsetsAsync(partitions, OffsetSpec.Latest, cancellation: cluster.Cancellation)
+            await logs.ListOffsetsAsync(partitions, OffsetSpec.Latest, options.Ends, cancellation)
         ).ToDictionary(static end => end.Partition);
-        var scan = new RecordScan(cluster, isBackwards);
+        var scan = new RecordScan(options);
         foreach (ListedOffset first in await firsts)
         {
             ListedOffset end = ends[first.Partition];
@@ -98,8 +102,10 @@ internal sealed class RecordScan : IAsyncDisposable
                 continue;
             }
 
-            long at = Math.Clamp(start(first.Partition, (first.Offset, end.Offset)), first.Offset, end.Offset);
-            scan.left[first.Partition] = isBackwards ? (first.Offset, at) : (at, end.Offset);
+            // The two look-ups are not at the same moment, and retention may have passed the end.
+            long last = Math.Max(first.Offset, end.Offset);
+            (long from, long to) = select(first.Partition, (first.Offset, last));
+            scan.left[first.Partition] = (Math.Clamp(from, first.Offset, last), Math.Clamp(to, first.Offset, last));
         }
 
         scan.consumer.Assign(scan.left.Keys);
@@ -113,11 +119,74 @@ internal sealed class RecordScan : IAsyncDisposable
     /// <summary>Adds a partition to <see cref="Unread"/>. It is not asked again.</summary>
     public void LeaveOut(TopicPartition partition, ErrorCode reason) => unread[partition] = reason;
 
-    /// <summary>Reads the next range of each partition. Returns the selected records, in the order of the scan.</summary>
-    /// <param name="span">The size of the range.</param>
+    /// <summary>Reads growing ranges of all partitions, and returns the selected records of each, in the order of the scan.</summary>
     /// <param name="filter">Selects records.</param>
-    /// <param name="limit">The maximum number of records. The next range begins with those beyond it.</param>
-    public async Task<IReadOnlyList<FoundRecord>> NextAsync(long span, ContentFilter filter, int limit)
+    /// <param name="limit">The maximum number of records.</param>
+    /// <param name="time">The time after which no further range is begun.</param>
+    public async IAsyncEnumerable<IReadOnlyList<FoundRecord>> SearchAsync(ContentFilter filter, int limit, TimeSpan time)
+    {
+        long begun = cluster.Time.GetTimestamp(),
+            span = filter.TakesAll ? limit : FirstSpan;
+        while (limit > 0 && left.Keys.Any(IsOpen) && cluster.Time.GetElapsedTime(begun) < time)
+        {
+            IReadOnlyList<FoundRecord> found = await NextAsync(span, filter, limit);
+            (limit, span) = (limit - found.Count, Math.Min(span * 2, LargestSpan));
+            yield return found;
+        }
+    }
+
+    /// <summary>Reads everything that is left, each partition from its oldest record on.</summary>
+    /// <param name="filter">Selects records.</param>
+    /// <param name="take">Takes each selected record.</param>
+    public async Task ReadAllAsync(ContentFilter filter, Func<PrintedRecord, Task> take)
+    {
+        Dictionary<TopicPartition, long> ends = [];
+        foreach ((TopicPartition partition, (long from, long to)) in left.Where(static each => each.Value.From < each.Value.To))
+        {
+            ends[partition] = to;
+            consumer.Seek(partition, from);
+        }
+
+        foreach (TopicPartition empty in left.Keys.Except(ends.Keys))
+            consumer.Pause(empty);
+        await ReadAsync(ends, filter, take);
+    }
+
+    /// <summary>Reads the record at an offset, with the state of its transaction. Returns null if it does not exist any more.</summary>
+    /// <exception cref="KafkaTimeoutException">The partition does not answer.</exception>
+    /// <exception cref="KafkaException">The brokers refuse the read, for example for lack of a permission.</exception>
+    public static async Task<(ConsumedRecord Record, string? Transaction)?> FindAsync(ScanOptions options, TopicPartition partition, long offset)
+    {
+        IClusterAccess cluster = options.Reader;
+        await using RecordScan scan = await BeginAsync(options, [partition], (_, log) => (offset, log.End));
+        ErrorCode error = scan.unread.TryGetValue(partition, out ErrorCode reason) ? reason : ErrorCode.None;
+        // With the API of the read: its permission includes that to look up the offsets.
+        if (error is not (ErrorCode.None or ErrorCode.UnknownTopicOrPartition or ErrorCode.InvalidTopicException))
+            throw error.IsRetriable() || error == ErrorCode.BrokerNotAvailable ? Silent() : KafkaException.Of(error, $"fetch from {partition}", ApiKey.Fetch);
+        if (!scan.left.TryGetValue(partition, out var range) || range.From != offset || range.To <= offset)
+            return null;
+        scan.consumer.Seek(partition, offset);
+        long begun = cluster.Time.GetTimestamp();
+        while (cluster.Time.GetElapsedTime(begun) < cluster.Timeout && (scan.consumer.Position(partition) ?? 0) <= offset)
+        {
+            foreach (ConsumedRecord record in await scan.consumer.PollAsync(PollTimeout, cluster.Cancellation))
+                return record.Offset == offset ? (record, await scan.TransactionOfAsync(record)) : null;
+        }
+
+        if (scan.consumer.Position(partition) > offset)
+            return null;
+        throw Silent();
+
+        KafkaTimeoutException Silent() => new($"{Describe([partition.Partition])}. Try again later.");
+    }
+
+    /// <inheritdoc/>
+    public ValueTask DisposeAsync() => consumer.DisposeAsync();
+
+    private bool IsOpen(TopicPartition partition) => left[partition].From < left[partition].To && !unread.ContainsKey(partition);
+
+    // Reads the next range of each partition. The range after it begins with the selected records beyond the limit.
+    private async Task<IReadOnlyList<FoundRecord>> NextAsync(long span, ContentFilter filter, int limit)
     {
         Dictionary<TopicPartition, RangeRecords> ranges = [];
         foreach ((TopicPartition partition, (long from, long to)) in left)
@@ -148,55 +217,6 @@ internal sealed class RecordScan : IAsyncDisposable
         return found;
     }
 
-    /// <summary>Reads everything that is left, each partition from its oldest record on.</summary>
-    /// <param name="filter">Selects records.</param>
-    /// <param name="take">Takes each selected record.</param>
-    public async Task ReadAllAsync(ContentFilter filter, Func<PrintedRecord, Task> take)
-    {
-        Dictionary<TopicPartition, long> ends = [];
-        foreach ((TopicPartition partition, (long from, long to)) in left.Where(static each => each.Value.From < each.Value.To))
-        {
-            ends[partition] = to;
-            consumer.Seek(partition, from);
-        }
-
-        foreach (TopicPartition empty in left.Keys.Except(ends.Keys))
-            consumer.Pause(empty);
-        await ReadAsync(ends, filter, take);
-    }
-
-    /// <summary>Reads the record at an offset. Returns null if it does not exist any more.</summary>
-    /// <exception cref="KafkaTimeoutException">The partition does not answer.</exception>
-    /// <exception cref="KafkaException">The brokers refuse the read, for example for lack of a permission.</exception>
-    public static async Task<ConsumedRecord?> FindAsync(IClusterAccess cluster, TopicPartition partition, long offset)
-    {
-        await using RecordScan scan = await BeginAsync(cluster, [partition], isBackwards: false, (_, _) => offset);
-        ErrorCode error = scan.unread.TryGetValue(partition, out ErrorCode reason) ? reason : ErrorCode.None;
-        // With the API of the read: its permission includes that to look up the offsets.
-        if (error is not (ErrorCode.None or ErrorCode.UnknownTopicOrPartition or ErrorCode.InvalidTopicException))
-            throw error.IsRetriable() ? Silent() : KafkaException.Of(error, $"fetch from {partition}", ApiKey.Fetch);
-        if (!scan.left.TryGetValue(partition, out var range) || range.From != offset || range.To <= offset)
-            return null;
-        scan.consumer.Seek(partition, offset);
-        long begun = cluster.Time.GetTimestamp();
-        while (cluster.Time.GetElapsedTime(begun) < cluster.Timeout && (scan.consumer.Position(partition) ?? 0) <= offset)
-        {
-            foreach (ConsumedRecord record in await scan.consumer.PollAsync(PollTimeout, cluster.Cancellation))
-                return record.Offset == offset ? record : null;
-        }
-
-        if (scan.consumer.Position(partition) > offset)
-            return null;
-        throw Silent();
-
-        KafkaTimeoutException Silent() => new($"{Describe([partition.Partition])}. Try again later.");
-    }
-
-    /// <inheritdoc/>
-    public ValueTask DisposeAsync() => consumer.DisposeAsync();
-
-    private bool IsOpen(TopicPartition partition) => left[partition].From < left[partition].To && !unread.ContainsKey(partition);
-
     // Takes the selected records before an end of each partition.
     private async Task ReadAsync(Dictionary<TopicPartition, long> ends, ContentFilter filter, Func<PrintedRecord, Task> take)
     {
@@ -215,9 +235,8 @@ internal sealed class RecordScan : IAsyncDisposable
             {
                 if (record.Offset >= ends.GetValueOrDefault(record.Partition))
                     continue;
-                PrintedRecord decoded = await schemas.DecodeAsync(PrintedRecord.Of(record));
-                if (filter.Matches(decoded))
-                    await take(decoded);
+                if (await SelectAsync(record, filter) is { } selected)
+                    await take(selected);
             }
 
             // After the records were taken: a slow download is no silence of the brokers.
@@ -233,6 +252,21 @@ internal sealed class RecordScan : IAsyncDisposable
         foreach (TopicPartition partition in open)
             LeaveOut(partition, ErrorCode.RequestTimedOut);
     }
+
+    private async ValueTask<PrintedRecord?> SelectAsync(ConsumedRecord record, ContentFilter filter)
+    {
+        PrintedRecord decoded = await schemas.DecodeAsync(PrintedRecord.Of(record));
+        if (!filter.Matches(decoded))
+            return null;
+        string? state = await TransactionOfAsync(record);
+        if (state is null || showsUncommitted)
+            return decoded with { Transaction = state };
+        hidden.Add(state);
+        return null;
+    }
+
+    private ValueTask<string?> TransactionOfAsync(ConsumedRecord record) =>
+        skipper.HasSeenTransaction ? transactions.StateOfAsync(record.Partition, record.Offset) : default;
 
     // The records of a partition stay in the order of their offsets, so that the next range has all that do not fit in here.
     private List<FoundRecord> Merge(Dictionary<TopicPartition, RangeRecords> ranges, int limit)

@@ -27,6 +27,9 @@ internal sealed record RecordText(string Kind, string Text, int Bytes, bool IsWh
     /// <summary>Gets whether the record lacks this part, which differs from an empty one and from the text <c>null</c>.</summary>
     public bool IsNull => Kind == "null";
 
+    /// <summary>Gets whether the text begins as JSON does. After <see cref="Indent"/>, one that is whole is valid.</summary>
+    public bool IsJson => Kind == "JSON";
+
     /// <summary>Gets the note behind a text that is not whole; empty otherwise.</summary>
     public string Rest => IsWhole ? "" : $" … {ByteSize.Text(Bytes)}";
 

@@ -1,10 +1,12 @@
-using System.Runtime.CompilerServices;
 using Moldau.Client;
 using Moldau.Client.Schemas;
 using Moldau.Operations;
 using Moldau.Operations.Records;
 using Moldau.Operations.Registries;
+using Moldau.Protocol;
 using Moldau.Protocol.Batches;
+using Moldau.Schemas;
+using Moldau.Security;
 
 namespace Moldau.Web.Schemas;
 
@@ -19,33 +21,65 @@ internal sealed class ConsoleSchemas
         ShownBytesMax = 8 * 1024 * 1024,
         JsonBytesMax = 2 * ShownBytesMax;
 
-    private static readonly TimeSpan PauseAfterFailure = TimeSpan.FromSeconds(10);
+    /// <summary>The explanation for a console without a registry.</summary>
+    public const string WhyUnchangeable =
+        "To change schemas, the console needs a registry: start its node with --registry 8081, or 'moldau console' with --registry URL.";
 
-    // An entry lives as long as the user's access to the cluster.
-    private static readonly ConditionalWeakTable<IClusterAccess, ConsoleSchemas> Known = [];
+    private static readonly TimeSpan PauseAfterFailure = TimeSpan.FromSeconds(10);
 
     private readonly IClusterAccess cluster;
     private readonly SchemaTopicReader topic;
     private readonly RecordDecoder decoder;
+    private readonly SchemaRegistryOptions? editable;
 
     // Without it, each record on a page would wait for a topic that cannot be read.
     private Outage? outage;
 
-    private ConsoleSchemas(IClusterAccess cluster)
+    /// <summary>Initializes the schemas of a user.</summary>
+    /// <param name="cluster">His access to the cluster.</param>
+    /// <param name="registry">How he reaches the registry that keeps the topic; null if the console knows none.</param>
+    public ConsoleSchemas(IClusterAccess cluster, SchemaRegistryOptions? registry)
     {
+        editable = registry;
         this.cluster = cluster;
         topic = new SchemaTopicReader(cluster);
         decoder = new RecordDecoder(new SchemaRegistryClient(topic.Options), topic.Expire) { JsonBytesMax = JsonBytesMax };
     }
 
-    /// <summary>Returns the schemas that a user may read.</summary>
-    public static ConsoleSchemas Of(IClusterAccess cluster) => Known.GetValue(cluster, static user => new ConsoleSchemas(user));
+    /// <summary>Gets whether there is a registry through which schemas can be changed.</summary>
+    public bool CanChange => editable is not null;
 
-    /// <summary>Returns the registry with what is in the topic now.</summary>
-    public RegistryApi Open()
+    /// <summary>Returns the schemas as they are now, to read them.</summary>
+    /// <exception cref="KafkaException">They cannot be read.</exception>
+    public async Task<RegistryApi> OpenAsync() => new(await SourceAsync());
+
+    /// <summary>
+    /// Returns the registry, to change schemas. The console never writes to the topic itself: beside a registry of Confluent's, a second
+    /// writer could give one id to two schemas.
+    /// </summary>
+    /// <param name="timeout">How long to wait for each answer.</param>
+    /// <exception cref="PageException">There is none.</exception>
+    public RegistryApi OpenToChange(TimeSpan timeout) =>
+        editable is null ? throw new PageException(409, WhyUnchangeable) : new(editable with { RequestTimeout = timeout });
+
+    /// <summary>Returns the latest schema of each subject; null for one that has none.</summary>
+    /// <exception cref="KafkaException">The schemas cannot be read.</exception>
+    public async Task<RegisteredSchema?[]> FindLatestAsync(params string[] subjects)
     {
-        topic.Expire();
-        return new RegistryApi(topic.Options);
+        var found = new RegisteredSchema?[subjects.Length];
+        try
+        {
+            // A client keeps the latest version that it has seen.
+            using var registry = new SchemaRegistryClient(await SourceAsync());
+            for (int i = 0; i < subjects.Length; i++)
+                found[i] = await FindLatestAsync(registry, subjects[i]);
+        }
+        catch (KafkaException e) when (e.Code == ErrorCode.UnknownTopicOrPartition)
+        {
+            // The cluster has no schemas.
+        }
+
+        return found;
     }
 
     /// <summary>To call when records have arrived.</summary>
@@ -80,6 +114,38 @@ internal sealed class ConsoleSchemas
         {
             // The schema itself was read before.
             return $"schema {id}";
+        }
+    }
+
+    // Who may not read the topic still sees the subjects that the registry allows to him.
+    private async Task<SchemaRegistryOptions> SourceAsync()
+    {
+        topic.Expire();
+        try
+        {
+            using RegistryApi registry = new(topic.Options);
+            await registry.LevelAsync(null);
+            return topic.Options;
+        }
+        catch (KafkaException e) when (editable is not null && AccessErrors.IsRefusal(e.Code))
+        {
+            return editable with { RequestTimeout = cluster.Timeout };
+        }
+    }
+
+    private async Task<RegisteredSchema?> FindLatestAsync(SchemaRegistryClient registry, string subject)
+    {
+        try
+        {
+            return await registry.GetLatestAsync(subject, cluster.Cancellation);
+        }
+        catch (SchemaRegistryException e) when (e.Status == 404)
+        {
+            return null;
+        }
+        catch (SchemaException e)
+        {
+            throw new KafkaException(ErrorCode.InvalidRecord, $"the schema of '{subject}' cannot be used: {e.Message}", e);
         }
     }
 

@@ -10,7 +10,7 @@ using Moldau.Protocol.Transport;
 namespace Moldau.Web.Visitors;
 
 /// <summary>
-/// Measures the traffic of a cluster, its disks and the lag of its groups while somebody uses the console, for the lines on its pages. Thread-safe.
+/// Measures the traffic of a cluster, its disks and the lag of its groups while somebody uses the console, for its charts. Thread-safe.
 /// </summary>
 internal sealed class ClusterTrends(IScheduler scheduler)
 {
@@ -18,31 +18,37 @@ internal sealed class ClusterTrends(IScheduler scheduler)
     private const int MarkersMax = 100;
 
     private const int GroupsMax = 1000,
-        ValuesMax = 180;
+        BusyTopicsMax = 500,
+        SamplesMax = 180;
 
-    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(10),
+    /// <summary>The time between two samples.</summary>
+    public static readonly TimeSpan Interval = TimeSpan.FromSeconds(10);
+
+    // A rate needs two samples, and the first page should not lack it for long.
+    private static readonly TimeSpan FirstInterval = TimeSpan.FromSeconds(2),
         LongestIdleTime = TimeSpan.FromMinutes(30);
 
     private readonly Lock gate = new();
-    private readonly Queue<double> rates = new(),
-        sizes = new();
-    private readonly Dictionary<string, Queue<double>> lags = new(StringComparer.Ordinal);
+    private readonly Queue<Traffic> traffic = new();
+    private readonly Queue<Sample> sizes = new();
+    private readonly Dictionary<string, Queue<Sample>> lags = new(StringComparer.Ordinal);
+    private Traffic? latest;
     private long usedAt;
     private bool isMeasuring;
     private (long At, Dictionary<TopicPartition, long> Ends)? last;
 
     /// <summary>Gets the records written in a second, the latest last.</summary>
-    public IReadOnlyList<double> RecordRates
+    public IReadOnlyList<Sample> RecordRates
     {
         get
         {
             lock (gate)
-                return [.. rates];
+                return [.. traffic.Select(static each => new Sample(each.TimeMs, each.All))];
         }
     }
 
     /// <summary>Gets the bytes in the log directories of all brokers, the latest last.</summary>
-    public IReadOnlyList<double> DiskBytes
+    public IReadOnlyList<Sample> DiskBytes
     {
         get
         {
@@ -51,11 +57,27 @@ internal sealed class ClusterTrends(IScheduler scheduler)
         }
     }
 
-    /// <summary>Returns the lag of a group in records, the latest last.</summary>
-    public IReadOnlyList<double> LagsOf(string group)
+    private long NowMs => scheduler.Time.GetUtcNow().ToUnixTimeMilliseconds();
+
+    /// <summary>Returns the records written to a topic in a second, the latest last. Internal topics are not measured.</summary>
+    public IReadOnlyList<Sample> RatesOf(string topic)
     {
         lock (gate)
-            return lags.TryGetValue(group, out Queue<double>? found) ? [.. found] : [];
+            return [.. traffic.SelectMany(each => each.Of(topic))];
+    }
+
+    /// <summary>Returns the records that are written to a topic in a second now; null if that is unknown.</summary>
+    public double? RateOf(string topic)
+    {
+        lock (gate)
+            return Sample.Latest(latest?.Of(topic) ?? [], scheduler.Time.GetUtcNow());
+    }
+
+    /// <summary>Returns the lag of a group in records, the latest last.</summary>
+    public IReadOnlyList<Sample> LagsOf(string group)
+    {
+        lock (gate)
+            return lags.TryGetValue(group, out Queue<Sample>? found) ? [.. found] : [];
     }
 
     /// <summary>Notes that somebody reads a page, and begins to measure if nobody has for a while.</summary>
@@ -76,19 +98,21 @@ internal sealed class ClusterTrends(IScheduler scheduler)
     {
         try
         {
-            while (IsUsed())
+            last = null;
+            for (TimeSpan pause = FirstInterval; IsUsed(); pause = Interval)
             {
                 try
                 {
                     await MeasureRecordsAsync(cluster);
+                    await MeasureGroupsAsync(cluster);
                     await MeasureDisksAsync(cluster);
                 }
                 catch (KafkaException)
                 {
-                    // The pages tell what is wrong with the cluster. The lines have a gap.
+                    // The pages tell what is wrong with the cluster. The charts have a gap.
                 }
 
-                await scheduler.Delay(Interval, cluster.Cancellation);
+                await scheduler.Delay(pause, cluster.Cancellation);
             }
         }
         finally
@@ -120,6 +144,19 @@ internal sealed class ClusterTrends(IScheduler scheduler)
             .Where(static end => end.Error == ErrorCode.None)
             .ToDictionary(static end => end.Partition, static end => end.Offset);
         long now = scheduler.Time.GetTimestamp();
+        if (last is { } before)
+        {
+            double seconds = Math.Max(scheduler.Time.GetElapsedTime(before.At, now).TotalSeconds, 1e-3);
+            Traffic measured = TrafficOf(before.Ends, ends, seconds);
+            lock (gate)
+                Add(traffic, latest = measured);
+        }
+
+        last = (now, ends);
+    }
+
+    private async Task MeasureGroupsAsync(IClusterAccess cluster)
+    {
         IReadOnlyList<GroupListing> groups = await cluster.Admin.Groups.FindAsync(new GroupFilter(), cluster.Cancellation);
         var measured = (await LagTotals.ReadAsync(cluster, [.. groups.Take(GroupsMax)], distanceMax: MarkersMax))
             .GroupBy(static each => each.Group, StringComparer.Ordinal)
@@ -127,16 +164,13 @@ internal sealed class ClusterTrends(IScheduler scheduler)
             .ToList();
         lock (gate)
         {
-            if (last is { } before)
-                Add(rates, Written(before.Ends, ends) / Math.Max(scheduler.Time.GetElapsedTime(before.At, now).TotalSeconds, 1e-3));
-            last = (now, ends);
             foreach (string gone in lags.Keys.Except(measured.Select(static each => each.Group)).ToArray())
                 lags.Remove(gone);
             foreach ((string group, long lag) in measured)
             {
-                if (!lags.TryGetValue(group, out Queue<double>? values))
-                    lags[group] = values = new Queue<double>();
-                Add(values, lag);
+                if (!lags.TryGetValue(group, out Queue<Sample>? values))
+                    lags[group] = values = new Queue<Sample>();
+                Add(values, new Sample(NowMs, lag));
             }
         }
     }
@@ -149,17 +183,33 @@ internal sealed class ClusterTrends(IScheduler scheduler)
         if (directories.Count < described.Brokers.Count)
             return;
         lock (gate)
-            Add(sizes, ClusterView.BytesIn(directories));
+            Add(sizes, new Sample(NowMs, ClusterView.BytesIn(directories)));
     }
 
     // A topic that was created or deleted meanwhile does not count: its records are not of this interval only.
-    private static double Written(Dictionary<TopicPartition, long> before, Dictionary<TopicPartition, long> after) =>
-        after.Sum(end => before.TryGetValue(end.Key, out long earlier) ? Math.Max(0, end.Value - earlier) : 0);
-
-    private static void Add(Queue<double> values, double value)
+    private Traffic TrafficOf(Dictionary<TopicPartition, long> before, Dictionary<TopicPartition, long> after, double seconds)
     {
-        if (values.Count == ValuesMax)
-            values.Dequeue();
-        values.Enqueue(value);
+        KeyValuePair<string, double>[] rates =
+        [
+            .. after
+                .Where(end => end.Value > before.GetValueOrDefault(end.Key, long.MaxValue))
+                .AggregateBy(static end => end.Key.Topic, 0.0, (sum, end) => sum + (end.Value - before[end.Key]) / seconds)
+                .OrderByDescending(static topic => topic.Value),
+        ];
+        return new Traffic(NowMs, rates.Sum(static topic => topic.Value), rates.Take(BusyTopicsMax).ToDictionary());
+    }
+
+    private static void Add<T>(Queue<T> samples, T sample)
+    {
+        if (samples.Count == SamplesMax)
+            samples.Dequeue();
+        samples.Enqueue(sample);
+    }
+
+    private sealed record Traffic(long TimeMs, double All, Dictionary<string, double> Busiest)
+    {
+        // A topic that is not among the busiest was idle, unless there were too many.
+        public Sample[] Of(string topic) =>
+            Busiest.TryGetValue(topic, out double rate) || Busiest.Count < BusyTopicsMax ? [new Sample(TimeMs, rate)] : [];
     }
 }

@@ -28,7 +28,14 @@ internal sealed class ServerAccess(ClientOptions options, TimeProvider time, Can
     public TimeProvider Time => time;
 
     /// <inheritdoc/>
-    public KafkaClient CreateClient() => KafkaClient.Create(options, time);
+    /// <remarks>It begins with all known brokers, since those of the bootstrap addresses may be down.</remarks>
+    public KafkaClient CreateClient()
+    {
+        IEnumerable<string> known = Client.Snapshot.Brokers.Select(static broker =>
+            broker.Host.Contains(':', StringComparison.Ordinal) ? $"[{broker.Host}]:{broker.Port}" : $"{broker.Host}:{broker.Port}"
+        );
+        return KafkaClient.Create(options with { BootstrapServers = [.. options.BootstrapServers.Union(known)] }, time);
+    }
 
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()

@@ -4,6 +4,7 @@ using Moldau.Client;
 using Moldau.Client.Producing;
 using Moldau.Operations;
 using Moldau.Protocol.Transport;
+using Moldau.Web.Schemas;
 
 namespace Moldau.Web.Visitors;
 
@@ -17,18 +18,26 @@ internal sealed class Visitor : IClusterUser
 
     private static readonly ProducerOptions Producing = new() { RequestBytesMax = RecordBytesMax, BufferBytes = RecordBytesMax };
 
-    private readonly ServerAccess cluster;
+    private static readonly TimeSpan ReconnectPause = TimeSpan.FromMilliseconds(20);
+
+    private readonly ServerAccess cluster,
+        promptCluster;
+    private readonly Lazy<ConsoleSchemas> schemas;
     private readonly Lazy<Producer> producer;
 
     /// <summary>Initializes a visitor.</summary>
     /// <param name="user">The name with which he has logged in; null where there are no logins.</param>
     /// <param name="options">How to connect to the cluster as him.</param>
+    /// <param name="console">The options of the console.</param>
     /// <param name="scheduler">Runs what is measured for him.</param>
     /// <param name="ending">Cancelled when he has left, or the console stops.</param>
-    public Visitor(string? user, ClientOptions options, IScheduler scheduler, CancellationToken ending)
+    public Visitor(string? user, ClientOptions options, ConsoleOptions console, IScheduler scheduler, CancellationToken ending)
     {
         User = user;
+        Options = options;
         cluster = new ServerAccess(options, scheduler.Time, ending);
+        promptCluster = new ServerAccess(Prompt(options, console.Wait ?? options.OperationTimeout), scheduler.Time, ending);
+        schemas = new Lazy<ConsoleSchemas>(() => new ConsoleSchemas(promptCluster, console.Registry?.Invoke(this)));
         Trends = new ClusterTrends(scheduler);
         GroupAges = new GroupAges(cluster, scheduler);
         FormToken = Secret.New(scheduler);
@@ -38,8 +47,17 @@ internal sealed class Visitor : IClusterUser
     /// <summary>Gets the name with which he has logged in; null where there are no logins.</summary>
     public string? User { get; }
 
-    /// <summary>Gets his access to the cluster.</summary>
+    /// <summary>Gets how he connects to the cluster.</summary>
+    public ClientOptions Options { get; }
+
+    /// <summary>Gets his access to the cluster for changes, downloads and measurements in the background. It retries.</summary>
     public IClusterAccess Cluster => cluster;
+
+    /// <summary>Gets his access to the cluster for pages. It gives up on a silent broker soon, and then at once until that answers.</summary>
+    public IClusterAccess PromptCluster => promptCluster;
+
+    /// <summary>Gets the schemas that he may see.</summary>
+    public ConsoleSchemas Schemas => schemas.Value;
 
     /// <inheritdoc/>
     public KafkaClient Client => cluster.Client;
@@ -60,11 +78,23 @@ internal sealed class Visitor : IClusterUser
     public bool HasSent(string token) =>
         CryptographicOperations.FixedTimeEquals(Encoding.UTF8.GetBytes(token), Encoding.UTF8.GetBytes(FormToken));
 
-    /// <summary>Closes the producer and the client.</summary>
+    /// <summary>Closes the producer and the clients.</summary>
     public async ValueTask DisposeAsync()
     {
         if (producer.IsValueCreated)
             await producer.Value.DisposeAsync();
         await cluster.DisposeAsync();
+        await promptCluster.DisposeAsync();
     }
+
+    // The last quarter of the time is for the look-ups before a request, and for the rest of the page.
+    private static ClientOptions Prompt(ClientOptions options, TimeSpan wait) =>
+        options with
+        {
+            OperationTimeout = wait,
+            BrokerWaitMax = wait * 0.75,
+            RequestTimeout = wait > options.RequestTimeout ? wait : options.RequestTimeout,
+            ReconnectBackoff = ReconnectPause,
+            ReconnectBackoffMax = ReconnectPause,
+        };
 }

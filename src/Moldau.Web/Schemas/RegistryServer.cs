@@ -66,6 +66,14 @@ internal sealed class RegistryServer : IAsyncDisposable
     /// <summary>Gets the address for serializers: <c>schema.registry.url</c>.</summary>
     public string Url => server.Url;
 
+    /// <summary>Answers a request that the console makes for a visitor, with the permissions that the brokers give to his client.</summary>
+    /// <param name="request">The request.</param>
+    /// <param name="user">The name of the visitor, for refusals.</param>
+    /// <param name="own">His client, which stays open.</param>
+    /// <exception cref="KafkaException">The cluster does not answer.</exception>
+    public Task<RegistryResponse> HandleAsync(RegistryRequest request, string user, KafkaClient own) =>
+        HandleAsync(request, new SubjectPermissions(user, own, null, server.Scheduler), survivesOutage: false);
+
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {

@@ -4,6 +4,7 @@ using Moldau.Broker.Configuration;
 using Moldau.Broker.Requests.Connections;
 using Moldau.Client;
 using Moldau.Client.Security;
+using Moldau.Commands.Schemas;
 using Moldau.Metadata.Configuration;
 using Moldau.Operations;
 using Moldau.Security.Sasl;
@@ -28,6 +29,31 @@ internal static class ServingCommand
         HelpName = "FILE",
     };
 
+    private static readonly Option<string?> Name = new("--name")
+    {
+        Description = "The name of the cluster on every page. Default: its bootstrap addresses.",
+        HelpName = "NAME",
+    };
+
+    private static readonly Option<string> Color = new Option<string>("--color")
+    {
+        Description = "The colour of the head and the icon, so that production does not look like test.",
+        DefaultValueFactory = static _ => new ConsoleOptions().Color,
+    }.AcceptOnlyFromAmong([.. ConsoleAssets.Colors]);
+
+    private static readonly Option<double> Wait = new("--wait")
+    {
+        Description = "How long a page waits for a broker before it shows what the others know, in seconds.",
+        HelpName = "SECONDS",
+        DefaultValueFactory = static _ => 2,
+    };
+
+    private static readonly Option<string?> EditedRegistry = new("--registry")
+    {
+        Description = "The cluster's schema registry, through which schemas are changed. With --login it gets the password of each visitor.",
+        HelpName = "URL",
+    };
+
     public static Command Console()
     {
         Option<string> listen = Listen(
@@ -42,6 +68,10 @@ internal static class ServingCommand
                         listen,
                         Login,
                         Certificate,
+                        Name,
+                        Color,
+                        Wait,
+                        EditedRegistry,
                     },
                     session => ServeConsoleAsync(session, session.Parsed.GetValue(listen)!),
                     static parsed => !parsed.GetValue(Login)
@@ -50,7 +80,7 @@ internal static class ServingCommand
             .WithExamples(
                 "moldau console",
                 "moldau console --listen 9000 --bootstrap broker1.example:9092",
-                "moldau console --profile production",
+                "moldau console --profile production --name production --color red",
                 "moldau console --login --listen https://0.0.0.0:8443 --certificate console.pem -X security.protocol=SASL_SSL"
             );
     }
@@ -91,11 +121,23 @@ internal static class ServingCommand
             DefaultValueFactory = _ => port,
         };
 
-    private static Task<int> ServeConsoleAsync(Session session, string listen) => ServeAsync(session, listen, (address, logger) =>
+    private static Task<int> ServeConsoleAsync(Session session, string listen)
+    {
+        ParseResult parsed = session.Parsed;
+        var options = new ConsoleOptions
         {
-            var console = new WebConsole(address, address.Logins is null ? session.Options : WithoutUser(session), session.Time, logger);
+            Name = parsed.GetValue(Name) ?? string.Join(", ", session.Options.BootstrapServers),
+            Color = parsed.GetValue(Color)!,
+            Wait = TimeArgument.Wait(Wait.Name, parsed.GetValue(Wait)),
+            Registry = parsed.GetValue(EditedRegistry) is { } url ? RegistryRoute.To(RegistrySession.OptionsOf(parsed, url)) : null,
+        };
+        return ServeAsync(session, listen, (address, logger) =>
+        {
+            ClientOptions client = address.Logins is null ? session.Options : WithoutUser(session);
+            var console = new WebConsole(address, client, session.Time, logger, node: null, options);
             return (console, $"The console is at {console.Url}");
         });
+    }
 
     private static Task<int> ServeRegistryAsync(Session session, string listen) => ServeAsync(session, listen, (address, logger) =>
         {

@@ -47,13 +47,6 @@ internal sealed class NodePages : IAsyncDisposable
     /// <summary>Begins to serve when the node has started.</summary>
     public void Serve(BrokerNode started, TimeProvider time, ILogger logger)
     {
-        if (forConsole is not null)
-        {
-            var gauges = new NodeGauges(started, node.NodeId);
-            console = new WebConsole(forConsole.Address, ForUsers(forConsole.Options, started), time, logger, gauges);
-            logger.ServingConsole(console.Url);
-        }
-
         if (forRegistry is not null)
         {
             ClientOptions users = ForUsers(forRegistry.Options, started);
@@ -61,6 +54,13 @@ internal sealed class NodePages : IAsyncDisposable
                 ? new RegistryServer(forRegistry.Address, ForNode(started), time, logger, users)
                 : new RegistryServer(forRegistry.Address, users, time, logger);
             logger.ServingSchemas(registry.Url);
+        }
+
+        if (forConsole is not null)
+        {
+            var gauges = new NodeGauges(started, node.NodeId);
+            console = new WebConsole(forConsole.Address, ForUsers(forConsole.Options, started), time, logger, gauges, ConsoleOptionsOf(started));
+            logger.ServingConsole(console.Url);
         }
     }
 
@@ -76,6 +76,15 @@ internal sealed class NodePages : IAsyncDisposable
         forConsole?.Address.Listener.Dispose();
         forRegistry?.Address.Listener.Dispose();
     }
+
+    private ConsoleOptions ConsoleOptionsOf(BrokerNode started) =>
+        new()
+        {
+            Name = node.Values.Get(MoldauKeys.ConsoleName) is { Length: > 0 } name ? name : started.ClusterId,
+            Color = node.Values.Get(MoldauKeys.ConsoleColor)!,
+            Wait = TimeSpan.FromMilliseconds(node.Values.Get(MoldauKeys.ConsoleWaitMs)),
+            Registry = registry is null ? null : RegistryRoute.Beside(registry),
+        };
 
     private static ClientOptions ForUsers(WebOptions options, BrokerNode started) =>
         ConnectTo(started, options.Listener.Name) with

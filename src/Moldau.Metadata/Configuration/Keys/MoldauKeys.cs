@@ -121,6 +121,27 @@ public static class MoldauKeys
         )
     );
 
+    public static readonly ConfigKey<string?> ConsoleName = Section.String(
+        "moldau.console.name",
+        null,
+        null,
+        Low(ReadOnly, "The name of the cluster on every page of the web console, such as `production`. Not set: the id of the cluster.")
+    );
+
+    public static readonly ConfigKey<string?> ConsoleColor = Section.String(
+        "moldau.console.color",
+        "gray",
+        ConfigRule.OneOf("gray", "red", "orange", "yellow", "green", "blue", "purple"),
+        Low(ReadOnly, "The colour of the head and the icon of the web console, so that production does not look like test.")
+    );
+
+    public static readonly ConfigKey<int> ConsoleWaitMs = Section.Int(
+        "moldau.console.wait.ms",
+        2000,
+        ConfigRule.Between(100, 600_000),
+        Low(ReadOnly, "How long a page of the web console waits for a broker, before it shows what the others know.")
+    );
+
     public static readonly ConfigKey<string?> ConsoleUrl = Section.String(
         "moldau.console.url",
         null,

@@ -1,5 +1,5 @@
 using Moldau.Client.Producing;
-using Moldau.Registries;
+using Moldau.Operations.Registries;
 using Moldau.Schemas;
 
 namespace Moldau.Commands.Records;

@@ -1,7 +1,7 @@
 using System.Text;
 using System.Text.Json;
 using Moldau.Client.Producing;
-using Moldau.Output;
+using Moldau.Operations.Formats;
 using Moldau.Protocol.Batches;
 
 namespace Moldau.Commands.Records;

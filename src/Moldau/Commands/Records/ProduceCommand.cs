@@ -95,12 +95,12 @@ internal static class ProduceCommand
     private static readonly Option<string?> ValueSchema = new("--value-schema")
     {
         Description =
-            $"Encode values, which are JSON, with the latest Avro schema of this subject. The schemas come from the registry in -X {RegistryProperties.Address}=URL, by default from the cluster's topic {SchemaLog.Topic}.",
+            $"Encode values, which are JSON, with the latest schema of this subject. The schemas come from the registry in -X {RegistryProperties.Address}=URL, by default from the cluster's topic {SchemaLog.Topic}.",
         HelpName = "SUBJECT",
     };
     private static readonly Option<string?> KeySchema = new("--key-schema")
     {
-        Description = "Encode keys with the latest Avro schema of this subject.",
+        Description = "Encode keys with the latest schema of this subject.",
         HelpName = "SUBJECT",
     };
 

@@ -54,11 +54,15 @@ internal sealed class RegistrySession(ParseResult parsed, RegistryApi registry)
 
     /// <summary>Returns how to reach the registry of a command line.</summary>
     /// <exception cref="UsageException">The address is invalid.</exception>
-    public static SchemaRegistryOptions OptionsOf(ParseResult parsed)
+    public static SchemaRegistryOptions OptionsOf(ParseResult parsed) => OptionsOf(parsed, parsed.GetValue(Address));
+
+    /// <summary>Returns how to reach the registry at an address, or that of the properties if it is null.</summary>
+    /// <exception cref="UsageException">The address is invalid.</exception>
+    public static SchemaRegistryOptions OptionsOf(ParseResult parsed, string? address)
     {
         ClientProperties properties = ConnectionProperties.Of(parsed);
         // A login in a file or profile belongs to the registry there, and not to another one.
-        if (parsed.GetValue(Address) is { } address && address != properties.GetText(RegistryProperties.Address))
+        if (address is not null && address != properties.GetText(RegistryProperties.Address))
         {
             Dictionary<string, string> own = PropertyArguments.Parse(parsed.GetValue(ConnectionOptions.Property)!);
             own[RegistryProperties.Address] = address;

@@ -1,10 +1,9 @@
 using System.CommandLine;
-using System.Globalization;
 using System.Text;
-using Moldau.Client.Schemas;
 using Moldau.Client.Schemas.Registry;
 using Moldau.Operations;
-using Moldau.Output;
+using Moldau.Operations.Formats;
+using Moldau.Operations.Registries;
 using Moldau.Schemas;
 
 namespace Moldau.Commands.Schemas;
@@ -34,7 +33,7 @@ internal static class SchemaFile
         };
         try
         {
-            return new SchemaDocument(type, TextOf(path), [.. parsed.GetValue(References)!.Select(ParseReference)]);
+            return new SchemaDocument(type, TextOf(path), [.. parsed.GetValue(References)!.Select(static text => SchemaText.ParseReference(References.Name, text))]);
         }
         catch (Exception e) when (e is FileNotFoundException or DirectoryNotFoundException)
         {
@@ -72,15 +71,5 @@ internal static class SchemaFile
         };
         option.AcceptOnlyFromAmong("avro", "json", "protobuf");
         return option;
-    }
-
-    // Subjects can contain colons, and the URIs of JSON Schema equals signs.
-    private static SchemaReference ParseReference(string text)
-    {
-        int colon = text.LastIndexOf(':'),
-            equals = colon < 0 ? -1 : text.LastIndexOf('=', colon);
-        return equals > 0 && int.TryParse(text.AsSpan(colon + 1), NumberStyles.None, CultureInfo.InvariantCulture, out int version)
-            ? new SchemaReference(text[..equals], text[(equals + 1)..colon], version)
-            : throw new UsageException($"--reference {text}: expected NAME=SUBJECT:VERSION");
     }
 }

@@ -2,7 +2,7 @@ using System.Buffers;
 using System.Text;
 using System.Text.Unicode;
 
-namespace Moldau.Output;
+namespace Moldau.Operations.Formats;
 
 /// <summary>
 /// Finds and explains input that is not UTF-8. Such input is refused: its bytes do not tell Windows-1252 from Windows-1250, and a wrong guess

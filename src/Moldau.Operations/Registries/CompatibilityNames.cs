@@ -1,8 +1,8 @@
 using Moldau.Schemas.Compatibility;
 
-namespace Moldau.Commands.Schemas;
+namespace Moldau.Operations.Registries;
 
-/// <summary>The names of compatibility levels on the command line. Those of registries are the same in upper case, and accepted too.</summary>
+/// <summary>The names of compatibility levels that people type. Those of registries are the same in upper case, and accepted too.</summary>
 internal static class CompatibilityNames
 {
     private static readonly Dictionary<string, CompatibilityLevel> Levels = new(StringComparer.OrdinalIgnoreCase)

@@ -1,0 +1,20 @@
+using Moldau.Client.Schemas;
+using Moldau.Web.Visitors;
+
+namespace Moldau.Web;
+
+/// <summary>Represents how a web console looks, how long it waits, and where it changes schemas.</summary>
+internal sealed record ConsoleOptions
+{
+    /// <summary>Gets the name of the cluster on every page; empty for none.</summary>
+    public string Name { get; init; } = "";
+
+    /// <summary>Gets the colour of the head and the icon: one of <see cref="ConsoleAssets.Colors"/>.</summary>
+    public string Color { get; init; } = "gray";
+
+    /// <summary>Gets how long a page waits for a broker; null for as long as the client retries an operation.</summary>
+    public TimeSpan? Wait { get; init; }
+
+    /// <summary>Gets a function that returns how a visitor reaches the schema registry; null if there is none.</summary>
+    public Func<Visitor, SchemaRegistryOptions>? Registry { get; init; }
+}

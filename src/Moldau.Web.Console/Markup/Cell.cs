@@ -1,0 +1,65 @@
+using Moldau.Operations.Formats;
+using Moldau.Web.Visitors;
+
+namespace Moldau.Web.Markup;
+
+/// <summary>Defines how a state stands out. Each has a sign as well as a colour.</summary>
+internal enum Tone
+{
+    Plain,
+    Good,
+    Warning,
+    Bad,
+}
+
+/// <summary>Represents a cell of a <see cref="Table"/>.</summary>
+/// <param name="Text">The text.</param>
+/// <param name="Number">The value by which a column of numbers is sorted; null if it is unknown.</param>
+internal readonly record struct Cell(string Text, double? Number = null)
+{
+    /// <summary>Gets the address behind the text; null if there is none.</summary>
+    public string? Link { get; init; }
+
+    /// <summary>Gets how the cell stands out.</summary>
+    public Tone Tone { get; init; }
+
+    /// <summary>Gets the class of the style for <see cref="Tone"/>; empty for none.</summary>
+    public string ToneClass =>
+        Tone switch
+        {
+            Tone.Good => "is-good",
+            Tone.Warning => "is-warning",
+            Tone.Bad => "is-bad",
+            _ => "",
+        };
+
+    /// <summary>Gets values that are drawn as a small line, which the text describes; null to show the text.</summary>
+    public IReadOnlyList<Sample>? Trend { get; init; }
+
+    /// <summary>Returns a cell with a text; a dash if there is none.</summary>
+    public static Cell Of(string? text) => new(text is { Length: > 0 } ? text : "–");
+
+    /// <summary>Returns a cell with an amount.</summary>
+    public static Cell Count(long? number) => new(Numbers.Of(number), number);
+
+    /// <summary>Returns a cell with a number that names something, and so has no separators.</summary>
+    public static Cell Id(long? number) => new(number is null ? "–" : $"{number}", number);
+
+    /// <summary>Returns a cell with a size.</summary>
+    public static Cell Bytes(long? bytes) => new(bytes is { } known ? ByteSize.Text(known) : "-", bytes);
+
+    /// <summary>Returns a cell with a time span.</summary>
+    public static Cell Seconds(long? seconds) => new(Numbers.Duration(seconds), seconds);
+
+    /// <summary>Returns a cell with an amount per second.</summary>
+    public static Cell Rate(double? rate) => new(rate is { } known ? Chart.TextOf(known) : "–", rate);
+
+    /// <summary>Returns a cell with a link to a topic.</summary>
+    public static Cell Topic(string name) => new(name) { Link = $"topic?name={Uri.EscapeDataString(name)}" };
+
+    /// <summary>Returns a cell with a link to a group.</summary>
+    public static Cell Group(string id) => new(id) { Link = $"group?id={Uri.EscapeDataString(id)}" };
+
+    /// <summary>Returns a cell with a link to a broker; a dash for a negative id.</summary>
+    public static Cell Broker(int id) => id < 0 ? Id(null) : Id(id) with { Link = $"broker?id={id}" };
+}

@@ -1,0 +1,76 @@
+using Moldau.Client.Admin;
+using Moldau.Client.Clusters;
+using Moldau.Operations;
+using Moldau.Protocol;
+using Moldau.Web.Markup;
+
+namespace Moldau.Web.Pages;
+
+/// <summary>Shows a broker with its log directories and settings.</summary>
+internal static class BrokerPage
+{
+    private static readonly (ConfigSource Source, string Title)[] Sources =
+    [
+        (ConfigSource.DynamicBroker, "Set at run time for this broker"),
+        (ConfigSource.DynamicDefaultBroker, "Set at run time for all brokers"),
+        (ConfigSource.StaticBroker, "From its configuration"),
+    ];
+
+    /// <summary>Writes the page.</summary>
+    public static async Task WriteAsync(PageRequest page, Html html)
+    {
+        IClusterAccess cluster = page.Cluster;
+        int id = page.Number("id") ?? throw new PageException(400, "'id' is missing.");
+        ClusterDescription all = await cluster.Admin.Cluster.DescribeAsync(cluster.Cancellation);
+        BrokerEndpoint broker = all.Brokers.Concat(all.Fenced).FirstOrDefault(each => each.Id == id)
+            ?? throw new PageException(404, $"There is no broker {id}.");
+        PageFrame.Begin(html, $"Broker {id}", "brokers");
+        html.Write($"<dl><dt>Address</dt><dd>{broker.Host}:{broker.Port}</dd><dt>Rack</dt><dd>{broker.Rack ?? "none"}</dd></dl>");
+        if (all.Fenced.Contains(broker))
+            html.Write($"<p class=\"health bad\">✗ It is down, or still starting. Only a broker that runs tells its directories and settings.</p>");
+        else
+            await WriteDetailsAsync(page, html, id);
+        PageFrame.End(html);
+    }
+
+    // Directories and settings need different permissions.
+    private static async Task WriteDetailsAsync(PageRequest page, Html html, int id)
+    {
+        IClusterAccess cluster = page.Cluster;
+        var resource = new ConfigResource(ConfigResourceType.Broker, $"{id}");
+        Task<IReadOnlyList<ConfigEntry>> settings = cluster.Admin.Configs.DescribeAsync(resource, documentation: true, cluster.Cancellation);
+        html.Write($"<h2>Log directories</h2>");
+        await html.TryAsync(async () =>
+            BrokersPage.WriteDirectories(html, [new(id, await cluster.Admin.Cluster.DescribeLogDirsAsync(id, cluster.Cancellation))])
+        );
+        html.Write($"<h2>Settings</h2>");
+        await html.TryAsync(async () => WriteSettings(html, page, id, await settings));
+    }
+
+    private static void WriteSettings(Html html, PageRequest page, int id, IReadOnlyList<ConfigEntry> settings)
+    {
+        var list = new NamedList(page, int.MaxValue);
+        html.Write($"<form action=\"broker\"><input type=\"hidden\" name=\"id\" value=\"{id}\">");
+        list.WriteField(html, "Name", "log.*");
+        html.Write($"<button>Show</button></form><details><summary>Change a setting</summary>");
+        html.BeginForm("set-broker");
+        html.Write($"<input type=\"hidden\" name=\"broker\" value=\"{id}\">");
+        SettingsList.WriteFields(html, settings);
+        html.Write(
+            $"""
+            <label>For <select name="scope"><option value="">this broker</option><option value="all">all brokers</option></select></label>
+            <button>Set</button></form></details>
+            """
+        );
+        ConfigEntry[] wanted = list.Select(settings, static each => each.Name);
+        foreach ((ConfigSource source, string title) in Sources.Where(kind => wanted.Any(each => each.Source == kind.Source)))
+        {
+            html.Write($"<h3>{title}</h3>");
+            SettingsList.Write(html, Array.FindAll(wanted, each => each.Source == source), "");
+        }
+
+        html.Write($"<details{new Flag("open", list.Wanted.Length > 0)}><summary>Defaults</summary>");
+        SettingsList.Write(html, Array.FindAll(wanted, static each => Sources.All(kind => kind.Source != each.Source)), "There are none of this name.");
+        html.Write($"</details>");
+    }
+}

@@ -1,0 +1,154 @@
+using Moldau.Client;
+using Moldau.Client.Admin;
+using Moldau.Operations;
+using Moldau.Operations.Formats;
+using Moldau.Operations.Groups;
+using Moldau.Protocol;
+using Moldau.Web.Markup;
+using Moldau.Web.Visitors;
+
+namespace Moldau.Web.Pages;
+
+/// <summary>Represents groups with how far they are behind, in all their topics or in one.</summary>
+internal sealed class GroupTable
+{
+    private const int SearchedGroupsMax = 1000,
+        ParallelGroups = 16;
+
+    private readonly IReadOnlyList<GroupListing> groups;
+    private readonly ILookup<string, GroupLag> lags;
+    private readonly Dictionary<string, GroupDelay> delays;
+    private readonly List<string> gaps;
+
+    private GroupTable(IReadOnlyList<GroupListing> groups, IEnumerable<GroupLag> measured, List<string> gaps)
+    {
+        (this.groups, this.gaps) = (groups, gaps);
+        lags = measured.ToLookup(static each => each.Group, StringComparer.Ordinal);
+        delays = GroupDelay.Of(measured);
+    }
+
+    /// <summary>Gets the number of groups.</summary>
+    public int Count => groups.Count;
+
+    /// <summary>Reads the groups that a function selects.</summary>
+    public static async Task<GroupTable> ReadAsync(IClusterAccess cluster, Func<IEnumerable<GroupListing>, GroupListing[]> select)
+    {
+        (GroupListing[] all, List<string> gaps) = await ListAsync(cluster);
+        GroupListing[] selected = select(all);
+        return new GroupTable(selected, await MeasureAsync(cluster, selected, gaps), gaps);
+    }
+
+    /// <summary>Reads the groups that have offsets in a topic.</summary>
+    public static async Task<GroupTable> ReadOfTopicAsync(IClusterAccess cluster, string topic)
+    {
+        (GroupListing[] all, List<string> gaps) = await ListAsync(cluster);
+        if (all.Length > SearchedGroupsMax)
+            gaps.Add($"Only the first {Numbers.Of(SearchedGroupsMax)} of {Numbers.Of(all.Length)} groups were searched.");
+        List<GroupListing> readers = [];
+        foreach (GroupListing[] chunk in all.Take(SearchedGroupsMax).Chunk(ParallelGroups))
+        {
+            bool[] reads = await Task.WhenAll(chunk.Select(group => ReadsAsync(cluster, group, topic)));
+            readers.AddRange(chunk.Where((_, index) => reads[index]));
+        }
+
+        return new GroupTable(readers, (await MeasureAsync(cluster, readers, gaps)).FindAll(each => each.Topic == topic), gaps);
+    }
+
+    /// <summary>Returns how the state of a group stands out.</summary>
+    public static Cell StateOf(string state) =>
+        Cell.Of(state) with
+        {
+            Tone = state switch
+            {
+                "Stable" => Tone.Good,
+                "Empty" or "Dead" or "" => Tone.Plain,
+                _ => Tone.Warning,
+            },
+        };
+
+    /// <summary>Returns the rows, those that are furthest behind first.</summary>
+    /// <param name="trends">The source of a column with the lag over time; null for none.</param>
+    public Table ToTable(ClusterTrends? trends)
+    {
+        Column[] trend = trends is null ? [] : [new("Trend", "")];
+        var table = new Table([
+            new("Group", "group"),
+            new("Behind by", "lagSeconds", true),
+            new("Records behind", "lag", true),
+            .. trend,
+            new("State", "state"),
+            new("Kind", "type"),
+        ]);
+        foreach ((GroupListing group, long? lag) in groups.Select(group => (group, Lag: LagOf(group))).OrderByDescending(static row => row.Lag ?? -1))
+        {
+            Cell[] line = trends is null ? [] : [new($"Records behind over time, now {Numbers.Of(lag)}") { Trend = trends.LagsOf(group.Id) }];
+            Cell time = lag > 0 ? CellOf(delays[group.Id]) : Cell.Seconds(lag is null ? null : 0);
+            table.Add([Cell.Group(group.Id), time, Cell.Count(lag), .. line, StateOf(group.State), Cell.Of(group.Type)]);
+        }
+
+        return table;
+    }
+
+    /// <summary>Writes which groups or values are missing.</summary>
+    public void WriteGaps(Html html)
+    {
+        foreach (string gap in gaps)
+            html.Write($"<p class=\"bad\">{gap}</p>");
+    }
+
+    /// <summary>Writes why a time is incomplete, if one is.</summary>
+    public void WriteWhyUnknown(Html html)
+    {
+        if (delays.Values.Any(static delay => !delay.IsComplete))
+            html.Write($"<p class=\"hint\">{GroupsPage.WhyUnknown}</p>");
+    }
+
+    /// <summary>Writes the part of a topic's page.</summary>
+    public void WriteOfTopic(Html html)
+    {
+        WriteGaps(html);
+        ToTable(null).Write(html, gaps.Count == 0 ? "No group has offsets in it." : "No group was found.");
+        WriteWhyUnknown(html);
+    }
+
+    private long? LagOf(GroupListing group) => LagTotals.Sum(lags[group.Id].Select(static each => each.Lag));
+
+    private static Cell CellOf(GroupDelay delay) =>
+        delay.Seconds is null ? new Cell("unknown")
+        : delay.IsComplete ? Cell.Seconds(delay.Seconds)
+        : new Cell($"at least {Numbers.Duration(delay.Seconds)}", delay.Seconds);
+
+    // Two brokers can list a group while its coordinator changes.
+    private static async Task<(GroupListing[] Groups, List<string> Gaps)> ListAsync(IClusterAccess cluster)
+    {
+        (List<GroupListing> found, List<string> gaps) = await Coordinated.ListAsync(cluster, "Groups", "__consumer_offsets", broker =>
+            cluster.Admin.Groups.FindAtAsync(broker, new GroupFilter(), cluster.Cancellation)
+        );
+        return ([.. found.DistinctBy(static group => group.Id).OrderBy(static group => group.Id, StringComparer.Ordinal)], gaps);
+    }
+
+    private static async Task<List<GroupLag>> MeasureAsync(IClusterAccess cluster, IReadOnlyList<GroupListing> groups, List<string> gaps)
+    {
+        try
+        {
+            return await LagTotals.ReadAsync(cluster, groups);
+        }
+        catch (KafkaException e)
+        {
+            gaps.Add($"It is unknown how far the groups are behind: {e.Message}.");
+            return [];
+        }
+    }
+
+    private static async Task<bool> ReadsAsync(IClusterAccess cluster, GroupListing group, string topic)
+    {
+        try
+        {
+            return (await GroupPositions.Of(cluster, group).ReadAsync()).Any(each => each.Partition.Topic == topic && each.Offset >= 0);
+        }
+        catch (KafkaException e) when (e.Code is ErrorCode.GroupAuthorizationFailed or ErrorCode.GroupIdNotFound)
+        {
+            return false;
+        }
+    }
+}

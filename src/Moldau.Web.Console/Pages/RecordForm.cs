@@ -1,0 +1,37 @@
+using Moldau.Web.Markup;
+
+namespace Moldau.Web.Pages;
+
+/// <summary>Offers to write a new record.</summary>
+internal static class RecordForm
+{
+    /// <summary>Writes an empty form.</summary>
+    /// <param name="html">The page.</param>
+    /// <param name="topic">The topic.</param>
+    /// <param name="hint">What happens to the texts.</param>
+    public static void Write(Html html, string topic, string hint) => Write(html, name => name == "topic" ? topic : "", hint);
+
+    /// <summary>Writes the form as it was sent.</summary>
+    public static void WriteAgain(PageRequest form, Html html) => Write(html, form.Exact, "");
+
+    // Browsers drop a line break at the beginning of a text area.
+    private static void Write(Html html, Func<string, string> field, string hint)
+    {
+        html.BeginForm("write-record");
+        html.Write(
+            $"""
+            <input type="hidden" name="topic" value="{field("topic")}"><p class="hint">{hint}</p>
+            <label>Key <input name="key" placeholder="none" value="{field("key")}"></label>
+            <label>Partition <input name="partition" inputmode="numeric" size="5" placeholder="by key" value="{field("partition")}"></label>
+            <label>Subject of the value <input name="value-subject" placeholder="{field("topic")}-value" value="{field("value-subject")}"></label>
+            <label>Protobuf message <input name="message" placeholder="the first one" value="{field("message")}"></label>
+            <label class="wide">Value <textarea name="value" rows="6" spellcheck="false">
+            {field("value")}</textarea></label>
+            <label class="wide">Headers <textarea name="headers" rows="2" placeholder="name: value">{field("headers")}</textarea></label>
+            <label class="choice"><input type="checkbox" name="empty" value="1"{new Flag("checked", field("empty").Length > 0)}> No value: deletes the key in a compacted topic</label>
+            <label class="choice"><input type="checkbox" name="plain" value="1"{new Flag("checked", field("plain").Length > 0)}> As typed: without a schema</label>
+            <button>Write</button></form>
+            """
+        );
+    }
+}

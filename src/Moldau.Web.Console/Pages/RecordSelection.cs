@@ -1,0 +1,146 @@
+using System.Globalization;
+using Moldau.Client.Admin;
+using Moldau.Client.Clusters;
+using Moldau.Operations;
+using Moldau.Operations.Formats;
+using Moldau.Protocol;
+using Moldau.Security;
+using Moldau.Web.Markup;
+using Moldau.Web.Records;
+
+namespace Moldau.Web.Pages;
+
+/// <summary>Represents the fields that select records, for their list, their download and the live tail.</summary>
+internal sealed class RecordSelection(PageRequest page)
+{
+    private const string Uncommitted = "uncommitted";
+
+    private static readonly string[] Fields = ["topic", "q", "key", "partition", Uncommitted];
+
+    /// <summary>Gets the filter for the content.</summary>
+    public ContentFilter Filter { get; } = new(page["q"], page["key"]);
+
+    /// <summary>Gets the offset at which each partition continues, which is null if it has not answered yet; null on the first page.</summary>
+    public Dictionary<int, long?>? Positions { get; } = ParsePositions(page["at"]);
+
+    /// <summary>Gets how to read the records.</summary>
+    public ScanOptions Options => new(page.Cluster, page.Schemas) { ShowsUncommitted = page[Uncommitted].Length > 0 };
+
+    /// <summary>Finds the topic of a request.</summary>
+    public static async Task<TopicMetadata> FindTopicAsync(IClusterAccess cluster, string name)
+    {
+        TopicMetadata topic = (await cluster.Admin.Topics.DescribeAsync([name], cluster.Cancellation))[0];
+        if (topic.Error is ErrorCode.UnknownTopicOrPartition or ErrorCode.InvalidTopicException)
+            throw new PageException(404, $"There is no topic '{name}'.");
+        int status = AccessErrors.IsRefusal(topic.Error) ? 403 : 503;
+        return topic.Error == ErrorCode.None
+            ? topic
+            : throw new PageException(status, $"Topic '{name}': {AccessErrors.Explain(topic.Error, ApiKey.Metadata)}.");
+    }
+
+    /// <summary>Returns the selected partitions, each with an error if it has no leader.</summary>
+    public Dictionary<TopicPartition, ErrorCode> PartitionsOf(TopicMetadata topic, Func<int, bool> isWanted)
+    {
+        int? number = page.Number("partition");
+        Dictionary<TopicPartition, ErrorCode> errors = topic
+            .Partitions.Where(each => (number is null || each.Number == number) && isWanted(each.Number))
+            .ToDictionary(
+                each => new TopicPartition(topic.Name, each.Number),
+                static each => each.LeaderId >= 0 ? ErrorCode.None : ErrorCode.LeaderNotAvailable
+            );
+        return errors.Count > 0
+            ? errors
+            : throw new PageException(404, number is null ? "The topic has no such partition." : $"The topic has no partition {number}.");
+    }
+
+    /// <summary>Begins to read from the start and in the order that the request names.</summary>
+    public async Task<RecordScan> BeginAsync(TopicMetadata topic, ScanOptions options)
+    {
+        // Partitions that the positions do not name were read to their end.
+        Dictionary<TopicPartition, ErrorCode> errors = PartitionsOf(topic, number => Positions?.ContainsKey(number) != false);
+        bool isBackwards = page["order"] != "oldest";
+        OffsetArgument? from = page["from"] is { Length: > 0 } text ? OffsetArgument.Parse("Start at", text, page.Cluster.Time) : null;
+        Dictionary<TopicPartition, long> found = [];
+        if (from?.Spec is { } spec)
+        {
+            TopicPartition[] asked = [.. Answering(errors).Where(each => Positions?[each.Partition] is null)];
+            AdminClient admin = page.Cluster.Admin;
+            foreach (ListedOffset listed in await admin.Partitions.ListOffsetsAsync(asked, spec, cancellation: page.Cluster.Cancellation))
+            {
+                errors[listed.Partition] = listed.Error;
+                if (listed.Offset >= 0)
+                    found[listed.Partition] = listed.Offset;
+            }
+        }
+
+        return await BeginAsync(options with { IsBackwards = isBackwards }, errors, (partition, log) =>
+        {
+            long start = Positions?[partition.Partition]
+                ?? (from is null ? (isBackwards ? log.End : log.First) : from.Value.Offset ?? found.GetValueOrDefault(partition, log.End));
+            return isBackwards ? (log.First, start) : (start, log.End);
+        });
+    }
+
+    /// <summary>Begins to read the partitions without an error. The others count as unread.</summary>
+    public static async Task<RecordScan> BeginAsync(
+        ScanOptions options,
+        Dictionary<TopicPartition, ErrorCode> errors,
+        Func<TopicPartition, (long First, long End), (long From, long To)> select
+    )
+    {
+        RecordScan scan = await RecordScan.BeginAsync(options, Answering(errors), select);
+        foreach ((TopicPartition partition, ErrorCode error) in errors.Where(static each => each.Value != ErrorCode.None))
+            scan.LeaveOut(partition, error);
+        return scan;
+    }
+
+    /// <summary>Returns the address of a page with the same selection.</summary>
+    /// <param name="path">The page.</param>
+    /// <param name="further">Further fields that it keeps.</param>
+    public string AddressOf(string path, params string[] further) =>
+        $"{path}?{string.Join('&', Fields.Concat(further).Where(name => page[name].Length > 0).Select(name => $"{name}={Uri.EscapeDataString(page[name])}"))}";
+
+    /// <summary>Returns the field of an address from which a page continues.</summary>
+    public static string FieldOf(IEnumerable<(int Partition, long? Offset)> positions) =>
+        $"at={string.Join('.', positions.Select(static each => $"{each.Partition}-{each.Offset}"))}";
+
+    /// <summary>Writes the fields for a form.</summary>
+    public void WriteFields(Html html) =>
+        html.Write(
+            $"""
+            <label>Topic <input name="topic" required value="{page["topic"]}"></label>
+            <label>Contains <input name="q" value="{page["q"]}" placeholder="in key, value or headers"></label>
+            <label>Key is <input name="key" value="{page["key"]}" size="14"></label>
+            <label>Partition <input name="partition" value="{page["partition"]}" size="4" inputmode="numeric"></label>
+            <label>Open, aborted <select name="{Uncommitted}"><option value="">hidden</option>
+            <option value="1"{new Flag("selected", page[Uncommitted].Length > 0)}>shown</option></select></label>
+            """
+        );
+
+    /// <summary>Writes a link to the same page with the records of open and aborted transactions.</summary>
+    public static void WriteLinkToUncommitted(Html html) =>
+        html.Write($"<a href=\"{html.Query?.With((Uncommitted, "1"), ("at", ""))}\">Show them</a>");
+
+    private static TopicPartition[] Answering(Dictionary<TopicPartition, ErrorCode> errors) =>
+        [.. errors.Where(static each => each.Value == ErrorCode.None).Select(static each => each.Key)];
+
+    private static Dictionary<int, long?>? ParsePositions(string text)
+    {
+        if (text.Length == 0)
+            return null;
+        Dictionary<int, long?> positions = [];
+        foreach (string each in text.Split('.'))
+        {
+            long offset = 0;
+            if (
+                each.Split('-') is not [string number, string position]
+                || !int.TryParse(number, NumberStyles.None, CultureInfo.InvariantCulture, out int partition)
+                || (position.Length > 0 && !long.TryParse(position, NumberStyles.None, CultureInfo.InvariantCulture, out offset))
+            )
+                throw new PageException(400, "The address of this page is damaged. Begin again with the form.");
+            positions[partition] = position.Length > 0 ? offset : null;
+        }
+
+        return positions;
+    }
+}

@@ -1,0 +1,91 @@
+using Moldau.Client.Schemas;
+using Moldau.Client.Schemas.Registry;
+using Moldau.Operations.Registries;
+using Moldau.Schemas;
+using Moldau.Web.Actions;
+using Moldau.Web.Markup;
+
+namespace Moldau.Web.Pages;
+
+/// <summary>Lets a visitor write the first or the next version of a subject, and check it before he registers it.</summary>
+internal static class SchemaEditor
+{
+    private const int RowsMin = 12,
+        RowsMax = 30;
+
+    /// <summary>Writes the page. The form begins with a version of the subject, if it has one.</summary>
+    public static async Task WriteAsync(PageRequest page, Html html)
+    {
+        string subject = page["subject"];
+        using RegistryApi registry = page.Schemas.OpenToChange(page.Cluster.Timeout);
+        SubjectVersion? shown = subject.Length == 0 ? null : await FindAsync(registry, subject, page.Number("version"));
+        PageFrame.Begin(html, shown is null ? "New schema" : $"Next version of {subject}", "schemas");
+        if (shown?.Schema is { } schema)
+        {
+            IEnumerable<string> uses = schema.References.Select(static each => $"{each.Name}={each.Subject}:{each.Version}");
+            WriteForm(html, subject, $"{schema.Type}", SchemaText.Indent(schema.Type, schema.Text), string.Join('\n', uses));
+        }
+        else
+        {
+            WriteForm(html, subject, "", "", "");
+        }
+
+        PageFrame.End(html);
+    }
+
+    /// <summary>Writes whether the registry would accept the schema of a form, what it changes, and the form again.</summary>
+    public static async Task CheckAsync(PageRequest form, Html html)
+    {
+        string subject = form.Required("subject");
+        SchemaDocument schema = SchemaActions.SchemaOf(form);
+        using RegistryApi registry = form.Schemas.OpenToChange(form.Cluster.Timeout);
+        SubjectVersion? latest = await FindAsync(registry, subject, null);
+        string[] objections = await registry.CheckAsync(subject, schema);
+        PageFrame.Begin(html, latest is null ? "New schema" : $"Next version of {subject}", "schemas");
+        if (objections.Length == 0)
+            html.Write($"<p class=\"health good\">✓ It can be registered.</p>");
+        else
+            html.Write($"<p class=\"health bad\">✗ The registry would refuse it:</p>");
+        html.Write($"<ul class=\"problems\">");
+        foreach (string objection in objections)
+            html.Write($"<li>{objection}</li>");
+        html.Write($"</ul>");
+        WriteAgain(form, html);
+        if (latest is not null)
+            SchemaPage.WriteChanges(html, latest, SchemaText.Indent(schema.Type, schema.Text));
+        PageFrame.End(html);
+    }
+
+    /// <summary>Writes the form as it was sent.</summary>
+    public static void WriteAgain(PageRequest form, Html html) =>
+        WriteForm(html, form["subject"], form["type"], form["schema"], form["references"]);
+
+    private static async Task<SubjectVersion?> FindAsync(RegistryApi registry, string subject, int? version)
+    {
+        try
+        {
+            return await registry.FindAsync(subject, version is null ? RegistryApi.Latest : $"{version}");
+        }
+        catch (SchemaRegistryException e) when (e.Status == 404 && version is null)
+        {
+            return null;
+        }
+    }
+
+    private static void WriteForm(Html html, string subject, string type, string text, string references)
+    {
+        html.BeginForm("register-schema");
+        html.Write($"<label>Subject <input name=\"subject\" required value=\"{subject}\" size=\"30\" placeholder=\"orders-value\"></label>");
+        html.Write($"<label>Language <select name=\"type\">");
+        foreach (SchemaType each in Enum.GetValues<SchemaType>())
+            html.Write($"<option value=\"{each.ToString()}\"{new Flag("selected", $"{each}" == type)}>{SubjectVersion.NameOf(each)}</option>");
+        int rows = Math.Clamp(text.Count('\n') + 3, RowsMin, RowsMax);
+        html.Write(
+            $"""
+            </select></label><label class="wide">Schema <textarea name="schema" required rows="{rows}" spellcheck="false">{text}</textarea></label>
+            <label class="wide">Uses <textarea name="references" rows="2" placeholder="NAME=SUBJECT:VERSION on each line">{references}</textarea></label>
+            <button formaction="check-schema">Check</button><button>Register</button></form>
+            """
+        );
+    }
+}

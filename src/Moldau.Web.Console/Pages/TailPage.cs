@@ -1,0 +1,94 @@
+using Moldau.Client.Admin;
+using Moldau.Client.Clusters;
+using Moldau.Operations.Formats;
+using Moldau.Protocol;
+using Moldau.Web.Markup;
+using Moldau.Web.Records;
+
+namespace Moldau.Web.Pages;
+
+/// <summary>
+/// Shows the newest records after the positions in its address, and links to the page that follows. The script reads that one every second
+/// and adds its rows, so that the server keeps nothing for a tail.
+/// </summary>
+internal static class TailPage
+{
+    private const int Shown = 100;
+
+    private static readonly TimeSpan LongestSearch = TimeSpan.FromSeconds(1);
+
+    /// <summary>Writes the page.</summary>
+    public static async Task WriteAsync(PageRequest page, Html html)
+    {
+        var selection = new RecordSelection(page);
+        TopicMetadata topic = await RecordSelection.FindTopicAsync(page.Cluster, page.Required("topic"));
+        // Behind an open transaction, the tail would pass records that are committed later.
+        ScanOptions options = selection.Options with
+        {
+            IsBackwards = true,
+            Ends = selection.Options.ShowsUncommitted ? IsolationLevel.ReadUncommitted : IsolationLevel.ReadCommitted,
+        };
+        Dictionary<TopicPartition, ErrorCode> partitions = selection.PartitionsOf(topic, static _ => true);
+        Dictionary<TopicPartition, long> highest = options.ShowsUncommitted ? [] : await HighWatermarksAsync(page, partitions),
+            ends = [];
+        await using RecordScan scan = await RecordSelection.BeginAsync(options, partitions, (partition, log) =>
+            (selection.Positions?.GetValueOrDefault(partition.Partition) ?? log.First, ends[partition] = log.End)
+        );
+        List<FoundRecord> found = [];
+        await foreach (IReadOnlyList<FoundRecord> range in scan.SearchAsync(selection.Filter, Shown, LongestSearch))
+            found.AddRange(range);
+        PageFrame.Begin(html, $"Live tail of {topic.Name}", "records");
+        WriteControls(html, selection, NextAddress(selection, scan, partitions.Keys, ends));
+        WriteNotices(html, scan, [.. ends.Where(end => highest.GetValueOrDefault(end.Key) > end.Value).Select(static end => end.Key.Partition)]);
+        bool hasGap = selection.Positions is not null && scan.Unread.Count == 0 && scan.Left > 0;
+        RecordTable.Write(html, found, hasGap ? $"Up to {Numbers.Of(scan.Left, "record")} came too fast to be shown." : null);
+        PageFrame.End(html);
+    }
+
+    // Before the last stable offsets, so that records which arrive in between do not look like an open transaction.
+    private static async Task<Dictionary<TopicPartition, long>> HighWatermarksAsync(PageRequest page, Dictionary<TopicPartition, ErrorCode> partitions)
+    {
+        IEnumerable<TopicPartition> led = partitions.Where(static each => each.Value == ErrorCode.None).Select(static each => each.Key);
+        return (await page.Cluster.Admin.Partitions.ListOffsetsAsync(led, OffsetSpec.Latest, cancellation: page.Cluster.Cancellation))
+            .ToDictionary(static end => end.Partition, static end => end.Offset);
+    }
+
+    // A partition that has not answered stays where it was.
+    private static string NextAddress(RecordSelection selection, RecordScan scan, IEnumerable<TopicPartition> partitions, Dictionary<TopicPartition, long> ends)
+    {
+        HashSet<int> unread = [.. scan.Unread];
+        IEnumerable<(int, long?)> positions = partitions.Select(each =>
+            (each.Partition, unread.Contains(each.Partition) ? selection.Positions?.GetValueOrDefault(each.Partition) : ends[each])
+        );
+        return $"{selection.AddressOf("tail")}&{RecordSelection.FieldOf(positions)}";
+    }
+
+    private static void WriteControls(Html html, RecordSelection selection, string next)
+    {
+        html.Write($"<form action=\"tail\">");
+        selection.WriteFields(html);
+        html.Write(
+            $"""
+            <button>Follow</button></form><p class="links"><button id="pause" hidden>Pause</button><a id="next" href="{next}">Newer records</a>
+            <a href="{selection.AddressOf("records")}">Search older records</a></p>
+            """
+        );
+    }
+
+    private static void WriteNotices(Html html, RecordScan scan, int[] waiting)
+    {
+        html.Write($"<div id=\"notices\">");
+        if (scan.Unread.Count > 0)
+            html.Write($"<p class=\"bad\" role=\"alert\">{RecordScan.Describe(scan.Unread)}: records are missing here until that changes.</p>");
+        if (waiting.Length > 0)
+        {
+            html.Write(
+                $"<p class=\"warning\">Records of {(waiting.Length == 1 ? "partition" : "partitions")} {string.Join(", ", waiting.Order())} wait for an <a href=\"transactions\">open transaction</a>. "
+            );
+            RecordSelection.WriteLinkToUncommitted(html);
+            html.Write($"</p>");
+        }
+
+        html.Write($"</div>");
+    }
+}

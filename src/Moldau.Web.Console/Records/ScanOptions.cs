@@ -1,0 +1,23 @@
+using Moldau.Client.Admin;
+using Moldau.Operations;
+using Moldau.Web.Schemas;
+
+namespace Moldau.Web.Records;
+
+/// <summary>Represents how a <see cref="RecordScan"/> reads.</summary>
+/// <param name="Cluster">The access with which it looks up the bounds of the partitions.</param>
+/// <param name="Schemas">Decodes the records.</param>
+internal sealed record ScanOptions(IClusterAccess Cluster, ConsoleSchemas Schemas)
+{
+    /// <summary>Gets the access with which it reads. Its timeout is how long a partition may be silent.</summary>
+    public IClusterAccess Reader { get; init; } = Cluster;
+
+    /// <summary>Gets whether it reads from newer records to older ones.</summary>
+    public bool IsBackwards { get; init; }
+
+    /// <summary>Gets whether it selects records of open and aborted transactions.</summary>
+    public bool ShowsUncommitted { get; init; }
+
+    /// <summary>Gets where a partition ends: at its high watermark, or with read_committed at its first open transaction.</summary>
+    public IsolationLevel Ends { get; init; }
+}
