@@ -13,6 +13,7 @@ public sealed partial class BrokerFolderTests
     [
         "Scheduling",
         "Metrics",
+        "Insight",
         "Peers",
         "Quorum",
         "Publishing",

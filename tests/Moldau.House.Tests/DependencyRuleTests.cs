@@ -14,6 +14,7 @@ public sealed class DependencyRuleTests
         "Moldau.Security",
         "Moldau.Schemas",
         "Moldau.Registry",
+        "Moldau.Insight",
     ];
 
     private static readonly Dictionary<string, string[]> Allowed = new()
@@ -27,7 +28,8 @@ public sealed class DependencyRuleTests
         ["Moldau.Registry"] = ["Moldau.Schemas"],
         ["Moldau.Raft"] = ["Moldau.Protocol"],
         ["Moldau.Metadata"] = ["Moldau.Protocol", "Moldau.Security"],
-        ["Moldau.Coordinators"] = ["Moldau.Protocol"],
+        ["Moldau.Insight"] = ["Moldau.Protocol"],
+        ["Moldau.Coordinators"] = ["Moldau.Protocol", "Moldau.Insight"],
         ["Moldau.Replication"] = ["Moldau.Protocol"],
         ["Moldau.Storage"] = ["Moldau.Protocol", "Moldau.Runtime"],
         ["Moldau.Simulation"] = ["Moldau.Protocol", "Moldau.Runtime", "Moldau.Storage"],
@@ -36,7 +38,7 @@ public sealed class DependencyRuleTests
         ["Moldau.Client.Schemas"] = ["Moldau.Client", "Moldau.Schemas"],
         ["Moldau.Client.ApacheAvro"] = ["Moldau.Client.Schemas"],
         ["Moldau.Registry.Hosting"] = ["Moldau.Client", "Moldau.Registry"],
-        ["Moldau.Operations"] = ["Moldau.Client", "Moldau.Client.Schemas", "Moldau.Registry.Hosting"],
+        ["Moldau.Operations"] = ["Moldau.Client", "Moldau.Client.Schemas", "Moldau.Insight", "Moldau.Registry.Hosting"],
         ["Moldau.Broker"] =
         [
             "Moldau.Protocol",
@@ -44,6 +46,7 @@ public sealed class DependencyRuleTests
             "Moldau.Runtime",
             "Moldau.Http",
             "Moldau.Security",
+            "Moldau.Insight",
             "Moldau.Raft",
             "Moldau.Metadata",
             "Moldau.Coordinators",

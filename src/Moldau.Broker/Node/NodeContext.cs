@@ -1,5 +1,6 @@
 using Moldau.Broker.Configuration;
 using Moldau.Broker.Controllers;
+using Moldau.Broker.Insight;
 using Moldau.Broker.Metrics;
 using Moldau.Broker.Node.Auditing;
 using Moldau.Broker.Publishing;
@@ -80,6 +81,9 @@ internal sealed class NodeContext(
 
     /// <summary>Gets the metrics of requests.</summary>
     public RequestMetrics Requests { get; } = new(scheduler.Time);
+
+    /// <summary>Gets the events of the node.</summary>
+    public EventLog Events { get; } = new(options.NodeId, scheduler.Time, logger);
 
     /// <summary>Gets the filter that requests pass before they are handled; null: none.</summary>
     public IRequestFilter? RequestFilter { get; init; }

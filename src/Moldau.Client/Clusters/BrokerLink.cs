@@ -176,4 +176,7 @@ internal enum LinkPurpose
 
     /// <summary>Requests that wait for the disks of the broker, and that the caller may abandon.</summary>
     Disks,
+
+    /// <summary>Requests for the events and clients of a broker, which must not wait for its disks, and may be abandoned.</summary>
+    Reports,
 }

@@ -1,0 +1,228 @@
+using static Moldau.Insight.EventField;
+
+namespace Moldau.Insight;
+
+/// <summary>The kinds of events. Ids and names stay the same in later releases.</summary>
+public static class EventCatalog
+{
+    private const string WhichMember = "member {member}[ with instance id {instance}] (client {client}, {address})",
+        WhichClient = "client {client} (user {user}, {address})",
+        WhichSetting = "[ ({setting}={limit})]";
+
+    public static readonly EventKind MemberJoined = OfMember(
+        1001,
+        "member-joined",
+        $"Group {{subject}}: {WhichMember} joined[: {{reason}}]",
+        "A member has joined a group."
+    );
+
+    public static readonly EventKind MemberLeft = OfMember(
+        1002,
+        "member-left",
+        $"Group {{subject}}: {WhichMember} left: {{reason}}{WhichSetting}",
+        "A member has left by itself. Members of classic groups may say why."
+    );
+
+    public static readonly EventKind MemberRemoved = OfMember(
+        1003,
+        "member-removed",
+        $"Group {{subject}}: {WhichMember} was removed: {{reason}}{WhichSetting}",
+        "The coordinator or an administrator has removed a member, or another process has taken its instance id."
+    ) with
+    {
+        IsWarning = true,
+    };
+
+    public static readonly EventKind MemberRefused = new(
+        1004,
+        "member-refused",
+        SubjectTypes.Group,
+        "Group {subject}: client {client} ({address}) may not join: {error}[: {reason}]",
+        "A consumer cannot join: the group is full, its instance id is in use, or its settings do not fit the group or the broker."
+    )
+    {
+        IsWarning = true,
+        DistinctBy = [Client, Address, Error],
+    };
+
+    public static readonly EventKind RebalanceStarted = OfMember(
+        1005,
+        "rebalance-started",
+        $"Group {{subject}} began a rebalance[ because of {WhichMember}]: {{reason}}{WhichSetting}",
+        "The partitions of a group are distributed again. Names the member that caused it, if one did."
+    );
+
+    public static readonly EventKind RebalanceCompleted = new(
+        1006,
+        "rebalance-completed",
+        SubjectTypes.Group,
+        "Group {subject} completed a rebalance[ in {durationMs} ms]: epoch {epoch}, members: {members}",
+        "All members have their partitions. The epoch of a classic group is its generation."
+    )
+    {
+        LogsVariants = true,
+    };
+
+    public static readonly EventKind GroupMigrated = new(
+        1007,
+        "group-migrated",
+        SubjectTypes.Group,
+        "Group {subject} changed to the {protocol} protocol: {reason}",
+        "A group with members has changed between the classic and the consumer protocol."
+    )
+    {
+        DistinctBy = [EventField.Protocol],
+    };
+
+    public static readonly EventKind TopologyRefused = new(
+        1008,
+        "topology-refused",
+        SubjectTypes.Group,
+        "Group {subject}: the topology of client {client} ({address}) cannot run: {error}: {reason}",
+        "The topology of a Kafka Streams application is invalid, differs from that of its group, or does not fit the topics."
+    )
+    {
+        IsWarning = true,
+        DistinctBy = [Client, Address, Error],
+    };
+
+    public static readonly EventKind OffsetsExpired = new(
+        1009,
+        "offsets-expired",
+        SubjectTypes.Group,
+        $"Group {{subject}}: committed offsets expired: {{offsets}}{WhichSetting}",
+        "Offsets that nobody has used were deleted. Consumers that return begin at their `auto.offset.reset`."
+    );
+
+    public static readonly EventKind OffsetsDeleted = new(
+        1010,
+        "offsets-deleted",
+        SubjectTypes.Group,
+        "Group {subject}: committed offsets deleted: {offsets}, because {reason}",
+        "Offsets were deleted on request, or with their topic."
+    )
+    {
+        DistinctBy = [Reason],
+    };
+
+    public static readonly EventKind GroupDeleted = new(
+        1011,
+        "group-deleted",
+        SubjectTypes.Group,
+        "Group {subject} was deleted: {reason}",
+        "A group was deleted on request, or because it had neither members nor offsets."
+    )
+    {
+        DistinctBy = [Reason],
+    };
+
+    public static readonly EventKind TransactionTimedOut = new(
+        1020,
+        "transaction-timed-out",
+        SubjectTypes.Transaction,
+        $"Transaction {{subject}} (producer {{producerId}}, epoch {{epoch}}) on {{partitions}} is aborted after {{durationMs}} ms{WhichSetting}",
+        "A transaction was open for too long. Until now it has blocked consumers that read committed records."
+    )
+    {
+        IsWarning = true,
+    };
+
+    public static readonly EventKind ProducerFenced = new(
+        1021,
+        "producer-fenced",
+        SubjectTypes.Transaction,
+        $"Transaction {{subject}}: producer {{producerId}} with epoch {{epoch}}[ of {WhichClient}] is fenced: {{reason}}",
+        "Another producer has taken the transactional id during a transaction, or a replaced producer goes on. Repeats mean that two processes share the id."
+    )
+    {
+        IsWarning = true,
+        DistinctBy = [Client, User, Address, Reason],
+    };
+
+    public static readonly EventKind MarkerFailing = new(
+        1022,
+        "marker-failing",
+        SubjectTypes.Transaction,
+        "Transaction {subject} (producer {producerId}) cannot end for {durationMs} ms: its marker for {partitions} fails with {error}",
+        "The leader of a partition does not write the end of a transaction. The coordinator keeps trying; consumers that read committed records wait."
+    )
+    {
+        IsWarning = true,
+        DistinctBy = [Error],
+    };
+
+    public static readonly EventKind RecordsRefused = new(
+        1030,
+        "records-refused",
+        SubjectTypes.Topic,
+        $"Topic {{subject}}: partition {{partition}} refused a batch (records: {{records}}, bytes: {{bytes}}) of {WhichClient}: {{error}}[: {{reason}}]{WhichSetting}",
+        "A batch was not stored. A change of the leader, after which producers go on by themselves, is no event."
+    )
+    {
+        IsWarning = true,
+        DistinctBy = [Client, User, Address, Error],
+    };
+
+    public static readonly EventKind ClientThrottled = new(
+        1031,
+        "client-throttled",
+        SubjectTypes.Client,
+        "Client {subject} (user {user}, {address}) is throttled for {durationMs} ms by the quota {setting}[={limit}]",
+        "A client has exceeded a quota."
+    )
+    {
+        DistinctBy = [User, Address, Setting],
+    };
+
+    public static readonly EventKind TopicCreated = OfTopic(
+        1040,
+        "topic-created",
+        $"Topic {{subject}} was created by {WhichClient}[: {{change}}]",
+        "A client has created a topic."
+    );
+
+    public static readonly EventKind TopicDeleted = OfTopic(
+        1041,
+        "topic-deleted",
+        $"Topic {{subject}} was deleted by {WhichClient}",
+        "A client has deleted a topic."
+    );
+
+    public static readonly EventKind TopicChanged = OfTopic(
+        1042,
+        "topic-changed",
+        $"Topic {{subject}} was changed by {WhichClient}: {{change}}",
+        "A client has changed settings, added partitions, moved replicas or deleted records."
+    );
+
+    /// <summary>Gets all kinds, by id.</summary>
+    public static IReadOnlyList<EventKind> All { get; } =
+    [
+        MemberJoined,
+        MemberLeft,
+        MemberRemoved,
+        MemberRefused,
+        RebalanceStarted,
+        RebalanceCompleted,
+        GroupMigrated,
+        TopologyRefused,
+        OffsetsExpired,
+        OffsetsDeleted,
+        GroupDeleted,
+        TransactionTimedOut,
+        ProducerFenced,
+        MarkerFailing,
+        RecordsRefused,
+        ClientThrottled,
+        TopicCreated,
+        TopicDeleted,
+        TopicChanged,
+    ];
+
+    // Not distinct by member id: a consumer that is removed again and again returns with a new one each time.
+    private static EventKind OfMember(int id, string name, string template, string meaning) =>
+        new(id, name, SubjectTypes.Group, template, meaning) { DistinctBy = [Instance, Client, Address, Reason], LogsVariants = true };
+
+    private static EventKind OfTopic(int id, string name, string template, string meaning) =>
+        new(id, name, SubjectTypes.Topic, template, meaning) { DistinctBy = [Client, User, Address, Change] };
+}

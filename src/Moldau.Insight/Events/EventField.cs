@@ -1,0 +1,68 @@
+namespace Moldau.Insight;
+
+/// <summary>The names of the fields of events. Scripts depend on them: do not change them.</summary>
+public static class EventField
+{
+    /// <summary>The id of a member of a group.</summary>
+    public const string Member = "member";
+
+    /// <summary>The <c>group.instance.id</c> of a static member.</summary>
+    public const string Instance = "instance";
+
+    /// <summary>The <c>client.id</c>.</summary>
+    public const string Client = "client";
+
+    /// <summary>The name of the client's principal, without its type.</summary>
+    public const string User = "user";
+
+    /// <summary>The IP address of the client.</summary>
+    public const string Address = "address";
+
+    /// <summary>Why it happened, as a phrase.</summary>
+    public const string Reason = "reason";
+
+    /// <summary>The setting or quota that was exceeded, such as <c>max.poll.interval.ms</c>.</summary>
+    public const string Setting = "setting";
+
+    /// <summary>The value of <see cref="Setting"/>.</summary>
+    public const string Limit = "limit";
+
+    /// <summary>Kafka's name of an error code.</summary>
+    public const string Error = "error";
+
+    /// <summary>The generation of a classic group, or the epoch of another group or of a producer.</summary>
+    public const string Epoch = "epoch";
+
+    /// <summary>The number of members.</summary>
+    public const string Members = "members";
+
+    /// <summary>A duration in milliseconds.</summary>
+    public const string DurationMs = "durationMs";
+
+    /// <summary>The protocol of a group: <c>classic</c>, <c>consumer</c>, <c>share</c> or <c>streams</c>.</summary>
+    public const string Protocol = "protocol";
+
+    /// <summary>A number of committed offsets.</summary>
+    public const string Offsets = "offsets";
+
+    /// <summary>A producer id.</summary>
+    public const string ProducerId = "producerId";
+
+    /// <summary>The name of a topic.</summary>
+    public const string Topic = "topic";
+
+    /// <summary>The number of a partition.</summary>
+    public const string Partition = "partition";
+
+    /// <summary>Partitions as a list for people, which may be cut.</summary>
+    public const string Partitions = "partitions";
+
+    /// <summary>A number of records.</summary>
+    public const string Records = "records";
+
+    /// <summary>A number of bytes.</summary>
+    public const string Bytes = "bytes";
+
+    /// <summary>What was changed, as a phrase.</summary>
+    public const string Change = "change";
+}

@@ -1,0 +1,49 @@
+namespace Moldau.Insight;
+
+/// <summary>Specifies what a node is asked for. The values are sent on the wire.</summary>
+[Flags]
+public enum InsightParts
+{
+    /// <summary>Only whether the node answers.</summary>
+    None = 0,
+
+    /// <summary>The latest events.</summary>
+    Events = 1,
+
+    /// <summary>The clients.</summary>
+    Clients = 2,
+
+    /// <summary>The traffic of partitions.</summary>
+    Partitions = 4,
+
+    /// <summary>Everything.</summary>
+    All = Events | Clients | Partitions,
+}
+
+/// <summary>Represents the answer of one node. Parts that were not asked for are empty.</summary>
+public sealed record NodeReport
+{
+    /// <summary>Gets or sets the id of the node.</summary>
+    public int Node { get; set; }
+
+    /// <summary>Gets or sets the time of the report, in milliseconds since 1970 by the clock of the node.</summary>
+    public long NowMs { get; set; }
+
+    /// <summary>Gets or sets the time at which the node has started. It knows nothing from before.</summary>
+    public long StartedMs { get; set; }
+
+    /// <summary>Gets or sets the events.</summary>
+    public IReadOnlyList<ClusterEvent> Events { get; set; } = [];
+
+    /// <summary>Gets or sets the clients.</summary>
+    public IReadOnlyList<ClientActivity> Clients { get; set; } = [];
+
+    /// <summary>Gets or sets the number of the least busy clients, which are left out to bound the report.</summary>
+    public int OmittedClients { get; set; }
+
+    /// <summary>Gets or sets the partitions.</summary>
+    public IReadOnlyList<PartitionActivity> Partitions { get; set; } = [];
+
+    /// <summary>Gets or sets the number of the least busy partitions, which are left out to bound the report.</summary>
+    public int OmittedPartitions { get; set; }
+}
