@@ -16,6 +16,8 @@ internal static class PageFrame
         ("groups", "Groups"),
         ("schemas", "Schemas"),
         ("transactions", "Transactions"),
+        ("clients", "Clients"),
+        ("events", "Events"),
         ("brokers", "Brokers"),
         ("reassignments", "Reassignments"),
         ("users", "Users"),

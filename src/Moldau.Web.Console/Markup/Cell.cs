@@ -33,11 +33,18 @@ internal readonly record struct Cell(string Text, double? Number = null)
             _ => "",
         };
 
+    /// <summary>Gets whether the text may take several lines.</summary>
+    public bool IsLong { get; init; }
+
     /// <summary>Gets values that are drawn as a small line, which the text describes; null to show the text.</summary>
     public IReadOnlyList<Sample>? Trend { get; init; }
 
     /// <summary>Returns a cell with a text; a dash if there is none.</summary>
     public static Cell Of(string? text) => new(text is { Length: > 0 } ? text : "–");
+
+    /// <summary>Returns a cell with the first items of a list, and the number of the others.</summary>
+    public static Cell List<T>(IReadOnlyCollection<T> items, int named) =>
+        Of(string.Join(", ", items.Take(named)) + (items.Count > named ? $" and {items.Count - named} more" : "")) with { IsLong = true };
 
     /// <summary>Returns a cell with an amount.</summary>
     public static Cell Count(long? number) => new(Numbers.Of(number), number);
@@ -46,7 +53,7 @@ internal readonly record struct Cell(string Text, double? Number = null)
     public static Cell Id(long? number) => new(number is null ? "–" : $"{number}", number);
 
     /// <summary>Returns a cell with a size.</summary>
-    public static Cell Bytes(long? bytes) => new(bytes is { } known ? ByteSize.Text(known) : "-", bytes);
+    public static Cell Bytes(long? bytes) => new(bytes is { } known ? ByteSize.Text(known) : "–", bytes);
 
     /// <summary>Returns a cell with a time span.</summary>
     public static Cell Seconds(long? seconds) => new(Numbers.Duration(seconds), seconds);
@@ -59,6 +66,9 @@ internal readonly record struct Cell(string Text, double? Number = null)
 
     /// <summary>Returns a cell with a link to a group.</summary>
     public static Cell Group(string id) => new(id) { Link = $"group?id={Uri.EscapeDataString(id)}" };
+
+    /// <summary>Returns a cell with a link to the clients with an id.</summary>
+    public static Cell Client(string id) => new(id.Length > 0 ? id : "(no id)") { Link = $"client?id={Uri.EscapeDataString(id)}" };
 
     /// <summary>Returns a cell with a link to a broker; a dash for a negative id.</summary>
     public static Cell Broker(int id) => id < 0 ? Id(null) : Id(id) with { Link = $"broker?id={id}" };

@@ -54,6 +54,13 @@ internal sealed class Html
         }
     }
 
+    /// <summary>Appends sentences that say what the page lacks.</summary>
+    public void WriteGaps(IEnumerable<string> gaps)
+    {
+        foreach (string gap in gaps)
+            Write($"<p class=\"missing\">{gap}</p>");
+    }
+
     /// <summary>Appends a text in which backticks mark code.</summary>
     public void WriteWithCode(string sentences)
     {

@@ -26,13 +26,20 @@ internal static class HtmlTable
 
     private static Cell CellOf(Column column, string text)
     {
-        if (!column.IsNumber || !long.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out long number))
-            return new Cell(text) { Tone = column.Name is "state" or "health" ? ToneOf(text) : Tone.Plain };
+        if (!column.IsNumber || !double.TryParse(text, NumberStyles.Float, CultureInfo.InvariantCulture, out double number))
+        {
+            return Cell.Of(text == "-" ? null : text) with
+            {
+                Tone = column.Name is "state" or "health" ? ToneOf(text) : Tone.Plain,
+                IsLong = column.Name is "reason",
+            };
+        }
+
         return column.Name switch
         {
-            "bytes" => Cell.Bytes(number),
-            "lag" => Cell.Count(number),
-            _ => Cell.Id(number),
+            "id" or "node" or "partition" or "leader" or "before" or "after" => new Cell(text, number),
+            var name when name.StartsWith("bytes", StringComparison.Ordinal) => Cell.Bytes((long)number),
+            _ => new Cell(number.ToString("#,0.##", CultureInfo.InvariantCulture), number),
         };
     }
 

@@ -12,6 +12,9 @@ internal sealed class Table(params Column[] columns)
     /// <summary>The field of the address that has the order.</summary>
     public const string Order = "sort";
 
+    // With more columns, a phone shows each row as a block.
+    private const int NarrowColumnsMax = 3;
+
     private readonly List<Cell[]> rows = [];
 
     /// <summary>Gets the number of rows.</summary>
@@ -38,7 +41,7 @@ internal sealed class Table(params Column[] columns)
         }
 
         string order = html.Query?[Order] ?? "";
-        html.Write($"<div class=\"scroll\" tabindex=\"0\"><table><thead><tr>");
+        html.Write($"<div class=\"scroll\" tabindex=\"0\"><table class=\"{(columns.Length > NarrowColumnsMax ? "blocks" : "")}\"><thead><tr>");
         foreach (Column column in columns)
             WriteHeader(html, column, order);
         html.Write($"</tr></thead><tbody>");
@@ -86,7 +89,8 @@ internal sealed class Table(params Column[] columns)
 
     private static void WriteCell(Html html, Column column, Cell cell)
     {
-        html.Write($"<td class=\"{ClassOf(column)}{(cell.Tone == Tone.Plain ? "" : " ")}{cell.ToneClass}\">");
+        string classes = $"{(cell.IsLong ? "long" : ClassOf(column))} {cell.ToneClass}".TrimEnd();
+        html.Write($"<td class=\"{classes}\" data-title=\"{column.Title}\">");
         if (cell.Trend is { } trend)
             Sparkline.Write(html, trend, cell.Text);
         else if (cell.Link is { } link)

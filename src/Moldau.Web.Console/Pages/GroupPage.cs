@@ -23,17 +23,18 @@ internal static class GroupPage
             throw new PageException(404, $"There is no group '{group.Id}'.");
         PageFrame.Begin(html, $"Group {group.Id}", "groups", RefreshSeconds);
         Cell state = GroupTable.StateOf(group.State);
-        html.Write($"<p><b class=\"{state.ToneClass}\">{state.Text}</b>, {Numbers.Of(group.Members.Count, "member")}, {group.Type} group</p>");
+        html.Write($"<p><b class=\"{state.ToneClass}\">{state.Text}</b>, {Numbers.Of(group.Members.Count, "member")}, {group.Type} group");
+        html.Write($" · <a href=\"events?q={Uri.EscapeDataString(group.Id)}\">Its events</a></p>");
         var chart = new Chart(html, cluster.Time.GetUtcNow());
         chart.WriteCounts("Records behind", page.Trends.LagsOf(group.Id));
         chart.WriteSpans();
         html.Write($"<h2>Partitions</h2>");
         partitions.Write(html, "The group has no offsets yet.");
         html.Write($"<h2>Members</h2>");
-        var members = new Listing(new("Member", "id"), new("Client", "clientId"), new("Host", "host"), new("Partitions", "partitions"));
+        var members = new Table(new("Member", "id"), new("Client", "clientId"), new("Host", "host"), new("Partitions", "partitions"));
         foreach (MemberDescription member in group.Members)
-            members.Add(member.Id, member.ClientId, member.Host, PartitionsOf(member));
-        HtmlTable.Write(html, members, "Nobody reads in this group at present.");
+            members.Add(Cell.Of(member.Id), Cell.Client(member.ClientId), Cell.Of(member.Host), new Cell(PartitionsOf(member)) { IsLong = true });
+        members.Write(html, "Nobody reads in this group at present.");
         WriteForms(html, group);
         PageFrame.End(html);
     }

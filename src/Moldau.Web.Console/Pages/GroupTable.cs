@@ -90,11 +90,7 @@ internal sealed class GroupTable
     }
 
     /// <summary>Writes which groups or values are missing.</summary>
-    public void WriteGaps(Html html)
-    {
-        foreach (string gap in gaps)
-            html.Write($"<p class=\"bad\">{gap}</p>");
-    }
+    public void WriteGaps(Html html) => html.WriteGaps(gaps);
 
     /// <summary>Writes why a time is incomplete, if one is.</summary>
     public void WriteWhyUnknown(Html html)

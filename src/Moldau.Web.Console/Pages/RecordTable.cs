@@ -40,7 +40,7 @@ internal static class RecordTable
     {
         string address =
             $"record?topic={Uri.EscapeDataString(record.Partition.Topic)}&partition={record.Partition.Partition}&offset={record.Offset}";
-        html.Write($"<tr><td><a href=\"{address}\">{Numbers.Time(record.TimestampMs)}</a>");
+        html.Write($"<tr><td class=\"time\"><a href=\"{address}\">{Numbers.Time(record.TimestampMs)}</a>");
         if (record.Transaction is { } state)
             html.Write($"<span class=\"mark {state}\">{state} transaction</span>");
         html.Write($"</td><td class=\"number\">{record.Partition.Partition}</td><td class=\"number\">{record.Offset}</td>");

@@ -70,7 +70,8 @@ internal static class TopicPage
         string name = Uri.EscapeDataString(topic.Name);
         html.Write(
             $"""
-            <p class="links"><a href="records?topic={name}">Show its records</a><a href="tail?topic={name}">Live tail</a></p>
+            <p class="links"><a href="records?topic={name}">Show its records</a><a href="tail?topic={name}">Live tail</a>
+            <a href="clients?topic={name}">Its clients</a><a href="events?q={name}">Its events</a></p>
             <div class="figures"><div>Health <b class="{health.ToneClass}">{health.Text}</b></div>
             <div>Records <b>{Numbers.Of(records)}</b><span class="empty">at most, by its offsets</span></div>
             <div>Size <b>{(sizes.TryGetValue(topic.Name, out long bytes) ? ByteSize.Text(bytes) : "–")}</b> on the disks, with replicas</div>

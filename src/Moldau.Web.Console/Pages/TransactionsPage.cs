@@ -2,7 +2,6 @@ using Moldau.Client;
 using Moldau.Client.Admin;
 using Moldau.Operations;
 using Moldau.Operations.Formats;
-using Moldau.Protocol;
 using Moldau.Web.Markup;
 
 namespace Moldau.Web.Pages;
@@ -30,8 +29,7 @@ internal static class TransactionsPage
         html.Write($"<form action=\"transactions\">");
         list.WriteField(html, "Transactional id", "pay-*");
         html.Write($"<button>Show</button></form>");
-        foreach (string gap in gaps)
-            html.Write($"<p class=\"bad\">{gap}</p>");
+        html.WriteGaps(gaps);
         list.Write(html, TableOf(ids, open, cluster.Time.GetUtcNow()), ids.Length, "transactional id", "There are none. A producer with a transactional.id makes one.");
         html.Write($"<p class=\"hint\">Consumers with read_committed wait for an open transaction. <code>moldau transaction find-hanging</code> finds those that no coordinator knows.</p>");
         WriteForm(html, open.Keys);
@@ -83,7 +81,7 @@ internal static class TransactionsPage
                 Cell.Of(each.State) with { Tone = IsUnfinished(each) ? Tone.Warning : Tone.Plain },
                 Cell.Seconds(details?.StartedAt is { } since ? Math.Max(0, (long)(now - since).TotalSeconds) : null),
                 Cell.Seconds((long?)details?.Timeout.TotalSeconds),
-                Cell.Of(TextOf(details?.Partitions ?? [])),
+                Cell.List(details?.Partitions ?? [], NamedPartitions),
                 Cell.Id(each.ProducerId),
                 Cell.Broker(each.Coordinator)
             );
@@ -91,9 +89,6 @@ internal static class TransactionsPage
 
         return table;
     }
-
-    private static string TextOf(IReadOnlyList<TopicPartition> partitions) =>
-        string.Join(", ", partitions.Take(NamedPartitions)) + (partitions.Count > NamedPartitions ? $" and {partitions.Count - NamedPartitions} more" : "");
 
     private static void WriteForm(Html html, IReadOnlyCollection<string> open)
     {

@@ -6,6 +6,8 @@ namespace Moldau.Cli.Tests.Consoles;
 /// <summary>Opens pages of a web console and sends their forms, as a browser does for one person.</summary>
 internal sealed partial class Browser : IDisposable
 {
+    private static readonly TimeSpan PollPause = TimeSpan.FromMilliseconds(20);
+
     private readonly HttpClient client;
 
     public Browser(string url, string? user = null)
@@ -32,6 +34,24 @@ internal sealed partial class Browser : IDisposable
         (HttpStatusCode status, string page) = await OpenAsync(address);
         Assert.True(status == HttpStatusCode.OK, $"{address}: {status}\n{page}");
         return page;
+    }
+
+    /// <summary>Opens a page again and again, until its text contains another. Returns that page.</summary>
+    public Task<string> UntilAsync(string address, string text) =>
+        UntilAsync(address, page => PageText.Of(page).Contains(text, StringComparison.Ordinal));
+
+    /// <summary>Opens a page again and again, until it is the expected one. Fails if that takes longer than a limit, by default a minute.</summary>
+    public async Task<string> UntilAsync(string address, Func<string, bool> isExpected, TimeSpan? longest = null)
+    {
+        long begun = TimeProvider.System.GetTimestamp();
+        while (true)
+        {
+            string page = (await OpenAsync(address)).Page;
+            Assert.True(TimeProvider.System.GetElapsedTime(begun) < (longest ?? TimeSpan.FromMinutes(1)), $"{address}:\n{page}");
+            if (isExpected(page))
+                return page;
+            await Task.Delay(PollPause, Cancellation);
+        }
     }
 
     /// <summary>Sends a form with the secret of a page. Redirections are followed.</summary>

@@ -30,6 +30,11 @@ public sealed class ConsoleAccessTests(LoginNode node) : IClassFixture<LoginNode
         ("password", "changed"),
         ("quota", "producer_byte_rate"),
         ("limit", "1"),
+        ("plain", "1"),
+        ("broker", "1"),
+        ("type", "Avro"),
+        ("schema", "\"int\""),
+        ("level", "none"),
     ];
 
     private static readonly string[] PagePaths =
@@ -106,7 +111,7 @@ public sealed class ConsoleAccessTests(LoginNode node) : IClassFixture<LoginNode
     // The last two columns: the pages that show a secret, and the routes that may change something, which are not tried.
     [Theory]
     [InlineData("describe", $"topic:{LoginNode.Topic}", "", "")]
-    [InlineData("read", $"topic:{LoginNode.Topic}", "export record records value", "")]
+    [InlineData("read", $"topic:{LoginNode.Topic}", "export record records tail value", "")]
     [InlineData("write", $"topic:{LoginNode.Topic}", "", $"write-record topics/{LoginNode.Topic}")]
     [InlineData("create", $"topic:{LoginNode.Topic}", "", "")]
     [InlineData("delete", $"topic:{LoginNode.Topic}", "", "delete-topic")]
@@ -222,7 +227,7 @@ public sealed class ConsoleAccessTests(LoginNode node) : IClassFixture<LoginNode
         {
             using var eve = new Browser(node.Url, "eve");
             await eve.LogInAsync(LoginNode.Password);
-            Assert.Contains(">closed</a></td><td class=\"number\">–</td>", await eve.PageAsync("groups"), StringComparison.Ordinal);
+            Assert.Matches(">closed</a></td><td[^>]*>–</td>", await eve.PageAsync("groups"));
         }
         finally
         {
@@ -254,7 +259,7 @@ public sealed class ConsoleAccessTests(LoginNode node) : IClassFixture<LoginNode
             string page = await eve.PageAsync("groups");
             for (int attempt = 0; attempt < 5 && page.Contains(">unknown</td>", StringComparison.Ordinal); attempt++)
                 page = await eve.PageAsync("groups");
-            Assert.Matches(">partly</a></td><td class=\"number\">at least [0-9]+ s</td>", page);
+            Assert.Matches(">partly</a></td><td[^>]*>at least [0-9]+ s</td>", page);
             Assert.Contains(GroupsPage.WhyUnknown, page, StringComparison.Ordinal);
         }
         finally
@@ -494,7 +499,7 @@ public sealed class ConsoleAccessTests(LoginNode node) : IClassFixture<LoginNode
         using var admin = new Browser(node.Url, "admin");
         await admin.LogInAsync(LoginNode.Password);
         Assert.Contains(
-            "<td class=\"text\">carol</td>",
+            ">carol</td>",
             (await admin.ActAsync("add-user", ("user", "carol"), ("password", "x"))).Page,
             StringComparison.Ordinal
         );
@@ -513,8 +518,8 @@ public sealed class ConsoleAccessTests(LoginNode node) : IClassFixture<LoginNode
     private static string QueryOf(string path)
     {
         string query = string.Join('&', Fields.Select(static field => $"{field.Name}={Uri.EscapeDataString(field.Value)}"));
-        // The id of a schema is a number: with that of a group, the page would not even look.
-        return path == "schema" ? query.Replace($"id={LoginNode.Group}", "id=1", StringComparison.Ordinal) : query;
+        // These ids are numbers: with that of a group, the page would not even look.
+        return path is "schema" or "broker" ? query.Replace($"id={LoginNode.Group}", "id=1", StringComparison.Ordinal) : query;
     }
 
     private static (string, string)[] FormOf(string path) =>
@@ -523,6 +528,8 @@ public sealed class ConsoleAccessTests(LoginNode node) : IClassFixture<LoginNode
             (
                 "confirmed",
                 path == "delete-group" ? LoginNode.Group
+                : path == "terminate-transaction" ? LoginNode.Group
+                : path == "delete-schema" ? LoginNode.Subject
                 : path == "delete-user" ? LoginNode.User
                 : LoginNode.Topic
             ),

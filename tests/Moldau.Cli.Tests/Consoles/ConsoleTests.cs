@@ -251,7 +251,7 @@ public sealed partial class ConsoleTests(MoldauCli cli) : IAsyncLifetime
             group = MoldauCli.NewName("group");
         await ProduceAsync(topic, 10);
         (await cli.RunAsync("consume", topic, "--group", group, "--from", "beginning", "--max", "4")).Succeeded();
-        Assert.Matches($"(?s)group\\?id={group}\">{group}</a></td>.{{0,80}} s</td>.{{0,40}}>6</td>", await PageAsync("groups"));
+        Assert.Matches($"(?s)group\\?id={group}\">{group}</a></td><td[^>]*>[0-9]+ s</td><td[^>]*>6</td>", await PageAsync("groups"));
         Assert.Contains($"topic?name={topic}", await PageAsync($"group?id={group}"), StringComparison.Ordinal);
     }
 
@@ -276,7 +276,7 @@ public sealed partial class ConsoleTests(MoldauCli cli) : IAsyncLifetime
         (await cli.RunAsync("config", "set", "group", "--name", group, "share.auto.offset.reset=earliest")).Succeeded();
         await ProduceAsync(topic, 100);
         (await cli.RunAsync("consume", topic, "--share-group", group, "--max", "1")).Succeeded();
-        Assert.Matches($">{group}</a></td><td class=\"number\">[0-9]+ s</td>", await PageAsync("groups"));
+        Assert.Matches($">{group}</a></td><td[^>]*>[0-9]+ s</td>", await PageAsync("groups"));
         Assert.Matches(">[0-9]+ s</td></tr>", await PageAsync($"group?id={group}"));
     }
 

@@ -117,7 +117,7 @@ public sealed class GroupDelayTests
         );
     }
 
-    private static string Row(string group, string time) => $">{group}</a></td><td class=\"number\">{time}</td>";
+    private static string Row(string group, string time) => $">{group}</a></td><td[^>]*>{time}</td>";
 
     private static async Task CommitAsync(TestKafka kafka, string group, long offset)
     {

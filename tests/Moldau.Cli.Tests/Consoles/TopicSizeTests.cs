@@ -17,8 +17,6 @@ namespace Moldau.Cli.Tests.Consoles;
 /// <summary>Shows the sizes of topics while brokers are up, down or slow, each time in a cluster of its own.</summary>
 public sealed class TopicSizeTests
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(1);
-
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     [Fact]
@@ -44,7 +42,7 @@ public sealed class TopicSizeTests
 
         await kafka.StopNodeAsync(2);
         list = await PageWithAsync(browser, "topics", Row("single", 1, single));
-        Assert.Matches(Row("copied", 2, "-"), list);
+        Assert.Matches(Row("copied", 2, "–"), list);
         Assert.Contains(ShownSizes.WhyUnknown, list, StringComparison.Ordinal);
         Assert.Contains(ShownSizes.WhyUnknown, await browser.PageAsync("topic?name=copied"), StringComparison.Ordinal);
     }
@@ -106,15 +104,6 @@ public sealed class TopicSizeTests
         $">{topic}</a></td><td[^>]*>1</td><td[^>]*>{replicas}</td><td[^>]*>{size}</td>";
 
     // On a busy machine, a size can be too late for the first pages.
-    private static async Task<string> PageWithAsync(Browser browser, string address, string pattern)
-    {
-        long begun = TimeProvider.System.GetTimestamp();
-        while (true)
-        {
-            string page = await browser.PageAsync(address);
-            if (Regex.IsMatch(page, pattern))
-                return page;
-            Assert.True(TimeProvider.System.GetElapsedTime(begun) < Patience, page);
-        }
-    }
+    private static Task<string> PageWithAsync(Browser browser, string address, string pattern) =>
+        browser.UntilAsync(address, page => Regex.IsMatch(page, pattern));
 }

@@ -13,7 +13,7 @@ public sealed class ProtoDecoderTests
 {
     private static readonly JsonFormatter Google = new(JsonFormatter.Settings.Default.WithFormatDefaultValues(true));
 
-    private static readonly ParsedProtoSchema Schema = (ParsedProtoSchema)
+    internal static readonly ParsedProtoSchema Schema = (ParsedProtoSchema)
         ParsedSchema.Parse(
             SchemaType.Protobuf,
             OrderReflection.Descriptor.SerializedData.ToBase64(),
@@ -76,7 +76,7 @@ public sealed class ProtoDecoderTests
 
     private static byte[] Varint(int value) => value < 128 ? [(byte)value] : [(byte)(value | 128), (byte)(value >> 7)];
 
-    private static Order Order(Random random)
+    internal static Order Order(Random random)
     {
         Order order = new()
         {

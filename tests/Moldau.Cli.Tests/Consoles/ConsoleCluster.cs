@@ -1,0 +1,67 @@
+using System.Text;
+using Microsoft.Extensions.Logging.Abstractions;
+using Moldau.Client;
+using Moldau.Client.Admin;
+using Moldau.Client.Producing;
+using Moldau.Client.Schemas;
+using Moldau.Protocol.Transport;
+using Moldau.Testing;
+using Moldau.Web;
+using Moldau.Web.Schemas;
+
+namespace Moldau.Cli.Tests.Consoles;
+
+/// <summary>Runs a cluster for one test, with a console and a browser.</summary>
+internal sealed class ConsoleCluster : IAsyncDisposable
+{
+    private readonly WebConsole console;
+    private readonly Dictionary<string, Producer> producers = [];
+
+    private ConsoleCluster(TestKafka kafka, ConsoleOptions options)
+    {
+        Kafka = kafka;
+        var address = new WebAddress(new SocketTransport().Listen("127.0.0.1", 0));
+        console = new WebConsole(address, ClientOptions.For(kafka.BootstrapServers), TimeProvider.System, NullLogger.Instance, node: null, options);
+        Browser = new Browser(console.Url);
+    }
+
+    public TestKafka Kafka { get; }
+
+    public Browser Browser { get; }
+
+    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
+
+    public static async Task<ConsoleCluster> StartAsync(int nodes = 1, ConsoleOptions? options = null) =>
+        new(await TestKafka.StartAsync(nodes), options ?? new ConsoleOptions());
+
+    public static async Task<ConsoleCluster> StartWithRegistryAsync()
+    {
+        TestKafka kafka = await TestKafka.StartAsync(new TestKafkaOptions { SchemaRegistry = true });
+        var registry = new SchemaRegistryOptions { Addresses = [new Uri(kafka.SchemaRegistryUrl)] };
+        return new ConsoleCluster(kafka, new ConsoleOptions { Registry = RegistryRoute.To(registry) });
+    }
+
+    /// <summary>Creates a topic with the replicas of each partition.</summary>
+    public async Task CreateAsync(string topic, params int[][] replicas) =>
+        (await Kafka.Client.Admin.Topics.CreateAsync([new NewTopic(topic) { Assignment = replicas }], cancellation: Cancellation))[0].ThrowIfFailed();
+
+    /// <summary>Begins a transaction and writes records to partition 0 in it. Its producer lives as long as the cluster.</summary>
+    public async Task<Transaction> BeginAsync(string id, string topic, params string[] values)
+    {
+        if (!producers.TryGetValue(id, out Producer? producer))
+            producers[id] = producer = new Producer(Kafka.Client, new ProducerOptions { TransactionalId = id });
+        Transaction transaction = await producer.BeginTransactionAsync(cancellation: Cancellation);
+        foreach (string value in values)
+            await transaction.ProduceAsync(new ProducerRecord(topic, Encoding.UTF8.GetBytes(value)) { Partition = 0 }, Cancellation);
+        return transaction;
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        Browser.Dispose();
+        await console.DisposeAsync();
+        foreach (Producer producer in producers.Values)
+            await producer.DisposeAsync();
+        await Kafka.DisposeAsync();
+    }
+}

@@ -1,0 +1,89 @@
+using System.Net;
+using Avro.Generic;
+using Confluent.Kafka;
+using Confluent.SchemaRegistry;
+using Confluent.SchemaRegistry.Serdes;
+
+namespace Moldau.Cli.Tests.Consoles;
+
+/// <summary>Changes schemas in the console, and writes records with them.</summary>
+public sealed class SchemaEditingTests
+{
+    private const string Topic = "orders",
+        Subject = $"{Topic}-value";
+
+    [Fact]
+    public async Task A_schema_is_checked_registered_and_deleted()
+    {
+        await using ConsoleCluster cluster = await ConsoleCluster.StartWithRegistryAsync();
+        Browser browser = cluster.Browser;
+        Assert.Equal(HttpStatusCode.OK, (await SendAsync(browser, "register-schema", Order("long"))).Status);
+        Assert.Contains("\"type\": \"long\"", PageText.Of(await browser.PageAsync($"edit-schema?subject={Subject}")), StringComparison.Ordinal);
+
+        Assert.Contains("would refuse it", (await SendAsync(browser, "check-schema", Order("string"))).Page, StringComparison.Ordinal);
+        (HttpStatusCode status, string page) = await SendAsync(browser, "register-schema", Order("string"));
+        Assert.Equal(HttpStatusCode.Conflict, status);
+        Assert.Contains(Order("string"), PageText.Of(page), StringComparison.Ordinal);
+        Assert.Equal(HttpStatusCode.UnprocessableEntity, (await SendAsync(browser, "register-schema", "{")).Status);
+
+        await browser.ActAsync("set-compatibility", ("subject", Subject), ("level", "none"));
+        Assert.Contains("It can be registered", (await SendAsync(browser, "check-schema", Order("string"))).Page, StringComparison.Ordinal);
+        Assert.Equal("1", PageText.Rows(await browser.PageAsync("schemas"))[0][1]);
+        Assert.Contains("Changes since version 1", (await SendAsync(browser, "register-schema", Order("string"))).Page, StringComparison.Ordinal);
+
+        Assert.Equal(HttpStatusCode.BadRequest, (await browser.ActAsync("delete-schema", ("subject", Subject), ("confirmed", "other"))).Status);
+        page = (await browser.ActAsync("delete-schema", ("subject", Subject), ("version", "2"), ("confirmed", Subject))).Page;
+        Assert.Equal("1", PageText.Rows(page)[0][1]);
+        Assert.Empty(PageText.Rows((await browser.ActAsync("delete-schema", ("subject", Subject), ("confirmed", Subject))).Page));
+    }
+
+    [Fact]
+    public async Task A_console_without_a_registry_says_how_to_get_one()
+    {
+        await using ConsoleCluster cluster = await ConsoleCluster.StartAsync();
+        (HttpStatusCode status, string page) = await SendAsync(cluster.Browser, "register-schema", Order("long"));
+        Assert.Equal(HttpStatusCode.Conflict, status);
+        Assert.Contains("--registry", page, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_record_for_an_Avro_topic_is_encoded_so_that_the_deserializer_of_Confluent_reads_it()
+    {
+        await using ConsoleCluster cluster = await ConsoleCluster.StartWithRegistryAsync();
+        await cluster.Kafka.CreateTopicAsync(Topic);
+        await SendAsync(cluster.Browser, "register-schema", Order("long"));
+        Assert.Contains($"{Subject}: Avro Order", PageText.Of(await cluster.Browser.PageAsync($"topic?name={Topic}")), StringComparison.OrdinalIgnoreCase);
+
+        await cluster.Browser.ActAsync("write-record", ("topic", Topic), ("key", "17"), ("value", """{"id": 42}"""));
+        var written = Assert.Single(await cluster.Kafka.ReadAllAsync(Topic));
+        using var registry = new CachedSchemaRegistryClient(new SchemaRegistryConfig { Url = cluster.Kafka.SchemaRegistryUrl });
+        var context = new SerializationContext(MessageComponentType.Value, Topic);
+        GenericRecord read = await new AvroDeserializer<GenericRecord>(registry).DeserializeAsync(written.ValueBytes, isNull: false, context);
+        Assert.Equal(("17", 42L), (written.Key, (long)read["id"]));
+    }
+
+    [Theory]
+    [InlineData("Avro", """{"type":"record","name":"Order","fields":[{"name":"id","type":"int"}]}""", """{"id":"x"}""")]
+    [InlineData("Protobuf", """syntax = "proto3"; message Order { int32 id = 1; }""", """{"di":1}""")]
+    [InlineData("Json", """{"type":"object"}""", """{"id":""")]
+    public async Task A_value_that_does_not_match_the_schema_is_only_written_as_typed(string type, string schema, string wrong)
+    {
+        await using ConsoleCluster cluster = await ConsoleCluster.StartWithRegistryAsync();
+        await cluster.Kafka.CreateTopicAsync(Topic);
+        await SendAsync(cluster.Browser, "register-schema", schema, type);
+
+        (HttpStatusCode status, string page) = await cluster.Browser.ActAsync("write-record", ("topic", Topic), ("value", wrong));
+        Assert.Equal(HttpStatusCode.BadRequest, status);
+        Assert.Contains($"does not match the latest schema of {Subject}", page, StringComparison.Ordinal);
+        Assert.Contains($"\n{wrong}", PageText.Of(page), StringComparison.Ordinal);
+        page = (await cluster.Browser.ActAsync("write-record", ("topic", Topic), ("value", """{"id":7}"""))).Page;
+        Assert.Contains($"version 1 of {Subject}", page, StringComparison.Ordinal);
+        await cluster.Browser.ActAsync("write-record", ("topic", Topic), ("value", wrong), ("plain", "1"));
+        Assert.Equal([wrong, """{"id":7}"""], PageText.Rows(await cluster.Browser.PageAsync($"records?topic={Topic}")).Select(static row => row[4]));
+    }
+
+    private static string Order(string type) => $$"""{"type":"record","name":"Order","fields":[{"name":"id","type":"{{type}}"}]}""";
+
+    private static Task<(HttpStatusCode Status, string Page)> SendAsync(Browser browser, string action, string schema, string type = "Avro") =>
+        browser.ActAsync(action, ("subject", Subject), ("type", type), ("schema", schema));
+}

@@ -1,0 +1,51 @@
+using Moldau.Client.Admin;
+using Moldau.Client.Producing;
+using Moldau.Protocol;
+using Moldau.Web;
+
+namespace Moldau.Cli.Tests.Consoles;
+
+/// <summary>Shows pages while a broker hangs, and still counts as alive.</summary>
+public sealed class SilentBrokerTests
+{
+    // Far below the 30 s of a request and the 60 s of an operation, for which pages would wait otherwise.
+    private static readonly TimeSpan Longest = TimeSpan.FromSeconds(20);
+
+    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
+
+    [Fact]
+    public async Task Pages_show_what_the_other_brokers_know_and_name_the_silent_one()
+    {
+        await using ConsoleCluster cluster = await ConsoleCluster.StartAsync(nodes: 3, new ConsoleOptions { Wait = TimeSpan.FromSeconds(2) });
+        AdminClient admin = cluster.Kafka.Client.Admin;
+        int silent = (await admin.Quorum.DescribeAsync(Cancellation)).LeaderId % 3 + 1,
+            other = silent % 3 + 1;
+        await cluster.CreateAsync("orders", [other], [silent]);
+        await cluster.Kafka.ProduceAsync(new ProducerRecord("orders", "an order"u8.ToArray()) { Partition = 0 });
+        await admin.Groups.AlterOffsetsAsync("billing", [new CommittedOffset(new TopicPartition("orders", 0), 0)], Cancellation);
+        await cluster.Browser.UntilAsync("records?topic=orders", "an order");
+        cluster.Kafka.Pause(silent);
+
+        (string Address, string Rest)[] pages =
+        [
+            ("records?topic=orders", "an order"),
+            ("tail?topic=orders", "an order"),
+            ("topic?name=orders", "retention.ms"),
+            ("groups", $"Groups that broker {silent} coordinates are missing"),
+            ("transactions", $"Transactions that broker {silent} coordinates are missing"),
+            ("brokers", "online"),
+            ($"broker?id={silent}", "Address"),
+            ("", "2 of 3"),
+            ("clients", "Clients"),
+            ("events", "Events"),
+        ];
+        foreach ((string address, string rest) in pages)
+        {
+            // On a busy machine, the other brokers can be too late for a page as well.
+            await cluster.Browser.UntilAsync(address, page => page.Contains($">Broker {silent}</a>", StringComparison.Ordinal) && PageText.Of(page).Contains(rest, StringComparison.Ordinal), Longest);
+        }
+
+        cluster.Kafka.Resume(silent);
+        await cluster.Browser.UntilAsync("records?topic=orders", static page => !page.Contains("does not answer", StringComparison.Ordinal));
+    }
+}
