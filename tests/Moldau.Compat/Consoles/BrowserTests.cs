@@ -31,6 +31,7 @@ public sealed class BrowserTests
                 Settings = new Dictionary<string, string>
                 {
                     ["moldau.console.listener"] = $"{console}",
+                    ["moldau.console.wait.ms"] = "60000",
                     ["message.max.bytes"] = $"{2 * LargeRecordBytes}",
                     ["group.initial.rebalance.delay.ms"] = "0",
                 },
@@ -55,6 +56,14 @@ public sealed class BrowserTests
                     ["record?topic=orders&partition=0&offset=0"] = "9223372036854775807",
                     ["record?topic=orders&partition=0&offset=1"] = Hostile,
                     ["record?topic=orders&partition=0&offset=2"] = "20 MiB",
+                    ["tail?topic=orders"] = "Pause",
+                    ["transactions"] = "There are none",
+                    ["clients"] = "moldau-console",
+                    ["client?id=moldau-console"] = "Counted since",
+                    ["events"] = "topic-created",
+                    ["brokers"] = "Log directories",
+                    ["broker?id=1"] = "From its configuration",
+                    ["reassignments"] = "No partition is being moved",
                     ["groups"] = "billing",
                     ["group?id=billing"] = "Move its offsets",
                     ["offsets?id=billing&to=beginning"] = "Afterwards",
@@ -63,6 +72,7 @@ public sealed class BrowserTests
                     ["quotas"] = "There are none",
                     ["nothing"] = "There is no page",
                 },
+                tail = "orders",
                 actions = new object[]
                 {
                     new
@@ -137,6 +147,7 @@ public sealed class BrowserTests
                 pages = new Dictionary<string, string>
                 {
                     ["schemas"] = "orders-value",
+                    ["edit-schema"] = "New schema",
                     ["schema?subject=orders-value"] = "Changes since version 1",
                 },
                 actions = new object[]
@@ -169,11 +180,11 @@ public sealed class BrowserTests
             new MoldauProgram(MoldauProgram.BuiltExecutable()),
             new NodeSetup(folder.File("node"), FreePorts.NextPair())
             {
-                Settings = new Dictionary<string, string> { ["moldau.console.listener"] = $"{console}" },
+                Settings = new Dictionary<string, string> { ["moldau.console.listener"] = $"{console}", ["moldau.console.wait.ms"] = "60000" },
             },
             deadline.Token
         );
-        // The location is that of docs/operations/console.md.
+        // The location is that of docs/operations/console-access.md.
         await File.WriteAllTextAsync(
             folder.File("nginx.conf"),
             $$"""

@@ -5,6 +5,7 @@
 //   { "login": { "user": "…", "password": "…" }, "pages": { "ADDRESS": "text that it must show" }, "actions": [ … ] }
 //
 // An action fills the form with that address on a page and sends it: { "page": "…", "form": "…", "fields": { … }, "shows": "…" }.
+// With "tail": "TOPIC", a record that is written to that topic has to appear in its live tail.
 import { chromium } from 'playwright-core'
 import axe from 'axe-core'
 import { text } from 'node:stream/consumers'
@@ -34,6 +35,8 @@ for (const look of [{ name: 'light', size: [1280, 800] }, { name: 'dark', size: 
     if (await page.evaluate(() => document.scrollingElement.scrollWidth > innerWidth + 1)) report('is wider than the window')
     if (await page.locator('td.key, td.value').evaluateAll(cells => cells.some(cell => cell.getBoundingClientRect().right > innerWidth)))
       report('has keys or values outside of the window')
+    if (look.size[0] < 600 && await page.locator('td.number').evaluateAll(cells => cells.some(cell => cell.getBoundingClientRect().right > innerWidth)))
+      report('has numbers outside of the window')
     if (folder) await page.screenshot({ path: `${folder}/${look.name}-${place.replace(/[^a-z]+/gi, '-').slice(0, 60)}.png`, fullPage: false })
   }
 
@@ -62,6 +65,17 @@ for (const look of [{ name: 'light', size: [1280, 800] }, { name: 'dark', size: 
     for (const [name, value] of Object.entries(action.fields)) await form.locator(`[name="${name}"]`).fill(value)
     await form.locator('button').click()
     await check(action.shows)
+  }
+
+  if (wanted.tail) {
+    place = 'tail'
+    await page.goto(`${url}tail?topic=${wanted.tail}`)
+    const value = `new in the ${look.name} tail`
+    await page.request.post(`${url}topics/${wanted.tail}`, {
+      headers: { 'Content-Type': 'application/vnd.kafka.json.v2+json' },
+      data: JSON.stringify({ records: [{ value }] }),
+    })
+    await page.getByText(value).waitFor()
   }
 
   await context.close()
