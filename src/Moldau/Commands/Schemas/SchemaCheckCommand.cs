@@ -3,6 +3,7 @@ using System.Text.Json.Nodes;
 using Moldau.Client.Schemas.Registry;
 using Moldau.Operations;
 using Moldau.Operations.Formats;
+using Moldau.Operations.Registries;
 using Moldau.Output;
 using Moldau.Schemas;
 using Moldau.Schemas.Compatibility;

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Moldau.Operations;
 using Moldau.Operations.Formats;
+using Moldau.Operations.Registries;
 using Moldau.Output;
 
 namespace Moldau.Commands.Schemas;
