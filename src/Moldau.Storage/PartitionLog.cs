@@ -439,6 +439,27 @@ public sealed class PartitionLog
     /// <summary>Requests a flush of everything appended so far. <see cref="ILogListener.Flushed"/> is called when it is done.</summary>
     public void RequestFlush() => Request(log, FlushScope.All);
 
+    /// <summary>Gets the number of active producers. Takes no lock.</summary>
+    public int ProducerCount => log.Producers.Count;
+
+    /// <summary>
+    /// Returns the timestamp of the last record of the oldest open transaction; null if there is none, or the disk hangs.
+    /// </summary>
+    public long? OldestTransactionTimestampMs()
+    {
+        if (log.Producers.OngoingTransactions == 0 || !TryHold(out HeldLog held))
+            return null;
+        using (held)
+        {
+            return held
+                .State.Producers.Ordered()
+                .Where(static producer => producer.TransactionStart >= 0)
+                .OrderBy(static producer => producer.TransactionStart)
+                .Select(static producer => (long?)producer.LastTimestampMs)
+                .FirstOrDefault();
+        }
+    }
+
     /// <summary>Returns the active producers, ordered by id.</summary>
     public IReadOnlyList<ProducerInfo> ActiveProducers()
     {

@@ -1,6 +1,8 @@
+using Moldau.Broker.Insight;
 using Moldau.Broker.Publishing;
 using Moldau.Broker.Quotas;
 using Moldau.Broker.Scheduling;
+using Moldau.Insight;
 using Moldau.Metadata;
 using Moldau.Metadata.Configuration;
 using Moldau.Protocol;
@@ -37,6 +39,9 @@ internal sealed class TopicAutoCreation(
     /// <summary>Gets the quota for creating partitions, which the topics count towards; null: none.</summary>
     public MutationQuotaLimiter? Quotas { get; init; }
 
+    /// <summary>Gets the events, which name the client that a topic was created for; null: none.</summary>
+    public EventLog? Events { get; init; }
+
     /// <summary>
     /// Starts to create a topic if <c>auto.create.topics.enable</c> and the permissions of the client allow it. Returns
     /// UNKNOWN_TOPIC_OR_PARTITION even if the creation begins: clients retry until the topic exists.
@@ -55,7 +60,7 @@ internal sealed class TopicAutoCreation(
 
         // Without the description of a coordinator the topic would get the default cleanup policy, and lose records.
         if (!TopicNames.IsInternal(topic) || Find(topic) is not null)
-            StartCreation(topic, null, access.IsRestricted || Quotas is { IsSet: true } ? access : Access.Unrestricted);
+            StartCreation(topic, null, access.IsRestricted || Quotas is { IsSet: true } ? access : Access.Unrestricted, access);
         return ErrorCode.UnknownTopicOrPartition;
     }
 
@@ -63,9 +68,9 @@ internal sealed class TopicAutoCreation(
     /// Starts to create an internal topic. Ends the waiter when this node has published the topic, whichever node has created it, or when
     /// the creation has failed.
     /// </summary>
-    public void Begin(string topic, Waiter waiter) => StartCreation(topic, waiter, Access.Unrestricted);
+    public void Begin(string topic, Waiter waiter) => StartCreation(topic, waiter, Access.Unrestricted, client: null);
 
-    private void StartCreation(string topic, Waiter? waiter, Access access)
+    private void StartCreation(string topic, Waiter? waiter, Access access, Access? client)
     {
         lock (gate)
         {
@@ -80,11 +85,11 @@ internal sealed class TopicAutoCreation(
                 return;
         }
 
-        _ = CreateAsync(topic, access);
+        _ = CreateAsync(topic, access, client);
     }
 
     // In the name of the client, whose permissions and quota the controller checks.
-    private async Task CreateAsync(string topic, Access access)
+    private async Task CreateAsync(string topic, Access access, Access? client)
     {
         try
         {
@@ -97,6 +102,8 @@ internal sealed class TopicAutoCreation(
             {
                 var error = (ErrorCode)result.ErrorCode;
                 failures.Report(topic, error, result.ErrorMessage);
+                if (error == ErrorCode.None && client is not null)
+                    Events?.Add(EventCatalog.TopicCreated.Of(topic).By(client, client.ClientId).With(EventField.Change, "auto.create.topics.enable"));
                 if (error is ErrorCode.None or ErrorCode.TopicAlreadyExists)
                     await WaitUntilPublishedAsync(topic);
             }

@@ -4,6 +4,7 @@ using Moldau.Broker.Coordination.Groups;
 using Moldau.Broker.Coordination.Runtime;
 using Moldau.Broker.Coordination.Sharing;
 using Moldau.Broker.Coordination.Transactions;
+using Moldau.Broker.Insight;
 using Moldau.Broker.Partitions;
 using Moldau.Broker.Peers;
 using Moldau.Broker.Publishing;
@@ -34,7 +35,8 @@ internal sealed class NodeCoordinators
         BrokerChannel shareCoordinators,
         IScheduler scheduler,
         Purgatory purgatory,
-        NodeLogger logger
+        NodeLogger logger,
+        EventLog events
     )
     {
         var self = new BrokerId(options.NodeId);
@@ -53,7 +55,8 @@ internal sealed class NodeCoordinators
             scheduler,
             purgatory,
             logger,
-            ShareStates
+            ShareStates,
+            events
         );
         ShareOffsets = new ShareOffsetEditor(Groups, ShareStates, scheduler);
         Markers = new MarkerWriter(new PartitionFinder(partitions, metadata, options.NodeId), Groups, purgatory, scheduler, requestTimeout);
@@ -63,7 +66,8 @@ internal sealed class NodeCoordinators
             new MarkerSender(self, Markers, metadata, channels.ForMarkers, refused),
             scheduler,
             purgatory,
-            logger
+            logger,
+            events
         );
         Verifier = new TransactionVerifier(
             Transactions,

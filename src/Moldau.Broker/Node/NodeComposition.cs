@@ -40,7 +40,8 @@ internal static class NodeComposition
         }
 
         Add(new AuthorizationPart(node, quorum));
-        TopicsPart topics = Add(new TopicsPart(node, storage, quorum));
+        var reporter = new NodeReporter(node.Options.NodeId, node.Events, node.Outcomes.Clients, storage.Partitions);
+        TopicsPart topics = Add(new TopicsPart(node, storage, quorum, reporter));
         Add(new QuotasPart(node));
         if (roles.IsBroker)
             Add(new TelemetryPart(node));
@@ -48,7 +49,7 @@ internal static class NodeComposition
         // The listeners and the publisher read the list when it is complete.
         // The groups start after the listeners, so that they stop first: a JoinGroup request that waits for other members would keep its
         // connection open.
-        listeners = Add(new ListenersPart(node, storage, quorum, parts));
+        listeners = Add(new ListenersPart(node, storage, quorum, reporter, parts));
         if (roles.IsBroker)
         {
             coordinators = Add(new CoordinatorsPart(node, storage, topics));

@@ -85,6 +85,9 @@ internal sealed class NodeContext(
     /// <summary>Gets the events of the node.</summary>
     public EventLog Events { get; } = new(options.NodeId, scheduler.Time, logger);
 
+    /// <summary>Gets what counts the requests of clients, and records their events.</summary>
+    public RequestOutcomes Outcomes => field ??= new RequestOutcomes(new ClientTable(scheduler.Time), Events);
+
     /// <summary>Gets the filter that requests pass before they are handled; null: none.</summary>
     public IRequestFilter? RequestFilter { get; init; }
 

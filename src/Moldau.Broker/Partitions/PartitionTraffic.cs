@@ -1,3 +1,4 @@
+using Moldau.Insight;
 using Moldau.Protocol;
 using Moldau.Storage;
 
@@ -29,6 +30,30 @@ internal sealed class PartitionTraffic
 
     // Null while the partition is idle.
     private long[]? counts;
+    private volatile Samples? samples;
+
+    /// <summary>Gets what clients have written and read.</summary>
+    public RecordFlow Flow =>
+        Volatile.Read(ref counts) is not { } known
+            ? default
+            : new RecordFlow
+            {
+                RecordsIn = Volatile.Read(ref known[(int)TrafficKind.MessagesIn]),
+                BytesIn = Volatile.Read(ref known[(int)TrafficKind.BytesIn]),
+                BatchesIn = Volatile.Read(ref known[(int)TrafficKind.ProduceRequests]),
+                BytesOut = Volatile.Read(ref known[(int)TrafficKind.BytesOut]),
+            };
+
+    /// <summary>Gets <see cref="Flow"/> at the last call of <see cref="Sample"/> but one.</summary>
+    public RecordFlow EarlierFlow => samples?.Older ?? default;
+
+    /// <summary>Keeps <see cref="Flow"/>, for rates. Called by one thread at a time; allocates nothing for an idle partition.</summary>
+    public void Sample()
+    {
+        RecordFlow now = Flow;
+        if (now != EarlierFlow)
+            samples = new Samples(samples?.Newer ?? default, now);
+    }
 
     /// <summary>Adds the current counts to sums by <see cref="TrafficKind"/>.</summary>
     public void AddTo(long[] sums)
@@ -73,4 +98,6 @@ internal sealed class PartitionTraffic
 
     private void Add(TrafficKind kind, long count) =>
         Interlocked.Add(ref LazyInitializer.EnsureInitialized(ref counts, static () => new long[Kinds])[(int)kind], count);
+
+    private sealed record Samples(RecordFlow Older, RecordFlow Newer);
 }

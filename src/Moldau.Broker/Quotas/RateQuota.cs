@@ -22,6 +22,9 @@ internal sealed class RateQuota(QuotaWindows windows, int maxThrottleMs = int.Ma
             ? Math.Min(maxThrottleMs, meters.Of(ClientNames.KeyOf(found.Client), nowMs).Record(amount, found.Limit, nowMs))
             : 0;
 
+    /// <summary>Returns the limit of a client; null if it has none.</summary>
+    public double? LimitOf(string user, string clientId) => limits.Find(user, clientId)?.Limit;
+
     /// <summary>Returns what the clients with a limit use at present.</summary>
     public IEnumerable<ClientUsage> Usage(long nowMs) =>
         meters.All.Select(client => new ClientUsage(

@@ -1,5 +1,6 @@
 using Moldau.Broker.Metrics;
 using Moldau.Broker.Requests.Connections;
+using Moldau.Broker.Requests.Pipeline;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
 using Moldau.Security;
@@ -78,6 +79,9 @@ internal abstract class RequestContext : IMeasuredRequest
     /// Gets or sets the time at which the handler had returned; 0 before, and unless a quota limits the time of requests.
     /// </summary>
     internal long LeftThread { get; set; }
+
+    /// <summary>Gets or sets the longest pause that a quota of this node has asked for; null if none has.</summary>
+    internal QuotaPause? Pause { get; set; }
 
     /// <summary>
     /// Gets or sets whether the client asked for an unknown version of ApiVersions: it gets UNSUPPORTED_VERSION in the layout of version 0.
@@ -158,6 +162,7 @@ internal abstract class RequestContext : IMeasuredRequest
         FrameBytes = 0;
         ResponseBytesHint = ResponseBytes = 0;
         TookThread = LeftThread = 0;
+        Pause = null;
     }
 
     internal abstract ValueTask HandleAsync();

@@ -199,6 +199,9 @@ internal abstract class GroupWork<TRequest>
 
     /// <summary>Gets or sets the cost of the last assignment that was computed since the load.</summary>
     public AssignmentCost LastAssignment { get; set; }
+
+    /// <summary>Gets what reports the events of the group.</summary>
+    public GroupReporter Reporter { get; } = new();
 }
 
 /// <summary>Represents a request of a member that can wait for a computation.</summary>

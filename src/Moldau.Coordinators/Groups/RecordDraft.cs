@@ -1,4 +1,5 @@
 using Moldau.Coordinators.Runtime;
+using Moldau.Insight;
 
 namespace Moldau.Coordinators.Groups;
 
@@ -11,6 +12,7 @@ internal sealed class RecordDraft : IDisposable
     private readonly UndoLog undo;
     private readonly GroupDirectory directory;
     private readonly List<CoordinatorRecord> records = [];
+    private List<Occurrence>? events;
     private bool isKept;
 
     public RecordDraft(UndoLog undo, GroupDirectory directory, CoordinatorResult result)
@@ -29,6 +31,9 @@ internal sealed class RecordDraft : IDisposable
         records.Add(record);
         directory.Replay(record);
     }
+
+    /// <summary>Adds an event, which counts only if the records are kept.</summary>
+    public void Report(Occurrence occurrence) => (events ??= []).Add(occurrence);
 
     /// <summary>
     /// Deletes all records of a group, also those of this draft. They must not be written: the id would belong to the former protocol again.
@@ -52,6 +57,8 @@ internal sealed class RecordDraft : IDisposable
         foreach (CoordinatorRecord record in records)
             Result.Append(record);
         records.Clear();
+        events?.ForEach(Result.Report);
+        events = null;
     }
 
     public void Dispose()

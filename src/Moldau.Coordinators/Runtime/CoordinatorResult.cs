@@ -1,16 +1,17 @@
+using Moldau.Insight;
 using Moldau.Protocol;
 
 namespace Moldau.Coordinators.Runtime;
 
 /// <summary>
 /// Represents what an operation of a shard asks of the runtime: records to write, timers to set, replies to send, questions to other nodes,
-/// long computations.
+/// long computations, events to log.
 /// </summary>
 /// <remarks>
 /// The runtime replays and appends <see cref="RecordBytes"/> or <see cref="End"/>, then applies <see cref="Timers"/>, sends
-/// <see cref="Replies"/> and, unless the append has failed, starts what <see cref="Ask"/> and <see cref="Compute"/> have added. If
-/// <see cref="AwaitsCommit"/> is set, it calls <see cref="Complete"/> when everything up to these records is committed or the write has
-/// failed, and handles that result in the same way.
+/// <see cref="Replies"/> and, unless the append has failed, logs <see cref="Events"/> and starts what <see cref="Ask"/> and
+/// <see cref="Compute"/> have added. If <see cref="AwaitsCommit"/> is set, it calls <see cref="Complete"/> when everything up to these
+/// records is committed or the write has failed, and handles that result in the same way.
 /// </remarks>
 /// <param name="nowMs">The time of the operation, in milliseconds since 1970.</param>
 public sealed class CoordinatorResult(long nowMs)
@@ -21,6 +22,7 @@ public sealed class CoordinatorResult(long nowMs)
     private List<DeferredReply>? deferred;
     private Action<ErrorCode, CoordinatorResult>? completion;
     private List<Action<IShardServices>>? work;
+    private List<Occurrence>? events;
 
     /// <summary>Gets the time of the operation, in milliseconds since 1970.</summary>
     public long NowMs { get; } = nowMs;
@@ -48,6 +50,9 @@ public sealed class CoordinatorResult(long nowMs)
     /// <summary>Gets the timers to set or cancel, in order.</summary>
     public IReadOnlyList<TimerCommand> Timers => timers ?? [];
 
+    /// <summary>Gets what has happened, for operators.</summary>
+    public IReadOnlyList<Occurrence> Events => events ?? [];
+
     /// <summary>Gets whether the result has to be completed with the outcome of the write.</summary>
     public bool AwaitsCommit => deferred is not null || completion is not null;
 
@@ -56,6 +61,9 @@ public sealed class CoordinatorResult(long nowMs)
 
     /// <summary>Adds a record to write. It gets the time of the operation.</summary>
     public void Append(CoordinatorRecord record) => (records ??= []).Add(record with { TimestampMs = NowMs });
+
+    /// <summary>Adds an event.</summary>
+    public void Report(Occurrence occurrence) => (events ??= []).Add(occurrence);
 
     /// <summary>Answers a request at once.</summary>
     public void Answer(ReplyToken token, object response) => (replies ??= []).Add(new Reply(token, response));

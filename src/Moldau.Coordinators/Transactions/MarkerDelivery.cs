@@ -12,7 +12,20 @@ internal sealed class MarkerDelivery(TransactionTable table, IShardContext conte
     /// <summary>Pause before markers are sent again to partitions that did not take them.</summary>
     private const long RetryMs = 100;
 
+    /// <summary>
+    /// How long a marker may fail before that is reported, and the pause between reports. A change of the leader takes less time.
+    /// </summary>
+    private const long ReportMs = 15_000;
+
     private readonly Dictionary<string, Delivery> deliveries = new(StringComparer.Ordinal);
+    private readonly HashSet<string> withoutLeader = new(StringComparer.Ordinal),
+        uncompleted = new(StringComparer.Ordinal);
+
+    /// <summary>Gets the number of transactions with a marker for a partition that has no leader.</summary>
+    public int WithoutLeader { get; private set; }
+
+    /// <summary>Gets the number of transactions whose last record could not be written.</summary>
+    public int Uncompleted { get; private set; }
 
     /// <summary>Begins with the transactions whose decision is committed now.</summary>
     public CoordinatorResult? Begin(long nowMs, long committed)
@@ -21,7 +34,7 @@ internal sealed class MarkerDelivery(TransactionTable table, IShardContext conte
         while (table.TakeDecided(committed) is { } transaction)
         {
             result ??= new CoordinatorResult(nowMs);
-            var delivery = new Delivery(transaction);
+            var delivery = new Delivery(transaction, nowMs);
             deliveries[transaction.Id] = delivery;
             Continue(delivery, result);
         }
@@ -45,7 +58,12 @@ internal sealed class MarkerDelivery(TransactionTable table, IShardContext conte
     private void Continue(Delivery delivery, CoordinatorResult result)
     {
         if (!IsCurrent(delivery))
+        {
+            WithoutLeader = Mark(withoutLeader, delivery, false);
+            Uncompleted = Mark(uncompleted, delivery, false);
             return;
+        }
+
         Transaction transaction = delivery.Transaction;
         var end = new TransactionEnd(
             transaction.Producer,
@@ -69,10 +87,27 @@ internal sealed class MarkerDelivery(TransactionTable table, IShardContext conte
             isMissingLeader |= delivery.HasUnsent;
         }
 
+        WithoutLeader = Mark(withoutLeader, delivery, isMissingLeader);
         if (isMissingLeader)
-            result.SetTimer(new MarkerTimer(transaction.Id), RetryMs);
+            Repeat(delivery, ErrorCode.LeaderNotAvailable, result);
         if (delivery.IsDone)
             Complete(delivery, result);
+    }
+
+    // The sizes are kept in fields of their own, which metrics read on other threads.
+    private static int Mark(HashSet<string> ids, Delivery delivery, bool isIn)
+    {
+        _ = isIn ? ids.Add(delivery.Transaction.Id) : ids.Remove(delivery.Transaction.Id);
+        return ids.Count;
+    }
+
+    private static void Repeat(Delivery delivery, ErrorCode error, CoordinatorResult result)
+    {
+        result.SetTimer(new MarkerTimer(delivery.Transaction.Id), RetryMs);
+        if (error == ErrorCode.None || result.NowMs - delivery.ReportedMs < ReportMs)
+            return;
+        delivery.ReportedMs = result.NowMs;
+        result.Report(TransactionEvents.MarkerFailing(delivery.Transaction, delivery.Unsent, error, result.NowMs - delivery.StartMs));
     }
 
     // Its topic may have been created again, with fewer partitions.
@@ -90,10 +125,17 @@ internal sealed class MarkerDelivery(TransactionTable table, IShardContext conte
     )
     {
         var result = new CoordinatorResult(nowMs);
+        ErrorCode failure = outcome.Error;
         for (int i = 0; i < partitions.Length; i++)
-            delivery.Answered(partitions[i], outcome.Error == ErrorCode.None && IsFinal(outcome.Value![i]));
+        {
+            bool isWritten = outcome.Error == ErrorCode.None && IsFinal(outcome.Value![i]);
+            delivery.Answered(partitions[i], isWritten);
+            if (!isWritten && failure == ErrorCode.None)
+                failure = outcome.Value![i];
+        }
+
         if (delivery.HasUnsent)
-            result.SetTimer(new MarkerTimer(delivery.Transaction.Id), RetryMs);
+            Repeat(delivery, failure, result);
         if (delivery.IsDone)
             Complete(delivery, result);
         return result;
@@ -115,6 +157,7 @@ internal sealed class MarkerDelivery(TransactionTable table, IShardContext conte
         result.WhenCompleted(
             (_, next) =>
             {
+                Uncompleted = Mark(uncompleted, delivery, IsCurrent(delivery));
                 if (IsCurrent(delivery))
                     next.SetTimer(new MarkerTimer(transaction.Id), RetryMs);
                 else if (deliveries.GetValueOrDefault(transaction.Id) == delivery)
@@ -124,7 +167,7 @@ internal sealed class MarkerDelivery(TransactionTable table, IShardContext conte
     }
 
     /// <summary>Represents the partitions of a transaction that have no marker yet.</summary>
-    private sealed class Delivery(Transaction transaction)
+    private sealed class Delivery(Transaction transaction, long startMs)
     {
         private readonly HashSet<TopicPartition> unwritten = [.. transaction.Partitions];
         private readonly List<TopicPartition> unsent =
@@ -134,7 +177,14 @@ internal sealed class MarkerDelivery(TransactionTable table, IShardContext conte
 
         public Transaction Transaction { get; } = transaction;
 
+        public long StartMs { get; } = startMs;
+
+        /// <summary>Gets or sets when a failure was last reported; at first, when the delivery began.</summary>
+        public long ReportedMs { get; set; } = startMs;
+
         public IReadOnlySet<TopicPartition> Unwritten => unwritten;
+
+        public IReadOnlyCollection<TopicPartition> Unsent => unsent;
 
         public bool HasUnsent => unsent.Count > 0;
 

@@ -57,8 +57,18 @@ internal sealed class ProducerInitialization(
         if (continues && !IsKnown(current, new ProducerId(request.ProducerId), request.ProducerEpoch))
             return ErrorCode.ProducerFenced;
         if (current.Status == TransactionStatus.Ongoing)
-            return ending.Fence(current, result) is not ErrorCode.None and var refusal ? refusal : ErrorCode.ConcurrentTransactions;
+            return Abort(current, continues, result);
         return TryReplace(current, request, continues, result, out next);
+    }
+
+    private ErrorCode Abort(Transaction current, bool continues, CoordinatorResult result)
+    {
+        if (ending.Fence(current, result) is not ErrorCode.None and var refusal)
+            return refusal;
+        // A producer that continues has given up its own transaction.
+        if (!continues)
+            result.Report(TransactionEvents.Replaced(current));
+        return ErrorCode.ConcurrentTransactions;
     }
 
     private ErrorCode Refuse(InitProducerIdRequest request)

@@ -36,6 +36,12 @@ public sealed class TransactionShard : ICoordinatorShard
     /// <inheritdoc/>
     public UndoLog Undo { get; } = new();
 
+    /// <summary>Gets the number of decided transactions with a marker for a partition without a leader. Any thread may read it.</summary>
+    public int MarkersWithoutLeader => markers.WithoutLeader;
+
+    /// <summary>Gets the number of transactions whose completion could not be written and is repeated. Any thread may read it.</summary>
+    public int UnwrittenCompletions => markers.Uncompleted;
+
     internal TransactionTable Table => table;
 
     /// <inheritdoc/>

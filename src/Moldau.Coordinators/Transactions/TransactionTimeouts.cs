@@ -16,7 +16,10 @@ internal sealed class TransactionTimeouts(TransactionConfig config, TransactionT
         long nowMs = result.NowMs;
         // One that needs another producer id, and gets none, follows at the next check.
         foreach (Transaction transaction in Timed(transaction => nowMs - transaction.StartMs > transaction.TimeoutMs))
-            ending.Fence(transaction, result);
+        {
+            if (ending.Fence(transaction, result) == ErrorCode.None)
+                result.Report(TransactionEvents.TimedOut(transaction, nowMs));
+        }
 
         // The clock was set back, or is behind that of the former coordinator. Readers would wait for the whole difference.
         short level = context.Cluster.FeatureLevel(TransactionVersions.FeatureName);

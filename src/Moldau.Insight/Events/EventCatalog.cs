@@ -12,14 +12,14 @@ public static class EventCatalog
     public static readonly EventKind MemberJoined = OfMember(
         1001,
         "member-joined",
-        $"Group {{subject}}: {WhichMember} joined[: {{reason}}]",
-        "A member has joined a group."
+        $"Group {{subject}}: {WhichMember} joined[: {{reason}}]{WhichSetting}",
+        "A member has joined a group. The reason says if it replaces a static member, or had left while it went on running."
     );
 
     public static readonly EventKind MemberLeft = OfMember(
         1002,
         "member-left",
-        $"Group {{subject}}: {WhichMember} left: {{reason}}{WhichSetting}",
+        $"Group {{subject}}: {WhichMember} left[: {{reason}}]{WhichSetting}",
         "A member has left by itself. Members of classic groups may say why."
     );
 
@@ -27,7 +27,7 @@ public static class EventCatalog
         1003,
         "member-removed",
         $"Group {{subject}}: {WhichMember} was removed: {{reason}}{WhichSetting}",
-        "The coordinator or an administrator has removed a member, or another process has taken its instance id."
+        "The coordinator or an administrator has removed a member."
     ) with
     {
         IsWarning = true,
@@ -37,12 +37,12 @@ public static class EventCatalog
         1004,
         "member-refused",
         SubjectTypes.Group,
-        "Group {subject}: client {client} ({address}) may not join: {error}[: {reason}]",
+        $"Group {{subject}}: {WhichClient} may not join: {{error}}[: {{reason}}]",
         "A consumer cannot join: the group is full, its instance id is in use, or its settings do not fit the group or the broker."
     )
     {
         IsWarning = true,
-        DistinctBy = [Client, Address, Error],
+        DistinctBy = [Client, User, Address, Error],
     };
 
     public static readonly EventKind RebalanceStarted = OfMember(
@@ -78,7 +78,7 @@ public static class EventCatalog
         1008,
         "topology-refused",
         SubjectTypes.Group,
-        "Group {subject}: the topology of client {client} ({address}) cannot run: {error}: {reason}",
+        "Group {subject}: the topology of client {client} ({address}) cannot run: {error}[: {reason}]",
         "The topology of a Kafka Streams application is invalid, differs from that of its group, or does not fit the topics."
     )
     {
@@ -109,11 +109,11 @@ public static class EventCatalog
         1011,
         "group-deleted",
         SubjectTypes.Group,
-        "Group {subject} was deleted: {reason}",
+        $"Group {{subject}} was deleted[ by {WhichClient}][: {{reason}}]",
         "A group was deleted on request, or because it had neither members nor offsets."
     )
     {
-        DistinctBy = [Reason],
+        DistinctBy = [Client, User, Address],
     };
 
     public static readonly EventKind TransactionTimedOut = new(
@@ -131,7 +131,7 @@ public static class EventCatalog
         1021,
         "producer-fenced",
         SubjectTypes.Transaction,
-        $"Transaction {{subject}}: producer {{producerId}} with epoch {{epoch}}[ of {WhichClient}] is fenced: {{reason}}",
+        $"Transaction {{subject}}: a producer[ with id {{producerId}} and epoch {{epoch}}][ of {WhichClient}] is fenced: {{reason}}",
         "Another producer has taken the transactional id during a transaction, or a replaced producer goes on. Repeats mean that two processes share the id."
     )
     {

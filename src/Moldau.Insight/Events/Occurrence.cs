@@ -37,35 +37,35 @@ public sealed class Occurrence
     public override string ToString()
     {
         var text = new StringBuilder();
-        // The parts at odd positions were in brackets.
-        string[] parts = Kind.Template.Split('[', ']');
-        for (int i = 0; i < parts.Length; i++)
-        {
-            int start = text.Length;
-            if (!Fill(parts[i], text) && i % 2 == 1)
-                text.Length = start;
-        }
-
+        int position = 0;
+        Fill(text, ref position);
         return text.ToString();
     }
 
     private static string Cut(string text) =>
         text.Length <= TextLength ? text : text[..(char.IsHighSurrogate(text[TextLength - 1]) ? TextLength - 1 : TextLength)] + "…";
 
-    // Returns whether all fields of the part have values.
-    private bool Fill(string part, StringBuilder text)
+    // Appends the template up to the next closing bracket. Returns whether all fields of that part have values.
+    private bool Fill(StringBuilder text, ref int position)
     {
+        string template = Kind.Template;
         bool isComplete = true;
-        string[] pieces = part.Split('{', '}');
-        for (int i = 0; i < pieces.Length; i++)
+        while (position < template.Length && template[position++] is not ']' and var next)
         {
-            string? value =
-                i % 2 == 0 ? pieces[i]
-                : pieces[i] == "subject" ? Subject
-                : fields.GetValueOrDefault(pieces[i]);
-            isComplete &= value is not null;
-            foreach (char character in value ?? "?")
-                text.Append(char.IsControl(character) || character is '\u2028' or '\u2029' ? '?' : character);
+            int start = text.Length;
+            if (next == '{')
+            {
+                string name = template[position..template.IndexOf('}', position)];
+                position += name.Length + 1;
+                string? value = name == "subject" ? Subject : fields.GetValueOrDefault(name);
+                isComplete &= value is not null;
+                foreach (char character in value ?? "?")
+                    text.Append(char.IsControl(character) || character is '\u2028' or '\u2029' ? '?' : character);
+            }
+            else if (next != '[')
+                text.Append(next);
+            else if (!Fill(text, ref position))
+                text.Length = start;
         }
 
         return isComplete;

@@ -25,14 +25,18 @@ internal readonly record struct OffsetArgument(long? Offset, OffsetSpec? Spec)
 
         if (long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out long offset))
             return new(offset, null);
-        if (TryParseAge(text, out TimeSpan age))
-            return new(null, OffsetSpec.At(clock.GetUtcNow() - age));
-        if (
-            text.Contains('-')
-            && DateTimeOffset.TryParse(text, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out DateTimeOffset time)
-        )
+        if (TryParseTime(text, clock, out DateTimeOffset time))
             return new(null, OffsetSpec.At(time));
         throw new UsageException($"{option} {text}: expected {Syntax}");
+    }
+
+    /// <summary>Parses a time or an age.</summary>
+    public static bool TryParseTime(string text, TimeProvider clock, out DateTimeOffset time)
+    {
+        bool isAge = TryParseAge(text, out TimeSpan age);
+        time = isAge ? clock.GetUtcNow() - age : default;
+        return isAge
+            || (text.Contains('-') && DateTimeOffset.TryParse(text, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out time));
     }
 
     /// <summary>

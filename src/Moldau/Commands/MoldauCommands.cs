@@ -6,6 +6,7 @@ using Moldau.Commands.Clusters;
 using Moldau.Commands.Completing;
 using Moldau.Commands.Configs;
 using Moldau.Commands.Groups;
+using Moldau.Commands.Insight;
 using Moldau.Commands.Logs;
 using Moldau.Commands.Profiles;
 using Moldau.Commands.Protocol;
@@ -36,6 +37,8 @@ internal static class MoldauCommands
         ("schema", SchemaCommand.Create),
         ("group", GroupCommand.Create),
         ("transaction", TransactionCommand.Create),
+        ("client", ClientCommand.Create),
+        ("event", EventCommand.Create),
         ("config", ConfigCommand.Create),
         ("cluster", ClusterCommand.Create),
         ("quota", QuotaCommand.Create),

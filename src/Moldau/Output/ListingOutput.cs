@@ -1,11 +1,12 @@
 using Moldau.Operations.Formats;
+using Moldau.Security.Sasl;
 using Spectre.Console;
 
 namespace Moldau.Output;
 
 /// <summary>
 /// Writes a <see cref="Listing"/> as a table to a terminal, as tab-separated lines without a header to a pipe or file, or as a JSON array
-/// with <c>--json</c>.
+/// with <c>--json</c>. Cells have names that clients have chosen: their control characters must not reach a terminal, or forge a row.
 /// </summary>
 internal static class ListingOutput
 {
@@ -29,7 +30,7 @@ internal static class ListingOutput
     private static void WriteLines(Listing listing)
     {
         foreach (string[] row in listing.Texts)
-            Console.Out.WriteLine(string.Join('\t', row));
+            Console.Out.WriteLine(string.Join('\t', row.Select(static cell => SafeText.OneLine(cell))));
     }
 
     private static void WriteTable(Listing listing)
@@ -42,7 +43,9 @@ internal static class ListingOutput
         }
 
         foreach (string[] row in listing.Texts)
-            table.AddRow([.. row.Select(static cell => new Text(cell))]);
+            table.AddRow([.. row.Select(static cell => new Text(KeepingLines(cell)))]);
         AnsiConsole.Write(table);
     }
+
+    private static string KeepingLines(string cell) => string.Join('\n', cell.Split('\n').Select(static line => SafeText.OneLine(line)));
 }

@@ -237,7 +237,7 @@ public sealed class ClientQuotaTests
         return ((ErrorCode)response.Topics[0].ErrorCode, response.ThrottleTimeMs);
     }
 
-    private static async Task SetAsync(RawClient client, string key, double? value, params (string Type, string? Name)[] entity)
+    internal static async Task SetAsync(RawClient client, string key, double? value, params (string Type, string? Name)[] entity)
     {
         AlterClientQuotasResponse response = await client.AskAsync(Quota(key, value, entity), 1, "admin");
         Assert.Equal((short)ErrorCode.None, Assert.Single(response.Entries).ErrorCode);

@@ -4,10 +4,12 @@ using System.Reflection;
 using Microsoft.Extensions.Logging.Abstractions;
 using Moldau.Broker.Configuration;
 using Moldau.Broker.Handlers;
+using Moldau.Broker.Insight;
 using Moldau.Broker.Partitions;
 using Moldau.Broker.Publishing;
 using Moldau.Broker.Requests;
 using Moldau.Broker.Requests.Connections;
+using Moldau.Broker.Requests.Pipeline;
 using Moldau.Broker.Scheduling;
 using Moldau.Broker.Tests.Node;
 using Moldau.Metadata.Image;
@@ -19,7 +21,7 @@ using Moldau.Storage.Files;
 
 namespace Moldau.Broker.Tests.Requests;
 
-/// <summary>Bytes that a request allocates in steady state, from its frame to its encoded response, with a real log.</summary>
+/// <summary>Bytes that a request allocates in steady state, from its frame to its encoded response, with a real log and the accounting of clients.</summary>
 public sealed class AllocationTests : IAsyncLifetime
 {
     private const int Partitions = 20,
@@ -146,7 +148,10 @@ public sealed class AllocationTests : IAsyncLifetime
             new ResponseWriters(),
             NullLogger.Instance,
             failure => throw failure
-        );
+        )
+        {
+            Outcomes = new RequestOutcomes(new ClientTable(scheduler.Time), new EventLog(1, scheduler.Time, NullLogger.Instance)),
+        };
         var connection = new ClientConnection(script, new ListenerEndpoint("PLAINTEXT", "PLAINTEXT", "", 0, ListenerKind.Broker), parts);
         await connection.RunAsync();
         Assert.Equal(WarmUp + Measured, script.Sends);

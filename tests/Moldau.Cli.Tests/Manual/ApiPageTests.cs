@@ -23,20 +23,7 @@ public sealed class ApiPageTests(MoldauCli cli)
         var setup = new NodeSetup(cli.PathOf(MoldauCli.NewName("apis")), FreePorts.NextPair()) { ByPropertiesFile = true };
         await using NodeProcess node = await NodeProcess.StartedAsync(new MoldauProgram(MoldauCli.Executable), setup, Cancellation);
         string rows = RowsOf(await AskAsync(setup.Port), await AskAsync(setup.Port + 1));
-
-        string path = Path.Combine(RepositoryFolder.Root, Page);
-        string[] parts = (await File.ReadAllTextAsync(path, Cancellation)).ReplaceLineEndings("\n").Split(Head);
-        Assert.Equal(2, parts.Length);
-        if (Environment.GetEnvironmentVariable("MOLDAU_WRITE_DOCS") == "1")
-        {
-            await File.WriteAllTextAsync(path, parts[0] + Head + rows, Cancellation);
-            return;
-        }
-
-        Assert.True(
-            parts[1] == rows,
-            $"{Page} is out of date. Update it with: MOLDAU_WRITE_DOCS=1 dotnet run --project tests/Moldau.Cli.Tests -- --filter-class {typeof(ApiPageTests).FullName}"
-        );
+        await GeneratedTable.CheckAsync(Page, Head, rows, typeof(ApiPageTests));
     }
 
     private static string RowsOf(ApiVersionsResponse broker, ApiVersionsResponse controller) =>

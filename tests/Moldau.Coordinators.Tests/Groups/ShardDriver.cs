@@ -1,6 +1,7 @@
 using Moldau.Coordinators.Groups;
 using Moldau.Coordinators.Groups.Classic;
 using Moldau.Coordinators.Runtime;
+using Moldau.Insight;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
 
@@ -57,6 +58,8 @@ internal sealed class ShardDriver : IShardServices
     public long NowMs { get; private set; }
 
     public List<LogRecord> Log { get; } = [];
+
+    public List<Occurrence> Events { get; } = [];
 
     /// <summary>Gets or sets whether records are committed when they are appended, or by <see cref="Commit"/>.</summary>
     public bool CommitsAtOnce { get; set; } = true;
@@ -227,7 +230,11 @@ internal sealed class ShardDriver : IShardServices
 
         GroupInvariants.Check(Shard);
         if (append == ErrorCode.None)
+        {
+            Events.AddRange(result.Events);
             result.StartWork(this);
+        }
+
         if (append != ErrorCode.None)
             CarryOut(result.Complete(NowMs, append));
         else if (result.AwaitsCommit)

@@ -1,5 +1,6 @@
 using Moldau.Coordinators.Runtime;
 using Moldau.Coordinators.Transactions;
+using Moldau.Insight;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
 
@@ -46,6 +47,10 @@ internal sealed class TransactionDriver : IShardContext, IShardServices, IProduc
 
     /// <summary>Gets the markers that were sent, in order.</summary>
     public List<WriteMarker> Markers { get; } = [];
+
+    public List<Occurrence> Events { get; } = [];
+
+    public TransactionShard Shard => shard;
 
     int IShardContext.Partition => 0;
 
@@ -210,6 +215,7 @@ internal sealed class TransactionDriver : IShardContext, IShardServices, IProduc
             timers.Apply(command);
         foreach (Reply reply in result.Replies)
             answers.Add(reply.Token, reply.Response);
+        Events.AddRange(result.Events);
         result.StartWork(this);
         if (result.AwaitsCommit)
             awaitingCommit.Enqueue(result);
@@ -225,23 +231,25 @@ internal sealed class MemoryCluster(short transactionVersion) : IClusterView
 
     public short TransactionVersion { get; set; } = transactionVersion;
 
+    public bool HasLeaders { get; set; } = true;
+
     public IEnumerable<string> TopicNames => topics.Keys;
 
     public void Set(string topic, int partitions) => topics[topic] = partitions;
 
     public void Delete(string topic) => topics.Remove(topic);
 
-    public ITopicView? Find(string name) => topics.TryGetValue(name, out int partitions) ? new Topic(name, partitions) : null;
+    public ITopicView? Find(string name) => topics.TryGetValue(name, out int partitions) ? new Topic(name, partitions, HasLeaders) : null;
 
     public ITopicView? Find(Uuid id) => null;
 
     public short FeatureLevel(string feature) => TransactionVersion;
 
-    private sealed record Topic(string Name, int PartitionCount) : ITopicView
+    private sealed record Topic(string Name, int PartitionCount, bool HasLeaders) : ITopicView
     {
         public Uuid Id => Uuid.Zero;
 
-        public BrokerId LeaderOf(int partition) => partition < PartitionCount ? new BrokerId(1) : BrokerId.None;
+        public BrokerId LeaderOf(int partition) => HasLeaders && partition < PartitionCount ? new BrokerId(1) : BrokerId.None;
 
         public IReadOnlyList<string> RacksOf(int partition) => [];
     }

@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Logging;
 using Moldau.Broker.Coordination.Runtime;
+using Moldau.Broker.Insight;
 using Moldau.Broker.Scheduling;
 using Moldau.Coordinators.Groups;
 using Moldau.Protocol;
@@ -18,12 +19,14 @@ internal sealed class GroupCoordinator
     /// <param name="purgatory">Wakes the loops for their timers.</param>
     /// <param name="logger">The node's logger.</param>
     /// <param name="questions">Answers the questions of shards: those of share groups to the share coordinators.</param>
+    /// <param name="events">Gets the events of groups; null: nothing does.</param>
     public GroupCoordinator(
         GroupCoordinatorOptions options,
         IScheduler scheduler,
         Purgatory purgatory,
         ILogger logger,
-        IShardQuestions? questions = null
+        IShardQuestions? questions = null,
+        EventLog? events = null
     )
     {
         this.scheduler = scheduler;
@@ -33,6 +36,11 @@ internal sealed class GroupCoordinator
                 options.Runtime with
                 {
                     OnAppended = Counters.Count,
+                    OnEvent = occurrence =>
+                    {
+                        Counters.Count(occurrence);
+                        events?.Add(occurrence);
+                    },
                 },
                 context => new GroupShard(options.Groups, context),
                 questions ?? NoQuestions.Instance,

@@ -1,5 +1,6 @@
 using Moldau.Broker.Controllers;
 using Moldau.Coordinators.Runtime;
+using Moldau.Insight;
 using Moldau.Protocol.Compression;
 using Moldau.Protocol.Messages;
 
@@ -37,4 +38,7 @@ internal sealed record CoordinatorOptions
 
     /// <summary>Gets what is called with each record that a shard has appended, by the loops of all shards.</summary>
     public Action<CoordinatorRecord> OnAppended { get; init; } = static _ => { };
+
+    /// <summary>Gets what is called with each event of a shard, by the loops of all shards.</summary>
+    public Action<Occurrence> OnEvent { get; init; } = static _ => { };
 }

@@ -35,6 +35,9 @@ internal sealed class CoordinatorRuntime<TShard>(CoordinatorServices<TShard> ser
 
     public int CountShards(ShardState state) => shards.Count(shard => shard.Value.State == state);
 
+    /// <summary>Returns the sum of a number over the loaded shards. It is read on the caller's thread.</summary>
+    public int Sum(Func<TShard, int> number) => shards.Sum(shard => shard.Value.State == ShardState.Active ? number(shard.Value.Shard) : 0);
+
     public void BecomeLeader(int partition, int leaderEpoch, ICoordinatorLog log)
     {
         lock (gate)

@@ -76,6 +76,9 @@ internal sealed class ShardLoop<TShard> : IShardContext, IShardServices
 
     public ShardState State => state;
 
+    /// <summary>Gets the shard, for those of its members that any thread may read.</summary>
+    public TShard Shard => shard;
+
     /// <summary>
     /// Gets whether the shard serves, or is being loaded. False if its log is corrupt or in a failed log directory, and after the
     /// leadership.
@@ -290,7 +293,12 @@ internal sealed class ShardLoop<TShard> : IShardContext, IShardServices
         foreach (Reply reply in result.Replies)
             requests.Answer(reply);
         if (error == ErrorCode.None && state != ShardState.Ended)
+        {
+            for (int i = 0; i < result.Events.Count; i++)
+                services.Options.OnEvent(result.Events[i]);
             result.StartWork(this);
+        }
+
         if (error != ErrorCode.None)
             CarryOut(result.Complete(NowMs, error));
         else if (result.AwaitsCommit)

@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Logging;
 using Moldau.Broker.Controllers;
 using Moldau.Broker.Coordination.Runtime;
+using Moldau.Broker.Insight;
 using Moldau.Broker.Scheduling;
 using Moldau.Coordinators.Transactions;
 using Moldau.Protocol;
@@ -16,14 +17,15 @@ internal sealed class TransactionCoordinator(
     IShardQuestions questions,
     IScheduler scheduler,
     Purgatory purgatory,
-    ILogger logger
+    ILogger logger,
+    EventLog events
 )
 {
     /// <summary>Gets the runtime, which routes the operations of a transactional id to its shard.</summary>
     public CoordinatorRuntime<TransactionShard> Shards { get; } =
         new(
             new CoordinatorServices<TransactionShard>(
-                options.Runtime,
+                options.Runtime with { OnEvent = events.Add },
                 context => new TransactionShard(options.Transactions, producerIds, context),
                 questions,
                 scheduler,

@@ -2,9 +2,11 @@ using Moldau.Broker.Publishing;
 using Moldau.Broker.Quorum;
 using Moldau.Broker.Requests;
 using Moldau.Broker.Requests.Connections;
+using Moldau.Insight;
 using Moldau.Metadata.Image;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
+using Moldau.Protocol.Transport;
 using Moldau.Security;
 
 namespace Moldau.Broker.Handlers;
@@ -15,17 +17,41 @@ namespace Moldau.Broker.Handlers;
 /// <remarks>
 /// v2 includes fenced brokers on request (KIP-1073). Errors: UNSUPPORTED_ENDPOINT_TYPE, MISMATCHED_ENDPOINT_TYPE,
 /// CLUSTER_AUTHORIZATION_FAILED (from controllers), BROKER_NOT_AVAILABLE (while the voters of a new cluster have not agreed on its id).
+/// A request with the tagged field of <see cref="InsightTag"/> gets the node's report instead of the brokers, or
+/// CLUSTER_AUTHORIZATION_FAILED without Describe on the cluster (docs/adr/0020).
 /// </remarks>
 /// <param name="metadata">The published metadata.</param>
 /// <param name="clusterId">The cluster id.</param>
 /// <param name="quorum">Returns this node's replica of the metadata log.</param>
-internal sealed class DescribeClusterHandler(MetadataCache metadata, string clusterId, Func<RaftNode> quorum)
+/// <param name="report">Creates the report of this node.</param>
+/// <param name="scheduler">Runs that away from the socket threads.</param>
+internal sealed class DescribeClusterHandler(MetadataCache metadata, string clusterId, Func<RaftNode> quorum, Func<InsightParts, NodeReport> report, IScheduler scheduler)
     : ApiHandler<DescribeClusterRequest, DescribeClusterResponse>(ApiKey.DescribeCluster, 0, 2, ListenerKind.Both)
 {
     private const sbyte Brokers = 1,
         Controllers = 2;
 
-    protected internal override ValueTask HandleAsync(RequestContext<DescribeClusterRequest, DescribeClusterResponse> context)
+    /// <summary>The threads that create reports (<see cref="IScheduler.RunBlockingOn"/>), so that logins do not wait for them.</summary>
+    private const string ReportThreads = "reports";
+
+    protected internal override ValueTask HandleAsync(RequestContext<DescribeClusterRequest, DescribeClusterResponse> context) =>
+        InsightTag.QuestionOf(context.Request) is { } parts ? ReportAsync(context, parts) : DescribeAsync(context);
+
+    private async ValueTask ReportAsync(RequestContext<DescribeClusterRequest, DescribeClusterResponse> context, InsightParts parts)
+    {
+        DescribeClusterResponse response = context.Response;
+        if (!context.Access.AllowsOnCluster(AclOperation.Describe))
+        {
+            response.ErrorCode = (short)ErrorCode.ClusterAuthorizationFailed;
+            response.ErrorMessage = "Events, clients and traffic need the permission Describe on the cluster.";
+            return;
+        }
+
+        response.ClusterId = clusterId;
+        await scheduler.RunBlockingOn(ReportThreads, () => InsightTag.Answer(response, report(parts)));
+    }
+
+    private ValueTask DescribeAsync(RequestContext<DescribeClusterRequest, DescribeClusterResponse> context)
     {
         DescribeClusterRequest request = context.Request;
         DescribeClusterResponse response = context.Response;

@@ -80,7 +80,8 @@ internal sealed class FetchHandler(
                 return;
             }
 
-            context.ResponseBytesHint = writer.Fill(context.Response, context.Version, plan, origin, context.Connection.Listener.Name);
+            string listener = context.Connection.Listener.Name;
+            context.ResponseBytesHint = writer.Fill(context.Response, context.Version, plan, origin, listener, context.Connection.Usage);
         }
         catch
         {

@@ -1,3 +1,4 @@
+using Moldau.Broker.Insight;
 using Moldau.Broker.Partitions;
 using Moldau.Broker.Publishing;
 using Moldau.Broker.Replication;
@@ -20,7 +21,7 @@ internal sealed class FetchResponseWriter(MetadataCache metadata, ReplicationThr
     /// <summary>
     /// Fills the response and returns the number of record bytes in it. An incremental response omits unchanged partitions.
     /// </summary>
-    public long Fill(FetchResponse response, short version, FetchPlan plan, FetchOrigin origin, string listener)
+    public long Fill(FetchResponse response, short version, FetchPlan plan, FetchOrigin origin, string listener, ConnectionUsage? usage)
     {
         long bytes = 0;
         FetchResponse.FetchableTopicResponse? topic = null;
@@ -43,7 +44,7 @@ internal sealed class FetchResponseWriter(MetadataCache metadata, ReplicationThr
             Fill(topic.Partitions.Add(), target, origin.Isolation);
             bytes += target.Result.Records.Length;
             if (target.Result.Source is { } partition)
-                Count(partition, target.Result, origin.IsFollower);
+                Count(partition, target.Result, origin.IsFollower, usage);
             // Followers know the leaders from the metadata log.
             if (target.Result.LeaderId >= 0 && !origin.IsFollower)
                 AddEndpoint(response, target.Result.LeaderId, listener);
@@ -71,8 +72,9 @@ internal sealed class FetchResponseWriter(MetadataCache metadata, ReplicationThr
         return bytes;
     }
 
-    private void Count(HostedPartition partition, in FetchResult result, bool isFollower)
+    private void Count(HostedPartition partition, in FetchResult result, bool isFollower, ConnectionUsage? usage)
     {
+        usage?.Fetched(partition.Name.Topic, result.Records.Length);
         partition.Traffic.Fetched(result.Records.Length, isFollower, result.Error);
         if (isFollower)
             throttle?.Record(partition.Name, result.Records.Length);

@@ -3,10 +3,12 @@ using System.Runtime.InteropServices;
 using Moldau.Broker.Partitions;
 using Moldau.Broker.Publishing;
 using Moldau.Broker.Requests;
+using Moldau.Broker.Requests.Pipeline;
 using Moldau.Broker.Scheduling;
 using Moldau.Metadata;
 using Moldau.Protocol;
 using Moldau.Protocol.Batches;
+using Moldau.Protocol.Compression;
 using Moldau.Protocol.Messages;
 using Moldau.Protocol.Transport;
 using Moldau.Security;
@@ -30,12 +32,14 @@ namespace Moldau.Broker.Handlers;
 /// <param name="purgatory">Where requests wait for the commit of their records.</param>
 /// <param name="scheduler">Runs appends that may block.</param>
 /// <param name="verification">Verifies transactions; null if the node has no coordinators, and refuses transactions.</param>
+/// <param name="outcomes">Records refused batches; null: nothing does.</param>
 internal sealed class ProduceHandler(
     PartitionFinder partitions,
     MetadataCache metadata,
     Purgatory purgatory,
     IScheduler scheduler,
-    ProduceVerification? verification = null
+    ProduceVerification? verification = null,
+    RequestOutcomes? outcomes = null
 ) : ApiHandler<ProduceRequest, ProduceResponse>(ApiKey.Produce, 3, 13)
 {
     /// <summary>
@@ -62,6 +66,8 @@ internal sealed class ProduceHandler(
         PendingAppends pending = context.Scratch as PendingAppends ?? new PendingAppends();
         context.Scratch = pending;
         pending.Clear();
+        if (context.Request.TransactionalId is { } transactionalId)
+            context.Connection.Usage?.Uses(transactionalId);
         if (context.Request.TransactionalId is not null && verification is not null)
             pending.Verified = await verification.VerifyAsync(context);
         if (IsSlowToValidate(context.Request, context.Version))
@@ -230,23 +236,14 @@ internal sealed class ProduceHandler(
         ErrorCode error = Check(context, topic, data, pending.Verified, out HostedPartition? hosted);
         if (error != ErrorCode.None)
         {
-            answer.ErrorCode = (short)error;
-            if (error == ErrorCode.NotLeaderOrFollower)
-                AddLeader(context, topic, answer);
-            answer.ErrorMessage = error switch
-            {
-                ErrorCode.InvalidRecord when data.Records.IsNull => "the request has no records for this partition",
-                ErrorCode.InvalidRecord when hosted?.OnlyWriter is not null => RegistryTopic.Refusal,
-                ErrorCode.InvalidTxnState => "the partition was not added to the transaction",
-                ErrorCode.NotEnoughReplicas when pending.Verified?.ErrorOf(hosted!.Name) == error =>
-                    "the transaction coordinator did not confirm that the partition is part of the transaction",
-                _ => null,
-            };
+            Refuse(context, topic, data, answer, error, hosted, pending.Verified);
             return true;
         }
 
         if (!mayBlock && hosted!.Log.IsFirstAppendSlow)
             return false;
+        // Before the append, which may compress the batch with the codec of the topic.
+        CompressionType codec = UnvalidatedBatch.CodecOf(data.Records.Memory.Span);
         AppendResult result = hosted!.Append(
             MemoryMarshal.AsMemory(data.Records.Memory),
             AppendOrigin.Client,
@@ -258,12 +255,60 @@ internal sealed class ProduceHandler(
         answer.LogAppendTimeMs = result.LogAppendTimeMs;
         answer.LogStartOffset = HasLogStart(result.Error, data.Records.Memory.Span) ? result.LogStartOffset : -1;
         if (result.Error == ErrorCode.None)
+        {
             pending.Add(hosted, answer, result.LastOffset + 1, result.LeaderEpoch);
-        else
-            AddErrorDetails(answer, result);
+            if (!result.IsDuplicate)
+                context.Connection.Usage?.Produced(hosted.Name.Topic, result.LastOffset - result.BaseOffset + 1, data.Records.Length, codec);
+            return true;
+        }
+
+        AddErrorDetails(answer, result);
         if (result.Error == ErrorCode.NotLeaderOrFollower)
             AddLeader(context, topic, answer);
+        Report(context, topic, data, answer);
         return true;
+    }
+
+    private void Refuse(
+        RequestContext<ProduceRequest, ProduceResponse> context,
+        ProduceRequest.TopicProduceData topic,
+        ProduceRequest.PartitionProduceData data,
+        ProduceResponse.PartitionProduceResponse answer,
+        ErrorCode error,
+        HostedPartition? hosted,
+        VerifiedPartitions? verified
+    )
+    {
+        answer.ErrorCode = (short)error;
+        if (error == ErrorCode.NotLeaderOrFollower)
+            AddLeader(context, topic, answer);
+        // This error makes producers send the batch again while the coordinator changes.
+        bool isUnconfirmed = error == ErrorCode.NotEnoughReplicas && verified?.ErrorOf(hosted!.Name) == error;
+        answer.ErrorMessage = error switch
+        {
+            ErrorCode.InvalidRecord when data.Records.IsNull => "the request has no records for this partition",
+            ErrorCode.InvalidRecord when hosted?.OnlyWriter is not null => RegistryTopic.Refusal,
+            ErrorCode.InvalidTxnState => "the partition was not added to the transaction",
+            _ when isUnconfirmed => "the transaction coordinator did not confirm that the partition is part of the transaction",
+            _ => null,
+        };
+        if (!isUnconfirmed)
+            Report(context, topic, data, answer);
+    }
+
+    private void Report(
+        RequestContext<ProduceRequest, ProduceResponse> context,
+        ProduceRequest.TopicProduceData topic,
+        ProduceRequest.PartitionProduceData data,
+        ProduceResponse.PartitionProduceResponse answer
+    )
+    {
+        var error = (ErrorCode)answer.ErrorCode;
+        if (outcomes is null || RefusedBatch.IsRoutine(error))
+            return;
+        Find(context.Version, topic, data.Index, out string? name, out HostedPartition? hosted);
+        string? reason = answer.RecordErrors.Count > 0 ? answer.RecordErrors[0].BatchIndexErrorMessage : answer.ErrorMessage;
+        outcomes.Refused(context, data.Index, RefusedBatch.Of(name ?? topic.TopicId.ToString(), hosted, data.Records.Memory.Span, error, reason));
     }
 
     // As in Kafka, the response has the log start offset if the log refused the records, but not if the request or the framing of the batch

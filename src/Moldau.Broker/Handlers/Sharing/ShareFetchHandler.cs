@@ -124,6 +124,7 @@ internal sealed class ShareFetchHandler(
             {
                 ErrorCode error = acknowledged.Remove((topicId, partition), out Task<ErrorCode>? task) ? await task : ErrorCode.None;
                 writer.Add(context.Response, listener, topicId, partition, read, error);
+                writer.Count(topicId, partition, read, context.Connection.Usage);
             }
 
             foreach (((Uuid topicId, int partition), Task<ErrorCode> task) in acknowledged)

@@ -1,3 +1,4 @@
+using Moldau.Broker.Insight;
 using Moldau.Broker.Partitions;
 using Moldau.Broker.Publishing;
 using Moldau.Broker.Sharing;
@@ -32,6 +33,15 @@ internal sealed class ShareFetchResponseWriter(PartitionFinder partitions, Metad
 
         if (read.Error is ErrorCode.NotLeaderOrFollower or ErrorCode.FencedLeaderEpoch)
             AddLeader(response, listener, topicId, data);
+    }
+
+    /// <summary>Counts the records of a response for their partition and client.</summary>
+    public void Count(Uuid topicId, int partition, in ShareRead read, ConnectionUsage? usage)
+    {
+        if (read.Records.Length == 0 || partitions.Find(topicId, partition, out HostedPartition? hosted) != ErrorCode.None)
+            return;
+        hosted!.Traffic.Fetched(read.Records.Length, isFollower: false, read.Error);
+        usage?.Fetched(hosted.Name.Topic, read.Records.Length);
     }
 
     // The client of Apache Kafka fails with an exception if a partition has another error.

@@ -2,12 +2,13 @@ using Moldau.Broker.Coordination;
 using Moldau.Broker.Coordination.Groups;
 using Moldau.Broker.Coordination.Runtime;
 using Moldau.Broker.Metrics;
+using Moldau.Coordinators.Transactions;
 
 namespace Moldau.Broker.Node.Monitoring;
 
 /// <summary>
-/// Measures the shards of the coordinators, the commits and rebalances of groups, and the verification of transactions, under the names of
-/// Kafka's coordinators and AddPartitionsToTxnManager.
+/// Measures the shards of the coordinators, the offsets and rebalances of groups, and the markers and verification of transactions, under
+/// the names of Kafka's coordinators and AddPartitionsToTxnManager.
 /// </summary>
 internal sealed class CoordinatorMetrics(NodeCoordinators coordinators)
 {
@@ -20,6 +21,10 @@ internal sealed class CoordinatorMetrics(NodeCoordinators coordinators)
             OfShards("transaction", coordinators.Transactions.Shards),
             OfShards("share", coordinators.Sharing.Shards),
             OfGroups("offset-commit", "{offset}", "Offsets that groups have committed.", static counters => counters.Offsets),
+            OfGroups("offset-expiration", "{offset}", "Committed offsets that have expired.", static counters => counters.ExpiredOffsets),
+            OfGroups("offset-deletion", "{offset}", "Committed offsets that were deleted with OffsetDelete.", static counters =>
+                counters.DeletedOffsets
+            ),
             OfGroups("group-completed-rebalance", "{rebalance}", "Assignments that classic groups have stored.", static counters =>
                 counters.ClassicAssignments
             ),
@@ -31,6 +36,17 @@ internal sealed class CoordinatorMetrics(NodeCoordinators coordinators)
             ),
             OfGroups("streams-group-rebalance", "{rebalance}", "Epochs that streams groups have begun.", static counters =>
                 counters.StreamsEpochs
+            ),
+            new("kafka.consumergroup.group_rebalances", MetricKind.Counter, "{rebalance}", "Rebalances that a group has begun.", sink =>
+            {
+                foreach ((string group, long count) in coordinators.Groups.Counters.Rebalances())
+                    sink.Add(count, "group", group);
+            }),
+            OfMarkers("UnknownDestination", "Decided transactions with a marker for a partition that has no leader.", static shard =>
+                shard.MarkersWithoutLeader
+            ),
+            OfMarkers("LogAppendRetry", "Transactions with all markers whose completion could not be written yet.", static shard =>
+                shard.UnwrittenCompletions
             ),
             MetricFamily.Single(
                 $"{Verification}FailureRate",
@@ -51,6 +67,15 @@ internal sealed class CoordinatorMetrics(NodeCoordinators coordinators)
     private MetricFamily OfGroups(string name, string unit, string help, Func<GroupCounters, long> value) =>
         MetricFamily.Single($"kafka.server.group-coordinator-metrics.{name}-count", MetricKind.Counter, unit, help, () =>
             value(coordinators.Groups.Counters)
+        );
+
+    private MetricFamily OfMarkers(string queue, string help, Func<TransactionShard, int> size) =>
+        MetricFamily.Single(
+            $"kafka.coordinator.transaction.TransactionMarkerChannelManager.{queue}QueueSize",
+            MetricKind.Gauge,
+            "{transaction}",
+            help,
+            () => coordinators.Transactions.Shards.Sum(size)
         );
 
     private static MetricFamily OfShards(string coordinator, ICoordinatorRuntime runtime) =>

@@ -89,7 +89,8 @@ internal sealed class CoordinatorsPart(NodeContext node, StoragePart storage, To
             shareCoordinators,
             node.Scheduler,
             node.Purgatory,
-            node.Logger
+            node.Logger,
+            node.Events
         );
         topics.AutoCreation.InternalTopics = Coordinators.Topics;
         return Task.CompletedTask;

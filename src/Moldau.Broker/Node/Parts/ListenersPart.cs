@@ -13,7 +13,7 @@ namespace Moldau.Broker.Node.Parts;
 /// Runs the network server. Binds all listeners at the start. Those of the controller accept connections before the node registers, because
 /// the quorum may need this node to elect the controller that registers it; those for clients when all parts have started.
 /// </summary>
-internal sealed class ListenersPart(NodeContext node, StoragePart storage, QuorumPart quorum, IReadOnlyList<NodePart> parts) : NodePart
+internal sealed class ListenersPart(NodeContext node, StoragePart storage, QuorumPart quorum, NodeReporter reporter, IReadOnlyList<NodePart> parts) : NodePart
 {
     private NetworkServer? network;
     private SaslListeners? sasl;
@@ -54,6 +54,8 @@ internal sealed class ListenersPart(NodeContext node, StoragePart storage, Quoru
             AddressRates = node.AddressRates,
             Metrics = node.Requests,
             Filter = node.RequestFilter,
+            Outcomes = node.Outcomes,
+            Housekeeping = reporter.Tick,
         };
         network = new NetworkServer(shared, node.Transport);
         node.DynamicConfig.WhenChanged(next => _ = network.ApplyAsync(NetworkOptions.From(next.Values)));

@@ -87,6 +87,7 @@ internal sealed class MonitoringPart(NodeContext node, NodeRoles roles, LifeSign
             case PartitionsPart hosting:
                 Metrics.Add(new PartitionMetrics(partitions, node.Metadata, hosting.IsrChanges, nodeId).Create());
                 Metrics.Add(new TrafficMetrics(partitions).Create());
+                Metrics.Add(new ProducerMetrics(partitions, node.Options, node.Scheduler.Time).Create());
                 Metrics.Clients = node.ClientTelemetry;
                 break;
             case ReplicationPart replication:

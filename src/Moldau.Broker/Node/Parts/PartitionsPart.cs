@@ -47,7 +47,8 @@ internal sealed class PartitionsPart(
                     node.Metadata,
                     node.Purgatory,
                     node.Scheduler,
-                    new ProduceVerification(finder, coordinators().Coordinators.Verifier, coordinators().AreVerified)
+                    new ProduceVerification(finder, coordinators().Coordinators.Verifier, coordinators().AreVerified),
+                    node.Outcomes
                 ),
                 new FetchHandler(
                     sessions,

@@ -1,5 +1,6 @@
 using System.Net;
 using Microsoft.Extensions.Logging;
+using Moldau.Broker.Insight;
 using Moldau.Broker.Quotas;
 using Moldau.Broker.Requests.Authentication;
 using Moldau.Broker.Requests.Pipeline;
@@ -56,10 +57,18 @@ internal sealed class ClientConnection : IResponseOwner
         decoder = new RequestDecoder(parts.Handlers, listener.Kind, this);
         responses = new ResponseQueue(connection, parts, this);
         lastActive = parts.Scheduler.Time.GetTimestamp();
+        if (parts.Outcomes is { } outcomes && listener.Kind != ListenerKind.Controller)
+            Accounting = new ConnectionAccounting(this, outcomes.Clients);
     }
 
     /// <summary>Gets the listener that accepted the connection.</summary>
     public ListenerEndpoint Listener { get; }
+
+    /// <summary>Gets what finds the client of requests; null on the listeners of controllers, which only nodes use.</summary>
+    public ConnectionAccounting? Accounting { get; }
+
+    /// <summary>Gets the counts of the client on this connection; null if there are none.</summary>
+    public ConnectionUsage? Usage => Accounting?.Usage;
 
     /// <summary>Gets the client's address and port.</summary>
     public EndPoint Remote => connection.Remote;
@@ -190,6 +199,7 @@ internal sealed class ClientConnection : IResponseOwner
             // The client may have closed its sending side only: it still gets the answers to its requests.
             if (!IsClosed)
                 await responses.WaitUntilDrainedAsync();
+            Accounting?.End();
             // Not aborted, so that the last answers arrive.
             if (!IsClosed)
                 await connection.DisposeAsync();

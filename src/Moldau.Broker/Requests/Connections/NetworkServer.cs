@@ -214,6 +214,7 @@ internal sealed class NetworkServer(ServerParts parts, ITransport transport)
         while (await parts.Scheduler.PauseAsync(interval, stopping.Token))
         {
             parts.Buffers.Trim();
+            parts.Housekeeping?.Invoke();
             foreach (ClientConnection connection in connections.All())
                 connection.CloseIfIdle(maxIdle);
         }

@@ -34,8 +34,14 @@ internal sealed record ServerParts(
     /// <summary>Gets the filter that requests pass before they are handled; null: none.</summary>
     public IRequestFilter? Filter { get; init; }
 
+    /// <summary>Gets what counts the requests of clients, and records their events; null: nothing does.</summary>
+    public RequestOutcomes? Outcomes { get; init; }
+
+    /// <summary>Gets what is called at least every 30 seconds, so that it needs no timer that wakes an idle node.</summary>
+    public Action? Housekeeping { get; init; }
+
     /// <summary>Gets the steps that requests take.</summary>
-    public RequestPipeline Pipeline => field ??= new RequestPipeline(Quota, Metrics, Scheduler) { Filter = Filter };
+    public RequestPipeline Pipeline => field ??= new RequestPipeline(Quota, Metrics, Scheduler) { Filter = Filter, Outcomes = Outcomes };
 
     /// <summary>Gets the log of connections that were refused.</summary>
     public RefusedClients RefusedClients { get; } = new(Logger, Scheduler.Time);

@@ -34,6 +34,12 @@ internal interface IClientQuota
     int RecordFetch(RequestContext context, long bytes) => 0;
 }
 
+/// <summary>Represents a pause of a client.</summary>
+/// <param name="Quota">The key of the quota that it has exceeded.</param>
+/// <param name="Limit">The value of the quota; null if it has just been removed.</param>
+/// <param name="Ms">The length of the pause.</param>
+internal sealed record QuotaPause(string Quota, double? Limit, int Ms);
+
 /// <summary>The quota of a node that has none configured.</summary>
 internal sealed class UnlimitedQuota : IClientQuota
 {

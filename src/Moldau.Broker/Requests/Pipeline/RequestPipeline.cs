@@ -6,20 +6,30 @@ using Moldau.Security;
 namespace Moldau.Broker.Requests.Pipeline;
 
 /// <summary>
-/// The steps that every request takes once it is decoded: authorize, handle, throttle. <see cref="RequestMetrics"/> records it when its
-/// response has been sent; authentication is checked before the body is decoded (<see cref="RequestDecoder"/>). One per node, thread-safe.
+/// The steps that every request takes once it is decoded: count, authorize, handle, throttle. <see cref="RequestMetrics"/> records it when
+/// its response has been sent; authentication is checked before the body is decoded (<see cref="RequestDecoder"/>). One per node,
+/// thread-safe.
 /// </summary>
 internal sealed class RequestPipeline(IClientQuota quota, RequestMetrics metrics, IScheduler scheduler)
 {
     /// <summary>Gets the filter that requests pass before they are handled; null: none.</summary>
     public IRequestFilter? Filter { get; init; }
 
+    /// <summary>Gets what records errors and pauses for clients and as events; null: nothing does.</summary>
+    public RequestOutcomes? Outcomes { get; init; }
+
     /// <summary>Authorizes and handles a request. A handler that throws gives a failed task, never an exception to the caller.</summary>
     public ValueTask HandleAsync(RequestContext context)
     {
         metrics.Begin(context);
         quota.Begin(context);
+        // ApiVersions names the software of the client, and is answered at once.
+        bool namesSoftware = context.Handler.Key == ApiKey.ApiVersions;
+        if (!namesSoftware)
+            context.Connection.Accounting?.Count(context);
         ValueTask handled = Handle(context);
+        if (namesSoftware)
+            context.Connection.Accounting?.Count(context);
         quota.LeftThread(context);
         metrics.LeftThread(context);
         return handled;
@@ -33,6 +43,7 @@ internal sealed class RequestPipeline(IClientQuota quota, RequestMetrics metrics
             throttleMs = Math.Max(quota.Record(context), asked);
         if (throttleMs > asked)
             context.ResponseMessage.ThrottleTimeMs = throttleMs;
+        Outcomes?.Completed(context, throttleMs);
         metrics.Completed(context);
         return throttleMs;
     }

@@ -2,6 +2,7 @@ using Moldau.Broker.Quotas;
 using Moldau.Protocol;
 using Moldau.Security;
 using Moldau.Security.Authorization;
+using Moldau.Security.Quotas;
 
 namespace Moldau.Broker.Requests.Pipeline;
 
@@ -32,10 +33,10 @@ internal sealed class RequestQuota(QuotaEnforcer quotas, TimeProvider time) : IC
             return 0;
         int throttleMs = 0;
         if (context.Handler.Key == ApiKey.Produce && quotas.Produce.IsSet)
-            throttleMs = quotas.Produce.Record(UserOf(context), context.ClientId ?? "", context.FrameBytes, quotas.NowMs);
+            throttleMs = Charge(quotas.Produce, QuotaNames.ProducerByteRate, context, context.FrameBytes, quotas.NowMs);
         // Unlike a fetch, the response has its records all the same: they are locked for the member, and nobody else would get them.
         if (context.Handler.Key == ApiKey.ShareFetch && quotas.Fetch.IsSet)
-            throttleMs = quotas.Fetch.Record(UserOf(context), context.ClientId ?? "", context.ResponseBytesHint, quotas.NowMs);
+            throttleMs = Charge(quotas.Fetch, QuotaNames.ConsumerByteRate, context, context.ResponseBytesHint, quotas.NowMs);
         // A producer that wants no answer is not limited by time, as in Kafka.
         bool isExempt =
             context.SendsNoAnswer || PermissionTable.OfRequest(context.Handler.Key) is { Operation: AclOperation.ClusterAction };
@@ -48,18 +49,26 @@ internal sealed class RequestQuota(QuotaEnforcer quotas, TimeProvider time) : IC
     public int RecordFetch(RequestContext context, long bytes)
     {
         long nowMs = quotas.NowMs;
-        string user = UserOf(context),
-            clientId = context.ClientId ?? "";
         int throttleMs = Math.Max(
-            quotas.Fetch.Record(user, clientId, bytes, nowMs),
+            Charge(quotas.Fetch, QuotaNames.ConsumerByteRate, context, bytes, nowMs),
             quotas.RequestTime.IsSet ? RecordTime(context, nowMs) : 0
         );
         if (throttleMs > 0)
-            quotas.Fetch.Record(user, clientId, -bytes, nowMs);
+            quotas.Fetch.Record(UserOf(context), context.ClientId ?? "", -bytes, nowMs);
         return throttleMs;
     }
 
     private static string UserOf(RequestContext context) => context.Access.Principal.Name;
+
+    private static int Charge(RateQuota quota, string name, RequestContext context, double amount, long nowMs)
+    {
+        string user = UserOf(context),
+            clientId = context.ClientId ?? "";
+        int throttleMs = quota.Record(user, clientId, amount, nowMs);
+        if (throttleMs > (context.Pause?.Ms ?? 0))
+            context.Pause = new QuotaPause(name, quota.LimitOf(user, clientId), throttleMs);
+        return throttleMs;
+    }
 
     // One thread that is always busy has 100 percent. A fetch that did not wait is still on its thread.
     private int RecordTime(RequestContext context, long nowMs)
@@ -67,6 +76,6 @@ internal sealed class RequestQuota(QuotaEnforcer quotas, TimeProvider time) : IC
         if (context.TookThread == 0)
             return 0;
         TimeSpan used = time.GetElapsedTime(context.TookThread, context.LeftThread == 0 ? time.GetTimestamp() : context.LeftThread);
-        return quotas.RequestTime.Record(UserOf(context), context.ClientId ?? "", used.TotalSeconds * 100, nowMs);
+        return Charge(quotas.RequestTime, QuotaNames.RequestPercentage, context, used.TotalSeconds * 100, nowMs);
     }
 }

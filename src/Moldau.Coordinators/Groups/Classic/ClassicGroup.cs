@@ -32,6 +32,9 @@ internal sealed class ClassicGroup(string groupId)
     /// <summary>Gets the time of the last transition, or -1 if the group was restored from an old record without it.</summary>
     public long StateTimestampMs { get; private set; } = -1;
 
+    /// <summary>Gets or sets when the group was last stable or empty; null while it is.</summary>
+    public long? RebalanceStartMs { get; set; }
+
     public int Generation { get; private set; }
 
     /// <summary>

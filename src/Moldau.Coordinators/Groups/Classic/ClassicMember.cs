@@ -44,6 +44,8 @@ internal sealed class ClassicMember(string memberId, string? groupInstanceId, st
 
     public bool IsStatic => GroupInstanceId is not null;
 
+    public NamedMember Named => new(MemberId, GroupInstanceId, ClientId, ClientHost);
+
     /// <summary>
     /// Gets whether a parked request keeps the session alive. That of a new member does not, because its client may have disconnected.
     /// </summary>

@@ -124,7 +124,7 @@ public sealed class ClassicProtocol : IGroupProtocol
         group.FormerAssignments = assignments;
         foreach (ClassicMember member in group.Members)
             rebalance.RenewSession(group, member, result);
-        rebalance.Prepare(group, result);
+        rebalance.Prepare(group, new Cause("it has changed its protocol"), result);
     }
 
     IGroup? IGroupProtocol.Find(string groupId) => Groups.Find(groupId) is { } group ? new ClassicGroupEntry(group) : null;
@@ -151,7 +151,7 @@ public sealed class ClassicProtocol : IGroupProtocol
 
             // group.max.size was lowered: in a rebalance all members commit their offsets before the last ones to join are refused.
             if (group.Members.Count > config.MaxSize)
-                rebalance.Prepare(group, result);
+                rebalance.Prepare(group, new Cause("it has too many members", null, "group.max.size", config.MaxSize), result);
         }
     }
 

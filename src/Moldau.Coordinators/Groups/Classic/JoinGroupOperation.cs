@@ -101,9 +101,10 @@ internal sealed class JoinGroupOperation(
         ClassicMember member = group.Find(join.MemberId)!;
         if (NeedsRebalance(group, member, join))
         {
+            Cause cause = CauseOfRejoin(member, join);
             group.Update(member, join.Protocols, join.RebalanceTimeoutMs, join.SessionTimeoutMs);
             ParkedRequests.ParkJoin(group, member, join.Token, result);
-            rebalance.PrepareOrCompleteJoin(group, result);
+            rebalance.PrepareOrCompleteJoin(group, cause, result);
         }
         else
         {
@@ -125,6 +126,15 @@ internal sealed class JoinGroupOperation(
             _ => true,
         };
 
+    // The metadata of a consumer also has the partitions that it owns, which change in a cooperative rebalance.
+    private static Cause CauseOfRejoin(ClassicMember member, JoinParameters join) =>
+        new(
+            join.Reason is { } reason ? $"it has joined again: {reason}"
+                : member.HasProtocols(join.Protocols) ? "it leads the group, and has joined again"
+                : "it has joined again with another subscription or other partitions",
+            member.Named
+        );
+
     private void Add(ClassicGroup group, string memberId, JoinParameters join, CoordinatorResult result)
     {
         var member = new ClassicMember(memberId, join.GroupInstanceId, join.Origin.ClientId, join.Origin.ClientHost, join.ProtocolType)
@@ -139,7 +149,9 @@ internal sealed class JoinGroupOperation(
         group.Add(member);
         ParkedRequests.ParkJoin(group, member, join.Token, result);
         result.SetTimer(new SessionTimer(group.GroupId, memberId), config.NewMemberJoinTimeoutMs);
-        rebalance.PrepareOrCompleteJoin(group, result);
+        var cause = new Cause(null, member.Named);
+        result.Report(GroupEvents.Joined(group.GroupId, cause));
+        rebalance.PrepareOrCompleteJoin(group, cause.AsArrival(), result);
     }
 
     /// <summary>
@@ -149,7 +161,7 @@ internal sealed class JoinGroupOperation(
     {
         if (group.Find(memberId) is { } member)
         {
-            rebalance.Evict(group, member, result);
+            rebalance.Evict(group, member, new Cause("the group is full", member.Named, "group.max.size", config.MaxSize), result);
             rebalance.CompleteJoinIfAllJoined(group, result);
         }
         else if (group.IsPending(memberId))

@@ -19,6 +19,7 @@ internal sealed class JoinParameters
 
         // Version 0 has no rebalance timeout.
         RebalanceTimeoutMs = origin.ApiVersion == 0 ? request.SessionTimeoutMs : request.RebalanceTimeoutMs;
+        Reason = string.IsNullOrEmpty(request.Reason) ? null : request.Reason;
         Origin = origin;
         Token = token;
         MemberIdSuffix = memberIdSuffix;
@@ -48,6 +49,9 @@ internal sealed class JoinParameters
     public int SessionTimeoutMs { get; }
 
     public int RebalanceTimeoutMs { get; }
+
+    /// <summary>Gets why the client joins, in its own words (KIP-800); null if it does not say.</summary>
+    public string? Reason { get; }
 
     public RequestOrigin Origin { get; }
 

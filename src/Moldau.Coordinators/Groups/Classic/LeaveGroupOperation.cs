@@ -13,9 +13,11 @@ internal sealed class LeaveGroupOperation(ClassicGroupRegistry groups, Rebalance
             return UnknownGroup(request);
         var response = new LeaveGroupResponse();
         bool anyLeft = false;
+        Cause? first = null;
         foreach (LeaveGroupRequest.MemberIdentity identity in request.Members)
         {
-            ErrorCode error = Leave(group, identity, result);
+            ErrorCode error = Leave(group, identity, result, out Cause? cause);
+            first ??= cause;
             anyLeft |= error == ErrorCode.None;
             response.Members.Add(Outcome(identity, error));
         }
@@ -25,7 +27,7 @@ internal sealed class LeaveGroupOperation(ClassicGroupRegistry groups, Rebalance
         if (group.State == ClassicGroupState.PreparingRebalance)
             rebalance.CompleteJoinIfAllJoined(group, result);
         else if (!group.IsEmpty)
-            rebalance.Prepare(group, result);
+            rebalance.Prepare(group, first?.AsDeparture() ?? new Cause("a client that was about to join has left"), result);
         return response;
     }
 
@@ -37,8 +39,9 @@ internal sealed class LeaveGroupOperation(ClassicGroupRegistry groups, Rebalance
         return response;
     }
 
-    private ErrorCode Leave(ClassicGroup group, LeaveGroupRequest.MemberIdentity identity, CoordinatorResult result)
+    private ErrorCode Leave(ClassicGroup group, LeaveGroupRequest.MemberIdentity identity, CoordinatorResult result, out Cause? cause)
     {
+        cause = null;
         if (group.IsPending(identity.MemberId))
         {
             group.Remove(identity.MemberId);
@@ -58,7 +61,9 @@ internal sealed class LeaveGroupOperation(ClassicGroupRegistry groups, Rebalance
             return error;
         }
 
-        rebalance.Evict(group, group.Find(memberId)!, result);
+        ClassicMember member = group.Find(memberId)!;
+        cause = Cause.OfLeaveGroup(member.Named, identity.MemberId.Length > 0, identity.Reason, member.RebalanceTimeoutMs);
+        rebalance.Evict(group, member, cause, result);
         return ErrorCode.None;
     }
 

@@ -9,10 +9,10 @@ namespace Moldau.Coordinators.Groups.Classic;
 internal sealed class Rebalance(GroupConfig config)
 {
     /// <summary>Begins a rebalance, or completes the one in progress if all members have joined.</summary>
-    public void PrepareOrCompleteJoin(ClassicGroup group, CoordinatorResult result)
+    public void PrepareOrCompleteJoin(ClassicGroup group, Cause cause, CoordinatorResult result)
     {
         if (group.State != ClassicGroupState.PreparingRebalance)
-            Prepare(group, result);
+            Prepare(group, cause, result);
         else
             CompleteJoinIfAllJoined(group, result);
     }
@@ -21,8 +21,11 @@ internal sealed class Rebalance(GroupConfig config)
     /// Begins a rebalance, in which all members have to join again. An empty group waits for group.initial.rebalance.delay.ms, so that its
     /// first generation has as many members as possible.
     /// </summary>
-    public void Prepare(ClassicGroup group, CoordinatorResult result)
+    public void Prepare(ClassicGroup group, Cause cause, CoordinatorResult result)
     {
+        group.RebalanceStartMs ??= result.NowMs;
+        if (group.Members.Count > 0)
+            result.Report(GroupEvents.RebalanceStarted(group.GroupId, cause));
         if (group.State == ClassicGroupState.CompletingRebalance)
             DropAssignments(group, ErrorCode.RebalanceInProgress, result);
         group.ClearExpectedSyncs();
@@ -77,6 +80,8 @@ internal sealed class Rebalance(GroupConfig config)
         result.CancelTimer(new JoinTimer(group.GroupId));
         foreach (ClassicMember late in group.Members.Where(member => member.AwaitingJoin is null && !member.IsStatic).ToList())
         {
+            Cause cause = Cause.Slow(late.Named, "it has not joined the rebalance in time", late.RebalanceTimeoutMs);
+            result.Report(GroupEvents.Departed(group.GroupId, cause));
             group.Remove(late.MemberId);
             result.CancelTimer(new SessionTimer(group.GroupId, late.MemberId));
         }
@@ -91,6 +96,7 @@ internal sealed class Rebalance(GroupConfig config)
         group.BeginGeneration(result.NowMs);
         if (group.IsEmpty)
         {
+            group.RebalanceStartMs = null;
             // If this write fails, a reload restores the last generation, whose sessions end without heartbeats.
             result.Append(GroupRecords.GroupMetadata(group, NoAssignments));
             return;
@@ -112,12 +118,15 @@ internal sealed class Rebalance(GroupConfig config)
     {
         if (group.State is not (ClassicGroupState.CompletingRebalance or ClassicGroupState.Stable) || group.HasAllSynced)
             return;
+        Cause? first = null;
         foreach (ClassicMember silent in group.Members.Where(member => group.IsExpectedToSync(member.MemberId)).ToList())
         {
-            Evict(group, silent, result);
+            Cause cause = Cause.Slow(silent.Named, "it has not asked for its assignment in time", silent.RebalanceTimeoutMs);
+            first ??= cause;
+            Evict(group, silent, cause, result);
         }
 
-        Prepare(group, result);
+        Prepare(group, first?.AsDeparture() ?? new Cause("not all members have asked for their assignments"), result);
     }
 
     /// <summary>Handles the end of the session of a member or a pending member.</summary>
@@ -131,16 +140,20 @@ internal sealed class Rebalance(GroupConfig config)
         }
         else if (group.Find(memberId) is { HasLiveRequest: false } member)
         {
-            Evict(group, member, result);
-            MembersLeft(group, result);
+            Cause cause = member.IsNew
+                ? new Cause("its first rebalance has taken too long", member.Named)
+                : Cause.Silent(member.Named, "session.timeout.ms", member.SessionTimeoutMs);
+            Evict(group, member, cause, result);
+            MembersLeft(group, cause.AsDeparture(), result);
         }
     }
 
     /// <summary>
     /// Removes a member. Its parked requests are answered with UNKNOWN_MEMBER_ID, so that its client joins again if it is still alive.
     /// </summary>
-    public void Evict(ClassicGroup group, ClassicMember member, CoordinatorResult result)
+    public void Evict(ClassicGroup group, ClassicMember member, Cause cause, CoordinatorResult result)
     {
+        result.Report(GroupEvents.Departed(group.GroupId, cause));
         result.CancelTimer(new SessionTimer(group.GroupId, member.MemberId));
         ParkedRequests.Refuse(group, member, JoinGroupReplies.UnknownMemberId, ErrorCode.UnknownMemberId, result);
         group.Remove(member.MemberId);
@@ -149,10 +162,10 @@ internal sealed class Rebalance(GroupConfig config)
     /// <summary>
     /// Begins a rebalance after members have been removed, or completes the one in progress if it has waited only for them.
     /// </summary>
-    public void MembersLeft(ClassicGroup group, CoordinatorResult result)
+    public void MembersLeft(ClassicGroup group, Cause cause, CoordinatorResult result)
     {
         if (group.State is ClassicGroupState.Stable or ClassicGroupState.CompletingRebalance)
-            Prepare(group, result);
+            Prepare(group, cause, result);
         else if (group.State == ClassicGroupState.PreparingRebalance && group.HasAllMembersJoined)
             CompleteJoin(group, result);
     }
@@ -175,13 +188,16 @@ internal sealed class Rebalance(GroupConfig config)
         }
 
         group.TransitionTo(ClassicGroupState.Stable, result.NowMs);
+        long? durationMs = result.NowMs - group.RebalanceStartMs;
+        result.Report(GroupEvents.RebalanceCompleted(group.GroupId, group.Generation, group.Members.Count, durationMs));
+        group.RebalanceStartMs = null;
     }
 
     /// <summary>Begins another rebalance after the assignment could not be written.</summary>
     public void AssignmentFailed(ClassicGroup group, ErrorCode error, CoordinatorResult result)
     {
         DropAssignments(group, error, result);
-        Prepare(group, result);
+        Prepare(group, new Cause($"its assignment could not be stored: {error.KafkaName()}"), result);
     }
 
     /// <summary>Answers all members that wait for the assignment with an error.</summary>

@@ -27,6 +27,8 @@ internal sealed class StaticMembership(ClassicGroupRegistry groups, Rebalance re
         rebalance.RenewSession(group, member, result);
         group.Update(member, join.Protocols, join.RebalanceTimeoutMs, join.SessionTimeoutMs);
         ParkedRequests.ParkJoin(group, member, join.Token, result);
+        Cause cause = Cause.Returned(member.Named with { ClientId = join.Origin.ClientId, ClientHost = join.Origin.ClientHost });
+        result.Report(GroupEvents.Joined(group.GroupId, cause));
 
         switch (group.State)
         {
@@ -56,7 +58,7 @@ internal sealed class StaticMembership(ClassicGroupRegistry groups, Rebalance re
             // The leader may be computing an assignment that contains only the former id.
             case ClassicGroupState.Stable
             or ClassicGroupState.CompletingRebalance:
-                rebalance.Prepare(group, result);
+                rebalance.Prepare(group, cause.AsArrival(), result);
                 break;
 
             default:

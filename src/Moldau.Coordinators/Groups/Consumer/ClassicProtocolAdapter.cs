@@ -96,7 +96,7 @@ internal sealed class ClassicProtocolAdapter(
         using RecordDraft draft = groups.Draft(result);
         ConsumerGroup group = groups.Find(request.GroupId)!;
         var response = new LeaveGroupResponse();
-        var leaving = new Dictionary<string, ConsumerMember>(StringComparer.Ordinal);
+        var leaving = new Dictionary<string, Cause>(StringComparer.Ordinal);
         foreach (LeaveGroupRequest.MemberIdentity identity in request.Members)
         {
             ConsumerMember? member = identity.GroupInstanceId is { } instance ? group.FindStatic(instance) : group.Find(identity.MemberId);
@@ -105,7 +105,7 @@ internal sealed class ClassicProtocolAdapter(
                 : identity.MemberId.Length > 0 && identity.MemberId != member.Id ? ErrorCode.FencedInstanceId
                 : ErrorCode.None;
             if (error == ErrorCode.None)
-                leaving[member!.Id] = member;
+                leaving[member!.Id] = Cause.OfLeaveGroup(member.Named, identity.MemberId.Length > 0, identity.Reason, member.Metadata.RebalanceTimeoutMs);
             response.Members.Add(
                 new LeaveGroupResponse.MemberResponse
                 {
@@ -140,6 +140,7 @@ internal sealed class ClassicProtocolAdapter(
 
         HashSet<string> topics = member is null ? [] : [.. group.SubscriptionOf(member).Topics];
         string assignor = rebalance.AssignorOf(group);
+        Cause? arrival = member?.Id == memberId ? null : ReportJoin(draft, join, memberId, isKnown: member is not null);
         if (member is not null && member.Id != memberId)
             member = HeartbeatRequests.Replace(draft, group, member, memberId);
         ConsumerGroupMemberMetadataValue metadata = ClassicMetadata.Of(
@@ -154,7 +155,8 @@ internal sealed class ClassicProtocolAdapter(
             draft.Append(ConsumerRecords.Member(group.GroupId, memberId, metadata));
         ConsumerRebalance.DropRegexes(draft, group);
         bool isChanged = !topics.SetEquals(metadata.SubscribedTopicNames);
-        rebalance.BeginEpochIfChanged(draft, group, isChanged || assignor != rebalance.AssignorOf(group));
+        bool needsEpoch = isChanged || assignor != rebalance.AssignorOf(group);
+        rebalance.BeginEpochIfChanged(draft, group, needsEpoch ? arrival ?? Cause.SubscriptionChanged(group.Find(memberId)!.Named) : null);
         if (member is not null && migration.DowngradeIfClassic(draft, group, memberId) is { } generation)
         {
             draft.Result.AnswerWhenCommitted(join.Token, Joined(generation, memberId, join), error =>
@@ -167,6 +169,12 @@ internal sealed class ClassicProtocolAdapter(
         KeepAlive(group, group.Find(memberId)!, draft.Result);
         rebalance.Continue(draft, group, ToMemberRequest(join, memberId, subscription, isChanged));
         return ErrorCode.None;
+    }
+
+    private Cause ReportJoin(RecordDraft draft, JoinParameters join, string memberId, bool isKnown)
+    {
+        var member = new NamedMember(memberId, join.GroupInstanceId, join.Origin.ClientId, join.Origin.ClientHost);
+        return groups.ActivityOf(join.GroupId).Reporter.Joined(draft, join.GroupId, member, isKnown, join.RebalanceTimeoutMs);
     }
 
     private MemberRequest ToMemberRequest(

@@ -14,6 +14,8 @@ internal sealed class ConsumerMember(string id, ConsumerGroupMemberMetadataValue
 
     public string? InstanceId => Metadata.InstanceId;
 
+    public NamedMember Named => new(Id, InstanceId, Metadata.ClientId, Metadata.ClientHost);
+
     /// <summary>Gets the regular expression that the member subscribes to, or null.</summary>
     public string? Regex => string.IsNullOrEmpty(Metadata.SubscribedTopicRegex) ? null : Metadata.SubscribedTopicRegex;
 

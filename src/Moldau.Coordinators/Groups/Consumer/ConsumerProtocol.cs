@@ -156,5 +156,22 @@ public sealed class ConsumerProtocol : IGroupProtocol
         member.Metadata.ClassicMemberMetadata?.SessionTimeoutMs ?? config.Consumers.Of(group.GroupId).SessionTimeoutMs;
 
     private void Expire(string groupId, string memberId, TimerKey timer, CoordinatorResult result) =>
-        groups.Expire(groupId, memberId, timer, result, (draft, group) => migration.Remove(draft, group, [group.Find(memberId)!]));
+        groups.Expire(groupId, memberId, timer, result, (draft, group) =>
+            migration.Remove(draft, group, [CauseOf(timer, group, group.Find(memberId)!)])
+        );
+
+    private Cause CauseOf(TimerKey timer, ConsumerGroup group, ConsumerMember member)
+    {
+        string? missed = timer switch
+        {
+            RejoinTimer => "it has not joined the rebalance in time",
+            AssignmentTimer => "it has not asked for its assignment in time",
+            RevocationTimer => "it has not given up its partitions in time",
+            _ => null,
+        };
+        string session = member.UsesClassicProtocol ? "session.timeout.ms" : "group.consumer.session.timeout.ms";
+        return missed is null
+            ? Cause.Silent(member.Named, session, SessionTimeoutMs(group, member))
+            : Cause.Slow(member.Named, missed, member.Metadata.RebalanceTimeoutMs);
+    }
 }

@@ -27,10 +27,13 @@ internal sealed class ConsumerRebalance(GroupConfig config, IShardContext contex
             : config.Consumers.Assignors[0];
 
     /// <summary>Begins a group epoch if a member has changed, or the topics have since the last one.</summary>
-    public void BeginEpochIfChanged(RecordDraft draft, ConsumerGroup group, bool isMemberChanged)
+    /// <param name="draft">The operation.</param>
+    /// <param name="group">The group.</param>
+    /// <param name="change">What has changed; null if nothing has, or only the topics may have.</param>
+    public void BeginEpochIfChanged(RecordDraft draft, ConsumerGroup group, Cause? change)
     {
-        if (isMemberChanged || HaveTopicsChanged(group))
-            BeginEpoch(draft, group);
+        if (change is not null || HaveTopicsChanged(group))
+            BeginEpoch(draft, group, change ?? Cause.TopicsChanged);
         else
             groups.ActivityOf(group.GroupId).TopicsAreCurrent();
     }
@@ -44,20 +47,23 @@ internal sealed class ConsumerRebalance(GroupConfig config, IShardContext contex
             ? 0
             : UntilAssignmentMs(group, nowMs);
 
-    /// <summary>Removes members, and begins a group epoch.</summary>
-    public void Remove(RecordDraft draft, ConsumerGroup group, IReadOnlyCollection<ConsumerMember> members)
+    /// <summary>Removes the members that causes name, and begins a group epoch.</summary>
+    public void Remove(RecordDraft draft, ConsumerGroup group, IReadOnlyCollection<Cause> departures)
     {
         // The timers stay: if the records cannot be written, the members must not stay for ever.
         string groupId = group.GroupId;
-        foreach (ConsumerMember member in members)
+        GroupActivity activity = groups.ActivityOf(groupId);
+        foreach (Cause cause in departures)
         {
-            RemoveRecords(draft, groupId, member.Id);
-            groups.ActivityOf(groupId).Clients.Remove(member.Id);
-            groups.ActivityOf(groupId).Rejoining.Remove(member.Id);
+            string memberId = cause.Member!.Value.Id;
+            RemoveRecords(draft, groupId, memberId);
+            activity.Clients.Remove(memberId);
+            activity.Rejoining.Remove(memberId);
+            activity.Reporter.Departed(draft, groupId, cause);
         }
 
         DropRegexes(draft, group);
-        BeginEpoch(draft, group);
+        BeginEpoch(draft, group, departures.First().AsDeparture());
         if (!group.IsEmpty)
             return;
 
@@ -174,7 +180,7 @@ internal sealed class ConsumerRebalance(GroupConfig config, IShardContext contex
             draft.Append(ConsumerRecords.Regex(group.GroupId, regex, topics, timestampMs));
         }
 
-        BeginEpochIfChanged(draft, group, isChanged);
+        BeginEpochIfChanged(draft, group, isChanged ? new Cause("its regular expressions match other topics") : null);
     }
 
     /// <summary>
@@ -201,6 +207,8 @@ internal sealed class ConsumerRebalance(GroupConfig config, IShardContext contex
         }
 
         draft.Append(ConsumerRecords.AssignmentEpoch(group.GroupId, epoch, draft.Result.NowMs));
+        if (epoch == group.Epoch)
+            groups.ActivityOf(group.GroupId).Reporter.Assigned(computed.Select(static target => (target.MemberId, target.InstanceId)));
     }
 
     private void Answer(RecordDraft draft, ConsumerGroup group, MemberRequest request)
@@ -219,6 +227,8 @@ internal sealed class ConsumerRebalance(GroupConfig config, IShardContext contex
                 member = Move(draft, group, member, next);
         }
 
+        if (member.Assignment.IsReconciledTo(group.Epoch))
+            groups.ActivityOf(group.GroupId).Reporter.Reconciled(draft, group, group.Epoch, member.Id, member.InstanceId);
         draft.Result.AnswerWhenCommitted(request.Token, request.Answer(group, member, draft.Result), request.Refuse);
     }
 
@@ -233,8 +243,9 @@ internal sealed class ConsumerRebalance(GroupConfig config, IShardContext contex
     private bool HaveTopicsChanged(ConsumerGroup group) =>
         groups.ActivityOf(group.GroupId).MayHaveChangedTopics && MetadataHashOf(group) != group.MetadataHash;
 
-    private void BeginEpoch(RecordDraft draft, ConsumerGroup group)
+    private void BeginEpoch(RecordDraft draft, ConsumerGroup group, Cause cause)
     {
+        groups.ActivityOf(group.GroupId).Reporter.EpochBegun(draft, group, cause);
         draft.Append(ConsumerRecords.Group(group.GroupId, group.Epoch + 1, MetadataHashOf(group)));
         if (group.HasPartitionMetadata)
             draft.Append(ConsumerRecords.PartitionMetadataTombstone(group.GroupId));

@@ -54,6 +54,7 @@ internal sealed class GroupMigration(
         // During a rebalance the last member may have left.
         if (members.Count > 0)
             Write(draft, groupId, EpochAfter(former), members);
+        draft.Report(GroupEvents.Migrated(groupId, GroupType.Consumer, "a member with that protocol has joined"));
         draft.Then = () =>
         {
             foreach (ClassicMember member in former.Members)
@@ -63,9 +64,9 @@ internal sealed class GroupMigration(
     }
 
     /// <summary>Removes members. If all that remain use the classic protocol, the group becomes a classic one, which rebalances.</summary>
-    public void Remove(RecordDraft draft, ConsumerGroup group, IReadOnlyCollection<ConsumerMember> members)
+    public void Remove(RecordDraft draft, ConsumerGroup group, IReadOnlyCollection<Cause> departures)
     {
-        rebalance.Remove(draft, group, members);
+        rebalance.Remove(draft, group, departures);
         DowngradeIfClassic(draft, group);
     }
 
@@ -96,6 +97,7 @@ internal sealed class GroupMigration(
         CoordinatorRecord record = ToClassic(group, generation, draft.Result.NowMs);
         draft.Delete(group);
         draft.Append(record);
+        draft.Report(GroupEvents.Migrated(groupId, GroupType.Classic, "no member uses the consumer protocol any more"));
         draft.Then = () => classic.Adopt(groupId, record, assignments, draft.Result);
         draft.Result.WhenCompleted(
             (error, _) =>

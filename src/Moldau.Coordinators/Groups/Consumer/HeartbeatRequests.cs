@@ -45,10 +45,11 @@ internal sealed class HeartbeatRequests(
         if (request.MemberEpoch == MemberAssignment.AwayEpoch)
         {
             KeepForReturn(draft, group, member);
+            groups.ActivityOf(group.GroupId).Reporter.Departed(draft, group.GroupId, Cause.Away(member.Named));
             rebalance.Withdraw(group.GroupId, member.Id, draft.Result);
         }
         else
-            migration.Remove(draft, group, [member]);
+            migration.Remove(draft, group, [Cause.Left(member.Named)]);
         draft.Result.AnswerWhenCommitted(
             heartbeat.Token,
             new ConsumerGroupHeartbeatResponse { MemberId = member.Id, MemberEpoch = request.MemberEpoch },
@@ -103,11 +104,33 @@ internal sealed class HeartbeatRequests(
             isAssignorChanged = assignor != rebalance.AssignorOf(group);
         }
 
-        rebalance.BeginEpochIfChanged(draft, group!, isAssignmentMissing || isSubscriptionChanged || isAssignorChanged);
+        Cause? arrival = ReportJoin(draft, group!, heartbeat, member);
+        Cause? change =
+            !isAssignmentMissing && !isSubscriptionChanged && !isAssignorChanged
+                ? null
+                : arrival ?? ChangeOf(group!.Find(heartbeat.MemberId)!, isSubscriptionChanged);
+        rebalance.BeginEpochIfChanged(draft, group!, change);
         KeepAlive(draft, group!, heartbeat);
         rebalance.Continue(draft, group!, ToMemberRequest(heartbeat, member?.Assignment ?? MemberAssignment.None, isSubscriptionChanged));
         return null;
     }
+
+    /// <summary>Reports a member that is new, was away or has a new id. Returns null for any other.</summary>
+    private Cause? ReportJoin(RecordDraft draft, ConsumerGroup group, ConsumerHeartbeat heartbeat, ConsumerMember? before)
+    {
+        if (!heartbeat.Joins || before?.Assignment.Epoch > 0)
+            return null;
+        ConsumerMember member = group.Find(heartbeat.MemberId)!;
+        // Without an instance id, a known member in epoch 0 repeats its first heartbeat.
+        if (before is not null && member.InstanceId is null)
+            return null;
+        return groups
+            .ActivityOf(group.GroupId)
+            .Reporter.Joined(draft, group.GroupId, member.Named, before is not null, member.Metadata.RebalanceTimeoutMs);
+    }
+
+    private static Cause ChangeOf(ConsumerMember member, bool isSubscriptionChanged) =>
+        isSubscriptionChanged ? Cause.SubscriptionChanged(member.Named) : new Cause("it has changed its assignor", member.Named);
 
     /// <summary>
     /// Ensures that the group is a consumer group, or does not exist and can be created. The first member replaces an empty classic group,

@@ -39,6 +39,8 @@ internal sealed class OffsetDeleteOperation(OffsetStore store, GroupDirectory di
             response.Topics.Add(topicResponse);
         }
 
+        if (result.Records.Count > 0)
+            result.Report(GroupEvents.OffsetsDeleted(request.GroupId, result.Records.Count, GroupEvents.OnRequest));
         return response;
     }
 

@@ -1,4 +1,5 @@
 using Moldau.Coordinators.Runtime;
+using Moldau.Insight;
 using Moldau.Protocol;
 
 namespace Moldau.Coordinators.Groups.Offsets;
@@ -20,10 +21,23 @@ internal sealed class OffsetExpiry(GroupConfig config, OffsetStore store, GroupD
         foreach (string groupId in groupIds)
         {
             IGroup group = directory.Find(groupId)!;
-            if (ExpireAll(group, result) && group.ExpiresWithOffsets)
-                group.AppendTombstones(result);
+            int before = result.Records.Count;
+            bool isOver = ExpireAll(group, result) && group.ExpiresWithOffsets;
+            if (result.Records.Count > before)
+                result.Report(Expired(groupId, result.Records.Count - before));
+            if (!isOver)
+                continue;
+            group.AppendTombstones(result);
+            result.Report(EventCatalog.GroupDeleted.Of(groupId).With(EventField.Reason, "it has neither members nor offsets"));
         }
     }
+
+    private Occurrence Expired(string groupId, int offsets) =>
+        EventCatalog
+            .OffsetsExpired.Of(groupId)
+            .With(EventField.Offsets, offsets)
+            .With(EventField.Setting, "offsets.retention.minutes")
+            .With(EventField.Limit, config.OffsetsRetentionMs / 60_000);
 
     /// <summary>Deletes a group's expired offsets. Returns whether it has no others.</summary>
     private bool ExpireAll(IGroup group, CoordinatorResult result)

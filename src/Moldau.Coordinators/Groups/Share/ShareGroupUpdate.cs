@@ -1,4 +1,5 @@
 using Moldau.Coordinators.Runtime;
+using Moldau.Insight;
 
 namespace Moldau.Coordinators.Groups.Share;
 
@@ -18,14 +19,23 @@ internal sealed class ShareGroupUpdate(ShareGroup group, CoordinatorResult resul
     /// <summary>Raises the group epoch, which causes a new assignment.</summary>
     public void RaiseEpoch(long topicsHash) => Append(ShareGroupRecords.Group(Group.GroupId, Group.Epoch + 1, topicsHash));
 
-    /// <summary>Removes a member.</summary>
-    public void Remove(string memberId)
+    public void Report(Occurrence occurrence) => result.Report(occurrence);
+
+    /// <summary>Returns a member as events name it.</summary>
+    public NamedMember Named(string memberId) => new(memberId, null, Group.Members[memberId].ClientId, Group.Members[memberId].ClientHost);
+
+    /// <summary>Removes the member that a cause names.</summary>
+    public void Remove(Cause cause)
     {
+        string memberId = cause.Member!.Value.Id;
+        Report(GroupEvents.Departed(Group.GroupId, cause));
         ShareGroupRecords.AppendMemberTombstones(Group.GroupId, memberId, result);
         Group = Group with { Members = Group.Members.Remove(memberId) };
         RaiseEpoch(Group.TopicsHash);
         // Without a timestamp the next member gets its assignment at once.
         if (Group.IsEmpty)
             Append(ShareGroupRecords.AssignmentEpoch(Group.GroupId, Group.Epoch, 0));
+        else
+            Report(GroupEvents.RebalanceStarted(Group.GroupId, cause.AsDeparture()));
     }
 }

@@ -32,11 +32,11 @@ internal sealed class ShareHeartbeat(
         if (request.MemberEpoch == Leaving)
         {
             // The timer stays: if the records cannot be written, the member must not stay for ever.
-            update.Remove(request.MemberId);
+            update.Remove(Cause.Left(update.Named(request.MemberId)));
             return new ShareGroupHeartbeatResponse { MemberId = request.MemberId, MemberEpoch = Leaving };
         }
 
-        ShareMember before = update.Group.Members.GetValueOrDefault(request.MemberId) ?? new ShareMember();
+        ShareMember? before = update.Group.Members.GetValueOrDefault(request.MemberId);
         bool isSubscriptionNew = Update(update, request, origin),
             isSettled = !isSubscriptionNew && groups.IsSettled(request.GroupId, context.Cluster);
         if (
@@ -44,7 +44,7 @@ internal sealed class ShareHeartbeat(
             && hashes.Of(context.Cluster, update.Group.SubscribedTopics) is var hash
             && (isSubscriptionNew || hash != update.Group.TopicsHash)
         )
-            update.RaiseEpoch(hash);
+            BeginEpoch(update, hash, request.MemberId, before is null, isSubscriptionNew);
         Assign(update);
         ShareMember member = Reconcile(update, request.MemberId);
         bool areStatesMissing = !isSettled && initialization.Begin(update, result);
@@ -60,7 +60,7 @@ internal sealed class ShareHeartbeat(
         };
         // A request with all topics comes from a member that does not know what it has.
         bool isFull = request.MemberEpoch == Joining || request.SubscribedTopicNames is not null;
-        if (isFull || !ShareAssignment.IsSame(before.Current, member.Current))
+        if (isFull || !ShareAssignment.IsSame(before?.Current ?? ShareAssignment.None, member.Current))
             response.Assignment = ToWire(member.Current);
         return response;
     }
@@ -68,8 +68,23 @@ internal sealed class ShareHeartbeat(
     /// <summary>Removes a member whose session has ended.</summary>
     public void SessionEnded(string groupId, string memberId, CoordinatorResult result)
     {
-        if (groups.Find(groupId) is { } group && group.Members.ContainsKey(memberId))
-            new ShareGroupUpdate(group, result).Remove(memberId);
+        if (groups.Find(groupId) is not { } group || !group.Members.ContainsKey(memberId))
+            return;
+        var update = new ShareGroupUpdate(group, result);
+        update.Remove(Cause.Silent(update.Named(memberId), "group.share.session.timeout.ms", config.Shares.Of(groupId).SessionTimeoutMs));
+    }
+
+    private static void BeginEpoch(ShareGroupUpdate update, long topicsHash, string memberId, bool isNew, bool isSubscriptionNew)
+    {
+        update.RaiseEpoch(topicsHash);
+        var arrival = new Cause(null, update.Named(memberId));
+        if (isNew)
+            update.Report(GroupEvents.Joined(update.Group.GroupId, arrival));
+        Cause cause =
+            isNew ? arrival.AsArrival()
+            : isSubscriptionNew ? Cause.SubscriptionChanged(update.Named(memberId))
+            : Cause.TopicsChanged;
+        update.Report(GroupEvents.RebalanceStarted(update.Group.GroupId, cause));
     }
 
     private Refusal? Refuse(ShareGroupHeartbeatRequest request, ShareGroup? group)
@@ -150,6 +165,8 @@ internal sealed class ShareHeartbeat(
         }
 
         update.Append(ShareGroupRecords.AssignmentEpoch(group.GroupId, group.Epoch, update.NowMs));
+        // Without a duration: no member waits for another to give something up.
+        update.Report(GroupEvents.RebalanceCompleted(group.GroupId, group.Epoch, group.Members.Count, durationMs: null));
     }
 
     /// <summary>Returns how long the next assignment has to wait; null if the group needs none.</summary>

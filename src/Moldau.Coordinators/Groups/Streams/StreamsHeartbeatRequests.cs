@@ -1,4 +1,5 @@
 using Moldau.Coordinators.Runtime;
+using Moldau.Insight;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
 
@@ -46,10 +47,11 @@ internal sealed class StreamsHeartbeatRequests(
         if (request.MemberEpoch == TaskHoldings.AwayEpoch)
         {
             KeepForReturn(draft, group, member);
+            groups.ActivityOf(group.GroupId).Reporter.Departed(draft, group.GroupId, Cause.Away(member.Named));
             rebalance.Withdraw(group.GroupId, member.Id, draft.Result);
         }
         else
-            rebalance.Remove(draft, group, member);
+            rebalance.Remove(draft, group, member, Cause.Left(member.Named));
         draft.Result.AnswerWhenCommitted(heartbeat.Token, StreamsHeartbeatWriter.Left(request), StreamsHeartbeatWriter.Refused);
         return null;
     }
@@ -99,9 +101,52 @@ internal sealed class StreamsHeartbeatRequests(
             return invalid;
 
         Note(draft, group, activity, request, isFirst);
-        rebalance.BeginEpochIfChanged(draft, group, member is null || !StreamsMetadata.NeedsSameTasks(member.Metadata, metadata));
+        ReportTopology(draft, activity, topology, heartbeat);
+        rebalance.BeginEpochIfChanged(draft, group, ReportMember(draft, group, heartbeat, member, metadata));
         rebalance.Continue(draft, group, ToTaskRequest(heartbeat, member));
         return null;
+    }
+
+    /// <summary>Reports a member that is new, was away or has a new id. Returns why it needs other tasks; null if it does not.</summary>
+    private Cause? ReportMember(
+        RecordDraft draft,
+        StreamsGroup group,
+        StreamsHeartbeat heartbeat,
+        StreamsMember? before,
+        StreamsGroupMemberMetadataValue metadata
+    )
+    {
+        var member = new NamedMember(heartbeat.Request.MemberId, metadata.InstanceId, metadata.ClientId, metadata.ClientHost);
+        bool returns = heartbeat.Joins && before is { InstanceId: not null, Tasks.Epoch: <= 0 };
+        Cause? arrival =
+            before is null || returns
+                ? groups.ActivityOf(group.GroupId).Reporter.Joined(draft, group.GroupId, member, returns, metadata.RebalanceTimeoutMs)
+                : null;
+        return before is not null && StreamsMetadata.NeedsSameTasks(before.Metadata, metadata)
+            ? null
+            : arrival ?? new Cause("it has changed what its tasks depend on", member);
+    }
+
+    /// <summary>Reports a topology that does not fit the topics, once for each state of them. Its members join, but get no tasks.</summary>
+    private static void ReportTopology(RecordDraft draft, StreamsActivity activity, CheckedTopology topology, StreamsHeartbeat heartbeat)
+    {
+        string? error = topology.Status switch
+        {
+            TopologyStatus.MissingSourceTopics => "MISSING_SOURCE_TOPICS",
+            TopologyStatus.IncorrectlyPartitionedTopics => "INCORRECTLY_PARTITIONED_TOPICS",
+            _ => null,
+        };
+        if (error is null || ReferenceEquals(activity.ReportedTopology, topology))
+            return;
+        activity.ReportedTopology = topology;
+        draft.Report(
+            EventCatalog
+                .TopologyRefused.Of(heartbeat.Request.GroupId)
+                .With(EventField.Client, heartbeat.Origin.ClientId)
+                .With(EventField.Address, GroupEvents.AddressOf(heartbeat.Origin.ClientHost))
+                .With(EventField.Error, error)
+                .With(EventField.Reason, topology.Detail)
+        );
     }
 
     /// <summary>

@@ -16,6 +16,8 @@ internal sealed class StreamsMember(string id, StreamsGroupMemberMetadataValue m
 
     public string? InstanceId => Metadata.InstanceId;
 
+    public NamedMember Named => new(Id, InstanceId, Metadata.ClientId, Metadata.ClientHost);
+
     /// <summary>Gets the process of the member, whose threads share their state: it never has the same task twice.</summary>
     public string ProcessId => Metadata.ProcessId;
 

@@ -111,5 +111,13 @@ public sealed class StreamsProtocol : IGroupProtocol
     }
 
     private void Expire(string groupId, string memberId, TimerKey timer, CoordinatorResult result) =>
-        groups.Expire(groupId, memberId, timer, result, (draft, group) => rebalance.Remove(draft, group, group.Find(memberId)!));
+        groups.Expire(groupId, memberId, timer, result, (draft, group) =>
+        {
+            StreamsMember member = group.Find(memberId)!;
+            Cause cause =
+                timer is TaskRevocationTimer
+                    ? Cause.Slow(member.Named, "it has not given up its tasks in time", member.Metadata.RebalanceTimeoutMs)
+                    : Cause.Silent(member.Named, "group.streams.session.timeout.ms", config.Streams.Of(groupId).SessionTimeoutMs);
+            rebalance.Remove(draft, group, member, cause);
+        });
 }

@@ -14,22 +14,25 @@ internal sealed class StreamsRebalance(GroupConfig config, IShardContext context
     private readonly ComputationRunner<StreamsGroup, StreamsActivity, TaskRequest> computations = new(groups);
 
     /// <summary>Begins a group epoch if a member has changed, or something else that the assignment depends on.</summary>
-    public void BeginEpochIfChanged(RecordDraft draft, StreamsGroup group, bool isMemberChanged)
+    /// <param name="draft">The operation.</param>
+    /// <param name="group">The group.</param>
+    /// <param name="change">How a member has changed; null if none has.</param>
+    public void BeginEpochIfChanged(RecordDraft draft, StreamsGroup group, Cause? change)
     {
         StreamsActivity activity = groups.ActivityOf(group.GroupId);
         StreamsGroupTopologyValue topology = group.Topology!;
         long hash = activity.MetadataHashOf(topology, context.Cluster);
         int validatedEpoch = activity.TopologyOf(topology, context.Cluster).Status == TopologyStatus.Ready ? topology.Epoch : -1;
         (string Key, string Value)[] settings = AssignmentSettings(config.Streams.Of(group.GroupId));
-        if (
-            isMemberChanged
-            || hash != group.Metadata.MetadataHash
-            || validatedEpoch != group.Metadata.ValidatedTopologyEpoch
-            || !settings.SequenceEqual((group.Metadata.LastAssignmentConfigs ?? []).Select(static entry => (entry.Key, entry.Value)))
-        )
+        if (hash != group.Metadata.MetadataHash || validatedEpoch != group.Metadata.ValidatedTopologyEpoch)
+            change ??= Cause.TopicsChanged;
+        if (!settings.SequenceEqual((group.Metadata.LastAssignmentConfigs ?? []).Select(static entry => (entry.Key, entry.Value))))
+            change ??= new Cause("its settings have changed");
+        if (change is not null)
             BeginEpoch(
                 draft,
                 group,
+                change,
                 hash,
                 validatedEpoch,
                 [.. settings.Select(static setting => new ConfigEntry { Key = setting.Key, Value = setting.Value })]
@@ -37,7 +40,7 @@ internal sealed class StreamsRebalance(GroupConfig config, IShardContext context
     }
 
     /// <summary>Removes a member, and begins a group epoch.</summary>
-    public void Remove(RecordDraft draft, StreamsGroup group, StreamsMember member)
+    public void Remove(RecordDraft draft, StreamsGroup group, StreamsMember member, Cause cause)
     {
         // The timers stay: if the records cannot be written, the member must not stay for ever.
         string groupId = group.GroupId;
@@ -47,7 +50,8 @@ internal sealed class StreamsRebalance(GroupConfig config, IShardContext context
         if (member.Metadata.UserEndpoint is not null)
             activity.EndpointEpoch++;
         StreamsGroupMetadataValue last = group.Metadata;
-        BeginEpoch(draft, group, last.MetadataHash, last.ValidatedTopologyEpoch, last.LastAssignmentConfigs);
+        activity.Reporter.Departed(draft, groupId, cause);
+        BeginEpoch(draft, group, cause.AsDeparture(), last.MetadataHash, last.ValidatedTopologyEpoch, last.LastAssignmentConfigs);
         if (!group.IsEmpty)
             return;
 
@@ -91,7 +95,7 @@ internal sealed class StreamsRebalance(GroupConfig config, IShardContext context
             return;
         using RecordDraft draft = groups.Draft(result);
         // The internal topics have probably been created meanwhile.
-        BeginEpochIfChanged(draft, group, isMemberChanged: false);
+        BeginEpochIfChanged(draft, group, change: null);
         if (groups.ActivityOf(groupId).Computation is null && IsAssignmentDue(group, result.NowMs))
             Compute(draft, group, null);
         draft.Keep();
@@ -154,9 +158,11 @@ internal sealed class StreamsRebalance(GroupConfig config, IShardContext context
         }
 
         draft.Append(StreamsRecords.AssignmentEpoch(group.GroupId, epoch, draft.Result.NowMs));
+        if (epoch == group.Epoch)
+            groups.ActivityOf(group.GroupId).Reporter.Assigned(computed.Select(static target => (target.MemberId, target.InstanceId)));
     }
 
-    private static void Answer(RecordDraft draft, StreamsGroup group, TaskRequest request)
+    private void Answer(RecordDraft draft, StreamsGroup group, TaskRequest request)
     {
         StreamsMember member = group.Find(request.MemberId)!;
         TaskHoldings next = TaskReconciliation.Next(group, member, request.Owned);
@@ -168,16 +174,21 @@ internal sealed class StreamsRebalance(GroupConfig config, IShardContext context
             member = group.Find(member.Id)!;
         }
 
+        if (member.Tasks.IsReconciledTo(group.Epoch))
+            groups.ActivityOf(group.GroupId).Reporter.Reconciled(draft, group, group.Epoch, member.Id, member.InstanceId);
         draft.Result.AnswerWhenCommitted(request.Token, request.Answer(group, member, draft.Result), request.Refuse);
     }
 
-    private static void BeginEpoch(
+    private void BeginEpoch(
         RecordDraft draft,
         StreamsGroup group,
+        Cause cause,
         long hash,
         int validatedEpoch,
         MessageArray<ConfigEntry>? settings
-    ) =>
+    )
+    {
+        groups.ActivityOf(group.GroupId).Reporter.EpochBegun(draft, group, cause);
         draft.Append(
             StreamsRecords.Group(
                 group.GroupId,
@@ -194,4 +205,5 @@ internal sealed class StreamsRebalance(GroupConfig config, IShardContext context
                 }
             )
         );
+    }
 }

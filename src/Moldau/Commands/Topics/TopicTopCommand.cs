@@ -1,10 +1,9 @@
 using System.CommandLine;
-using Moldau.Client.Admin;
+using Moldau.Client;
 using Moldau.Client.Clusters;
-using Moldau.Operations;
+using Moldau.Commands.Insight;
 using Moldau.Operations.Clusters;
 using Moldau.Operations.Formats;
-using Moldau.Operations.Groups;
 using Moldau.Output;
 using Moldau.Protocol;
 
@@ -13,37 +12,48 @@ namespace Moldau.Commands.Topics;
 /// <summary><c>moldau topic top</c>.</summary>
 internal static class TopicTopCommand
 {
-    private static readonly Option<double> Interval = new("--interval", "-i")
+    private static readonly Argument<string[]> Names = new("NAME")
     {
-        Description = "The length of the measurement, in seconds.",
-        HelpName = "SECONDS",
-        DefaultValueFactory = static _ => 2,
+        Description = $"Only these topics; also patterns such as {NamePatterns.Syntax}.",
+        Arity = ArgumentArity.ZeroOrMore,
+    };
+    private static readonly Option<bool> Partitions = new("--partitions")
+    {
+        Description = "Show each partition, with its share of the topic and the bytes that clients write and read.",
     };
 
     public static Command Create() =>
         Session
             .SetAction(
-                new Command("top", "Measure how many records and bytes each topic receives, the busiest first.") { Interval },
+                new Command("top", "Measure how many records and bytes each topic or partition receives, the busiest first.")
+                {
+                    Names,
+                    InsightReading.Interval,
+                    Partitions,
+                },
                 RunAsync
             )
-            .WithExamples("moldau topic top", "moldau topic top --interval 30");
+            .WithExamples("moldau topic top", "moldau topic top --interval 30", "moldau topic top orders --partitions");
 
     private static async Task<int> RunAsync(Session session)
     {
-        double seconds = session.Parsed.GetValue(Interval);
-        if (seconds is not (> 0 and <= 3600))
-            throw new UsageException("--interval: expected more than 0 and at most 3600 seconds");
-        TopicPartition[] partitions =
-        [
-            .. (await session.Admin.Topics.ListAsync(session.Cancellation)).SelectMany(
-                static (TopicMetadata topic) => topic.Partitions.Select(partition => new TopicPartition(topic.Name, partition.Number))
-            ),
-        ];
-        Dictionary<string, long> before = await EndsAsync(session, partitions);
+        TimeSpan interval = InsightReading.IntervalOf(session);
+        string[] names = session.Parsed.GetValue(Names)!;
+        TopicMetadata[] topics = [.. NamePatterns.Filter(await session.Admin.Topics.ListAsync(session.Cancellation), names)];
+        if (topics.Length == 0 && names.Length > 0)
+            throw new KafkaException(ErrorCode.UnknownTopicOrPartition, $"no topic matches '{string.Join("', '", names)}'");
+        return session.Parsed.GetValue(Partitions)
+            ? await PartitionTop.RunAsync(session, topics, showsIdle: names.Length > 0)
+            : await RunAsync(session, topics, interval);
+    }
+
+    private static async Task<int> RunAsync(Session session, TopicMetadata[] topics, TimeSpan interval)
+    {
+        Dictionary<string, long> before = await EndsAsync(session, topics);
         Dictionary<string, (long Bytes, int Replicas)> sizesBefore = await TopicSizes.ReadAsync(session);
         long start = session.Time.GetTimestamp();
-        await Task.Delay(TimeSpan.FromSeconds(seconds), session.Time, session.Cancellation);
-        Dictionary<string, long> after = await EndsAsync(session, partitions);
+        await Task.Delay(interval, session.Time, session.Cancellation);
+        Dictionary<string, long> after = await EndsAsync(session, topics);
         Dictionary<string, (long Bytes, int Replicas)> sizes = await TopicSizes.ReadAsync(session);
         double took = session.Time.GetElapsedTime(start).TotalSeconds;
         var listing = new Listing(
@@ -73,9 +83,8 @@ internal static class TopicTopCommand
         return ExitCode.Success;
     }
 
-    private static async Task<Dictionary<string, long>> EndsAsync(Session session, IReadOnlyCollection<TopicPartition> partitions) =>
-        (await LogOffsets.EndsAsync(session, partitions))
-            .Where(static end => end.Error == ErrorCode.None)
-            .GroupBy(static end => end.Partition.Topic, StringComparer.Ordinal)
-            .ToDictionary(static topic => topic.Key, static topic => topic.Sum(static end => end.Offset), StringComparer.Ordinal);
+    private static async Task<Dictionary<string, long>> EndsAsync(Session session, TopicMetadata[] topics) =>
+        (await PartitionTop.EndsAsync(session, topics))
+            .GroupBy(static end => end.Key.Topic, StringComparer.Ordinal)
+            .ToDictionary(static topic => topic.Key, static topic => topic.Sum(static end => end.Value), StringComparer.Ordinal);
 }

@@ -1,0 +1,109 @@
+using Moldau.Insight;
+using Moldau.Protocol;
+using Moldau.Protocol.Compression;
+
+namespace Moldau.Broker.Insight;
+
+/// <summary>Counts what a client does on one connection.</summary>
+/// <remarks>
+/// A connection handles one request at a time, so there is one writer, and counting takes plain additions: no lock, no clock, no memory that
+/// other connections write. Only a topic or an API that is new to the connection takes the lock of the account, under which others read.
+/// </remarks>
+internal sealed class ConnectionUsage(ClientAccount account)
+{
+    private (ApiKey Api, long Requests)[] apis = [];
+    private Dictionary<string, TopicUsage>? topics;
+    private TopicUsage? lastTopic;
+    private string? transactionalId;
+
+    // The records of topics beyond the limit.
+    private RecordFlow unlisted;
+    private int codecs;
+
+    public ClientAccount Account => account;
+
+    /// <summary>Counts a request.</summary>
+    public void Requested(ApiKey api)
+    {
+        foreach (ref (ApiKey Api, long Requests) known in apis.AsSpan())
+        {
+            if (known.Api != api)
+                continue;
+            known.Requests++;
+            return;
+        }
+
+        lock (account.Gate)
+            apis = [.. apis, (api, 1)];
+    }
+
+    /// <summary>Counts a batch that was stored.</summary>
+    public void Produced(string topic, long records, int bytes, CompressionType codec)
+    {
+        ref RecordFlow flow = ref FlowOf(topic);
+        flow.RecordsIn += records;
+        flow.BytesIn += bytes;
+        flow.BatchesIn++;
+        if (codec == CompressionType.None)
+            flow.UncompressedBytesIn += bytes;
+        codecs |= 1 << (int)codec;
+    }
+
+    /// <summary>Counts records that were refused.</summary>
+    public void Refused(string topic, long records) => FlowOf(topic).RefusedRecords += records;
+
+    /// <summary>Counts the bytes of batches in a response.</summary>
+    public void Fetched(string topic, int bytes)
+    {
+        if (bytes > 0)
+            FlowOf(topic).BytesOut += bytes;
+    }
+
+    /// <summary>Notes the transactional id of a request.</summary>
+    public void Uses(string id)
+    {
+        if (id == transactionalId)
+            return;
+        transactionalId = id;
+        account.Uses(id);
+    }
+
+    /// <summary>Adds the counts to a sum. Called with the lock of the account.</summary>
+    public void AddTo(UsageSum sum)
+    {
+        foreach ((ApiKey api, long requests) in apis)
+            sum.Add(api, requests);
+        foreach (TopicUsage topic in topics?.Values ?? Enumerable.Empty<TopicUsage>())
+            sum.Add(topic.Name, topic.Flow);
+        sum.Add(null, unlisted);
+        sum.Codecs |= codecs;
+    }
+
+    private ref RecordFlow FlowOf(string topic)
+    {
+        if (lastTopic is { } last && last.Name == topic)
+            return ref last.Flow;
+        TopicUsage? found = topics?.GetValueOrDefault(topic) ?? Add(topic);
+        if (found is null)
+            return ref unlisted;
+        lastTopic = found;
+        return ref found.Flow;
+    }
+
+    private TopicUsage? Add(string topic)
+    {
+        if (topics?.Count >= Limits.TopicsPerClient || topic.Length > Limits.ClientNameLength)
+            return null;
+        var added = new TopicUsage(topic);
+        lock (account.Gate)
+            (topics ??= []).Add(topic, added);
+        return added;
+    }
+
+    private sealed class TopicUsage(string name)
+    {
+        public RecordFlow Flow;
+
+        public string Name => name;
+    }
+}

@@ -1,0 +1,92 @@
+using Moldau.Broker.Insight;
+using Moldau.Broker.Partitions;
+using Moldau.Insight;
+
+namespace Moldau.Broker.Node;
+
+/// <summary>Creates the report of a node with its events, clients and traffic, and takes the samples for its rates. Thread-safe.</summary>
+internal sealed class NodeReporter(int node, EventLog events, ClientTable clients, PartitionTable partitions)
+{
+    /// <summary>Minimum time between samples. A little less than the interval of the calls, which may be early.</summary>
+    private const long SampleMs = 29_000;
+
+    /// <summary>Maximum number of clients in a report. One with a topic takes 1 KB.</summary>
+    private const int ReportedClients = 5000;
+
+    /// <summary>Number of the busiest clients that are reported with all their topics. The others have only a few.</summary>
+    private const int DetailedClients = 1000,
+        FewTopics = 5;
+
+    /// <summary>Maximum number of partitions in a report. Each takes 250 bytes.</summary>
+    private const int ReportedPartitions = 20_000;
+
+    // Keeps the samples and their times together.
+    private readonly Lock gate = new();
+    private readonly long startedMs = clients.NowMs;
+    private long? olderMs,
+        newerMs;
+
+    /// <summary>Logs counted repeats of events, and takes a sample if one is due.</summary>
+    public void Tick()
+    {
+        events.Flush();
+        lock (gate)
+        {
+            long nowMs = clients.NowMs;
+            if (Math.Abs(nowMs - (newerMs ?? startedMs)) < SampleMs)
+                return;
+            (olderMs, newerMs) = (newerMs, nowMs);
+            clients.Sample();
+            foreach (HostedPartition partition in partitions.All)
+                partition.Traffic.Sample();
+        }
+    }
+
+    /// <summary>Returns a report. Takes time in proportion to the clients and partitions: not for a socket thread.</summary>
+    public NodeReport Report(InsightParts parts)
+    {
+        lock (gate)
+        {
+            var window = new RateWindow(olderMs ?? startedMs, clients.NowMs);
+            IReadOnlyList<ClientActivity> known = parts.HasFlag(InsightParts.Clients) ? clients.Read(node, window) : [];
+            PartitionActivity[] busy = parts.HasFlag(InsightParts.Partitions) ? [.. ReadPartitions(window)] : [];
+            return new NodeReport
+            {
+                Node = node,
+                NowMs = window.NowMs,
+                StartedMs = startedMs,
+                Events = parts.HasFlag(InsightParts.Events) ? events.Read() : [],
+                Clients = [.. Busiest(known)],
+                OmittedClients = Math.Max(0, known.Count - ReportedClients),
+                Partitions = [.. busy.OrderByDescending(static each => BytesOf(each.PerSecond)).Take(ReportedPartitions)],
+                OmittedPartitions = Math.Max(0, busy.Length - ReportedPartitions),
+            };
+        }
+    }
+
+    private static double BytesOf(RecordFlow flow) => flow.BytesIn + flow.BytesOut;
+
+    private static IEnumerable<ClientActivity> Busiest(IEnumerable<ClientActivity> all) =>
+        all.OrderByDescending(static client => (BytesOf(client.RecordsPerSecond), client.RequestsPerSecond.Requests))
+            .Take(ReportedClients)
+            .Select(
+                static (client, rank) =>
+                    rank < DetailedClients
+                        ? client
+                        : client with
+                        {
+                            Topics = [.. client.Topics.OrderByDescending(static topic => BytesOf(topic.Records)).Take(FewTopics)],
+                        }
+            );
+
+    private IEnumerable<PartitionActivity> ReadPartitions(RateWindow window) =>
+        from partition in partitions.All
+        let flow = partition.Traffic.Flow
+        where flow != default
+        select new PartitionActivity(partition.Name.Topic, partition.Name.Partition)
+        {
+            Leader = partition.Leadership.Leader == node ? node : null,
+            Records = flow,
+            PerSecond = flow.RateSince(partition.Traffic.EarlierFlow, window.Seconds),
+        };
+}

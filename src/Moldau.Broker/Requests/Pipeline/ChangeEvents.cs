@@ -1,0 +1,127 @@
+using Moldau.Insight;
+using Moldau.Protocol;
+using Moldau.Protocol.Messages;
+
+namespace Moldau.Broker.Requests.Pipeline;
+
+/// <summary>
+/// Creates the events for what clients have changed, from their requests and responses. The node that the client has asked records them:
+/// the controller may be a node that tools cannot reach, or one of Apache Kafka.
+/// </summary>
+internal static class ChangeEvents
+{
+    private const sbyte TopicResource = 2;
+
+    /// <summary>Number of settings or partitions that an event names.</summary>
+    private const int NamedItems = 8;
+
+    public static bool Concerns(ApiKey api) =>
+        api
+            is ApiKey.CreateTopics
+                or ApiKey.DeleteTopics
+                or ApiKey.CreatePartitions
+                or ApiKey.AlterConfigs
+                or ApiKey.IncrementalAlterConfigs
+                or ApiKey.AlterPartitionReassignments
+                or ApiKey.DeleteRecords
+                or ApiKey.DeleteGroups;
+
+    /// <summary>Returns an event for each topic or group for which a request has succeeded.</summary>
+    public static IEnumerable<Occurrence> Of(RequestContext context) =>
+        (context.RequestMessage, context.ResponseMessage) switch
+        {
+            (CreateTopicsRequest { ValidateOnly: false }, CreateTopicsResponse response) => response
+                .Topics.Where(static topic => topic.ErrorCode == 0)
+                .Select(Created),
+            (_, DeleteTopicsResponse response) => response
+                .Responses.Where(static topic => topic.ErrorCode == 0)
+                .Select(static topic => EventCatalog.TopicDeleted.Of(topic.Name ?? topic.TopicId.ToString())),
+            (CreatePartitionsRequest { ValidateOnly: false } request, CreatePartitionsResponse response) => Of(request, response),
+            (AlterConfigsRequest { ValidateOnly: false } request, AlterConfigsResponse response) => Of(request, response),
+            (IncrementalAlterConfigsRequest { ValidateOnly: false } request, IncrementalAlterConfigsResponse response) => Of(request, response),
+            (AlterPartitionReassignmentsRequest request, AlterPartitionReassignmentsResponse response) => Of(request, response),
+            (_, DeleteRecordsResponse response) => Of(response),
+            (_, DeleteGroupsResponse response) => response
+                .Results.Where(static group => group.ErrorCode == 0)
+                .Select(static group => EventCatalog.GroupDeleted.Of(group.GroupId)),
+            _ => [],
+        };
+
+    // Clients that may not read the configuration, and those with old versions, get no numbers.
+    private static Occurrence Created(CreateTopicsResponse.CreatableTopicResult topic) =>
+        EventCatalog
+            .TopicCreated.Of(topic.Name)
+            .With(EventField.Change, topic.NumPartitions > 0 ? $"partitions: {topic.NumPartitions}, replicas: {topic.ReplicationFactor}" : null);
+
+    private static IEnumerable<Occurrence> Of(CreatePartitionsRequest request, CreatePartitionsResponse response)
+    {
+        HashSet<string> done = [.. response.Results.Where(static topic => topic.ErrorCode == 0).Select(static topic => topic.Name)];
+        return request.Topics.Where(topic => done.Remove(topic.Name)).Select(static topic => Changed(topic.Name, "partitions: ", [$"{topic.Count}"]));
+    }
+
+    // No setting of a topic is a secret.
+    private static IEnumerable<Occurrence> Of(AlterConfigsRequest request, AlterConfigsResponse response)
+    {
+        HashSet<string> done =
+        [
+            .. response.Responses.Where(static each => each is { ResourceType: TopicResource, ErrorCode: 0 }).Select(static each => each.ResourceName),
+        ];
+        return from resource in request.Resources
+            where resource.ResourceType == TopicResource && done.Remove(resource.ResourceName)
+            let settings = resource.Configs.Select(static config => $"{config.Name}={config.Value}").DefaultIfEmpty("none")
+            select Changed(resource.ResourceName, "all settings replaced by ", [.. settings]);
+    }
+
+    private static IEnumerable<Occurrence> Of(IncrementalAlterConfigsRequest request, IncrementalAlterConfigsResponse response)
+    {
+        HashSet<string> done =
+        [
+            .. response.Responses.Where(static each => each is { ResourceType: TopicResource, ErrorCode: 0 }).Select(static each => each.ResourceName),
+        ];
+        return from resource in request.Resources
+            where resource is { ResourceType: TopicResource, Configs.Count: > 0 } && done.Remove(resource.ResourceName)
+            select Changed(resource.ResourceName, "", [.. resource.Configs.Select(TextOf)]);
+    }
+
+    private static string TextOf(IncrementalAlterConfigsRequest.AlterableConfig config) =>
+        config.ConfigOperation switch
+        {
+            0 => $"{config.Name}={config.Value}",
+            1 => $"{config.Name} reset",
+            2 => $"{config.Name}+={config.Value}",
+            _ => $"{config.Name}-={config.Value}",
+        };
+
+    private static IEnumerable<Occurrence> Of(AlterPartitionReassignmentsRequest request, AlterPartitionReassignmentsResponse response)
+    {
+        HashSet<(string, int)> done =
+        [
+            .. from topic in response.Responses
+            from partition in topic.Partitions
+            where response.ErrorCode == 0 && partition.ErrorCode == 0
+            select (topic.Name, partition.PartitionIndex),
+        ];
+        return from topic in request.Topics
+            let moves = topic
+                .Partitions.Where(partition => done.Remove((topic.Name, partition.PartitionIndex)))
+                .Select(static partition =>
+                    $"{partition.PartitionIndex} {(partition.Replicas is { } replicas ? $"to brokers {string.Join('+', replicas)}" : "cancelled")}"
+                )
+                .ToArray()
+            where moves.Length > 0
+            select Changed(topic.Name, "moves of partitions: ", moves);
+    }
+
+    // Without the offsets, so that these are repeats: Kafka Streams trims its topics all the time.
+    private static IEnumerable<Occurrence> Of(DeleteRecordsResponse response) =>
+        from topic in response.Topics
+        let trimmed = topic.Partitions.Where(static each => each.ErrorCode == 0).Select(static each => $"{each.PartitionIndex}").ToArray()
+        where trimmed.Length > 0
+        select Changed(topic.Name, "records deleted in partitions ", trimmed);
+
+    private static Occurrence Changed(string topic, string what, string[] items)
+    {
+        string more = items.Length > NamedItems ? $" and {items.Length - NamedItems} more" : "";
+        return EventCatalog.TopicChanged.Of(topic).With(EventField.Change, $"{what}{string.Join(", ", items.Take(NamedItems))}{more}");
+    }
+}

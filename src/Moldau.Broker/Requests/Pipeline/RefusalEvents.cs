@@ -1,0 +1,99 @@
+using Moldau.Insight;
+using Moldau.Protocol;
+using Moldau.Protocol.Messages;
+
+namespace Moldau.Broker.Requests.Pipeline;
+
+/// <summary>
+/// Creates the events for members and producers that are refused. They follow from the response, because the handler refuses some requests
+/// and the coordinator others, which does not know the user.
+/// </summary>
+internal static class RefusalEvents
+{
+    /// <summary>Returns the event for a response with an error; null if the error is routine.</summary>
+    public static Occurrence? Of(RequestContext context, ErrorCode error) =>
+        error is ErrorCode.ProducerFenced or ErrorCode.InvalidProducerEpoch ? OfProducer(context.RequestMessage, context.Version)
+        : KeepsMemberOut(error) ? OfMember(context, error)?.With(EventField.Error, error.KafkaName())
+        : null;
+
+    // Clients handle other errors by themselves: they join again, or look for the coordinator.
+    private static bool KeepsMemberOut(ErrorCode error) =>
+        error
+            is ErrorCode.GroupMaxSizeReached
+                or ErrorCode.InconsistentGroupProtocol
+                or ErrorCode.InvalidSessionTimeout
+                or ErrorCode.InvalidGroupId
+                or ErrorCode.GroupIdNotFound
+                or ErrorCode.FencedInstanceId
+                or ErrorCode.UnreleasedInstanceId
+                or ErrorCode.UnsupportedAssignor
+                or ErrorCode.UnsupportedVersion
+                or ErrorCode.InvalidRegularExpression
+                or ErrorCode.InvalidRequest
+                or ErrorCode.StreamsInvalidTopology
+                or ErrorCode.StreamsInvalidTopologyEpoch
+                or ErrorCode.GroupAuthorizationFailed
+                or ErrorCode.TopicAuthorizationFailed;
+
+    // A member that cannot leave, which is what a negative epoch asks for, has no problem.
+    private static Occurrence? OfMember(RequestContext context, ErrorCode error) =>
+        (context.RequestMessage, context.ResponseMessage) switch
+        {
+            (JoinGroupRequest join, _) => Refused(
+                join.GroupId,
+                error == ErrorCode.InvalidSessionTimeout
+                    ? $"its session.timeout.ms of {join.SessionTimeoutMs} is outside of group.min.session.timeout.ms and group.max.session.timeout.ms"
+                    : null
+            ),
+            (HeartbeatRequest beat, _) when error == ErrorCode.FencedInstanceId => Refused(
+                beat.GroupId,
+                $"another process has taken its instance id {beat.GroupInstanceId}"
+            ),
+            (ConsumerGroupHeartbeatRequest { MemberEpoch: >= 0 } beat, ConsumerGroupHeartbeatResponse answer) => Refused(
+                beat.GroupId,
+                answer.ErrorMessage
+            ),
+            (ShareGroupHeartbeatRequest { MemberEpoch: >= 0 } beat, ShareGroupHeartbeatResponse answer) => Refused(
+                beat.GroupId,
+                answer.ErrorMessage
+            ),
+            (StreamsGroupHeartbeatRequest { MemberEpoch: >= 0 } beat, StreamsGroupHeartbeatResponse answer) => Refused(
+                beat.GroupId,
+                answer.ErrorMessage,
+                IsAboutTopology(error, answer.ErrorMessage) ? EventCatalog.TopologyRefused : null
+            ),
+            _ => null,
+        };
+
+    // Kafka refuses a topology that differs from the group's with INVALID_REQUEST.
+    private static bool IsAboutTopology(ErrorCode error, string? message) =>
+        error is ErrorCode.StreamsInvalidTopology or ErrorCode.StreamsInvalidTopologyEpoch
+        || (error == ErrorCode.InvalidRequest && message?.Contains("topology", StringComparison.OrdinalIgnoreCase) == true);
+
+    private static Occurrence Refused(string groupId, string? reason, EventKind? kind = null) =>
+        (kind ?? EventCatalog.MemberRefused).Of(groupId).With(EventField.Reason, reason?.TrimEnd('.'));
+
+    // From v4 on, AddPartitionsToTxn is sent by brokers, which pass the error on to the producer.
+    private static Occurrence? OfProducer(IMessage request, short version) =>
+        request switch
+        {
+            ProduceRequest { TransactionalId: { } id } => Fenced(id, null, null),
+            InitProducerIdRequest { TransactionalId: { } id } init => Fenced(id, init.ProducerId, init.ProducerEpoch),
+            AddPartitionsToTxnRequest add when version <= 3 => Fenced(
+                add.V3AndBelowTransactionalId,
+                add.V3AndBelowProducerId,
+                add.V3AndBelowProducerEpoch
+            ),
+            AddOffsetsToTxnRequest add => Fenced(add.TransactionalId, add.ProducerId, add.ProducerEpoch),
+            TxnOffsetCommitRequest commit => Fenced(commit.TransactionalId, commit.ProducerId, commit.ProducerEpoch),
+            EndTxnRequest end => Fenced(end.TransactionalId, end.ProducerId, end.ProducerEpoch),
+            _ => null,
+        };
+
+    private static Occurrence Fenced(string transactionalId, long? producer, short? epoch) =>
+        EventCatalog
+            .ProducerFenced.Of(transactionalId)
+            .With(EventField.ProducerId, producer)
+            .With(EventField.Epoch, epoch)
+            .With(EventField.Reason, "it goes on after it was replaced, or after its transaction has timed out");
+}
