@@ -15,6 +15,7 @@ public sealed partial class LogMessageTests
                 .SelectMany(static project => Message().Matches(Repository.Read($"src/Moldau.{project}/LogMessages.cs")))
                 .DistinctBy(static match => match.Value)
                 .Select(static match => match.Groups[1].Value),
+            .. CatalogId().Matches(Repository.Read("src/Moldau.Insight/Events/EventCatalog.cs")).Select(static match => match.Groups[1].Value),
         ];
         Assert.True(ids.Length > 50);
         Assert.DoesNotContain("", ids);
@@ -23,4 +24,7 @@ public sealed partial class LogMessageTests
 
     [GeneratedRegex(@"\[LoggerMessage\(\s*(\d*).*?partial void \w+", RegexOptions.Singleline)]
     private static partial Regex Message();
+
+    [GeneratedRegex(@"EventKind \w+ = \w+\(\s*(\d*)")]
+    private static partial Regex CatalogId();
 }

@@ -22,12 +22,13 @@ internal sealed class EventLog(int node, TimeProvider time, ILogger logger)
     }
 
     /// <summary>Logs the repeats that were counted for a period, and how many events had no room.</summary>
-    public void Flush()
+    /// <param name="isLast">Whether the node stops, so that the period ends now.</param>
+    public void Flush(bool isLast = false)
     {
         IReadOnlyList<EventLine> lines;
         IReadOnlyList<(EventKind, long)> lost;
         lock (gate)
-            (lines, lost) = (store.TakeDueLines(NowMs), store.TakeLost());
+            (lines, lost) = (store.TakeDueLines(isLast ? NowMs + EventStore.LinePeriodMs : NowMs), store.TakeLost());
         foreach (EventLine line in lines)
             Write(line);
         foreach ((EventKind kind, long times) in lost)

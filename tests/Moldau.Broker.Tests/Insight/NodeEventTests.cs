@@ -45,6 +45,12 @@ public sealed class NodeEventTests
 
             await world.Scheduler.Delay(TimeSpan.FromSeconds(91));
             Assert.Equal([line, $"{line} (19 times since the last such line)"], log.Of(EventCatalog.RecordsRefused.Id));
+
+            // The stop logs what has been counted since.
+            for (int i = 0; i < 3; i++)
+                await client.AskAsync(Batches.Produce("t", 0, batch), 9, "shop\nforged");
+            await world.StopNodeAsync();
+            Assert.Equal($"{line} (3 times since the last such line)", log.Of(EventCatalog.RecordsRefused.Id).Last());
         });
 
     [Theory]

@@ -29,10 +29,10 @@ internal sealed class SteadyLoad : IAsyncDisposable
     private async Task RunAsync(ClientOptions options, string topic, int partition)
     {
         await using KafkaClient client = KafkaClient.Create(options);
-        await using Producer producer = PRODUCER;
+        await using var producer = new Producer(client);
         while (!stopped.IsCancellationRequested)
         {
-            await SEND;
+            await producer.ProduceAsync(new ProducerRecord(topic, "value"u8.ToArray()) { Partition = partition });
             begun.TrySetResult();
         }
     }

@@ -89,6 +89,7 @@ internal sealed class ListenersPart(NodeContext node, StoragePart storage, Quoru
             await network.StopAsync();
         else
             network?.Abort();
+        node.Events.Flush(isLast: true);
     }
 
     private ListenerOptions Bind(ListenerOptions listener)
