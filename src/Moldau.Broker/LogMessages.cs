@@ -20,7 +20,11 @@ internal static partial class LogMessages
         Exception failure
     );
 
-    [LoggerMessage(1000, LogLevel.Warning, "{Times} events of the kind {Kind} were neither logged nor kept: there are too many different ones")]
+    [LoggerMessage(
+        1000,
+        LogLevel.Warning,
+        "{Times} events of the kind {Kind} were neither logged nor kept: there are too many different ones"
+    )]
     public static partial void EventsLost(this ILogger logger, long times, string kind);
 
     [LoggerMessage(2, LogLevel.Debug, "The connection from {Remote} ended: {Reason}")]

@@ -15,7 +15,9 @@ public sealed partial class LogMessageTests
                 .SelectMany(static project => Message().Matches(Repository.Read($"src/Moldau.{project}/LogMessages.cs")))
                 .DistinctBy(static match => match.Value)
                 .Select(static match => match.Groups[1].Value),
-            .. CatalogId().Matches(Repository.Read("src/Moldau.Insight/Events/EventCatalog.cs")).Select(static match => match.Groups[1].Value),
+            .. CatalogId()
+                .Matches(Repository.Read("src/Moldau.Insight/Events/EventCatalog.cs"))
+                .Select(static match => match.Groups[1].Value),
         ];
         Assert.True(ids.Length > 50);
         Assert.DoesNotContain("", ids);

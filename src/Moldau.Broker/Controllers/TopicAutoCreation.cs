@@ -103,7 +103,9 @@ internal sealed class TopicAutoCreation(
                 var error = (ErrorCode)result.ErrorCode;
                 failures.Report(topic, error, result.ErrorMessage);
                 if (error == ErrorCode.None && client is not null)
-                    Events?.Add(EventCatalog.TopicCreated.Of(topic).By(client, client.ClientId).With(EventField.Change, "auto.create.topics.enable"));
+                    Events?.Add(
+                        EventCatalog.TopicCreated.Of(topic).By(client, client.ClientId).With(EventField.Change, "auto.create.topics.enable")
+                    );
                 if (error is ErrorCode.None or ErrorCode.TopicAlreadyExists)
                     await WaitUntilPublishedAsync(topic);
             }

@@ -47,7 +47,9 @@ internal sealed class UsageSum
             Topics = [.. topics.Select(static topic => new TopicActivity(topic.Key, topic.Value))],
             Compression =
             [
-                .. Enum.GetValues<CompressionType>().Where(codec => (Codecs & (1 << (int)codec)) != 0).Select(static codec => codec.KafkaName()),
+                .. Enum.GetValues<CompressionType>()
+                    .Where(codec => (Codecs & (1 << (int)codec)) != 0)
+                    .Select(static codec => codec.KafkaName()),
             ],
         };
 }

@@ -26,7 +26,11 @@ internal sealed class GroupReporter
         // These protocols have no reason for leaving. But a member keeps its id as long as it lives, so one that returns was not closed.
         Cause cause =
             leavers?.Contains(member.Id) == true
-                ? Cause.Slow(member, "it had left without being closed, because it was not polled in time or unsubscribed", rebalanceTimeoutMs)
+                ? Cause.Slow(
+                    member,
+                    "it had left without being closed, because it was not polled in time or unsubscribed",
+                    rebalanceTimeoutMs
+                )
             : isKnown ? Cause.Returned(member)
             : new Cause(null, member);
         draft.Report(GroupEvents.Joined(groupId, cause));

@@ -19,9 +19,17 @@ internal static class TransactionEvents
     public static Occurrence Replaced(Transaction transaction) =>
         Of(EventCatalog.ProducerFenced, transaction)
             .With(EventField.Partitions, TextOf(transaction.Partitions))
-            .With(EventField.Reason, "another producer or an administrator has taken its transactional id, and its open transaction is aborted");
+            .With(
+                EventField.Reason,
+                "another producer or an administrator has taken its transactional id, and its open transaction is aborted"
+            );
 
-    public static Occurrence MarkerFailing(Transaction transaction, IReadOnlyCollection<TopicPartition> partitions, ErrorCode error, long durationMs) =>
+    public static Occurrence MarkerFailing(
+        Transaction transaction,
+        IReadOnlyCollection<TopicPartition> partitions,
+        ErrorCode error,
+        long durationMs
+    ) =>
         Of(EventCatalog.MarkerFailing, transaction)
             .With(EventField.Partitions, TextOf(partitions))
             .With(EventField.Error, error.KafkaName())

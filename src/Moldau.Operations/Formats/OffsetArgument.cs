@@ -36,7 +36,9 @@ internal readonly record struct OffsetArgument(long? Offset, OffsetSpec? Spec)
         bool isAge = TryParseAge(text, out TimeSpan age);
         time = isAge ? clock.GetUtcNow() - age : default;
         return isAge
-            || (text.Contains('-') && DateTimeOffset.TryParse(text, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out time));
+            || (
+                text.Contains('-') && DateTimeOffset.TryParse(text, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out time)
+            );
     }
 
     /// <summary>

@@ -60,7 +60,11 @@ internal static class ActivitySums
     private static ApiActivity[] Sum(IEnumerable<ApiActivity> apis) =>
         [
             .. apis.GroupBy(static api => api.Api)
-                .Select(static same => new ApiActivity(same.Key, same.Sum(static api => api.Requests), same.Sum(static api => api.PerSecond)))
+                .Select(static same => new ApiActivity(
+                    same.Key,
+                    same.Sum(static api => api.Requests),
+                    same.Sum(static api => api.PerSecond)
+                ))
                 .OrderByDescending(static api => (api.PerSecond, api.Requests)),
         ];
 

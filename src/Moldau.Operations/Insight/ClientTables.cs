@@ -149,7 +149,15 @@ internal static class ClientTables
         );
         foreach ((string topic, RecordFlow total, RecordFlow rate) in client.Topics)
         {
-            listing.Add(topic, Whole(total.RecordsIn), Whole(total.BytesIn), Whole(total.BytesOut), Rate(rate.RecordsIn), Whole(rate.BytesIn), Whole(rate.BytesOut));
+            listing.Add(
+                topic,
+                Whole(total.RecordsIn),
+                Whole(total.BytesIn),
+                Whole(total.BytesOut),
+                Rate(rate.RecordsIn),
+                Whole(rate.BytesIn),
+                Whole(rate.BytesOut)
+            );
         }
 
         return listing;

@@ -17,7 +17,10 @@ public sealed class EventStoreTests
         Assert.Empty(store.TakeDueLines(200_000));
 
         ClusterEvent kept = Assert.Single(store.Snapshot());
-        Assert.Equal((7, 1000L, 1_000L, 1_999L, (long?)999), (kept.Node, kept.Count, kept.FirstMs, kept.LastMs, kept.Number(EventField.Bytes)));
+        Assert.Equal(
+            (7, 1000L, 1_000L, 1_999L, (long?)999),
+            (kept.Node, kept.Count, kept.FirstMs, kept.LastMs, kept.Number(EventField.Bytes))
+        );
     }
 
     [Fact]
@@ -33,7 +36,9 @@ public sealed class EventStoreTests
     [Fact]
     public void A_few_members_of_one_client_are_logged_and_all_are_one_event()
     {
-        int lines = Enumerable.Range(0, 50).Count(i => store.Add(EventCatalog.MemberJoined.Of("g").With(EventField.Member, i), i) is not null);
+        int lines = Enumerable
+            .Range(0, 50)
+            .Count(i => store.Add(EventCatalog.MemberJoined.Of("g").With(EventField.Member, i), i) is not null);
         Assert.Equal(EventStore.LinesPerEvent, lines);
         Assert.Equal(50, Assert.Single(store.Snapshot()).Count);
     }
@@ -76,7 +81,9 @@ public sealed class EventStoreTests
         Assert.Distinct(EventCatalog.All.Select(static kind => kind.Id));
         Assert.Distinct(EventCatalog.All.Select(static kind => kind.Name));
         HashSet<string> known = ["subject", .. typeof(EventField).GetFields().Select(static field => (string)field.GetValue(null)!)];
-        Assert.All(EventCatalog.All, kind => Assert.All(kind.Template.Split('{').Skip(1), part => Assert.Contains(part.Split('}')[0], known)));
+        Assert.All(EventCatalog.All, kind =>
+            Assert.All(kind.Template.Split('{').Skip(1), part => Assert.Contains(part.Split('}')[0], known))
+        );
     }
 
     private static Occurrence Refused(string topic, int bytes = 1) =>

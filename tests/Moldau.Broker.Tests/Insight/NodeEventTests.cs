@@ -65,7 +65,10 @@ public sealed class NodeEventTests
             await client.SendAsync(Batches.Produce("t", 0, Batches.Of(world.Now() + aheadMs, "a"), acks: 0), 9);
             Assert.Null(await client.ReadFrameAsync());
             ClusterEvent refused = Assert.Single(await world.EventsAsync(EventCatalog.RecordsRefused));
-            Assert.Equal((error, setting, value), (refused.Text(EventField.Error), refused.Text(EventField.Setting), refused.Text(EventField.Limit)));
+            Assert.Equal(
+                (error, setting, value),
+                (refused.Text(EventField.Error), refused.Text(EventField.Setting), refused.Text(EventField.Limit))
+            );
             Assert.NotNull(refused.Text(EventField.Reason));
         });
 
@@ -77,7 +80,9 @@ public sealed class NodeEventTests
             byte[] batch = Batches.Of(node.World.Now(), "a");
             await node.Admin.AskAsync(Batches.Produce("t", 5, batch), 9);
             await node.Client.AskAsync(Batches.Produce("t", 0, batch), 9);
-            ClusterEvent refused = Assert.Single(InsightTag.ReportOf(await node.Admin.AskAsync(InsightTag.Ask(InsightParts.Events), 2))!.Events);
+            ClusterEvent refused = Assert.Single(
+                InsightTag.ReportOf(await node.Admin.AskAsync(InsightTag.Ask(InsightParts.Events), 2))!.Events
+            );
             Assert.Equal(("ANONYMOUS", "TOPIC_AUTHORIZATION_FAILED"), (refused.Text(EventField.User), refused.Text(EventField.Error)));
         });
 
@@ -86,18 +91,59 @@ public sealed class NodeEventTests
         NodeWorld.Run(async world =>
         {
             RawClient client = await world.ConnectAsync();
-            await client.AskAsync(new CreateTopicsRequest { Topics = [new() { Name = "t", NumPartitions = 1, ReplicationFactor = 1 }] }, 7, "ops");
+            await client.AskAsync(
+                new CreateTopicsRequest
+                {
+                    Topics =
+                    [
+                        new()
+                        {
+                            Name = "t",
+                            NumPartitions = 1,
+                            ReplicationFactor = 1,
+                        },
+                    ],
+                },
+                7,
+                "ops"
+            );
             await client.AskAsync(Retention("1", validateOnly: true), 1, "ops");
             await client.AskAsync(Retention("never", validateOnly: false), 1, "ops");
             await client.AskAsync(Retention("1000", validateOnly: false), 1, "ops");
             await client.AskAsync(new AlterConfigsRequest { Resources = [new() { ResourceType = 2, ResourceName = "t" }] }, 2, "ops");
-            await client.AskAsync(new CreatePartitionsRequest { TimeoutMs = 5000, Topics = [new() { Name = "t", Count = 3, Assignments = null }] }, 3, "ops");
-            await client.AskAsync(new AlterPartitionReassignmentsRequest { Topics = [new() { Name = "t", Partitions = [new() { Replicas = [1] }] }] }, 0, "ops");
-            await client.AskAsync(new DeleteRecordsRequest { TimeoutMs = 5000, Topics = [new() { Name = "t", Partitions = [new()] }] }, 2, "ops");
+            await client.AskAsync(
+                new CreatePartitionsRequest
+                {
+                    TimeoutMs = 5000,
+                    Topics =
+                    [
+                        new()
+                        {
+                            Name = "t",
+                            Count = 3,
+                            Assignments = null,
+                        },
+                    ],
+                },
+                3,
+                "ops"
+            );
+            await client.AskAsync(
+                new AlterPartitionReassignmentsRequest { Topics = [new() { Name = "t", Partitions = [new() { Replicas = [1] }] }] },
+                0,
+                "ops"
+            );
+            await client.AskAsync(
+                new DeleteRecordsRequest { TimeoutMs = 5000, Topics = [new() { Name = "t", Partitions = [new()] }] },
+                2,
+                "ops"
+            );
             await client.AskAsync(new DeleteTopicsRequest { TimeoutMs = 5000, TopicNames = ["t", "missing"] }, 5, "ops");
 
             IReadOnlyList<ClusterEvent> events = (await world.ReportAsync()).Events;
-            Assert.All(events, static each => Assert.Equal(("t", "ops", "ANONYMOUS"), (each.Subject, each.Text(EventField.Client), each.Text(EventField.User))));
+            Assert.All(events, static each =>
+                Assert.Equal(("t", "ops", "ANONYMOUS"), (each.Subject, each.Text(EventField.Client), each.Text(EventField.User)))
+            );
             Assert.Equal(
                 [
                     "topic-created partitions: 1, replicas: 1",
@@ -140,7 +186,16 @@ public sealed class NodeEventTests
                 await world.Scheduler.Delay(TimeSpan.FromMinutes(2));
 
                 Assert.Equal(
-                    ["member-joined", "member-left", "member-refused", "rebalance-started", "rebalance-completed", "offsets-expired", "offsets-deleted", "group-deleted"],
+                    [
+                        "member-joined",
+                        "member-left",
+                        "member-refused",
+                        "rebalance-started",
+                        "rebalance-completed",
+                        "offsets-expired",
+                        "offsets-deleted",
+                        "group-deleted",
+                    ],
                     (await world.ReportAsync()).Events.Select(static each => each.Kind)
                 );
                 ScrapedMetrics metrics = await ScrapeAsync(world);
@@ -190,13 +245,22 @@ public sealed class NodeEventTests
                 await world.CreateTopicAsync("t");
                 RawClient client = await world.ConnectAsync();
                 await new GroupApiClient(client, "").FindCoordinatorAsync(4, 1, "pay");
-                InitProducerIdResponse producer = await client.AskAsync(new InitProducerIdRequest { TransactionalId = "pay", TransactionTimeoutMs = 5000 }, 4);
+                InitProducerIdResponse producer = await client.AskAsync(
+                    new InitProducerIdRequest { TransactionalId = "pay", TransactionTimeoutMs = 5000 },
+                    4
+                );
                 await client.AskAsync(Batches.ProduceInTransaction("t", "pay", producer, world.Now()), 12);
                 Assert.Equal(["pay"], (await world.ClientAsync()).TransactionalIds);
 
                 await world.Scheduler.Delay(TimeSpan.FromSeconds(20));
                 Assert.Equal("t-0", Assert.Single(await world.EventsAsync(EventCatalog.TransactionTimedOut)).Text(EventField.Partitions));
-                var commit = new EndTxnRequest { TransactionalId = "pay", ProducerId = producer.ProducerId, ProducerEpoch = producer.ProducerEpoch, Committed = true };
+                var commit = new EndTxnRequest
+                {
+                    TransactionalId = "pay",
+                    ProducerId = producer.ProducerId,
+                    ProducerEpoch = producer.ProducerEpoch,
+                    Committed = true,
+                };
                 await client.AskAsync(commit, 4);
                 ClusterEvent fenced = Assert.Single(await world.EventsAsync(EventCatalog.ProducerFenced));
                 Assert.Equal(("pay", "test"), (fenced.Subject, fenced.Text(EventField.Client)));
@@ -234,6 +298,14 @@ public sealed class NodeEventTests
         new()
         {
             ValidateOnly = validateOnly,
-            Resources = [new() { ResourceType = 2, ResourceName = "t", Configs = [new() { Name = "retention.ms", Value = value }] }],
+            Resources =
+            [
+                new()
+                {
+                    ResourceType = 2,
+                    ResourceName = "t",
+                    Configs = [new() { Name = "retention.ms", Value = value }],
+                },
+            ],
         };
 }

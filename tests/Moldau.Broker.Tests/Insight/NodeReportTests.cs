@@ -22,7 +22,10 @@ public sealed class NodeReportTests
             Assert.Null(refused.UnknownTags);
 
             await node.PermitAsync((ResourceType.Cluster, Access.ClusterName, AclOperation.Describe));
-            Assert.Equal(["ANONYMOUS", "admin"], (await node.World.ReportAsync()).Clients.Select(static each => each.Identity.User).Distinct().Order(StringComparer.Ordinal));
+            Assert.Equal(
+                ["ANONYMOUS", "admin"],
+                (await node.World.ReportAsync()).Clients.Select(static each => each.Identity.User).Distinct().Order(StringComparer.Ordinal)
+            );
         });
 
     [Fact]
@@ -32,7 +35,14 @@ public sealed class NodeReportTests
             RawClient client = await world.ConnectAsync();
             Assert.NotNull((await client.AskAsync(InsightTag.Ask(InsightParts.All), 0)).UnknownTags);
             // The request and response of the question are reused.
-            foreach (List<UnknownTag>? tags in new List<UnknownTag>?[] { null, [new UnknownTag(10_000, [7])], [new UnknownTag(InsightTag.Number, [])] })
+            foreach (
+                List<UnknownTag>? tags in new List<UnknownTag>?[]
+                {
+                    null,
+                    [new UnknownTag(10_000, [7])],
+                    [new UnknownTag(InsightTag.Number, [])],
+                }
+            )
             {
                 DescribeClusterResponse plain = await client.AskAsync(new DescribeClusterRequest { UnknownTags = tags }, 0);
                 Assert.Null(plain.UnknownTags);
@@ -68,9 +78,25 @@ public sealed class NodeReportTests
             Assert.Equal(("ANONYMOUS", "librdkafka", "2.3.0"), (seen.Identity.User, seen.Identity.Software, seen.Identity.Version));
             Assert.True(System.Net.IPAddress.TryParse(seen.Identity.Address, out _));
             Assert.Equal((1, false, (double?)2), (seen.Connections, seen.IsNode, seen.RecordsPerProduceRequest));
-            Assert.Equal(new RequestFlow { Requests = 5, ProduceRequests = 2, Connects = 1, Errors = 1 }, seen.Requests);
+            Assert.Equal(
+                new RequestFlow
+                {
+                    Requests = 5,
+                    ProduceRequests = 2,
+                    Connects = 1,
+                    Errors = 1,
+                },
+                seen.Requests
+            );
             int bytes = plain.Length + packed.Length;
-            var records = new RecordFlow { RecordsIn = 4, BytesIn = bytes, BatchesIn = 2, UncompressedBytesIn = plain.Length, BytesOut = bytes };
+            var records = new RecordFlow
+            {
+                RecordsIn = 4,
+                BytesIn = bytes,
+                BatchesIn = 2,
+                UncompressedBytesIn = plain.Length,
+                BytesOut = bytes,
+            };
             Assert.Equal((records, "t", records), (seen.Records, Assert.Single(seen.Topics).Topic, seen.Topics[0].Records));
             Assert.Equal(["none", "lz4"], seen.Compression);
             Assert.Equal(("Fetch", "OFFSET_OUT_OF_RANGE"), (Assert.Single(seen.Errors).Api, seen.Errors[0].Error));
@@ -90,7 +116,10 @@ public sealed class NodeReportTests
             }
 
             PartitionActivity partition = Assert.Single((await world.ReportAsync()).Partitions);
-            Assert.Equal(("t", 0, (int?)1, 10_400.0), (partition.Topic, partition.Partition, partition.Leader, partition.Records.RecordsIn));
+            Assert.Equal(
+                ("t", 0, (int?)1, 10_400.0),
+                (partition.Topic, partition.Partition, partition.Leader, partition.Records.RecordsIn)
+            );
             Assert.InRange(partition.PerSecond.RecordsIn, 3.5, 4.5);
             Assert.InRange((await world.ClientAsync()).RecordsPerSecond.RecordsIn, 3.5, 4.5);
 

@@ -46,7 +46,11 @@ public sealed class InsightCommandTests(MoldauCli cli)
         JsonElement client = Assert.Single((await cli.JsonAsync("client", "list", "--all", "--topic", topic)).EnumerateArray());
         Assert.Equal((id, 2), (client.GetProperty("clientId").GetString(), client.GetProperty("recordsIn").GetInt32()));
         Assert.NotEqual("unknown", client.GetProperty("software").GetString());
-        Assert.Contains("MESSAGE_TOO_LARGE\tmax.message.bytes\t1000", (await cli.RunAsync("client", "describe", id)).Succeeded().Output, StringComparison.Ordinal);
+        Assert.Contains(
+            "MESSAGE_TOO_LARGE\tmax.message.bytes\t1000",
+            (await cli.RunAsync("client", "describe", id)).Succeeded().Output,
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]
@@ -56,7 +60,14 @@ public sealed class InsightCommandTests(MoldauCli cli)
         await using (KafkaClient client = KafkaClient.Create(ClientOptions.For(cli.Bootstrap) with { ClientId = name }))
             await client.Admin.Topics.CreateAsync([new(topic)], cancellation: TestContext.Current.CancellationToken);
 
-        foreach (string[] arguments in (string[][])[["client", "list", "--all"], ["client", "describe", name], ["event", "list", topic]])
+        foreach (
+            string[] arguments in (string[][])
+                [
+                    ["client", "list", "--all"],
+                    ["client", "describe", name],
+                    ["event", "list", topic],
+                ]
+        )
         {
             string output = (await cli.RunAsync(arguments)).Succeeded().Output;
             Assert.Contains($"{id}?[2J?x?y", output, StringComparison.Ordinal);

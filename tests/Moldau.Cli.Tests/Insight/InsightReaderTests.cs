@@ -18,15 +18,24 @@ public sealed class InsightReaderTests
     [Fact]
     public async Task All_brokers_are_read_through_one_and_those_without_a_report_are_named()
     {
-        await using TestKafka kafka = await TestKafka.StartAsync(new TestKafkaOptions { Nodes = 3 }, Cancellation);
-        await using var access = new ServerAccess(ClientOptions.For(kafka.BootstrapServers.Split(',')[0]) with { ClientId = "reader" }, TimeProvider.System, Cancellation);
+        await using TestKafka kafka = await TestKafka.StartAsync(nodes: 3);
+        await using var access = new ServerAccess(
+            ClientOptions.For(kafka.BootstrapServers.Split(',')[0]) with
+            {
+                ClientId = "reader",
+            },
+            TimeProvider.System,
+            Cancellation
+        );
         await kafka.CreateTopicAsync("t", partitions: 3);
         await kafka.ProduceAsync("t", "key", "value");
 
         ClusterInsight all = await InsightReader.ReadAsync(access, InsightParts.All, Patience);
         Assert.Empty(all.Gaps);
         Assert.Equal(3, Assert.Single(all.Clients, static client => client.Identity.ClientId == "reader").Nodes.Count);
-        Assert.All(all.Clients, static client => Assert.Equal(client.Identity.ClientId.StartsWith("broker-", StringComparison.Ordinal), client.IsNode));
+        Assert.All(all.Clients, static client =>
+            Assert.Equal(client.Identity.ClientId.StartsWith("broker-", StringComparison.Ordinal), client.IsNode)
+        );
         Assert.Single(all.Events, static each => each.Is(EventCatalog.TopicCreated));
         Assert.Equal(1, Assert.Single(all.Partitions).Records.RecordsIn);
 
@@ -48,7 +57,10 @@ public sealed class InsightReaderTests
         var later = new ClusterInsight([Report(1, nowMs: 3_000, records: 140), Report(2, nowMs: 7_000, records: 10)], []);
         ClusterInsight measured = ActivityRates.Between(earlier, later);
         ClientActivity client = Assert.Single(measured.Clients);
-        Assert.Equal((150.0, 25.0, 25.0), (client.Records.RecordsIn, client.RecordsPerSecond.RecordsIn, Assert.Single(client.Topics).PerSecond.RecordsIn));
+        Assert.Equal(
+            (150.0, 25.0, 25.0),
+            (client.Records.RecordsIn, client.RecordsPerSecond.RecordsIn, Assert.Single(client.Topics).PerSecond.RecordsIn)
+        );
         Assert.Equal(25, Assert.Single(measured.Partitions).PerSecond.RecordsIn);
     }
 
@@ -59,7 +71,15 @@ public sealed class InsightReaderTests
         {
             Node = node,
             NowMs = nowMs,
-            Clients = [new ClientActivity(Shop) { Nodes = [node], Records = flow, Topics = [new TopicActivity("t", flow)] }],
+            Clients =
+            [
+                new ClientActivity(Shop)
+                {
+                    Nodes = [node],
+                    Records = flow,
+                    Topics = [new TopicActivity("t", flow)],
+                },
+            ],
             Partitions = [new PartitionActivity("t", 0) { Records = flow }],
         };
     }

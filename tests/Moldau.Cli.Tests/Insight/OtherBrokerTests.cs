@@ -27,7 +27,13 @@ public sealed class OtherBrokerTests(MoldauCli cli) : IAsyncLifetime
             ["listeners"] = "PLAINTEXT://127.0.0.1:0",
         };
         var scheduler = new ThreadPoolScheduler(TimeProvider.System, (_, failure) => node.Fail(failure));
-        node = new BrokerNode(NodeOptions.Parse(settings), new SocketTransport(), new PhysicalFileSystem(), scheduler, NullLoggerFactory.Instance)
+        node = new BrokerNode(
+            NodeOptions.Parse(settings),
+            new SocketTransport(),
+            new PhysicalFileSystem(),
+            scheduler,
+            NullLoggerFactory.Instance
+        )
         {
             RequestFilter = new IgnoringTags(),
         };
@@ -44,7 +50,11 @@ public sealed class OtherBrokerTests(MoldauCli cli) : IAsyncLifetime
     {
         Finished run = await cli.RunAsync(noun, verb, "--bootstrap", Bootstrap);
         Assert.Equal(
-            (1, "", "moldau: Broker 1 does not report events, clients or traffic: Apache Kafka and earlier releases of Moldau have no API for that."),
+            (
+                1,
+                "",
+                "moldau: Broker 1 does not report events, clients or traffic: Apache Kafka and earlier releases of Moldau have no API for that."
+            ),
             (run.ExitCode, run.Output, run.Errors.TrimEnd())
         );
     }
@@ -57,7 +67,11 @@ public sealed class OtherBrokerTests(MoldauCli cli) : IAsyncLifetime
         JsonElement busiest = (await cli.JsonAsync("topic", "top", "--partitions", "--bootstrap", Bootstrap))[0];
         Assert.Equal(
             (1, 100, JsonValueKind.Null),
-            (busiest.GetProperty("partition").GetInt32(), busiest.GetProperty("percentOfTopic").GetInt32(), busiest.GetProperty("bytesInPerSecond").ValueKind)
+            (
+                busiest.GetProperty("partition").GetInt32(),
+                busiest.GetProperty("percentOfTopic").GetInt32(),
+                busiest.GetProperty("bytesInPerSecond").ValueKind
+            )
         );
     }
 

@@ -33,7 +33,10 @@ public sealed class GroupEventTests
         long startMs = driver.NowMs;
         string[] ids = classic.Settle(2);
         Assert.Equal(["member-joined", "rebalance-started", "member-joined", "rebalance-completed"], Kinds);
-        Assert.Equal($"Group g began a rebalance because of member {ids[0]} (client client, 127.0.0.1): it has joined", driver.Events[1].ToString());
+        Assert.Equal(
+            $"Group g began a rebalance because of member {ids[0]} (client client, 127.0.0.1): it has joined",
+            driver.Events[1].ToString()
+        );
         Assert.Equal($"Group g completed a rebalance in {driver.NowMs - startMs} ms: epoch 1, members: 2", driver.Events[3].ToString());
     }
 
@@ -166,7 +169,10 @@ public sealed class GroupEventTests
         driver.Events.Clear();
         driver.Change(driver.Cluster.SetTopic("in", 6));
         a.Beat();
-        Assert.Equal("Group g began a rebalance: its topics or their partitions have changed", Single(EventCatalog.RebalanceStarted).ToString());
+        Assert.Equal(
+            "Group g began a rebalance: its topics or their partitions have changed",
+            Single(EventCatalog.RebalanceStarted).ToString()
+        );
     }
 
     [Fact]
@@ -184,7 +190,9 @@ public sealed class GroupEventTests
         modern.Leave();
         Assert.Equal(
             ["consumer", "classic"],
-            driver.Events.Where(static each => each.Kind == EventCatalog.GroupMigrated).Select(static each => each.Fields[EventField.Protocol])
+            driver
+                .Events.Where(static each => each.Kind == EventCatalog.GroupMigrated)
+                .Select(static each => each.Fields[EventField.Protocol])
         );
     }
 
@@ -249,7 +257,10 @@ public sealed class GroupEventTests
         classic.Commit(1, partition: 1);
         classic.DeleteOffset();
         driver.Change(driver.Cluster.DeleteTopic("in"));
-        Assert.Equal([GroupEvents.OnRequest, "their topic was deleted"], driver.Events.Select(static each => each.Fields[EventField.Reason]));
+        Assert.Equal(
+            [GroupEvents.OnRequest, "their topic was deleted"],
+            driver.Events.Select(static each => each.Fields[EventField.Reason])
+        );
     }
 
     private static void AssertNames(Occurrence occurrence, string member, string setting, int limit) =>

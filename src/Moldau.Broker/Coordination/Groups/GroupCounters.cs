@@ -57,7 +57,10 @@ internal sealed class GroupCounters
             CountRebalance(occurrence.Subject);
         else if (ReferenceEquals(occurrence.Kind, EventCatalog.OffsetsExpired))
             Interlocked.Add(ref expiredOffsets, OffsetsIn(occurrence));
-        else if (ReferenceEquals(occurrence.Kind, EventCatalog.OffsetsDeleted) && occurrence.Fields[EventField.Reason] == GroupEvents.OnRequest)
+        else if (
+            ReferenceEquals(occurrence.Kind, EventCatalog.OffsetsDeleted)
+            && occurrence.Fields[EventField.Reason] == GroupEvents.OnRequest
+        )
             Interlocked.Add(ref deletedOffsets, OffsetsIn(occurrence));
     }
 
@@ -92,7 +95,13 @@ internal sealed class GroupCounters
             rebalances[group] = (rebalances.GetValueOrDefault(group).Count + 1, ++allRebalances);
             if (rebalances.Count <= CountedGroups)
                 return;
-            foreach (string calm in rebalances.OrderBy(static each => each.Value.Last).Take(CountedGroups / 2).Select(static each => each.Key).ToArray())
+            foreach (
+                string calm in rebalances
+                    .OrderBy(static each => each.Value.Last)
+                    .Take(CountedGroups / 2)
+                    .Select(static each => each.Key)
+                    .ToArray()
+            )
                 rebalances.Remove(calm);
         }
     }

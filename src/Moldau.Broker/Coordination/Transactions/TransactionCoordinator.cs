@@ -25,7 +25,10 @@ internal sealed class TransactionCoordinator(
     public CoordinatorRuntime<TransactionShard> Shards { get; } =
         new(
             new CoordinatorServices<TransactionShard>(
-                options.Runtime with { OnEvent = events.Add },
+                options.Runtime with
+                {
+                    OnEvent = events.Add,
+                },
                 context => new TransactionShard(options.Transactions, producerIds, context),
                 questions,
                 scheduler,

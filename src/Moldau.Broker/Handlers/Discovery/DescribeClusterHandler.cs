@@ -25,8 +25,13 @@ namespace Moldau.Broker.Handlers;
 /// <param name="quorum">Returns this node's replica of the metadata log.</param>
 /// <param name="report">Creates the report of this node.</param>
 /// <param name="scheduler">Runs that away from the socket threads.</param>
-internal sealed class DescribeClusterHandler(MetadataCache metadata, string clusterId, Func<RaftNode> quorum, Func<InsightParts, NodeReport> report, IScheduler scheduler)
-    : ApiHandler<DescribeClusterRequest, DescribeClusterResponse>(ApiKey.DescribeCluster, 0, 2, ListenerKind.Both)
+internal sealed class DescribeClusterHandler(
+    MetadataCache metadata,
+    string clusterId,
+    Func<RaftNode> quorum,
+    Func<InsightParts, NodeReport> report,
+    IScheduler scheduler
+) : ApiHandler<DescribeClusterRequest, DescribeClusterResponse>(ApiKey.DescribeCluster, 0, 2, ListenerKind.Both)
 {
     private const sbyte Brokers = 1,
         Controllers = 2;

@@ -258,7 +258,12 @@ internal sealed class ProduceHandler(
         {
             pending.Add(hosted, answer, result.LastOffset + 1, result.LeaderEpoch);
             if (!result.IsDuplicate)
-                context.Connection.Usage?.Produced(hosted.Name.Topic, result.LastOffset - result.BaseOffset + 1, data.Records.Length, codec);
+                context.Connection.Usage?.Produced(
+                    hosted.Name.Topic,
+                    result.LastOffset - result.BaseOffset + 1,
+                    data.Records.Length,
+                    codec
+                );
             return true;
         }
 
@@ -308,7 +313,11 @@ internal sealed class ProduceHandler(
             return;
         Find(context.Version, topic, data.Index, out string? name, out HostedPartition? hosted);
         string? reason = answer.RecordErrors.Count > 0 ? answer.RecordErrors[0].BatchIndexErrorMessage : answer.ErrorMessage;
-        outcomes.Refused(context, data.Index, RefusedBatch.Of(name ?? topic.TopicId.ToString(), hosted, data.Records.Memory.Span, error, reason));
+        outcomes.Refused(
+            context,
+            data.Index,
+            RefusedBatch.Of(name ?? topic.TopicId.ToString(), hosted, data.Records.Memory.Span, error, reason)
+        );
     }
 
     // As in Kafka, the response has the log start offset if the log refused the records, but not if the request or the framing of the batch

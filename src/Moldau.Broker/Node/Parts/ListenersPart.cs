@@ -13,7 +13,13 @@ namespace Moldau.Broker.Node.Parts;
 /// Runs the network server. Binds all listeners at the start. Those of the controller accept connections before the node registers, because
 /// the quorum may need this node to elect the controller that registers it; those for clients when all parts have started.
 /// </summary>
-internal sealed class ListenersPart(NodeContext node, StoragePart storage, QuorumPart quorum, NodeReporter reporter, IReadOnlyList<NodePart> parts) : NodePart
+internal sealed class ListenersPart(
+    NodeContext node,
+    StoragePart storage,
+    QuorumPart quorum,
+    NodeReporter reporter,
+    IReadOnlyList<NodePart> parts
+) : NodePart
 {
     private NetworkServer? network;
     private SaslListeners? sasl;

@@ -38,7 +38,10 @@ internal static class ChangeEvents
                 .Select(static topic => EventCatalog.TopicDeleted.Of(topic.Name ?? topic.TopicId.ToString())),
             (CreatePartitionsRequest { ValidateOnly: false } request, CreatePartitionsResponse response) => Of(request, response),
             (AlterConfigsRequest { ValidateOnly: false } request, AlterConfigsResponse response) => Of(request, response),
-            (IncrementalAlterConfigsRequest { ValidateOnly: false } request, IncrementalAlterConfigsResponse response) => Of(request, response),
+            (IncrementalAlterConfigsRequest { ValidateOnly: false } request, IncrementalAlterConfigsResponse response) => Of(
+                request,
+                response
+            ),
             (AlterPartitionReassignmentsRequest request, AlterPartitionReassignmentsResponse response) => Of(request, response),
             (_, DeleteRecordsResponse response) => Of(response),
             (_, DeleteGroupsResponse response) => response
@@ -51,12 +54,17 @@ internal static class ChangeEvents
     private static Occurrence Created(CreateTopicsResponse.CreatableTopicResult topic) =>
         EventCatalog
             .TopicCreated.Of(topic.Name)
-            .With(EventField.Change, topic.NumPartitions > 0 ? $"partitions: {topic.NumPartitions}, replicas: {topic.ReplicationFactor}" : null);
+            .With(
+                EventField.Change,
+                topic.NumPartitions > 0 ? $"partitions: {topic.NumPartitions}, replicas: {topic.ReplicationFactor}" : null
+            );
 
     private static IEnumerable<Occurrence> Of(CreatePartitionsRequest request, CreatePartitionsResponse response)
     {
         HashSet<string> done = [.. response.Results.Where(static topic => topic.ErrorCode == 0).Select(static topic => topic.Name)];
-        return request.Topics.Where(topic => done.Remove(topic.Name)).Select(static topic => Changed(topic.Name, "partitions: ", [$"{topic.Count}"]));
+        return request
+            .Topics.Where(topic => done.Remove(topic.Name))
+            .Select(static topic => Changed(topic.Name, "partitions: ", [$"{topic.Count}"]));
     }
 
     // No setting of a topic is a secret.
@@ -64,7 +72,9 @@ internal static class ChangeEvents
     {
         HashSet<string> done =
         [
-            .. response.Responses.Where(static each => each is { ResourceType: TopicResource, ErrorCode: 0 }).Select(static each => each.ResourceName),
+            .. response
+                .Responses.Where(static each => each is { ResourceType: TopicResource, ErrorCode: 0 })
+                .Select(static each => each.ResourceName),
         ];
         return from resource in request.Resources
             where resource.ResourceType == TopicResource && done.Remove(resource.ResourceName)
@@ -76,7 +86,9 @@ internal static class ChangeEvents
     {
         HashSet<string> done =
         [
-            .. response.Responses.Where(static each => each is { ResourceType: TopicResource, ErrorCode: 0 }).Select(static each => each.ResourceName),
+            .. response
+                .Responses.Where(static each => each is { ResourceType: TopicResource, ErrorCode: 0 })
+                .Select(static each => each.ResourceName),
         ];
         return from resource in request.Resources
             where resource is { ResourceType: TopicResource, Configs.Count: > 0 } && done.Remove(resource.ResourceName)

@@ -52,6 +52,9 @@ internal sealed partial class ConnectionAccounting(ClientConnection connection, 
         Access access = connection.Access;
         string id = changes > Limits.ClientIdChanges ? ManyIds : ClientNames.Cut(clientId ?? "");
         bool isNode = NodeClientId().IsMatch(id) && (access with { IsQuiet = true }).AllowsOnCluster(AclOperation.ClusterAction);
-        Usage = clients.Open(new ClientIdentity(ClientNames.Cut(access.Principal.Name), id, access.Host, software, connection.SoftwareVersion), isNode);
+        Usage = clients.Open(
+            new ClientIdentity(ClientNames.Cut(access.Principal.Name), id, access.Host, software, connection.SoftwareVersion),
+            isNode
+        );
     }
 }

@@ -73,9 +73,7 @@ internal sealed class RequestOutcomes(ClientTable clients, EventLog events)
     {
         // A pause that no quota of this node has asked for is the controller's.
         (string quota, double? limit) =
-            context.Pause is { } pause && pause.Ms >= throttleMs
-                ? (pause.Quota, pause.Limit)
-                : (QuotaNames.ControllerMutationRate, null);
+            context.Pause is { } pause && pause.Ms >= throttleMs ? (pause.Quota, pause.Limit) : (QuotaNames.ControllerMutationRate, null);
         context.Connection.Usage?.Account.Throttled(quota, limit, throttleMs, clients.NowMs);
         events.Add(
             EventCatalog

@@ -105,7 +105,12 @@ internal sealed class ClassicProtocolAdapter(
                 : identity.MemberId.Length > 0 && identity.MemberId != member.Id ? ErrorCode.FencedInstanceId
                 : ErrorCode.None;
             if (error == ErrorCode.None)
-                leaving[member!.Id] = Cause.OfLeaveGroup(member.Named, identity.MemberId.Length > 0, identity.Reason, member.Metadata.RebalanceTimeoutMs);
+                leaving[member!.Id] = Cause.OfLeaveGroup(
+                    member.Named,
+                    identity.MemberId.Length > 0,
+                    identity.Reason,
+                    member.Metadata.RebalanceTimeoutMs
+                );
             response.Members.Add(
                 new LeaveGroupResponse.MemberResponse
                 {

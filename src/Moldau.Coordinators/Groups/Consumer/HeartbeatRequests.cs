@@ -201,8 +201,8 @@ internal sealed class HeartbeatRequests(
         if (heartbeat.Joins || epoch == assignment.Epoch)
             return null;
         // A member that does not say what it has cannot have too much: it has entered its epoch with nothing left to give up.
-        bool hasNothingElse =
-            heartbeat.Owned?.All(assignment.Assigned.ContainsKey) ?? (heartbeat.Origin.MayHaveLostResponse && !member.IsAway);
+        bool hasNothingElse = heartbeat.Owned?.All(assignment.Assigned.ContainsKey)
+            ?? (heartbeat.Origin.MayHaveLostResponse && !member.IsAway);
         bool hasLostResponse = epoch == assignment.PreviousEpoch && hasNothingElse;
         return hasLostResponse
             ? null

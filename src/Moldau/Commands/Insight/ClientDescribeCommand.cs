@@ -30,11 +30,16 @@ internal static class ClientDescribeCommand
         string id = session.Parsed.GetValue(Id)!;
         string? user = session.Parsed.GetValue(ClientSelection.User);
         ClusterInsight insight = await InsightReading.ReadAsync(session, InsightParts.Clients);
-        ClientActivity[] clients = [.. insight.Clients.Where(client => client.Identity.ClientId == id && (user is null || client.Identity.User == user))];
+        ClientActivity[] clients =
+        [
+            .. insight.Clients.Where(client => client.Identity.ClientId == id && (user is null || client.Identity.User == user)),
+        ];
         int code = InsightReading.Show(insight, () =>
         {
             if (clients.Length == 0)
-                Terminal.Error($"no client has used the id {SafeText.Quote(id)} within the last hour. To see all: moldau client list --all");
+                Terminal.Error(
+                    $"no client has used the id {SafeText.Quote(id)} within the last hour. To see all: moldau client list --all"
+                );
             else if (session.Json)
                 JsonText.Write(ClientTables.ToJson(clients));
             else
@@ -50,7 +55,12 @@ internal static class ClientDescribeCommand
         string state = client.Connections > 0 ? Numbers.Of(client.Connections, "connection") : $"left at {Numbers.Time(client.LastMs)} UTC";
         WriteLine($"{state}  brokers {string.Join(',', client.Nodes)}  counted since {Numbers.Time(client.FirstMs)} UTC");
         if (client.RecordsPerProduceRequest is { } records && client.Compression.Count > 0)
-            WriteLine(string.Create(CultureInfo.InvariantCulture, $"Records per request {records:0.#}  compression {string.Join(',', client.Compression)}"));
+            WriteLine(
+                string.Create(
+                    CultureInfo.InvariantCulture,
+                    $"Records per request {records:0.#}  compression {string.Join(',', client.Compression)}"
+                )
+            );
         if (client.TransactionalIds.Count > 0)
             WriteLine($"Transactional ids {string.Join(',', client.TransactionalIds)}");
         foreach (Listing listing in ClientTables.Details(client).Select(static detail => detail.Rows).Where(static rows => rows.Count > 0))

@@ -45,7 +45,10 @@ internal static class ClientTopCommand
         ClusterInsight insight = await InsightReading.MeasureAsync(session, InsightParts.Clients);
         ClientActivity[] clients =
         [
-            .. ClientSelection.Of(session, insight).OrderByDescending(client => (RateOf(client, by), client.RequestsPerSecond.Requests)).Take(rows),
+            .. ClientSelection
+                .Of(session, insight)
+                .OrderByDescending(client => (RateOf(client, by), client.RequestsPerSecond.Requests))
+                .Take(rows),
         ];
         return InsightReading.Show(insight, () =>
         {

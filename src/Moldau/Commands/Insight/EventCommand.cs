@@ -7,6 +7,8 @@ internal static class EventCommand
 {
     public static Command Create() =>
         Session
-            .AddOptions(new Command("event", "See what has happened to groups, transactions, topics and clients.") { EventListCommand.Create() })
+            .AddOptions(
+                new Command("event", "See what has happened to groups, transactions, topics and clients.") { EventListCommand.Create() }
+            )
             .WithExamples("moldau event list", "moldau event list billing --from -10m");
 }

@@ -38,7 +38,14 @@ internal static class EventListCommand
     public static Command Create() =>
         Session
             .SetAction(
-                new Command("list", "List the latest events of all brokers, the newest last. Repeats are counted.") { Names, Kinds, Warnings, From, Last },
+                new Command("list", "List the latest events of all brokers, the newest last. Repeats are counted.")
+                {
+                    Names,
+                    Kinds,
+                    Warnings,
+                    From,
+                    Last,
+                },
                 RunAsync
             )
             .WithExamples(
@@ -56,7 +63,11 @@ internal static class EventListCommand
         ClusterInsight insight = await InsightReading.ReadAsync(session, InsightParts.Events);
         HashSet<ClusterEvent> ofClients =
         [
-            .. NamePatterns.Filter(insight.Events.Where(static each => each.Text(EventField.Client) is not null), static each => each.Text(EventField.Client)!, names),
+            .. NamePatterns.Filter(
+                insight.Events.Where(static each => each.Text(EventField.Client) is not null),
+                static each => each.Text(EventField.Client)!,
+                names
+            ),
         ];
         HashSet<ClusterEvent> ofSubjects = [.. NamePatterns.Filter(insight.Events, static each => each.Subject, names)];
         ClusterEvent[] events =
@@ -78,8 +89,11 @@ internal static class EventListCommand
     private static string[] KindsOf(Session session)
     {
         string[] kinds = session.Parsed.GetValue(Kinds)!;
-        return Array.Find(kinds, static kind => !NamePatterns.Filter(EventCatalog.All, static each => each.Name, [kind]).Any()) is { } unknown
-            ? throw new UsageException($"--kind: '{unknown}' is none of {string.Join(", ", EventCatalog.All.Select(static kind => kind.Name))}")
+        return
+            Array.Find(kinds, static kind => !NamePatterns.Filter(EventCatalog.All, static each => each.Name, [kind]).Any()) is { } unknown
+            ? throw new UsageException(
+                $"--kind: '{unknown}' is none of {string.Join(", ", EventCatalog.All.Select(static kind => kind.Name))}"
+            )
             : kinds;
     }
 
@@ -96,7 +110,13 @@ internal static class EventListCommand
             return;
         }
 
-        var listing = new Listing(new("Time (UTC)", "time"), new("Node", "node", true), new("Kind", "kind"), new("Times", "count", true), new("Event", "message"));
+        var listing = new Listing(
+            new("Time (UTC)", "time"),
+            new("Node", "node", true),
+            new("Kind", "kind"),
+            new("Times", "count", true),
+            new("Event", "message")
+        );
         foreach (ClusterEvent each in events)
             listing.Add(Numbers.Time(each.LastMs), each.Node, each.Kind, each.Count, each.Message);
         if (listing.Count == 0)

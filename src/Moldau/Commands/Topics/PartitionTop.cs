@@ -60,7 +60,13 @@ internal static class PartitionTop
         );
     }
 
-    private static void Write(Session session, IEnumerable<TopicMetadata> topics, Dictionary<TopicPartition, RecordFlow> rates, bool showsIdle, bool hasBytes)
+    private static void Write(
+        Session session,
+        IEnumerable<TopicMetadata> topics,
+        Dictionary<TopicPartition, RecordFlow> rates,
+        bool showsIdle,
+        bool hasBytes
+    )
     {
         var listing = new Listing(
             new("Topic", "topic"),
@@ -97,7 +103,9 @@ internal static class PartitionTop
         bool showsIdle
     ) =>
         from topic in topics.OrderBy(static topic => topic.Name, StringComparer.Ordinal)
-        let flows = topic.Partitions.Select(each => (Partition: each, Rate: rates.GetValueOrDefault(new TopicPartition(topic.Name, each.Number)))).ToArray()
+        let flows = topic
+            .Partitions.Select(each => (Partition: each, Rate: rates.GetValueOrDefault(new TopicPartition(topic.Name, each.Number))))
+            .ToArray()
         let sum = ActivitySums.Sum(flows.Select(static each => each.Rate))
         where showsIdle || sum != default
         from each in flows
