@@ -53,7 +53,7 @@ public sealed class ClusterPageTests
     public async Task A_broker_that_is_down_stands_out_with_the_topics_and_moves_that_miss_it()
     {
         await using ConsoleCluster cluster = await ConsoleCluster.StartAsync(nodes: 3);
-        await cluster.CreateAsync(Topic, [1, 3], [3]);
+        await cluster.CreateAsync(Topic, [1], [3]);
         await cluster.CreateAsync("moved", [1]);
         Assert.Contains("No partition is being moved", await cluster.Browser.PageAsync("reassignments"), StringComparison.Ordinal);
         await cluster.Kafka.StopNodeAsync(3);

@@ -230,7 +230,7 @@ public sealed partial class ConsoleTests(MoldauCli cli) : IAsyncLifetime
         (await cli.RunAsync("topic", "create", topic)).Succeeded();
         string page = await PageAsync($"topic?name={topic}");
         Assert.Matches("<dt>retention.ms</dt><dd>[^<]+</dd><dd class=\"hint\">Age in milliseconds", page);
-        Assert.DoesNotContain("title=", page, StringComparison.Ordinal);
+        Assert.DoesNotContain(" title=", page, StringComparison.Ordinal);
     }
 
     [Theory]

@@ -23,7 +23,7 @@ public sealed class LoginNode : IAsyncLifetime
         SchemaName = "UnseenRecord";
 
     /// <summary>What only those see who may read, by where it stands.</summary>
-    public static readonly string[] Secrets = ["an unseen value", "an unseen key", "123456789", "10.9.8.7", "7654321", SchemaName];
+    public static readonly string[] Secrets = ["an unseen value", "an unseen key", "123456789", "10.9.8.7", "7,654,321", SchemaName];
 
     private readonly string folder = Directory.CreateTempSubdirectory("moldau-login-").FullName;
     private NodeProcess? node;

@@ -26,7 +26,7 @@ public sealed class SilentBrokerTests
         await cluster.Browser.UntilAsync("records?topic=orders", "an order");
         cluster.Kafka.Pause(silent);
 
-        (string Address, string Rest)[] pages =
+        (string Address, string Shown)[] pages =
         [
             ("records?topic=orders", "an order"),
             ("tail?topic=orders", "an order"),
@@ -39,10 +39,10 @@ public sealed class SilentBrokerTests
             ("clients", "Clients"),
             ("events", "Events"),
         ];
-        foreach ((string address, string rest) in pages)
+        foreach ((string address, string shown) in pages)
         {
             // On a busy machine, the other brokers can be too late for a page as well.
-            await cluster.Browser.UntilAsync(address, page => page.Contains($">Broker {silent}</a>", StringComparison.Ordinal) && PageText.Of(page).Contains(rest, StringComparison.Ordinal), Longest);
+            await cluster.Browser.UntilAsync(address, page => page.Contains($">Broker {silent}</a>", StringComparison.Ordinal) && PageText.Of(page).Contains(shown, StringComparison.Ordinal), Longest);
         }
 
         cluster.Kafka.Resume(silent);
