@@ -12,12 +12,16 @@ namespace Moldau.Web;
 internal sealed class PageRequest(HttpRequest request, Visitor visitor)
 {
     private readonly FormFields fields = new(request);
+    private readonly long begun = visitor.Cluster.Time.GetTimestamp();
 
     /// <summary>Gets the reader's access to the cluster. That of a page gives up on a silent broker soon; that of a form retries.</summary>
     public IClusterAccess Cluster => request.Method == "POST" ? visitor.Cluster : visitor.PromptCluster;
 
     /// <summary>Gets the reader's access to the cluster that retries, for downloads.</summary>
     public IClusterAccess PatientCluster => visitor.Cluster;
+
+    /// <summary>Gets the brokers for which the reader's pages have stopped waiting since this request has begun.</summary>
+    public IReadOnlyList<int> SilentBrokers => Cluster.Client.Cluster.Links.SilentSince(begun);
 
     /// <summary>Gets the schemas that the reader may see.</summary>
     public ConsoleSchemas Schemas => visitor.Schemas;

@@ -135,7 +135,7 @@ internal sealed class WebConsole : IAsyncDisposable
     private async Task ShowAsync(HttpRequest request, HttpReply reply, Html html, Visitor visitor)
     {
         var page = new PageRequest(request, visitor) { Node = node };
-        var silence = new SilenceNotice(page.Cluster, html);
+        var silence = new SilenceNotice(page, html);
         visitor.Trends.Use(visitor.Cluster);
         switch (request.Path)
         {

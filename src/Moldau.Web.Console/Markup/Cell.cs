@@ -17,6 +17,9 @@ internal enum Tone
 /// <param name="Number">The value by which a column of numbers is sorted; null if it is unknown.</param>
 internal readonly record struct Cell(string Text, double? Number = null)
 {
+    /// <summary>The text of a cell without a value.</summary>
+    public const string None = "–";
+
     /// <summary>Gets the address behind the text; null if there is none.</summary>
     public string? Link { get; init; }
 
@@ -40,7 +43,7 @@ internal readonly record struct Cell(string Text, double? Number = null)
     public IReadOnlyList<Sample>? Trend { get; init; }
 
     /// <summary>Returns a cell with a text; a dash if there is none.</summary>
-    public static Cell Of(string? text) => new(text is { Length: > 0 } ? text : "–");
+    public static Cell Of(string? text) => new(text is { Length: > 0 } ? text : None);
 
     /// <summary>Returns a cell with the first items of a list, and the number of the others.</summary>
     public static Cell List<T>(IReadOnlyCollection<T> items, int named) =>
@@ -50,16 +53,16 @@ internal readonly record struct Cell(string Text, double? Number = null)
     public static Cell Count(long? number) => new(Numbers.Of(number), number);
 
     /// <summary>Returns a cell with a number that names something, and so has no separators.</summary>
-    public static Cell Id(long? number) => new(number is null ? "–" : $"{number}", number);
+    public static Cell Id(long? number) => new(number is null ? None : $"{number}", number);
 
     /// <summary>Returns a cell with a size.</summary>
-    public static Cell Bytes(long? bytes) => new(bytes is { } known ? ByteSize.Text(known) : "–", bytes);
+    public static Cell Bytes(long? bytes) => new(bytes is { } known ? ByteSize.Text(known) : None, bytes);
 
     /// <summary>Returns a cell with a time span.</summary>
     public static Cell Seconds(long? seconds) => new(Numbers.Duration(seconds), seconds);
 
     /// <summary>Returns a cell with an amount per second.</summary>
-    public static Cell Rate(double? rate) => new(rate is { } known ? Chart.TextOf(known) : "–", rate);
+    public static Cell Rate(double? rate) => new(rate is { } known ? Chart.TextOf(known) : None, rate);
 
     /// <summary>Returns a cell with a link to a topic.</summary>
     public static Cell Topic(string name) => new(name) { Link = $"topic?name={Uri.EscapeDataString(name)}" };

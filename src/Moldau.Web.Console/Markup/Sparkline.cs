@@ -22,7 +22,8 @@ internal static class Sparkline
             return;
         }
 
-        double highest = Math.Max(values.Max(static sample => sample.Value), double.Epsilon);
+        // With room above, so that a constant value does not look like the border of its row.
+        double highest = Math.Max(values.Max(static sample => sample.Value) * 1.4, double.Epsilon);
         var points = new StringBuilder();
         for (int i = 0; i < values.Count; i++)
             points.Append(

@@ -89,7 +89,7 @@ internal sealed class Table(params Column[] columns)
 
     private static void WriteCell(Html html, Column column, Cell cell)
     {
-        string classes = $"{(cell.IsLong ? "long" : ClassOf(column))} {cell.ToneClass}".TrimEnd();
+        string classes = $"{(cell.IsLong ? "long" : ClassOf(column))} {(cell.Text == Cell.None ? "none" : cell.ToneClass)}".TrimEnd();
         html.Write($"<td class=\"{classes}\" data-title=\"{column.Title}\">");
         if (cell.Trend is { } trend)
             Sparkline.Write(html, trend, cell.Text);

@@ -24,7 +24,7 @@ internal static class ClientPage
         if (clients.Length == 0 && insight.Gaps.Count == 0)
             throw new PageException(404, $"No client has used the id '{id}' within the last hour.");
         PageFrame.Begin(html, $"Client {Cell.Client(id).Text}", "clients", RefreshSeconds);
-        html.WriteGaps(insight.Gaps);
+        html.WriteGaps(SilenceNotice.OtherGapsOf(page, insight));
         html.Write($"<p class=\"links\"><a href=\"events?q={Uri.EscapeDataString(id)}\">Its events</a></p>");
         foreach (ClientActivity client in clients.Take(ClientsMax))
             Write(html, client);

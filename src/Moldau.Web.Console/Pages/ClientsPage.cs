@@ -16,7 +16,7 @@ internal static class ClientsPage
     {
         ClusterInsight insight = await InsightReader.ReadAsync(page.Cluster, InsightParts.Clients, page.Cluster.Timeout);
         PageFrame.Begin(html, "Clients", "clients", RefreshSeconds);
-        html.WriteGaps(insight.Gaps);
+        html.WriteGaps(SilenceNotice.OtherGapsOf(page, insight));
         if (insight.IsAvailable)
             WriteList(page, html, insight.Clients);
         PageFrame.End(html);

@@ -16,7 +16,7 @@ internal static class EventsPage
     {
         ClusterInsight insight = await InsightReader.ReadAsync(page.Cluster, InsightParts.Events, page.Cluster.Timeout);
         PageFrame.Begin(html, "Events", "events", RefreshSeconds);
-        html.WriteGaps(insight.Gaps);
+        html.WriteGaps(SilenceNotice.OtherGapsOf(page, insight));
         if (insight.IsAvailable)
             WriteList(page, html, insight.Events);
         PageFrame.End(html);

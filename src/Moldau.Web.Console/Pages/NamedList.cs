@@ -40,6 +40,8 @@ internal sealed class NamedList(PageRequest page, int pageSize)
     public void Write(Html html, Table table, int count, string name, string empty)
     {
         table.Write(html, Wanted.Length > 0 || count > 0 ? $"There are no such {name}s." : empty, table.Count == count ? Skipped : 0, pageSize);
+        if (count == 0)
+            return;
         html.Write($"<p class=\"hint\">{Numbers.Of(count, name)}");
         if (number > 1)
             html.Write($" · <a href=\"{html.Query?.With(("page", $"{number - 1}"))}\">previous page</a>");

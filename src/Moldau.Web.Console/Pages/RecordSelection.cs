@@ -112,7 +112,7 @@ internal sealed class RecordSelection(PageRequest page)
             <label>Contains <input name="q" value="{page["q"]}" placeholder="in key, value or headers"></label>
             <label>Key is <input name="key" value="{page["key"]}" size="14"></label>
             <label>Partition <input name="partition" value="{page["partition"]}" size="4" inputmode="numeric"></label>
-            <label>Open, aborted <select name="{Uncommitted}"><option value="">hidden</option>
+            <label>Uncommitted <select name="{Uncommitted}"><option value="">hidden</option>
             <option value="1"{new Flag("selected", page[Uncommitted].Length > 0)}>shown</option></select></label>
             """
         );

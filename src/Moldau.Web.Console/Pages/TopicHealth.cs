@@ -1,38 +1,30 @@
 using Moldau.Client.Clusters;
 using Moldau.Operations.Formats;
-using Moldau.Operations.Health;
 using Moldau.Web.Markup;
 
 namespace Moldau.Web.Pages;
 
 /// <summary>Judges topics by their metadata, which needs no permission for the cluster. A replica that a move is adding counts as behind.</summary>
-internal static class TopicHealth
+/// <param name="minIsr">The value of <c>min.insync.replicas</c>; 1 if it is unknown.</param>
+/// <param name="silent">The brokers that do not answer, although the metadata may still name them as leaders.</param>
+internal sealed class TopicHealth(int minIsr, IReadOnlyList<int> silent)
 {
-    /// <summary>Returns the health of a partition.</summary>
-    /// <param name="partition">The partition.</param>
-    /// <param name="minIsr">The value of <c>min.insync.replicas</c>; 1 if it is unknown.</param>
-    public static PartitionHealth Of(PartitionMetadata partition, int minIsr) =>
-        partition.LeaderId < 0 ? PartitionHealth.Offline
-        : partition.Isr.Count < Math.Min(minIsr, partition.Replicas.Count) ? PartitionHealth.UnderMinIsr
-        : partition.Isr.Count < partition.Replicas.Count ? PartitionHealth.UnderReplicated
-        : PartitionHealth.Healthy;
-
     /// <summary>Returns a cell with the worst health of a topic's partitions, and how many have it.</summary>
-    public static Cell CellOf(TopicMetadata topic, int minIsr)
+    public Cell CellOf(TopicMetadata topic)
     {
-        PartitionHealth[] all = [.. topic.Partitions.Select(partition => Of(partition, minIsr))];
-        PartitionHealth worst = all.DefaultIfEmpty().Max();
-        Cell cell = CellOf(worst);
-        return worst == PartitionHealth.Healthy ? cell : cell with { Text = $"{Numbers.Of(all.Count(each => each == worst), "partition")} {cell.Text}" };
+        if (topic.Partitions.Select(Judge).GroupBy(static each => each).MaxBy(static same => same.Key.Rank) is not { } worst)
+            return Cell.Of(null);
+        Cell cell = worst.Key.Cell;
+        return cell.Tone == Tone.Good ? cell : cell with { Text = $"{Numbers.Of(worst.Count(), "partition")} {cell.Text}" };
     }
 
     /// <summary>Returns a cell with the health of a partition.</summary>
-    public static Cell CellOf(PartitionHealth health) =>
-        health switch
-        {
-            PartitionHealth.Offline => new Cell("without a leader") { Tone = Tone.Bad },
-            PartitionHealth.UnderMinIsr => new Cell("below min.insync.replicas") { Tone = Tone.Bad },
-            PartitionHealth.UnderReplicated => new Cell("under-replicated") { Tone = Tone.Warning },
-            _ => new Cell("healthy") { Tone = Tone.Good },
-        };
+    public Cell CellOf(PartitionMetadata partition) => Judge(partition).Cell;
+
+    private (int Rank, Cell Cell) Judge(PartitionMetadata partition) =>
+        partition.LeaderId < 0 ? (4, new Cell("without a leader") { Tone = Tone.Bad })
+        : silent.Contains(partition.LeaderId) ? (3, new Cell("with a silent leader") { Tone = Tone.Bad })
+        : partition.Isr.Count < Math.Min(minIsr, partition.Replicas.Count) ? (2, new Cell("below min.insync.replicas") { Tone = Tone.Bad })
+        : partition.Isr.Count < partition.Replicas.Count ? (1, new Cell("under-replicated") { Tone = Tone.Warning })
+        : (0, new Cell("healthy") { Tone = Tone.Good });
 }

@@ -28,9 +28,9 @@ internal static class TopicPage
         Task<IReadOnlyList<ConfigEntry>> reading = cluster.Admin.Configs.DescribeAsync(resource, documentation: true, cluster.Cancellation);
         TopicPartitionTable partitions = await TopicPartitionTable.ReadAsync(cluster, topic);
         IReadOnlyList<ConfigEntry> settings = await OrNullAsync(reading) ?? [];
-        int minIsr = MinIsrOf(settings);
+        var health = new TopicHealth(MinIsrOf(settings), page.SilentBrokers);
         PageFrame.Begin(html, $"Topic {topic.Name}", "topics", RefreshSeconds);
-        WriteFigures(html, topic, TopicHealth.CellOf(topic, minIsr), partitions.Records, await sizes);
+        WriteFigures(html, topic, health.CellOf(topic), partitions.Records, await sizes);
         if ((await sizes).Count == 0)
             ShownSizes.WriteWhyUnknown(html, silent);
         WriteRate(html, page, topic);
@@ -39,7 +39,7 @@ internal static class TopicPage
         html.Write($"<h2>Schemas</h2>");
         await html.TryAsync(async () => WriteSchemas(html, page, topic.Name, await schemas));
         html.Write($"<h2>Partitions</h2>");
-        partitions.Write(html, minIsr);
+        partitions.Write(html, health);
         html.Write($"<h2>Settings of this topic</h2>");
         await html.TryAsync(async () => WriteSettings(html, await reading));
         WriteForms(html, topic, settings, EncodingOf(await OrNullAsync(schemas)));
@@ -74,7 +74,7 @@ internal static class TopicPage
             <a href="clients?topic={name}">Its clients</a><a href="events?q={name}">Its events</a></p>
             <div class="figures"><div>Health <b class="{health.ToneClass}">{health.Text}</b></div>
             <div>Records <b>{Numbers.Of(records)}</b><span class="empty">at most, by its offsets</span></div>
-            <div>Size <b>{(sizes.TryGetValue(topic.Name, out long bytes) ? ByteSize.Text(bytes) : "–")}</b> on the disks, with replicas</div>
+            <div>Size <b>{(sizes.TryGetValue(topic.Name, out long bytes) ? ByteSize.Text(bytes) : "–")}</b><span class="empty">on the disks, with replicas</span></div>
             <div>Partitions <b>{topic.Partitions.Count}</b></div></div>
             """
         );

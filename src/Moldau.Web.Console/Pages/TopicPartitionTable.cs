@@ -26,7 +26,7 @@ internal sealed class TopicPartitionTable(TopicMetadata topic, Dictionary<int, l
     }
 
     /// <summary>Writes the table.</summary>
-    public void Write(Html html, int minIsr)
+    public void Write(Html html, TopicHealth health)
     {
         var table = new Table(
             new("Partition", "partition", true),
@@ -43,7 +43,7 @@ internal sealed class TopicPartitionTable(TopicMetadata topic, Dictionary<int, l
         {
             table.Add(
                 Cell.Id(partition.Number) with { Link = $"records?topic={Uri.EscapeDataString(topic.Name)}&partition={partition.Number}" },
-                TopicHealth.CellOf(TopicHealth.Of(partition, minIsr)),
+                health.CellOf(partition),
                 Cell.Broker(partition.LeaderId),
                 Cell.Id(partition.LeaderEpoch),
                 Cell.Of(string.Join(", ", partition.Replicas)),

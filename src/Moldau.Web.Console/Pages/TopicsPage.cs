@@ -62,6 +62,7 @@ internal static class TopicsPage
             new("Records/s", "rate", true),
             new("Health", "health")
         );
+        var health = new TopicHealth(minIsr: 1, page.SilentBrokers);
         foreach (TopicMetadata topic in topics)
         {
             table.Add(
@@ -70,7 +71,7 @@ internal static class TopicsPage
                 Cell.Count(topic.Partitions.Count == 0 ? 0 : topic.Partitions[0].Replicas.Count),
                 Cell.Bytes(sizes.TryGetValue(topic.Name, out long bytes) ? bytes : null),
                 Cell.Rate(topic.IsInternal ? null : page.Trends.RateOf(topic.Name)),
-                TopicHealth.CellOf(topic, minIsr: 1)
+                health.CellOf(topic)
             );
         }
 

@@ -160,17 +160,18 @@ internal sealed class ClusterTrends(IScheduler scheduler)
         IReadOnlyList<GroupListing> groups = await cluster.Admin.Groups.FindAsync(new GroupFilter(), cluster.Cancellation);
         var measured = (await LagTotals.ReadAsync(cluster, [.. groups.Take(GroupsMax)], distanceMax: MarkersMax))
             .GroupBy(static each => each.Group, StringComparer.Ordinal)
-            .Select(static group => (Group: group.Key, Lag: LagTotals.Sum(group.Select(static each => each.Lag)) ?? 0))
+            .Select(static group => (Group: group.Key, Lag: LagTotals.Sum(group.Select(static each => each.Lag))))
             .ToList();
         lock (gate)
         {
             foreach (string gone in lags.Keys.Except(measured.Select(static each => each.Group)).ToArray())
                 lags.Remove(gone);
-            foreach ((string group, long lag) in measured)
+            foreach ((string group, long? lag) in measured)
             {
                 if (!lags.TryGetValue(group, out Queue<Sample>? values))
                     lags[group] = values = new Queue<Sample>();
-                Add(values, new Sample(NowMs, lag));
+                if (lag is { } known)
+                    Add(values, new Sample(NowMs, known));
             }
         }
     }

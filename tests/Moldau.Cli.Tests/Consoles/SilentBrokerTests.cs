@@ -31,6 +31,8 @@ public sealed class SilentBrokerTests
             ("records?topic=orders", "an order"),
             ("tail?topic=orders", "an order"),
             ("topic?name=orders", "retention.ms"),
+            ("topic?name=orders", "Health 1 partition with a silent leader"),
+            ("topics", "1 partition with a silent leader"),
             ("groups", $"Groups that broker {silent} coordinates are missing"),
             ("transactions", $"Transactions that broker {silent} coordinates are missing"),
             ("brokers", "online"),

@@ -38,7 +38,7 @@ public sealed class TopicSizeTests
         string list = await PageWithAsync(browser, "topics", Row("copied", 2, copied));
         Assert.Matches(Row("single", 1, single), list);
         Assert.DoesNotContain(ShownSizes.WhyUnknown, list, StringComparison.Ordinal);
-        await PageWithAsync(browser, "topic?name=copied", $"<b>{copied}</b> on the disks");
+        await PageWithAsync(browser, "topic?name=copied", $"<b>{copied}</b><span[^>]*>on the disks");
 
         await kafka.StopNodeAsync(2);
         list = await PageWithAsync(browser, "topics", Row("single", 1, single));
