@@ -70,9 +70,9 @@ public sealed class TopicSettingsTests
     {
         var stored = new StoredConfigs();
         var settings = new TopicSettings(new DynamicConfig(NodeOptions.Parse([new("node.id", "1")]), stored));
-        stored.Store((Topic, "retention.ms", "5"));
-        Assert.Same(settings.Of(stored.Image, "t").Log, settings.Of(stored.Image, "t").Log);
-        Assert.NotEqual(5, settings.Of(stored.Image, "other").Log.RetentionMs);
+        var image = stored.Store((Topic, "retention.ms", "5")).Image;
+        Assert.Same(settings.Of(image, "t").Log, settings.Of(image, "t").Log);
+        Assert.NotEqual(5, settings.Of(image, "other").Log.RetentionMs);
     }
 
     private static void AssertKeepsAll(LogConfig log)

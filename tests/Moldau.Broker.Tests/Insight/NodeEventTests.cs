@@ -234,7 +234,7 @@ public sealed class NodeEventTests
                 ClusterEvent refused = Assert.Single(await world.EventsAsync(EventCatalog.TopologyRefused));
                 Assert.Equal(("app", "STREAMS_INVALID_TOPOLOGY"), (refused.Subject, refused.Text(EventField.Error)));
             },
-            ShareWorld.NodeSettings
+            [.. ShareWorld.NodeSettings]
         );
 
     [Fact]

@@ -1,6 +1,7 @@
 using Moldau.Broker.Tests.Handlers.Permissions;
 using Moldau.Broker.Tests.Node;
 using Moldau.Broker.Tests.Quotas;
+using Moldau.Broker.Tests.Sharing;
 using Moldau.Insight;
 using Moldau.Protocol;
 using Moldau.Protocol.Batches;
@@ -101,6 +102,20 @@ public sealed class NodeReportTests
             Assert.Equal(["none", "lz4"], seen.Compression);
             Assert.Equal(("Fetch", "OFFSET_OUT_OF_RANGE"), (Assert.Single(seen.Errors).Api, seen.Errors[0].Error));
         });
+
+    [Fact]
+    public void The_records_of_a_share_group_count_for_the_client_and_the_partition() =>
+        ShareWorld.Run(
+            async (world, topic) =>
+            {
+                await world.ProduceAsync("a", "b");
+                ShareMember member = await ShareMember.ConnectAsync(world, "one");
+                Assert.Equal("0-1 x1", ShareMember.Acquired(await member.FetchAsync(topic, 5000)));
+                RecordFlow partition = Assert.Single((await world.ReportAsync()).Partitions, static each => each.Topic == "t").Records;
+                Assert.True(partition.BytesIn > 0);
+                Assert.Equal((partition.BytesIn, partition.BytesIn), (partition.BytesOut, (await world.ClientAsync()).Records.BytesOut));
+            }
+        );
 
     [Fact]
     public void Rates_are_those_of_the_last_minute() =>

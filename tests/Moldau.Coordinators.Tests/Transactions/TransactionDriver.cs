@@ -50,6 +50,9 @@ internal sealed class TransactionDriver : IShardContext, IShardServices, IProduc
 
     public List<Occurrence> Events { get; } = [];
 
+    /// <summary>Gets or sets the error with which appends fail.</summary>
+    public ErrorCode AppendError { get; set; }
+
     public TransactionShard Shard => shard;
 
     int IShardContext.Partition => 0;
@@ -201,6 +204,12 @@ internal sealed class TransactionDriver : IShardContext, IShardServices, IProduc
 
     private void CarryOut(CoordinatorResult result)
     {
+        if (AppendError != ErrorCode.None && result.Records.Count > 0)
+        {
+            CarryOut(result.Complete(NowMs, AppendError));
+            return;
+        }
+
         shard.Undo.Begin();
         foreach (CoordinatorRecord record in result.Records)
         {

@@ -63,6 +63,20 @@ public sealed class TransactionEventTests
     }
 
     [Fact]
+    public void A_completion_that_cannot_be_written_is_counted_until_it_is()
+    {
+        driver.WritesMarkers = false;
+        driver.End("pay", 100, 0, committed: true);
+        driver.AppendError = ErrorCode.NotEnoughReplicas;
+        driver.AnswerMarkers();
+        Assert.Equal(1, driver.Shard.UnwrittenCompletions);
+
+        driver.AppendError = ErrorCode.None;
+        driver.Advance(100);
+        Assert.Equal((0, "CompleteCommit"), (driver.Shard.UnwrittenCompletions, driver.StateOf("pay")));
+    }
+
+    [Fact]
     public void Markers_without_a_leader_are_counted_until_there_is_one()
     {
         driver.Topics.HasLeaders = false;

@@ -24,8 +24,8 @@ internal sealed class StreamsActivity : GroupWork<TaskRequest>
         : IsDelayed(nowMs, settings.InitialRebalanceDelayMs) ? DelayedUntilMs - nowMs
         : settings.Pace.UntilAssignmentMs(nowMs - group.AssignmentTimestampMs, LastAssignment);
 
-    /// <summary>Gets or sets the last check of the topology that an event has reported.</summary>
-    public CheckedTopology? ReportedTopology { get; set; }
+    /// <summary>Gets or sets the outcome of the check of the topology at the last heartbeat, so that only changes are events.</summary>
+    public (TopologyStatus Status, string? Detail)? ReportedTopology { get; set; }
 
     /// <summary>Gets whether a member wants the whole application to shut down.</summary>
     public ShutdownRequest Shutdown { get; } = new();

@@ -136,9 +136,10 @@ internal sealed class StreamsHeartbeatRequests(
             TopologyStatus.IncorrectlyPartitionedTopics => "INCORRECTLY_PARTITIONED_TOPICS",
             _ => null,
         };
-        if (error is null || ReferenceEquals(activity.ReportedTopology, topology))
+        bool isKnown = activity.ReportedTopology == (topology.Status, topology.Detail);
+        activity.ReportedTopology = (topology.Status, topology.Detail);
+        if (error is null || isKnown)
             return;
-        activity.ReportedTopology = topology;
         draft.Report(
             EventCatalog
                 .TopologyRefused.Of(heartbeat.Request.GroupId)
