@@ -269,6 +269,13 @@ internal static partial class LogMessages
     )]
     public static partial void EmptyVoterWithoutLeader(this ILogger logger, int nodeId, string clusterId);
 
+    [LoggerMessage(
+        214,
+        LogLevel.Error,
+        "Metadata quorum: the node at {Host} is refused, because its user is not in super.users of this node. With an authorizer the voters elect no leader, and the cluster does not start, until they are super users: add {User} to super.users on every node, and restart them"
+    )]
+    public static partial void VoterIsNoSuperUser(this ILogger logger, string host, string user);
+
     [LoggerMessage(213, LogLevel.Warning, "meta.properties could not be written; the next start repeats it: {Reason}")]
     public static partial void ClusterNotSettled(this ILogger logger, string reason);
 

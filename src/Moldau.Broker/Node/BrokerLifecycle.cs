@@ -72,6 +72,9 @@ internal sealed class BrokerLifecycle(
     /// <summary>Gets the epoch of the last registration; null if it is not kept.</summary>
     public PreviousRegistration? Previous { get; init; }
 
+    /// <summary>Gets a function that returns why the voters refuse this node or each other, or null if they do not.</summary>
+    public Func<string?>? QuorumRefusal { get; init; }
+
     /// <summary>Registers the broker. Completes when the broker is unfenced and the node has published that metadata.</summary>
     /// <exception cref="NodeStartException">The controller did not accept the registration within
     /// <c>initial.broker.registration.timeout.ms</c>.</exception>
@@ -137,7 +140,7 @@ internal sealed class BrokerLifecycle(
             return await registered;
         ended.Cancel();
         throw new NodeStartException(
-            $"broker {node.Options.NodeId} could not register with the controller within {timeoutMs} ms (initial.broker.registration.timeout.ms): {lastError ?? "it did not answer"}"
+            $"broker {node.Options.NodeId} could not register with the controller within {timeoutMs} ms (initial.broker.registration.timeout.ms): {lastError ?? QuorumRefusal?.Invoke() ?? "it did not answer"}"
         );
     }
 

@@ -4,6 +4,7 @@ using Moldau.Broker.Quorum.Membership;
 using Moldau.Metadata.Configuration;
 using Moldau.Protocol;
 using Moldau.Raft;
+using Moldau.Security.Authorization;
 using Moldau.Storage;
 
 namespace Moldau.Broker.Node;
@@ -62,6 +63,8 @@ internal sealed class ClusterFinder(NodeContext node)
                 if (isVoter)
                     return null;
                 string reason = $"none of the voters {voters} answers";
+                if (node.Authorizer is AclAuthorizer)
+                    reason += ". While they have no leader, they answer only nodes whose user is in their super.users";
                 if (
                     node.Scheduler.Time.GetElapsedTime(begun).TotalMilliseconds
                     >= node.Options.Values.Get(NodeKeys.InitialBrokerRegistrationTimeoutMs)

@@ -71,6 +71,7 @@ public sealed class RaftNode
     {
         (this.options, this.files, this.scheduler, this.logger) = (options, files, scheduler, logger);
         voters = new VoterConnections(options, transport, scheduler, logger);
+        RefusedVoters = new RefusedVoters(logger);
         work = new Signal(scheduler.Time);
         clock = new QuorumClock(scheduler.Time);
         accumulator = new BatchAccumulator(() => clock.UtcMs, work.Set);
@@ -92,6 +93,12 @@ public sealed class RaftNode
 
     /// <summary>Gets the offset after the last record of the log.</summary>
     public long LogEndOffset => log.EndOffset;
+
+    /// <summary>Gets the voters whose requests the authorizer has refused.</summary>
+    internal RefusedVoters RefusedVoters { get; }
+
+    /// <summary>Gets why this replica and others that run do not work together; null if none refuses, or is refused.</summary>
+    internal string? Refusal => RefusedVoters.Reason ?? voters.Refusal;
 
     private long NowMs => clock.NowMs;
 

@@ -65,6 +65,14 @@ internal sealed class QuorumHandler<TRequest, TResponse, TAnswer>(
             context.Response.ErrorCode = (short)ErrorCode.BrokerNotAvailable;
     }
 
+    internal override void Refuse(RequestContext context, ErrorCode error)
+    {
+        // The error of an authorizer that has not read its entries. Brokers fetch too, and may have their permission from one of these.
+        if (error == ErrorCode.UnknownServerError && Key is ApiKey.Vote or ApiKey.BeginQuorumEpoch)
+            raft.RefusedVoters.Report(context.Access);
+        base.Refuse(context, error);
+    }
+
     // Controllers of Apache Kafka do not say to which cluster they belong before they have a leader, except in their requests.
     private ErrorCode CheckCluster(TRequest request)
     {

@@ -30,6 +30,7 @@ internal sealed class RegistrationPart(NodeContext node, NodeRoles roles, Storag
             )
             {
                 Previous = new PreviousRegistration(node, storage.Store, () => quorum.Raft.Status),
+                QuorumRefusal = () => quorum.Raft.Refusal,
             };
             storage.DirectoriesChanged += broker.DirectoriesChanged;
             await broker.StartAsync(requests.ForBroker(storage.Store), cancellation);

@@ -39,7 +39,8 @@ internal sealed class MembershipWatch(RaftNode raft, int nodeId, ClusterInquiry 
             foreach (ClusterAnswer answer in answers)
                 if (!answer.IsProposal && answer.ClusterId == raft.ClusterId && answer.IsInformed)
                     raft.Introduced(answer.VoterId, answer.Controllers.Contains(nodeId));
-            if (!isReported && raft.Status.LeaderId < 0 && scheduler.Time.GetElapsedTime(begun) >= Patience)
+            // A refusal has been logged, and is the reason why there is no leader.
+            if (!isReported && raft is { Status.LeaderId: < 0, Refusal: null } && scheduler.Time.GetElapsedTime(begun) >= Patience)
             {
                 isReported = true;
                 logger.EmptyVoterWithoutLeader(nodeId, raft.ClusterId ?? "");

@@ -72,9 +72,13 @@ internal static class RaftExchange
 /// <summary>Thrown when another replica has refused a request as a whole.</summary>
 internal sealed class RequestRefusedException(ErrorCode error)
     : Exception(
-        error == ErrorCode.InconsistentClusterId
-            ? "it belongs to another cluster"
-            : $"it has refused a request: {NodeRefusals.Explain(error)}"
+        error switch
+        {
+            ErrorCode.InconsistentClusterId => "it belongs to another cluster",
+            ErrorCode.UnknownServerError => "it has refused a request with UNKNOWN_SERVER_ERROR. A controller with an authorizer does so "
+                + "until the quorum has a leader, unless the user of this node is in its super.users; its log has the reason",
+            _ => $"it has refused a request: {NodeRefusals.Explain(error)}",
+        }
     )
 {
     /// <summary>Gets the error.</summary>

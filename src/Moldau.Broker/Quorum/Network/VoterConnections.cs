@@ -29,6 +29,19 @@ internal sealed class VoterConnections(RaftNodeOptions options, ITransport trans
     };
     private bool isClosed;
 
+    /// <summary>Gets why a replica that runs cannot be used; null if there is none.</summary>
+    public string? Refusal
+    {
+        get
+        {
+            lock (gate)
+                return reported
+                    .Where(static each => each.Value.Length > 0)
+                    .Select(static each => $"the voter at {each.Key.Host}:{each.Key.Port} cannot be used: {each.Value}")
+                    .Min(StringComparer.Ordinal);
+        }
+    }
+
     /// <summary>
     /// Sends a request. Returns null if there is no response: the replica cannot be reached, does not respond in time, or cannot process
     /// the request.
@@ -61,9 +74,10 @@ internal sealed class VoterConnections(RaftNodeOptions options, ITransport trans
                         or OperationCanceledException
             )
         {
-            bool isOtherCluster = (failure as RequestRefusedException)?.Error == ErrorCode.InconsistentClusterId;
+            ErrorCode? error = (failure as RequestRefusedException)?.Error;
+            bool isOtherCluster = error == ErrorCode.InconsistentClusterId;
             // The voters of a new cluster refuse each other until they agree on its id.
-            if (failure is not RequestRefusedException || options.Membership != ClusterMembership.Proposed)
+            if (!(isOtherCluster || error == ErrorCode.BrokerNotAvailable) || options.Membership != ClusterMembership.Proposed)
                 Report(voter.Id, endpoint, failure);
             return isOtherCluster && request is RaftVoteRequest vote
                 ? new RaftVoteResponse(ErrorCode.InconsistentClusterId, ElectionState.NoLeader, vote.Epoch, false)
