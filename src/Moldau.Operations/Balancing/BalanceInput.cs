@@ -48,4 +48,10 @@ internal sealed record BalancedPartition(TopicPartition Partition, IReadOnlyList
 
     /// <summary>Gets the node id of the current leader; null if it is unknown.</summary>
     public int? Leader { get; init; }
+
+    /// <summary>Gets the bytes per second that producers write, and so each replica receives.</summary>
+    public long BytesIn { get; init; }
+
+    /// <summary>Gets the bytes per second that consumers read.</summary>
+    public long BytesOut { get; init; }
 }

@@ -9,6 +9,9 @@ namespace Moldau.Operations.Balancing;
 /// <param name="Bytes">The size of one replica.</param>
 internal sealed record PlannedMove(TopicPartition Partition, IReadOnlyList<int> From, IReadOnlyList<int> To, long Bytes)
 {
+    /// <summary>Gets the bytes per second that clients write to the partition and read from it.</summary>
+    public long Traffic { get; init; }
+
     /// <summary>Gets the node ids of the brokers that copy the partition. Empty if only the order of the replicas changes.</summary>
     public IEnumerable<int> Added => To.Except(From);
 
@@ -26,10 +29,11 @@ internal sealed record BrokerForecast(int Id, BrokerLoad Before, BrokerLoad Afte
 /// <param name="Replicas">The number of replicas.</param>
 /// <param name="Leaders">The number of partitions whose preferred leader is the broker.</param>
 /// <param name="Bytes">The size of all replicas.</param>
-internal readonly record struct BrokerLoad(int Replicas, int Leaders, long Bytes);
+/// <param name="Traffic">The bytes per second that it receives and sends, replication included.</param>
+internal readonly record struct BrokerLoad(int Replicas, int Leaders, long Bytes, long Traffic = 0);
 
 /// <summary>Represents the moves that lead from one placement of replicas to another.</summary>
-/// <param name="Moves">The partitions whose replicas change.</param>
+/// <param name="Moves">The partitions whose replicas change, those of internal topics last.</param>
 /// <param name="Brokers">The load of each broker, ordered by node id.</param>
 /// <param name="Unmovable">The partitions with a replica that must leave its broker, but has no other broker to go to.</param>
 internal sealed record BalancePlan(

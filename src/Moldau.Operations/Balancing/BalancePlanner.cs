@@ -10,21 +10,19 @@ internal static class BalancePlanner
 
     /// <summary>
     /// Plans an even spread. Replicas of a partition are spread over the racks first, then each broker gets a similar number of replicas,
-    /// then of bytes, then of leaders. Drained brokers lose all replicas. A cluster that is even within a tolerance stays as it is, because
-    /// each move costs network and disk.
+    /// then of bytes, of leaders and of traffic. Drained brokers lose all replicas. A cluster that is even within a tolerance stays as it is,
+    /// because each move costs network and disk.
     /// </summary>
     public static BalancePlan Rebalance(IReadOnlyList<BalancedBroker> brokers, IReadOnlyList<BalancedPartition> partitions)
     {
         var placement = new Placement(brokers, partitions);
         List<int> unmovable = Evacuation.Run(placement);
-        // An exchange for the sake of bytes can open the way for a replica that racks held back.
-        for (
-            int round = 0;
-            round < RoundsMax && (RackSpread.Run(placement) | ReplicaSpread.Run(placement) | ByteSpread.Run(placement));
-            round++
-        ) { }
-
-        LeaderSpread.Run(placement);
+        int round = 0;
+        do
+        {
+            SpreadReplicas(placement);
+            LeaderSpread.Run(placement);
+        } while (++round < RoundsMax && TrafficSpread.Run(placement, mayCopy: true));
         return placement.ToPlan(unmovable);
     }
 
@@ -46,7 +44,21 @@ internal static class BalancePlanner
     public static BalancePlan SpreadLeaders(IReadOnlyList<BalancedBroker> brokers, IReadOnlyList<BalancedPartition> partitions)
     {
         var placement = new Placement(brokers, partitions);
-        LeaderSpread.Run(placement);
+        int round = 0;
+        do
+        {
+            LeaderSpread.Run(placement);
+        } while (++round < RoundsMax && TrafficSpread.Run(placement, mayCopy: false));
         return placement.ToPlan([]);
+    }
+
+    private static void SpreadReplicas(Placement placement)
+    {
+        // An exchange for the sake of bytes can open the way for a replica that racks held back.
+        for (
+            int round = 0;
+            round < RoundsMax && (RackSpread.Run(placement) | ReplicaSpread.Run(placement) | ByteSpread.Run(placement));
+            round++
+        ) { }
     }
 }

@@ -27,12 +27,15 @@ internal sealed class PlacedBroker(int index, BalancedBroker broker, int rack)
 
     public long Bytes { get; private set; }
 
+    /// <summary>Gets or sets the bytes per second that the broker receives and sends.</summary>
+    public long Traffic { get; set; }
+
     public long Room => broker.Room;
 
     /// <summary>Gets or sets the size of the replicas that the plan copies to the broker.</summary>
     public long Copied { get; set; }
 
-    public BrokerLoad Load => new(Replicas, Leaders, Bytes);
+    public BrokerLoad Load => new(Replicas, Leaders, Bytes, Traffic);
 
     /// <summary>Returns the number of replicas of a topic.</summary>
     public int ReplicasOf(string topic) => topics.GetValueOrDefault(topic);

@@ -1,3 +1,4 @@
+using Moldau.Operations.Formats;
 using Moldau.Protocol;
 
 namespace Moldau.Operations.Balancing;
@@ -8,14 +9,18 @@ namespace Moldau.Operations.Balancing;
 /// </summary>
 internal sealed class Placement
 {
+    private const long BusyBytesPerSecond = 1024;
+
     private readonly IReadOnlyList<BalancedPartition> partitions;
     private readonly int[][] replicas;
     private readonly bool[] isFixed;
     private readonly BrokerLoad[] before;
+    private readonly bool hasTraffic;
 
     public Placement(IReadOnlyList<BalancedBroker> brokers, IReadOnlyList<BalancedPartition> partitions)
     {
         this.partitions = partitions;
+        hasTraffic = partitions.Sum(static each => each.BytesIn + each.BytesOut) >= Tolerance.SmallTraffic;
         HashSet<int> known = [.. brokers.Select(static broker => broker.Id)];
         // A broker that was removed from the cluster can still have replicas assigned to it.
         IEnumerable<BalancedBroker> unknown = partitions
@@ -39,7 +44,11 @@ internal sealed class Placement
         {
             Invariant.That(replicas[partition].Distinct().Count() == replicas[partition].Length);
             foreach (int broker in replicas[partition])
+            {
                 Brokers[broker].Add(partition, TopicOf(partition), BytesOf(partition));
+                Brokers[broker].Traffic += TrafficOf(partition, Brokers[broker]);
+            }
+
             if (replicas[partition].Length > 0)
                 Brokers[replicas[partition][0]].Leaders++;
         }
@@ -58,6 +67,17 @@ internal sealed class Placement
     public string TopicOf(int partition) => partitions[partition].Partition.Topic;
 
     public long BytesOf(int partition) => partitions[partition].Bytes;
+
+    /// <summary>Returns the bytes per second that the leader of a partition sends to consumers and followers.</summary>
+    public long SentBy(int partition) =>
+        IsBusy(partition) ? partitions[partition].BytesOut + (partitions[partition].BytesIn * (replicas[partition].Length - 1)) : 0;
+
+    /// <summary>Returns the bytes per second that a broker receives and sends for its replica of a partition.</summary>
+    public long TrafficOf(int partition, PlacedBroker broker) =>
+        IsBusy(partition) ? partitions[partition].BytesIn + (IsLedBy(partition, broker) ? SentBy(partition) : 0) : 0;
+
+    /// <summary>Returns whether a partition has enough traffic to count. Its leader is then chosen by traffic, and not by topic.</summary>
+    public bool IsBusy(int partition) => hasTraffic && partitions[partition].BytesIn + partitions[partition].BytesOut >= BusyBytesPerSecond;
 
     /// <summary>Returns the brokers with a replica of a partition, starting with the preferred leader.</summary>
     public IEnumerable<PlacedBroker> ReplicasOf(int partition) => replicas[partition].Select(index => Brokers[index]);
@@ -109,6 +129,9 @@ internal sealed class Placement
     {
         Invariant.That(!IsOn(partition, to));
         int position = Array.IndexOf(replicas[partition], from.Index);
+        long traffic = TrafficOf(partition, from);
+        from.Traffic -= traffic;
+        to.Traffic += traffic;
         from.Remove(partition, TopicOf(partition), BytesOf(partition));
         to.Add(partition, TopicOf(partition), BytesOf(partition));
         if (!WasOn(partition, from))
@@ -128,7 +151,9 @@ internal sealed class Placement
         int[] order = replicas[partition];
         int position = Array.IndexOf(order, broker.Index);
         Brokers[order[0]].Leaders--;
+        Brokers[order[0]].Traffic -= SentBy(partition);
         broker.Leaders++;
+        broker.Traffic += SentBy(partition);
         Array.Copy(order, 0, order, 1, position);
         order[0] = broker.Index;
     }
@@ -152,11 +177,11 @@ internal sealed class Placement
             BalancedPartition given = partitions[partition];
             int[] to = [.. ReplicasOf(partition).Select(static broker => broker.Id)];
             if (!to.SequenceEqual(given.Replicas))
-                moves.Add(new PlannedMove(given.Partition, given.Replicas, to, given.Bytes));
+                moves.Add(new PlannedMove(given.Partition, given.Replicas, to, given.Bytes) { Traffic = given.BytesIn + given.BytesOut });
         }
 
         return new BalancePlan(
-            moves,
+            [.. moves.OrderBy(static move => TopicOrder.IsInternal(move.Partition.Topic))],
             [.. Brokers.Select(broker => new BrokerForecast(broker.Id, before[broker.Index], broker.Load))],
             [.. unmovable.Select(index => partitions[index].Partition)]
         );

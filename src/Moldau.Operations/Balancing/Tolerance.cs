@@ -7,7 +7,13 @@ internal static class Tolerance
     private const int Divisor = 10;
 
     /// <summary>The difference in bytes below which no partition is copied.</summary>
-    private const long SmallBytes = 100 * 1024 * 1024;
+    public const long SmallBytes = 100 * 1024 * 1024;
+
+    /// <summary>The difference in bytes per second below which traffic changes nothing.</summary>
+    public const long SmallTraffic = 64 * 1024;
+
+    // Traffic varies from minute to minute.
+    private const int TrafficDivisor = 5;
 
     /// <summary>Returns the accepted difference between the numbers of replicas of two brokers.</summary>
     public static int Replicas(IReadOnlyList<PlacedBroker> brokers) =>
@@ -16,4 +22,8 @@ internal static class Tolerance
     /// <summary>Returns the accepted difference between the sizes of two brokers.</summary>
     public static long Bytes(IReadOnlyList<PlacedBroker> brokers) =>
         Math.Max(SmallBytes, brokers.Sum(static broker => broker.Bytes) / brokers.Count / Divisor);
+
+    /// <summary>Returns the accepted difference between the bytes per second of two brokers.</summary>
+    public static long Traffic(IReadOnlyList<PlacedBroker> brokers) =>
+        Math.Max(SmallTraffic, brokers.Sum(static broker => broker.Traffic) / brokers.Count / TrafficDivisor);
 }

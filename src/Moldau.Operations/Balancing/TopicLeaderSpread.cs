@@ -3,7 +3,7 @@ namespace Moldau.Operations.Balancing;
 /// <summary>
 /// Evens out the leaderships of each topic: the partitions of a busy topic would load one broker otherwise. The total of each broker stays,
 /// except that two brokers whose totals differ by one may exchange them: for a leadership of one topic, a broker gets one of another topic
-/// that it has fewer of.
+/// that it has fewer of. Partitions whose traffic is known are left to <see cref="TrafficSpread"/>.
 /// </summary>
 internal sealed class TopicLeaderSpread
 {
@@ -96,7 +96,7 @@ internal sealed class TopicLeaderSpread
         {
             foreach (int partition in topics[topic])
             {
-                if (placement.IsFixed(partition) || !placement.IsLedBy(partition, at))
+                if (IsKept(partition) || !placement.IsLedBy(partition, at))
                     continue;
                 foreach (PlacedBroker next in placement.ReplicasOf(partition))
                 {
@@ -119,7 +119,7 @@ internal sealed class TopicLeaderSpread
             foreach (int partition in at.Partitions)
             {
                 int[] counts = leaders[topicOf[partition]];
-                if (topicOf[partition] == topic || placement.IsFixed(partition))
+                if (topicOf[partition] == topic || IsKept(partition))
                     continue;
                 PlacedBroker giver = placement.ReplicasOf(partition).First();
                 if (
@@ -134,6 +134,8 @@ internal sealed class TopicLeaderSpread
 
         return reached;
     }
+
+    private bool IsKept(int partition) => placement.IsFixed(partition) || placement.IsBusy(partition);
 
     private void Lead(int partition, PlacedBroker broker)
     {

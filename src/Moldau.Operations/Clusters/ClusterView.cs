@@ -23,6 +23,9 @@ internal sealed record ClusterView(
     /// </summary>
     public IReadOnlyDictionary<int, string> Refusals { get; init; } = new Dictionary<int, string>();
 
+    /// <summary>Gets what clients write and read, which plans weigh; empty if it was not measured.</summary>
+    public IReadOnlyDictionary<TopicPartition, PartitionTraffic> Traffic { get; init; } = new Dictionary<TopicPartition, PartitionTraffic>();
+
     public IEnumerable<(TopicPartition Id, PartitionMetadata State)> Partitions =>
         Topics.SelectMany(static topic =>
             topic.Partitions.Select(partition => (new TopicPartition(topic.Name, partition.Number), partition))
@@ -42,44 +45,15 @@ internal sealed record ClusterView(
         return new ClusterView(cluster, topics, await ReadDirectoriesAsync(session, cluster), moving);
     }
 
-    /// <summary>Reads the log directories of all brokers. A broker that stops meanwhile is omitted.</summary>
-    /// <param name="session">The session.</param>
-    /// <param name="cluster">The brokers.</param>
-    /// <param name="refusals">Receives why brokers that run could not be asked; null: that is an exception.</param>
-    public static Task<IReadOnlyDictionary<int, IReadOnlyList<LogDirDescription>>> ReadDirectoriesAsync(
+    /// <summary>Reads the log directories of all brokers. A broker that is down is omitted.</summary>
+    /// <exception cref="KafkaException">A broker that runs could not be asked.</exception>
+    public static async Task<IReadOnlyDictionary<int, IReadOnlyList<LogDirDescription>>> ReadDirectoriesAsync(
         IClusterAccess session,
-        ClusterDescription cluster,
-        Dictionary<int, string>? refusals = null
-    ) => ReadDirectoriesAsync(cluster, broker => session.Admin.Cluster.DescribeLogDirsAsync(broker, session.Cancellation), refusals);
-
-    /// <summary>Reads the log directories of all brokers at the same time, because each one that is down takes until the timeout.</summary>
-    /// <exception cref="KafkaException">A broker that runs could not be asked; with <paramref name="refusals"/> all of them.</exception>
-    internal static async Task<IReadOnlyDictionary<int, IReadOnlyList<LogDirDescription>>> ReadDirectoriesAsync(
-        ClusterDescription cluster,
-        Func<int, Task<IReadOnlyList<LogDirDescription>>> read,
-        Dictionary<int, string>? refusals = null
+        ClusterDescription cluster
     )
     {
-        (int Broker, IReadOnlyList<LogDirDescription>? Directories, KafkaException? Refusal)[] answers = await Task.WhenAll(
-            cluster.Brokers.Select(async broker =>
-            {
-                (IReadOnlyList<LogDirDescription>? directories, KafkaException? refusal) = await AttemptAsync(read(broker.Id));
-                return (broker.Id, directories, refusal);
-            })
-        );
-        Dictionary<int, IReadOnlyList<LogDirDescription>> found = answers
-            .Where(static answer => answer.Directories is not null)
-            .ToDictionary(static answer => answer.Broker, static answer => answer.Directories!);
-        foreach ((int broker, _, KafkaException? refusal) in answers)
-        {
-            if (refusal is null)
-                continue;
-            if (refusals is null || found.Count == 0)
-                throw refusal;
-            refusals[broker] = refusal.Message;
-        }
-
-        return found;
+        BrokerSurvey brokers = await BrokerSurvey.ReadAsync(session, cluster);
+        return brokers.Refusals.Count == 0 ? brokers.Directories : throw brokers.Failures[brokers.Refusals.Keys.Min()].Error;
     }
 
     /// <summary>Returns the size of all replicas in log directories.</summary>
@@ -119,23 +93,23 @@ internal sealed record ClusterView(
                 {
                     InSync = partition.State.Isr,
                     Leader = partition.State.LeaderId,
+                    BytesIn = (long)Traffic.GetValueOrDefault(partition.Id).BytesIn,
+                    BytesOut = (long)Traffic.GetValueOrDefault(partition.Id).BytesOut,
                 }),
         ];
     }
 
-    // Returns nothing if the broker is down.
-    private static async Task<(IReadOnlyList<LogDirDescription>? Found, KafkaException? Refusal)> AttemptAsync(
-        Task<IReadOnlyList<LogDirDescription>> reading
-    )
+    /// <summary>Returns the size of the largest replica of each partition.</summary>
+    public Dictionary<TopicPartition, long> Sizes()
     {
-        try
-        {
-            return (await reading, null);
-        }
-        catch (KafkaException e)
-        {
-            return (null, e.IsRetriable || e.Code == ErrorCode.BrokerNotAvailable ? null : e);
-        }
+        Dictionary<TopicPartition, long> sizes = [];
+        foreach (
+            LogDirReplica replica in Directories
+                .Values.SelectMany(static directories => directories)
+                .SelectMany(static directory => directory.Replicas)
+        )
+            sizes[replica.Partition] = Math.Max(sizes.GetValueOrDefault(replica.Partition), replica.Bytes);
+        return sizes;
     }
 
     private BalancedBroker ToPlan(BrokerEndpoint broker, bool isDrained, Dictionary<TopicPartition, long> sizes)
@@ -158,17 +132,5 @@ internal sealed record ClusterView(
         {
             Room = DiskRoom.Of(directories, copying, sizes),
         };
-    }
-
-    private Dictionary<TopicPartition, long> Sizes()
-    {
-        Dictionary<TopicPartition, long> sizes = [];
-        foreach (
-            LogDirReplica replica in Directories
-                .Values.SelectMany(static directories => directories)
-                .SelectMany(static directory => directory.Replicas)
-        )
-            sizes[replica.Partition] = Math.Max(sizes.GetValueOrDefault(replica.Partition), replica.Bytes);
-        return sizes;
     }
 }

@@ -23,27 +23,39 @@ internal sealed record ClusterStatus(
     private const int TopicsPerRequest = 500;
     private static readonly TimeSpan SecondLookPause = TimeSpan.FromSeconds(1);
 
+    /// <summary>Gets why brokers that count as alive have not described their log directories.</summary>
+    public IReadOnlyDictionary<int, BrokerFailure> Failures { get; init; } = new Dictionary<int, BrokerFailure>();
+
+    /// <summary>Gets why there is no <see cref="Quorum"/>.</summary>
+    public KafkaException? QuorumFailure { get; init; }
+
     /// <summary>Reads the state of the cluster. Parts that do not answer become problems.</summary>
-    /// <exception cref="KafkaException">No broker answers.</exception>
+    /// <exception cref="KafkaException">No broker answers, or all that do refuse the caller.</exception>
     public static async Task<ClusterStatus> ReadAsync(IClusterAccess session)
+    {
+        ClusterStatus status = await SurveyAsync(session);
+        return status.View is { Directories.Count: 0, Refusals.Count: > 0 } view
+            ? throw status.Failures[view.Refusals.Keys.Min()].Error
+            : status;
+    }
+
+    /// <summary>Reads the state of the cluster, as far as the caller may see it.</summary>
+    /// <exception cref="KafkaException">No broker answers.</exception>
+    public static async Task<ClusterStatus> SurveyAsync(IClusterAccess session)
     {
         ClusterDescription cluster = await session.Admin.Cluster.DescribeAsync(session.Cancellation);
         IReadOnlyList<TopicMetadata> topics = await session.Admin.Topics.ListAsync(session.Cancellation);
         // Without a controller these time out, and brokers that are down still count as alive. Both are waited for together.
         await using KafkaClient controller = session.CreateClient();
-        Task<(QuorumDescription? Found, string? Error)> quorum = AttemptAsync(controller.Admin.Quorum.DescribeAsync(session.Cancellation));
-        Task<(IReadOnlyList<PartitionReassignment>? Found, string? Error)> moving = AttemptAsync(
-            controller.Admin.Replicas.ListReassignmentsAsync(session.Cancellation)
+        Task connected = AttemptAsync(controller.Cluster.AnyAsync(isRepeated: false, session.Cancellation));
+        Task<(QuorumDescription? Found, KafkaException? Error)> quorum = AfterAsync(controller.Admin.Quorum.DescribeAsync);
+        Task<(IReadOnlyList<PartitionReassignment>? Found, KafkaException? Error)> moving = AfterAsync(
+            controller.Admin.Replicas.ListReassignmentsAsync
         );
-        Dictionary<int, string> refusals = [];
-        var view = new ClusterView(
-            cluster,
-            topics,
-            await ClusterView.ReadDirectoriesAsync(session, cluster, refusals),
-            new Dictionary<TopicPartition, PartitionReassignment>()
-        )
+        BrokerSurvey brokers = await BrokerSurvey.ReadAsync(session, cluster);
+        var view = new ClusterView(cluster, topics, brokers.Directories, new Dictionary<TopicPartition, PartitionReassignment>())
         {
-            Refusals = refusals,
+            Refusals = brokers.Refusals,
         };
         view = await ConfirmMissingLogsAsync(session, view);
         Dictionary<string, int> minIsr = await ReadMinIsrAsync(session, view);
@@ -52,8 +64,20 @@ internal sealed record ClusterStatus(
         List<PartitionStatus> partitions = PartitionStatus.Of(view, minIsr);
         List<string> problems = HealthProblems.Of(view, (await quorum).Found, partitions);
         if ((await quorum).Error is { } error)
-            problems.Insert(0, $"the metadata quorum has no leader, or does not answer: {error}");
-        return new ClusterStatus(view, (await quorum).Found, partitions, lags, problems);
+            problems.Insert(0, $"the metadata quorum has no leader, or does not answer: {error.Message}");
+        return new ClusterStatus(view, (await quorum).Found, partitions, lags, problems)
+        {
+            Failures = brokers.Failures,
+            QuorumFailure = (await quorum).Error,
+        };
+
+        // A bootstrap address that hangs must not use up the time of the request.
+        async Task<(T?, KafkaException?)> AfterAsync<T>(Func<CancellationToken, Task<T>> request)
+            where T : class
+        {
+            await connected;
+            return await AttemptAsync(request(session.Cancellation));
+        }
     }
 
     /// <summary>
@@ -80,7 +104,7 @@ internal sealed record ClusterStatus(
         };
     }
 
-    private static async Task<(T? Found, string? Error)> AttemptAsync<T>(Task<T> request)
+    private static async Task<(T? Found, KafkaException? Error)> AttemptAsync<T>(Task<T> request)
         where T : class
     {
         try
@@ -89,7 +113,7 @@ internal sealed record ClusterStatus(
         }
         catch (KafkaException e)
         {
-            return (null, e.Message);
+            return (null, e);
         }
     }
 

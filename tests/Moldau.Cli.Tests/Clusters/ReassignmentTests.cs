@@ -1,6 +1,5 @@
 using Moldau.Client.Admin;
 using Moldau.Client.Clusters;
-using Moldau.Commands.Clusters.Moving;
 using Moldau.Operations.Balancing;
 using Moldau.Operations.Clusters;
 using Moldau.Protocol;
@@ -35,7 +34,7 @@ public sealed class ReassignmentTests
         List<PartitionResult> refused = [];
         PlannedMove[] moves = [new(First, [1, 2], [3, 2], 0), new(Second, [1, 2], [3, 2], 0), new(Third, [1, 2], [3, 2], 0)];
         var replicas = new Dictionary<TopicPartition, IReadOnlyList<int>> { [First] = [2, 1], [Second] = [1, 2, 4] };
-        Dictionary<TopicPartition, IReadOnlyList<int>?> targets = MoveRun.TargetsOf(
+        Dictionary<TopicPartition, IReadOnlyList<int>?> targets = MoveStarter.TargetsOf(
             moves,
             replicas,
             new HashSet<TopicPartition>(),
@@ -63,7 +62,7 @@ public sealed class ReassignmentTests
         List<PartitionResult> refused = [];
         PlannedMove[] moves = [new(First, [1, 2], [3, 2], 0), new(Second, [1, 2], [2, 1], 0)];
         var replicas = new Dictionary<TopicPartition, IReadOnlyList<int>> { [First] = [1, 2], [Second] = [1, 2] };
-        Assert.Equal([Second], MoveRun.TargetsOf(moves, replicas, new HashSet<TopicPartition> { First, Second }, refused).Keys);
+        Assert.Equal([Second], MoveStarter.TargetsOf(moves, replicas, new HashSet<TopicPartition> { First, Second }, refused).Keys);
         Assert.Equal((First, ErrorCode.LeaderNotAvailable), (Assert.Single(refused).Partition, refused[0].Error));
     }
 

@@ -25,7 +25,7 @@ internal static class ClusterRebalanceCommand
             .SetAction(
                 new Command(
                     "rebalance",
-                    "Spread replicas, bytes and leaderships evenly over racks and brokers, with few moves. After an interruption, the same command continues."
+                    "Spread replicas, bytes, leaderships and traffic evenly over racks and brokers, with few moves. After an interruption, the same command continues."
                 )
                 {
                     LeadersOnly,
@@ -49,6 +49,7 @@ internal static class ClusterRebalanceCommand
         PlanExecution.ThrowIfCannotAsk(session);
         _ = PlanExecution.ReadThrottle(session.Parsed);
         ClusterView view = await ClusterView.ReadAsync(session);
+        view = view with { Traffic = await TrafficReader.ReadAsync(session, view) };
         int[] down = [.. view.Cluster.Fenced.Select(static broker => broker.Id).Concat(view.Unreachable).Order()];
         if (down.Length > 0)
             Terminal.Warning($"brokers that are down keep their replicas: {string.Join(", ", down)}");

@@ -1,6 +1,5 @@
 using Moldau.Client;
 using Moldau.Client.Admin;
-using Moldau.Client.Clusters;
 using Moldau.Client.Waiting;
 using Moldau.Operations.Balancing;
 using Moldau.Operations.Clusters;
@@ -25,10 +24,11 @@ internal sealed class MoveRun(Session session)
 
     // A broker that was only restarted is usually back within this time.
     private static readonly TimeSpan RestartTime = TimeSpan.FromSeconds(30);
+    private readonly MoveStarter starter = new(session);
     private long? blockedSince;
 
     /// <summary>Gets the partitions that were not moved, with the reason.</summary>
-    public List<PartitionResult> Refused { get; } = [];
+    public List<PartitionResult> Refused => starter.Refused;
 
     /// <summary>Runs the moves. Without a rate, limits that others have set stay as they are.</summary>
     /// <exception cref="OperationCanceledException">The user stopped the command. Moves that were started go on.</exception>
@@ -40,16 +40,11 @@ internal sealed class MoveRun(Session session)
     )
     {
         var throttle = new ReplicationThrottle(session);
-        if (bytesPerSecond is not { } rate)
-            await throttle.WarnAsync([.. plan.Moves.Select(static move => move.Partition.Topic).Distinct(StringComparer.Ordinal)]);
-        else
-            await throttle.SetAsync(
-                rate,
-                [
-                    .. plan
-                        .Moves.Select(move => OngoingReassignments.Forecast(move, inProgress.GetValueOrDefault(move.Partition)))
-                        .UnionBy(inProgress.Values, static each => each.Partition),
-                ]
+        if (bytesPerSecond is { } rate)
+            await throttle.SetAsync(rate, plan, inProgress);
+        else if (await throttle.DescribeAsync([.. plan.Moves.Select(static move => move.Partition.Topic).Distinct()]) is [_, ..] rates)
+            Terminal.Warning(
+                $"the copies are limited by {string.Join(", ", rates)}. --throttle RATE replaces these limits, and removes them at the end"
             );
         var progress = new ProgressLine("moving partitions", Terminal.IsInteractive ? Console.Error : null, session.Time);
         try
@@ -71,44 +66,7 @@ internal sealed class MoveRun(Session session)
     public async Task ReorderAsync(BalancePlan plan)
     {
         foreach (PlannedMove[] moves in plan.Moves.Chunk(ReordersAtOnce))
-            await StartAsync(moves);
-    }
-
-    /// <summary>Returns the new replicas for moves. A run can take hours, and must not undo what was changed meanwhile.</summary>
-    /// <param name="moves">The moves to start.</param>
-    /// <param name="replicas">The present replicas of the partitions.</param>
-    /// <param name="leaderless">The partitions that cannot be copied at present.</param>
-    /// <param name="refused">Gets the partitions that cannot be moved, or whose replicas are no longer those that the plan started
-    /// from.</param>
-    internal static Dictionary<TopicPartition, IReadOnlyList<int>?> TargetsOf(
-        IEnumerable<PlannedMove> moves,
-        IReadOnlyDictionary<TopicPartition, IReadOnlyList<int>> replicas,
-        IReadOnlySet<TopicPartition> leaderless,
-        List<PartitionResult> refused
-    )
-    {
-        Dictionary<TopicPartition, IReadOnlyList<int>?> targets = [];
-        foreach (PlannedMove move in moves)
-        {
-            // A topic that was deleted meanwhile needs no move.
-            if (!replicas.TryGetValue(move.Partition, out IReadOnlyList<int>? current))
-                continue;
-            if (leaderless.Contains(move.Partition) && move.Added.Any())
-                refused.Add(new PartitionResult(move.Partition, ErrorCode.LeaderNotAvailable, "nothing can be copied without a leader"));
-            // Their order does not matter: the move sets it.
-            else if (current.Order().SequenceEqual(move.From.Order()))
-                targets.Add(move.Partition, move.To);
-            else
-                refused.Add(
-                    new PartitionResult(
-                        move.Partition,
-                        ErrorCode.InvalidReplicaAssignment,
-                        "its replicas have changed since the plan was made: run the command again"
-                    )
-                );
-        }
-
-        return targets;
+            await starter.StartAsync(moves);
     }
 
     private async Task MoveAsync(Queue<PlannedMove> waiting, int active, ProgressLine progress)
@@ -122,7 +80,7 @@ internal sealed class MoveRun(Session session)
                 next.Add(move);
             if (next.Count > 0)
             {
-                await StartAsync(next);
+                await starter.StartAsync(next);
                 pauses = 0;
             }
 
@@ -136,44 +94,6 @@ internal sealed class MoveRun(Session session)
             active = moving.Count - leaderless.Count;
             await ThrowIfBlockedAsync(moving, leaderless);
             await Task.Delay(Backoff.WithoutJitter(FirstPause, LongestPause, pauses++), session.Time, session.Cancellation);
-        }
-    }
-
-    private async Task StartAsync(IReadOnlyCollection<PlannedMove> moves)
-    {
-        (IReadOnlyList<TopicMetadata> topics, IReadOnlyDictionary<TopicPartition, PartitionReassignment> moving) =
-            await OngoingReassignments.ReadAsync(session, [.. moves.Select(static move => move.Partition.Topic).Distinct()]);
-        Dictionary<TopicPartition, IReadOnlyList<int>> replicas = topics
-            .SelectMany(static topic =>
-                topic.Partitions.Select(partition => (Id: new TopicPartition(topic.Name, partition.Number), partition.Replicas))
-            )
-            .ToDictionary(
-                static partition => partition.Id,
-                partition => OngoingReassignments.Remaining(partition.Replicas, moving.GetValueOrDefault(partition.Id))
-            );
-        Dictionary<TopicPartition, IReadOnlyList<int>?> targets = TargetsOf(
-            moves,
-            replicas,
-            OngoingReassignments.LeaderlessOf(topics),
-            Refused
-        );
-        if (targets.Count == 0)
-            return;
-        Refused.AddRange(
-            (await ReassignAsync(targets)).Where(static result => result.Error is not (ErrorCode.None or ErrorCode.UnknownTopicOrPartition))
-        );
-    }
-
-    private async Task<IReadOnlyList<PartitionResult>> ReassignAsync(IReadOnlyDictionary<TopicPartition, IReadOnlyList<int>?> targets)
-    {
-        try
-        {
-            return await session.Admin.Replicas.ReassignAsync(targets, mayChangeFactor: false, session.Cancellation);
-        }
-        catch (KafkaException e) when (e.Code == ErrorCode.UnsupportedVersion)
-        {
-            // Older brokers cannot check the replication factor themselves.
-            return await session.Admin.Replicas.ReassignAsync(targets, cancellation: session.Cancellation);
         }
     }
 

@@ -64,10 +64,12 @@ internal static class PlanReport
             new("Leaders", "leaders", true),
             new("then", "leadersAfter", true),
             new("Bytes", "bytes", true),
-            new("then", "bytesAfter", true)
+            new("then", "bytesAfter", true),
+            new("Bytes/s", "bytesPerSecond", true),
+            new("then", "bytesPerSecondAfter", true)
         );
         foreach ((int id, BrokerLoad before, BrokerLoad after) in plan.Brokers)
-            listing.Add(id, before.Replicas, after.Replicas, before.Leaders, after.Leaders, before.Bytes, after.Bytes);
+            listing.Add(id, before.Replicas, after.Replicas, before.Leaders, after.Leaders, before.Bytes, after.Bytes, before.Traffic, after.Traffic);
         return listing;
     }
 }

@@ -1,13 +1,13 @@
 using Moldau.Client;
 using Moldau.Client.Admin;
 using Moldau.Client.Clusters;
-using Moldau.Output;
+using Moldau.Operations.Balancing;
 using Moldau.Protocol;
 
-namespace Moldau.Commands.Clusters.Moving;
+namespace Moldau.Operations.Clusters;
 
 /// <summary>Limits the rate at which moved partitions are copied, with the configuration keys that Kafka's own tools use.</summary>
-internal sealed class ReplicationThrottle(Session session)
+internal sealed class ReplicationThrottle(IClusterAccess session)
 {
     private const string LeaderRate = "leader.replication.throttled.rate",
         FollowerRate = "follower.replication.throttled.rate";
@@ -19,11 +19,47 @@ internal sealed class ReplicationThrottle(Session session)
     private const string AllReplicas = "*";
     private const int TopicsPerRequest = 500;
 
-    // The keys that this command has set. After short moves, brokers may not show them yet.
+    // The keys that this instance has set. After short moves, brokers may not show them yet.
     private readonly Dictionary<ConfigResource, string[]> written = [];
 
-    /// <summary>Sets the rate of each broker, and the replicas that it applies to.</summary>
-    public async Task SetAsync(long bytesPerSecond, IReadOnlyCollection<PartitionReassignment> moves)
+    /// <summary>Sets the rate of each broker, and applies it to planned moves and to those in progress.</summary>
+    public Task SetAsync(long bytesPerSecond, BalancePlan plan, IReadOnlyDictionary<TopicPartition, PartitionReassignment> inProgress) =>
+        SetAsync(
+            bytesPerSecond,
+            [
+                .. plan
+                    .Moves.Select(move => OngoingReassignments.Forecast(move, inProgress.GetValueOrDefault(move.Partition)))
+                    .UnionBy(inProgress.Values, static each => each.Partition),
+            ]
+        );
+
+    /// <summary>
+    /// Returns the rates that limit the copies of topics, in words; none if their replicas are not limited. They may be those of another
+    /// tool, or of an interrupted command.
+    /// </summary>
+    public async Task<IReadOnlyList<string>> DescribeAsync(IReadOnlyCollection<string> topics) =>
+        (await TopicLimitsAsync(topics)).Any(static topic => topic.Limits.Length > 0)
+            ?
+            [
+                .. from broker in await BrokerLimitsAsync()
+                from limit in broker.Limits
+                select $"{limit.Name}={limit.Value} of broker {broker.Resource.Name}",
+            ]
+            : [];
+
+    /// <summary>Returns the different rates that brokers have, in bytes per second.</summary>
+    public async Task<IReadOnlyList<string?>> RatesAsync() =>
+        [.. (await BrokerLimitsAsync()).SelectMany(static broker => broker.Limits).Select(static limit => limit.Value).Distinct()];
+
+    /// <summary>Removes all limits, also those that an interrupted command left behind.</summary>
+    public async Task ClearAsync()
+    {
+        string[] topics = [.. (await session.Admin.Topics.ListAsync(session.Cancellation)).Select(static topic => topic.Name)];
+        foreach ((ConfigResource resource, ConfigEntry[] limits) in (await TopicLimitsAsync(topics)).Concat(await BrokerLimitsAsync()))
+            await DeleteAsync(resource, limits.Select(static limit => limit.Name).Union(written.GetValueOrDefault(resource, [])));
+    }
+
+    private async Task SetAsync(long bytesPerSecond, PartitionReassignment[] moves)
     {
         foreach (BrokerEndpoint broker in (await session.Admin.Cluster.DescribeAsync(session.Cancellation)).Brokers)
             await WriteAsync(Resource(broker), [Set(LeaderRate, $"{bytesPerSecond}"), Set(FollowerRate, $"{bytesPerSecond}")]);
@@ -38,34 +74,6 @@ internal sealed class ReplicationThrottle(Session session)
                 [Set(LeaderReplicas, leaders), Set(FollowerReplicas, followers)]
             );
         }
-    }
-
-    /// <summary>
-    /// Warns of limits that slow down moves for which none was asked. They may be those of another tool, or of an interrupted command.
-    /// </summary>
-    /// <param name="topics">The topics that are moved.</param>
-    public async Task WarnAsync(IReadOnlyCollection<string> topics)
-    {
-        if (!(await TopicLimitsAsync(topics)).Any(static topic => topic.Limits.Length > 0))
-            return;
-        string[] rates =
-        [
-            .. from broker in await BrokerLimitsAsync()
-            from limit in broker.Limits
-            select $"{limit.Name}={limit.Value} of broker {broker.Resource.Name}",
-        ];
-        if (rates.Length > 0)
-            Terminal.Warning(
-                $"the copies are limited by {string.Join(", ", rates)}. --throttle RATE replaces these limits, and removes them at the end"
-            );
-    }
-
-    /// <summary>Removes all limits, also those that an interrupted command left behind.</summary>
-    public async Task ClearAsync()
-    {
-        string[] topics = [.. (await session.Admin.Topics.ListAsync(session.Cancellation)).Select(static topic => topic.Name)];
-        foreach ((ConfigResource resource, ConfigEntry[] limits) in (await TopicLimitsAsync(topics)).Concat(await BrokerLimitsAsync()))
-            await DeleteAsync(resource, limits.Select(static limit => limit.Name).Union(written.GetValueOrDefault(resource, [])));
     }
 
     private async Task<IReadOnlyList<(ConfigResource Resource, ConfigEntry[] Limits)>> TopicLimitsAsync(IEnumerable<string> topics)

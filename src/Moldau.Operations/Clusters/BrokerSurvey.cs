@@ -1,0 +1,64 @@
+using Moldau.Client;
+using Moldau.Client.Admin;
+using Moldau.Client.Clusters;
+using Moldau.Client.Connections;
+using Moldau.Protocol;
+using Moldau.Protocol.Messages;
+
+namespace Moldau.Operations.Clusters;
+
+/// <summary>Represents why a broker that counts as alive has not described its log directories.</summary>
+/// <param name="Error">The failure.</param>
+/// <param name="IsReached">Whether the broker has answered at its advertised address before.</param>
+internal sealed record BrokerFailure(KafkaException Error, bool IsReached)
+{
+    /// <summary>Gets whether something has answered and refused, so that waiting does not help.</summary>
+    public bool IsRefusal => !Error.IsRetriable && Error.Code != ErrorCode.BrokerNotAvailable;
+}
+
+/// <summary>Represents the answers of all brokers that count as alive to the question for their log directories.</summary>
+/// <param name="Directories">The log directories of those that have answered.</param>
+/// <param name="Failures">The failures of the others.</param>
+internal sealed record BrokerSurvey(
+    IReadOnlyDictionary<int, IReadOnlyList<LogDirDescription>> Directories,
+    IReadOnlyDictionary<int, BrokerFailure> Failures
+)
+{
+    /// <summary>Gets the messages of the failures that are refusals.</summary>
+    public IReadOnlyDictionary<int, string> Refusals =>
+        Failures.Where(static each => each.Value.IsRefusal).ToDictionary(static each => each.Key, static each => each.Value.Error.Message);
+
+    /// <summary>Asks all brokers at the same time, because each one that hangs takes until the timeout.</summary>
+    public static async Task<BrokerSurvey> ReadAsync(IClusterAccess session, ClusterDescription cluster)
+    {
+        Answer[] answers = await Task.WhenAll(cluster.Brokers.Select(broker => AskAsync(session, cluster.ClusterId, broker)));
+        return new BrokerSurvey(
+            answers.Where(static each => each.Found is not null).ToDictionary(static each => each.Broker, static each => each.Found!),
+            answers.Where(static each => each.Failure is not null).ToDictionary(static each => each.Broker, static each => each.Failure!)
+        );
+    }
+
+    // One attempt to connect: an address at which nothing listens must not take the whole timeout.
+    private static async Task<Answer> AskAsync(IClusterAccess session, string clusterId, BrokerEndpoint broker)
+    {
+        bool isReached = false;
+        try
+        {
+            KafkaConnection connection = await session.Client.Cluster.BrokerAsync(broker.Id, LinkPurpose.Disks, session.Cancellation);
+            DescribeClusterResponse found = await connection.SendAsync(new DescribeClusterRequest(), cancellation: session.Cancellation);
+            if (found.ErrorCode == 0 && found.ClusterId != clusterId)
+                throw new KafkaException(
+                    ErrorCode.InconsistentClusterId,
+                    $"a broker of another cluster answers at {broker.Host}:{broker.Port}"
+                );
+            isReached = true;
+            return new Answer(broker.Id, await session.Admin.Cluster.DescribeLogDirsAsync(broker.Id, session.Cancellation), null);
+        }
+        catch (KafkaException e)
+        {
+            return new Answer(broker.Id, null, new BrokerFailure(e, isReached));
+        }
+    }
+
+    private sealed record Answer(int Broker, IReadOnlyList<LogDirDescription>? Found, BrokerFailure? Failure);
+}
