@@ -36,20 +36,8 @@ public sealed class GroupAdmin
         Dictionary<string, GroupListing> found = new(StringComparer.Ordinal);
         foreach (BrokerEndpoint broker in await requests.BrokersAsync(cancellation))
         {
-            ListGroupsResponse response = await requests.BrokerAsync(
-                "groups",
-                broker.Id,
-                ApiKey.ListGroups,
-                version => ListRequest(filter, version),
-                static response => (ErrorCode)response.ErrorCode,
-                cancellation
-            );
-            foreach (ListGroupsResponse.ListedGroup group in response.Groups)
-            {
-                var listing = new GroupListing(group.GroupId, group.ProtocolType, group.GroupState, group.GroupType, broker.Id);
-                if (filter.Matches(listing))
-                    found[group.GroupId] = listing;
-            }
+            foreach (GroupListing group in await FindAtAsync(broker.Id, filter, cancellation))
+                found[group.Id] = group;
         }
 
         return [.. found.Values.OrderBy(static group => group.Id, StringComparer.Ordinal)];
@@ -195,6 +183,22 @@ public sealed class GroupAdmin
         string? reason = null,
         CancellationToken cancellation = default
     ) => removal.RemoveAsync(group, members, reason, cancellation);
+
+    /// <summary>Returns the groups that one broker coordinates and that match a filter (ListGroups).</summary>
+    internal async Task<IEnumerable<GroupListing>> FindAtAsync(int broker, GroupFilter filter, CancellationToken cancellation)
+    {
+        ListGroupsResponse response = await requests.BrokerAsync(
+            "groups",
+            broker,
+            ApiKey.ListGroups,
+            version => ListRequest(filter, version),
+            static response => (ErrorCode)response.ErrorCode,
+            cancellation
+        );
+        return response
+            .Groups.Select(group => new GroupListing(group.GroupId, group.ProtocolType, group.GroupState, group.GroupType, broker))
+            .Where(filter.Matches);
+    }
 
     private static ListGroupsRequest ListRequest(GroupFilter filter, short version)
     {

@@ -85,25 +85,8 @@ public sealed class TransactionAdmin
         List<TransactionListing> found = [];
         foreach (BrokerEndpoint broker in await requests.BrokersAsync(cancellation))
         {
-            ListTransactionsResponse response = await requests.BrokerAsync(
-                "transactions",
-                broker.Id,
-                ApiKey.ListTransactions,
-                version => Request(filter, version),
-                static response => (ErrorCode)response.ErrorCode,
-                cancellation
-            );
-            if (response.UnknownStateFilters.Count > 0)
-                throw new KafkaException(
-                    ErrorCode.InvalidRequest,
-                    $"transactions have no state '{string.Join("', '", response.UnknownStateFilters)}'"
-                );
-            found.AddRange(
-                // Older brokers do not know the pattern.
-                response
-                    .TransactionStates.Where(each => pattern?.IsMatch(each.TransactionalId) != false)
-                    .Select(each => new TransactionListing(each.TransactionalId, each.TransactionState, each.ProducerId, broker.Id))
-            );
+            // Older brokers do not know the pattern.
+            found.AddRange((await ListAtAsync(broker.Id, filter, cancellation)).Where(each => pattern?.IsMatch(each.Id) != false));
         }
 
         return [.. found.OrderBy(static each => each.Id, StringComparer.Ordinal)];
@@ -228,6 +211,30 @@ public sealed class TransactionAdmin
         );
         if (errors[partition] != ErrorCode.None)
             throw KafkaException.Of(errors[partition], $"{partition}", ApiKey.WriteTxnMarkers);
+    }
+
+    /// <summary>Returns the transactional ids that one broker coordinates (ListTransactions).</summary>
+    internal async Task<IEnumerable<TransactionListing>> ListAtAsync(int broker, TransactionFilter filter, CancellationToken cancellation)
+    {
+        ListTransactionsResponse response = await requests.BrokerAsync(
+            "transactions",
+            broker,
+            ApiKey.ListTransactions,
+            version => Request(filter, version),
+            static response => (ErrorCode)response.ErrorCode,
+            cancellation
+        );
+        if (response.UnknownStateFilters.Count > 0)
+            throw new KafkaException(
+                ErrorCode.InvalidRequest,
+                $"transactions have no state '{string.Join("', '", response.UnknownStateFilters)}'"
+            );
+        return response.TransactionStates.Select(each => new TransactionListing(
+            each.TransactionalId,
+            each.TransactionState,
+            each.ProducerId,
+            broker
+        ));
     }
 
     private static Regex Compile(string pattern)

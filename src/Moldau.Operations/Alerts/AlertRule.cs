@@ -9,8 +9,7 @@ namespace Moldau.Operations.Alerts;
 /// <param name="Comparison">The operator: less than or greater than.</param>
 /// <param name="Threshold">The right side of the expression.</param>
 /// <param name="Summary">The rule's summary, with its placeholders.</param>
-/// <param name="Advice">Sentences of docs/operations/monitoring.md, with code between backticks.</param>
-internal sealed partial record AlertRule(string Name, string Measure, char Comparison, double Threshold, string Summary, string Advice)
+internal sealed partial record AlertRule(string Name, string Measure, char Comparison, double Threshold, string Summary)
 {
     /// <summary>Returns whether a value raises the alert.</summary>
     public bool IsRaisedBy(double value) => Comparison == '<' ? value < Threshold : value > Threshold;

@@ -2,6 +2,7 @@ using Moldau.Client;
 using Moldau.Client.Admin;
 using Moldau.Client.Clusters;
 using Moldau.Client.Connections;
+using Moldau.Insight;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
 
@@ -45,12 +46,9 @@ internal sealed record BrokerSurvey(
         try
         {
             KafkaConnection connection = await session.Client.Cluster.BrokerAsync(broker.Id, LinkPurpose.Disks, session.Cancellation);
-            DescribeClusterResponse found = await connection.SendAsync(new DescribeClusterRequest(), cancellation: session.Cancellation);
-            if (found.ErrorCode == 0 && found.ClusterId != clusterId)
-                throw new KafkaException(
-                    ErrorCode.InconsistentClusterId,
-                    $"a broker of another cluster answers at {broker.Host}:{broker.Port}"
-                );
+            DescribeClusterResponse found = await connection.SendAsync(InsightTag.Ask(InsightParts.None), cancellation: session.Cancellation);
+            if (StrangerIn(found, clusterId, broker.Id) is { } stranger)
+                throw new KafkaException(ErrorCode.InconsistentClusterId, $"{stranger} answers at {broker.Host}:{broker.Port}");
             isReached = true;
             return new Answer(broker.Id, await session.Admin.Cluster.DescribeLogDirsAsync(broker.Id, session.Cancellation), null);
         }
@@ -59,6 +57,13 @@ internal sealed record BrokerSurvey(
             return new Answer(broker.Id, null, new BrokerFailure(e, isReached));
         }
     }
+
+    // Brokers of Apache Kafka tell only their cluster.
+    private static string? StrangerIn(DescribeClusterResponse found, string clusterId, int broker) =>
+        found.ErrorCode != 0 ? null
+        : found.ClusterId != clusterId ? "a broker of another cluster"
+        : InsightTag.ReportOf(found) is { } report && report.Node != broker ? $"broker {report.Node}"
+        : null;
 
     private sealed record Answer(int Broker, IReadOnlyList<LogDirDescription>? Found, BrokerFailure? Failure);
 }

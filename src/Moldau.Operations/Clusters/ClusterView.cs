@@ -35,6 +35,14 @@ internal sealed record ClusterView(
     public IEnumerable<int> Unreachable =>
         Cluster.Brokers.Select(static broker => broker.Id).Where(broker => !Directories.ContainsKey(broker));
 
+    /// <summary>Gets the cluster with only the brokers that have answered.</summary>
+    public ClusterDescription Answered =>
+        Cluster with
+        {
+            Brokers = [.. Cluster.Brokers.Where(broker => Directories.ContainsKey(broker.Id))],
+            Fenced = [],
+        };
+
     /// <summary>Reads the state of the cluster.</summary>
     /// <exception cref="KafkaException">The cluster has no controller, or no broker answers.</exception>
     public static async Task<ClusterView> ReadAsync(IClusterAccess session)

@@ -1,18 +1,59 @@
-using Moldau.Operations.Health;
+using Moldau.Client;
+using Moldau.Operations.Diagnosing.Observing;
+using Moldau.Operations.Diagnosing.Rules;
+using Moldau.Operations.Formats;
 
 namespace Moldau.Operations.Diagnosing;
 
-/// <summary>Finds out what is wrong with a cluster.</summary>
+/// <summary>Finds out what is wrong with a cluster: observes it, and applies the rules to what it has seen (docs/adr/0021).</summary>
 internal static class Doctor
 {
+    // Causes before their effects.
+    private static readonly Func<Evidence, IEnumerable<Finding>>[] Rules =
+    [
+        BrokerRules.Apply,
+        DiskRules.Apply,
+        PartitionRules.Apply,
+        NodeRules.Apply,
+        RebalanceRules.Apply,
+        LagRules.Apply,
+        RetentionRules.Apply,
+        TransactionRules.Apply,
+        HotPartitionRules.Apply,
+        RefusalRules.Apply,
+        FloodRules.Apply,
+        ProducerRules.Apply,
+        BalanceRules.Apply,
+        SettingRules.Apply,
+    ];
+
     /// <summary>Examines a cluster. That takes some seconds, so that a page should show the result of an earlier examination.</summary>
-    public static async Task<Diagnosis> ExamineAsync(IClusterAccess cluster)
+    /// <exception cref="KafkaException">No broker answers.</exception>
+    public static async Task<Diagnosis> ExamineAsync(IClusterAccess cluster, DoctorOptions? options = null) =>
+        Diagnose(await ObserveAsync(cluster, options ?? new DoctorOptions()));
+
+    /// <summary>Collects what the rules need. Changes nothing in the cluster.</summary>
+    /// <exception cref="KafkaException">No broker answers.</exception>
+    public static async Task<Evidence> ObserveAsync(IClusterAccess cluster, DoctorOptions options)
     {
-        ClusterStatus status = await ClusterStatus.ReadAsync(cluster);
-        Remedy[] remedies = [.. HealthAdvice.Of(status).Select(static advice => new Remedy(advice))];
-        return new Diagnosis(
-            [.. status.Problems.Select(problem => new Finding("cluster-unhealthy", Severity.Critical, Subject.Cluster, problem, remedies))],
-            []
-        );
+        Probe probe = await Probe.OpenAsync(cluster, options);
+        Evidence evidence = await Examination.RunAsync(probe, options);
+        return evidence with
+        {
+            Samples = await RecordSampler.ReadAsync(probe, evidence, HotPartitionRules.ToSample(evidence).Union(ProducerRules.ToSample(evidence))),
+            Gaps = probe.Gaps,
+        };
     }
+
+    /// <summary>Applies the rules. Pure: the same evidence gives the same diagnosis.</summary>
+    public static Diagnosis Diagnose(Evidence evidence) =>
+        new(
+            [
+                .. Rules
+                    .SelectMany(rules => rules(evidence))
+                    .OrderByDescending(static finding => finding.Severity)
+                    .ThenBy(static finding => finding.Subject.Kind == SubjectKind.Topic && TopicOrder.IsInternal(finding.Subject.Name)),
+            ],
+            evidence.Gaps
+        );
 }

@@ -29,15 +29,20 @@ internal sealed record ClusterStatus(
     /// <summary>Gets why there is no <see cref="Quorum"/>.</summary>
     public KafkaException? QuorumFailure { get; init; }
 
+    /// <summary>Returns whether another broker has answered at the address of one. Those of Apache Kafka do not tell who answers.</summary>
+    public bool SharesAddress(BrokerEndpoint broker) =>
+        View.Cluster.Brokers.Any(other =>
+            other.Id != broker.Id && (other.Host, other.Port) == (broker.Host, broker.Port) && !Failures.ContainsKey(other.Id)
+        );
+
     /// <summary>Reads the state of the cluster. Parts that do not answer become problems.</summary>
     /// <exception cref="KafkaException">No broker answers, or all that do refuse the caller.</exception>
-    public static async Task<ClusterStatus> ReadAsync(IClusterAccess session)
-    {
-        ClusterStatus status = await SurveyAsync(session);
-        return status.View is { Directories.Count: 0, Refusals.Count: > 0 } view
-            ? throw status.Failures[view.Refusals.Keys.Min()].Error
-            : status;
-    }
+    public static async Task<ClusterStatus> ReadAsync(IClusterAccess session) => (await SurveyAsync(session)).UnlessRefused();
+
+    /// <summary>Returns this status if a broker has answered, or none has refused.</summary>
+    /// <exception cref="KafkaException">All brokers that answer refuse the caller.</exception>
+    public ClusterStatus UnlessRefused() =>
+        View is { Directories.Count: 0, Refusals.Count: > 0 } ? throw Failures[View.Refusals.Keys.Min()].Error : this;
 
     /// <summary>Reads the state of the cluster, as far as the caller may see it.</summary>
     /// <exception cref="KafkaException">No broker answers.</exception>
@@ -90,17 +95,13 @@ internal sealed record ClusterStatus(
             return view;
         await Task.Delay(SecondLookPause, session.Time, session.Cancellation);
         IReadOnlyList<TopicMetadata> topics = await session.Admin.Topics.ListAsync(session.Cancellation);
-        ClusterDescription answered = view.Cluster with
-        {
-            Brokers = [.. view.Cluster.Brokers.Where(broker => view.Directories.ContainsKey(broker.Id))],
-        };
         return view with
         {
             Topics =
             [
                 .. topics.IntersectBy(view.Topics.Select(static topic => (topic.Name, topic.Id)), static topic => (topic.Name, topic.Id)),
             ],
-            Directories = await ClusterView.ReadDirectoriesAsync(session, answered),
+            Directories = await ClusterView.ReadDirectoriesAsync(session, view.Answered),
         };
     }
 

@@ -90,7 +90,8 @@ internal static class HealthProblems
         }
     }
 
-    private static IEnumerable<int> Unregistered(ClusterView view) =>
+    /// <summary>Returns the brokers that have replicas, and are not listed.</summary>
+    public static IEnumerable<int> Unregistered(ClusterView view) =>
         view
             .Partitions.SelectMany(static partition => partition.State.Replicas)
             .Distinct()

@@ -1,0 +1,172 @@
+using Moldau.Client.Admin;
+using Moldau.Insight;
+using Moldau.Operations.Balancing;
+using Moldau.Operations.Clusters;
+using Moldau.Operations.Health;
+using Moldau.Operations.Insight;
+using Moldau.Protocol;
+
+namespace Moldau.Operations.Diagnosing.Observing;
+
+/// <summary>Represents what an examination has seen. What could not be read is empty, and named in <see cref="Gaps"/>.</summary>
+/// <param name="Status">The brokers, disks and partitions.</param>
+/// <param name="Options">The thresholds.</param>
+internal sealed record Evidence(ClusterStatus Status, DoctorOptions Options)
+{
+    /// <summary>The client id of the command, which the rules about clients skip.</summary>
+    public const string OwnClientId = "moldau-doctor";
+
+    private const string ConsoleClientId = "moldau-console";
+
+    // What has happened within the first time goes on, as far as anybody knows. After the second one it is not reported any more.
+    private const long OngoingMs = 2 * 60_000,
+        RememberedMs = 10 * 60_000;
+
+    public ClusterView View => Status.View;
+
+    /// <summary>Gets the time at the end of the examination, in milliseconds since 1970.</summary>
+    public long NowMs { get; init; }
+
+    public ClusterInsight Insight { get; init; } = new([], []);
+
+    /// <summary>Gets the values of <see cref="TopicKeys"/> by topic and key.</summary>
+    public IReadOnlyDictionary<(string Topic, string Key), string> Settings { get; init; } = new Dictionary<(string, string), string>();
+
+    /// <summary>Gets the partitions whose leaders have answered.</summary>
+    public IReadOnlyDictionary<TopicPartition, WatchedPartition> Partitions { get; init; } = new Dictionary<TopicPartition, WatchedPartition>();
+
+    /// <summary>Gets the size of the largest replica of each partition.</summary>
+    public IReadOnlyDictionary<TopicPartition, long> Sizes { get; } = Status.View.Sizes();
+
+    public IReadOnlyList<WatchedGroup> Groups { get; init; } = [];
+
+    /// <summary>Gets the transactions that were open during the whole examination, the oldest first.</summary>
+    public IReadOnlyList<LastingTransaction> Transactions { get; init; } = [];
+
+    /// <summary>Gets the latest records of the partitions that a rule has asked for.</summary>
+    public IReadOnlyDictionary<TopicPartition, IReadOnlyList<SampledRecord>> Samples { get; init; } =
+        new Dictionary<TopicPartition, IReadOnlyList<SampledRecord>>();
+
+    /// <summary>Gets what <c>cluster rebalance</c> would do; null while the cluster is not healthy, or moves partitions.</summary>
+    public BalancePlan? Plan { get; init; }
+
+    public IReadOnlyList<Gap> Gaps { get; init; } = [];
+
+    /// <summary>Gets the clients of applications: no nodes, and not those that examine the cluster.</summary>
+    public IEnumerable<ClientActivity> Applications =>
+        Insight.Clients.Where(static client => !client.IsNode && client.Identity.ClientId is not (OwnClientId or ConsoleClientId));
+
+    /// <summary>Gets the events that are recent enough to be reported.</summary>
+    public IEnumerable<ClusterEvent> RecentEvents => Insight.Events.Where(each => SeverityAt(each.LastMs) is not null);
+
+    /// <summary>Returns the severity of something that a broker has last seen at a time; null if that is too long ago.</summary>
+    public Severity? SeverityAt(long lastMs) =>
+        (Insight.NowMs - lastMs) switch
+        {
+            <= OngoingMs => Severity.Warning,
+            <= RememberedMs => Severity.Notice,
+            _ => null,
+        };
+
+    /// <summary>Returns the time since one that a broker has reported: <c>3 s ago</c>.</summary>
+    public string Ago(long ms) => $"{Phrases.Time(Insight.NowMs - ms)} ago";
+
+    /// <summary>Returns a setting of a topic that is a number; null if it is unknown.</summary>
+    public long? Number(string topic, string key) =>
+        long.TryParse(Settings.GetValueOrDefault((topic, key)), out long number) ? number : null;
+}
+
+/// <summary>The settings of topics that rules look at.</summary>
+internal static class TopicKeys
+{
+    public const string MinIsr = "min.insync.replicas",
+        CleanupPolicy = "cleanup.policy",
+        RetentionMs = "retention.ms",
+        RetentionBytes = "retention.bytes",
+        UncleanElection = "unclean.leader.election.enable",
+        Throttled = "follower.replication.throttled.replicas";
+
+    public static IReadOnlyCollection<string> All { get; } = [MinIsr, CleanupPolicy, RetentionMs, RetentionBytes, UncleanElection, Throttled];
+}
+
+/// <summary>Represents the offsets of a partition at the end of an examination, and how they have changed.</summary>
+/// <param name="Start">The first offset.</param>
+/// <param name="End">The high watermark.</param>
+internal sealed record WatchedPartition(long Start, long End)
+{
+    /// <summary>Gets the number of records that were written during the examination.</summary>
+    public long Written { get; init; }
+
+    /// <summary>Gets the records written in a second.</summary>
+    public double PerSecond { get; init; }
+
+    /// <summary>Gets the first offset of the last minutes; null if the partition has had no record then, or if that is unknown.</summary>
+    public long? RecentStart { get; init; }
+
+    /// <summary>Gets the offset at which a transaction has held back readers of committed records all the time; null if none has.</summary>
+    public long? HeldAt { get; init; }
+}
+
+/// <summary>Represents a group during an examination.</summary>
+/// <param name="Looks">Its descriptions, the latest last.</param>
+/// <param name="Positions">The partitions for which it has offsets or members.</param>
+/// <param name="Seconds">The time between the first and the last look.</param>
+internal sealed record WatchedGroup(IReadOnlyList<GroupDescription> Looks, IReadOnlyList<WatchedPosition> Positions, double Seconds)
+{
+    public GroupDescription Latest => Looks[^1];
+
+    public string Id => Latest.Id;
+
+    /// <summary>Gets the positions that are behind, the oldest first.</summary>
+    public IEnumerable<WatchedPosition> Behind =>
+        Positions.Where(static each => each.IsBehind).OrderByDescending(static each => each.Seconds);
+
+    /// <summary>Gets whether a member has gone, or partitions were being distributed, at one of the looks.</summary>
+    public bool IsUnsettled => Departed.Any() || Looks.Any(IsRebalancing);
+
+    /// <summary>Gets the members that were there at one look, and not at the next.</summary>
+    public IEnumerable<MemberDescription> Departed =>
+        Looks
+            .Zip(Looks.Skip(1))
+            .SelectMany(static pair => pair.First.Members.ExceptBy(pair.Second.Members.Select(static each => each.Id), static each => each.Id));
+
+    /// <summary>Returns whether the partitions of a group are being distributed.</summary>
+    public static bool IsRebalancing(GroupDescription group) =>
+        group.State is "PreparingRebalance" or "CompletingRebalance" or "Assigning" or "Reconciling";
+}
+
+/// <summary>Represents where a group reads a partition.</summary>
+/// <param name="Partition">The partition.</param>
+/// <param name="Offset">The committed offset; without one, the first offset of the last minutes.</param>
+/// <param name="Owner">The member that had the partition last; null if none had it at any look.</param>
+internal sealed record WatchedPosition(TopicPartition Partition, long Offset, MemberDescription? Owner)
+{
+    public bool IsCommitted { get; init; } = true;
+
+    /// <summary>Gets by how much the offset has changed during the examination.</summary>
+    public long Advance { get; init; }
+
+    /// <summary>Gets the number of records that were not read.</summary>
+    public long Lag { get; init; }
+
+    /// <summary>Gets the age of the first of them. A lower bound if the record could not be read; 0 if nothing is known.</summary>
+    public long Seconds { get; init; }
+
+    public bool IsBehind { get; init; }
+}
+
+/// <summary>Represents a transaction that holds back readers of committed records.</summary>
+/// <param name="Id">The transactional id; null if no coordinator has told one.</param>
+/// <param name="ProducerId">The id of its producer.</param>
+/// <param name="SinceMs">When it has begun; without an id, when it has last written.</param>
+/// <param name="Partitions">Its partitions.</param>
+internal sealed record LastingTransaction(string? Id, long ProducerId, long SinceMs, IReadOnlyList<TopicPartition> Partitions)
+{
+    /// <summary>Gets the time after which the coordinator aborts it; null if that is unknown.</summary>
+    public TimeSpan? Timeout { get; init; }
+}
+
+/// <summary>Represents a record of a sample.</summary>
+/// <param name="Key">The key; null if it has none.</param>
+/// <param name="Content">Its key, value and headers, one after the other.</param>
+internal sealed record SampledRecord(byte[]? Key, byte[] Content);

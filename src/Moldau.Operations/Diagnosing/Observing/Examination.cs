@@ -1,0 +1,114 @@
+using Moldau.Client.Admin;
+using Moldau.Insight;
+using Moldau.Operations.Balancing;
+using Moldau.Operations.Clusters;
+using Moldau.Operations.Formats;
+using Moldau.Operations.Insight;
+using Moldau.Protocol;
+
+namespace Moldau.Operations.Diagnosing.Observing;
+
+/// <summary>Collects the evidence: looks at partitions and groups twice, and for longer if a group needs it.</summary>
+internal static class Examination
+{
+    private const int TopicsPerRequest = 500,
+        PlannedPartitionsMax = 20_000;
+
+    public static async Task<Evidence> RunAsync(Probe probe, DoctorOptions options)
+    {
+        (IReadOnlyDictionary<TopicPartition, WatchedPartition> partitions, IReadOnlyList<WatchedGroup> groups) = await WatchAsync(probe, options);
+        return new Evidence(probe.Status, options)
+        {
+            Partitions = partitions,
+            Groups = groups,
+            Transactions = await TransactionSearch.RunAsync(probe, partitions),
+            Settings = await SettingsAsync(probe),
+            Plan = await PlanAsync(probe),
+            Insight = await InsightAsync(probe),
+            NowMs = probe.NowMs,
+        };
+    }
+
+    private static async Task<(IReadOnlyDictionary<TopicPartition, WatchedPartition>, IReadOnlyList<WatchedGroup>)> WatchAsync(
+        Probe probe,
+        DoctorOptions options
+    )
+    {
+        IClusterAccess cluster = probe.Cluster;
+        var partitionWatch = new PartitionWatch(probe);
+        var groupWatch = new GroupWatch(probe, options);
+        await groupWatch.BeginAsync();
+        await partitionWatch.BeginAsync();
+        long begun = cluster.Time.GetTimestamp();
+        await Task.Delay(options.Interval, cluster.Time, cluster.Cancellation);
+        (Dictionary<TopicPartition, WatchedPartition> partitions, IReadOnlyList<WatchedGroup> groups) = await ReadAsync();
+        string[] suspects = [.. groups.Where(IsSuspect).Select(static group => group.Id)];
+        if (suspects.Length == 0 || cluster.Time.GetElapsedTime(begun) >= options.Watch)
+            return (partitions, groups);
+        while (cluster.Time.GetElapsedTime(begun) < options.Watch)
+        {
+            await groupWatch.LookAsync(suspects);
+            await Task.Delay(options.Interval / 3, cluster.Time, cluster.Cancellation);
+        }
+
+        return await ReadAsync();
+
+        // The groups first, so that no offset lies beyond the end of its partition.
+        async Task<(Dictionary<TopicPartition, WatchedPartition>, IReadOnlyList<WatchedGroup>)> ReadAsync()
+        {
+            await groupWatch.LookAsync();
+            Dictionary<TopicPartition, WatchedPartition> now = await partitionWatch.ReadAsync();
+            return (now, await groupWatch.ReadAsync(now));
+        }
+    }
+
+    // Only commits tell a slow group from one that is stuck, and they are seconds apart.
+    private static bool IsSuspect(WatchedGroup group) =>
+        group.IsUnsettled || group.Behind.Any(static each => each.Owner is not null || each.Advance != 0);
+
+    private static async Task<Dictionary<(string, string), string>> SettingsAsync(Probe probe)
+    {
+        Dictionary<(string, string), string> settings = [];
+        foreach (string[] topics in probe.Status.View.Topics.Select(static topic => topic.Name).Chunk(TopicsPerRequest))
+        {
+            IReadOnlyDictionary<string, IReadOnlyList<ConfigEntry>>? found = await probe.TryAsync("the settings of topics", () =>
+                probe.Cluster.Admin.Configs.DescribeTopicsAsync(topics, TopicKeys.All, probe.Cluster.Cancellation)
+            );
+            if (found is null)
+                break;
+            if (found.Count < topics.Length)
+                probe.Skip("the settings of some topics", "this user lacks DescribeConfigs on them, or they were deleted");
+            foreach ((string topic, IReadOnlyList<ConfigEntry> entries) in found)
+            {
+                foreach (ConfigEntry entry in entries)
+                    settings[(topic, entry.Name)] = entry.Value ?? "";
+            }
+        }
+
+        return settings;
+    }
+
+    private static async Task<BalancePlan?> PlanAsync(Probe probe)
+    {
+        ClusterView view = probe.Status.View;
+        if (probe.Status.Problems.Count > 0 || view.Moving.Count > 0 || view.Cluster.Brokers.Count < 2)
+            return null;
+        if (view.Partitions.Count() > PlannedPartitionsMax)
+        {
+            probe.Skip("the balance of the brokers", $"with more than {Numbers.Of(PlannedPartitionsMax)} partitions, use 'moldau cluster rebalance --dry-run'");
+            return null;
+        }
+
+        view = view with { Traffic = await probe.TryAsync("the traffic of brokers", () => TrafficReader.ReadAsync(probe.Cluster, view)) ?? view.Traffic };
+        return BalancePlanner.Rebalance(view.ToPlan(), view.PartitionsToPlan());
+    }
+
+    private static async Task<ClusterInsight> InsightAsync(Probe probe)
+    {
+        const InsightParts Parts = InsightParts.Events | InsightParts.Clients | InsightParts.Gauges;
+        ClusterInsight insight = await InsightReader.ReadAsync(probe.Cluster, probe.Reached, Parts, probe.Cluster.Timeout);
+        foreach (string gap in insight.Gaps)
+            probe.Skip("clients, the reasons of rebalances, and the speed of disks", gap);
+        return insight;
+    }
+}

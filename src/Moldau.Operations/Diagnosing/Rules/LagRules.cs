@@ -1,0 +1,175 @@
+using Moldau.Client.Admin;
+using Moldau.Operations.Diagnosing.Observing;
+using Moldau.Operations.Formats;
+using Moldau.Operations.Groups;
+
+namespace Moldau.Operations.Diagnosing.Rules;
+
+/// <summary>Finds out why a group is behind: nobody reads, a transaction blocks it, it is stuck, or it is too slow.</summary>
+internal static class LagRules
+{
+    // Between the last record that a group has committed and an open transaction there may be markers of others.
+    private const int MarkersMax = 10;
+
+    private const double SoonSeconds = 60;
+
+    private enum Cause
+    {
+        Unread,
+        Blocked,
+        Stuck,
+        Slow,
+    }
+
+    public static IEnumerable<Finding> Apply(Evidence evidence) =>
+        evidence.Groups.SelectMany(group => OfLag(evidence, group).Concat(OfIdleMembers(group)));
+
+    /// <summary>Returns the transaction before which a group waits; null if there is none.</summary>
+    public static LastingTransaction? BlockerOf(Evidence evidence, WatchedPosition position) =>
+        position.Owner is not null && evidence.Partitions[position.Partition].HeldAt - position.Offset is >= 0 and <= MarkersMax
+            ? evidence.Transactions.FirstOrDefault(each => each.Partitions.Contains(position.Partition))
+            : null;
+
+    private static IEnumerable<Finding> OfLag(Evidence evidence, WatchedGroup group)
+    {
+        // A member that works on one partition lets its others wait. Consumers that assign partitions themselves are no members.
+        HashSet<string?> working = [.. group.Behind.Where(static each => each.Advance > 0).Select(static each => each.Owner?.Id)];
+        ILookup<Cause, WatchedPosition> causes = group.Behind.ToLookup(each =>
+            BlockerOf(evidence, each) is not null ? Cause.Blocked
+            : working.Contains(each.Owner?.Id) ? Cause.Slow
+            : each.Owner is null ? Cause.Unread
+            : Cause.Stuck
+        );
+        if (causes.Contains(Cause.Unread) && !WatchedGroup.IsRebalancing(group.Latest))
+            yield return Unread(group, [.. causes[Cause.Unread]]);
+        foreach (IGrouping<LastingTransaction, WatchedPosition> same in causes[Cause.Blocked].GroupBy(each => BlockerOf(evidence, each)!))
+            yield return Blocked(evidence, group, [.. same], same.Key);
+        // The console consumer of Kafka never commits.
+        WatchedPosition[] stuck = [.. causes[Cause.Stuck].Where(each => each.IsCommitted || !group.Id.StartsWith("console-consumer-", StringComparison.Ordinal))];
+        if (stuck.Length > 0)
+            yield return Stuck(group, stuck);
+        if (causes.Contains(Cause.Slow))
+            yield return Slow(evidence, group, [.. causes[Cause.Slow]]);
+    }
+
+    private static Finding Unread(WatchedGroup group, WatchedPosition[] positions)
+    {
+        bool isEmpty = group.Latest.Members.Count == 0;
+        return new Finding(
+            RuleNames.GroupNoMembers,
+            Severity.Warning,
+            Subject.Group(group.Id),
+            $"{Opening(group, positions)}: {(isEmpty ? "it has no members" : "none of its members subscribes to that")}. "
+                + $"Unread: {Numbers.Of(positions.Sum(static each => each.Lag), "record")}.",
+            [
+                new Remedy(isEmpty ? "Start the application that reads with this group." : "Check the subscription of the application."),
+                isEmpty
+                    ? new Remedy("If the group is no longer used, delete it.", ShellCommand.Of("group delete", group.Id))
+                    : new Remedy(
+                        "If it no longer needs the topic, delete these offsets.",
+                        ShellCommand.Of("group forget", group.Id).With("--topic", positions[0].Partition.Topic)
+                    ),
+            ]
+        );
+    }
+
+    private static Finding Blocked(Evidence evidence, WatchedGroup group, WatchedPosition[] positions, LastingTransaction transaction) =>
+        new(
+            RuleNames.GroupBlocked,
+            Severity.Warning,
+            Subject.Group(group.Id),
+            $"{Opening(group, positions)}: it reads committed records, and {TransactionRules.Describe(evidence, transaction)}.",
+            TransactionRules.RemediesFor(evidence, transaction)
+        );
+
+    private static Finding Stuck(WatchedGroup group, WatchedPosition[] positions)
+    {
+        WatchedPosition first = positions.FirstOrDefault(static each => each.IsCommitted) ?? positions[0];
+        string member = Phrases.Member(first.Owner!),
+            place = $"{first.Partition.Topic}:{first.Partition.Partition}";
+        Remedy skip = new(
+            "To give up that record, stop the members, and move the group past it.",
+            ShellCommand.Of("group reset", group.Id).With("--topic", place).With("--to", first.Offset + 1)
+        );
+        return new Finding(
+            RuleNames.GroupStuck,
+            // It may keep its offsets elsewhere.
+            first.IsCommitted ? Severity.Warning : Severity.Notice,
+            Subject.Group(group.Id),
+            first.IsCommitted
+                ? $"{Opening(group, positions)}: it is stuck at offset {first.Offset} of {first.Partition}, which member {member} has not got past in {group.Seconds:0} s of watching."
+                : $"{Opening(group, positions)}: member {member} has never committed there. It is stuck at one of its first records, or does not commit.",
+            [
+                new Remedy(
+                    "Read the log of that member: it may hang, or fail on one record again and again. This shows the record.",
+                    ShellCommand.Of("consume", place).With("--from", first.Offset).With("--max", 1)
+                ),
+                .. first.IsCommitted ? [skip] : Array.Empty<Remedy>(),
+                new Remedy("If it may only be slow and commit rarely, watch it for longer.", ShellCommand.Of("doctor").With("--watch", 120)),
+            ]
+        );
+    }
+
+    private static Finding Slow(Evidence evidence, WatchedGroup group, WatchedPosition[] positions)
+    {
+        double read = positions.Sum(static each => Math.Max(0, each.Advance)) / group.Seconds,
+            written = positions.Sum(each => evidence.Partitions[each.Partition].PerSecond);
+        long lag = positions.Sum(static each => each.Lag);
+        double? needed = read > written ? lag / (read - written) : null;
+        string[] members = [.. positions.Select(static each => each.Owner).OfType<MemberDescription>().DistinctBy(static each => each.Id).Select(Phrases.Member)];
+        return new Finding(
+            RuleNames.GroupSlow,
+            needed <= SoonSeconds ? Severity.Notice : Severity.Warning,
+            Subject.Group(group.Id),
+            $"{Opening(group, positions)}: it is {(needed <= SoonSeconds ? "catching up" : "too slow")}. "
+                + $"It reads {Phrases.Rate(read)} records/s there while {Phrases.Rate(written)} arrive, and "
+                + (needed is { } seconds ? $"needs {Numbers.Duration((long)seconds)} for the {Numbers.Of(lag)} that wait." : $"{Numbers.Of(lag)} wait.")
+                + (members.Length > 0 ? $" Read by {Phrases.List(members)}." : ""),
+            [MoreMembers(group, positions[0].Partition.Topic), new Remedy("Or make the application faster for each record.")]
+        );
+    }
+
+    private static Remedy MoreMembers(WatchedGroup group, string topic)
+    {
+        int partitions = group.Positions.Count(each => each.Partition.Topic == topic),
+            members = group.Latest.Members.Count;
+        if (group.Latest.Type == GroupPositions.ShareType)
+            return new Remedy("Start more consumers.");
+        return members < partitions
+            ? new Remedy($"Start more consumers: it has {Numbers.Of(members, "member")}, and {topic} has partitions for {partitions}.")
+            : MorePartitions(topic, Math.Max(members, partitions * 2));
+    }
+
+    private static Remedy MorePartitions(string topic, int total) =>
+        new(
+            $"More members help only with more partitions. These change which partition a key goes to, and do not spread what {topic} has already.",
+            ShellCommand.Of("topic alter", topic).With("--partitions", total)
+        );
+
+    // Members of streams groups may have standby tasks only, and those of other protocols have no partitions.
+    private static IEnumerable<Finding> OfIdleMembers(WatchedGroup group)
+    {
+        GroupDescription now = group.Latest;
+        MemberDescription[] idle = [.. now.Members.Where(static each => each.Assignment.Count == 0)];
+        int partitions = now.Members.Sum(static each => each.Assignment.Count);
+        if (idle.Length == 0 || partitions == 0 || group.IsUnsettled || now.Type is "streams" or GroupPositions.ShareType)
+            yield break;
+        string topic = group.Behind.FirstOrDefault()?.Partition.Topic ?? now.Members.SelectMany(static each => each.Assignment).First().Topic;
+        bool lacksPartitions = now.Members.Count > partitions;
+        yield return new Finding(
+            RuleNames.GroupIdleMembers,
+            group.Behind.Any() ? Severity.Warning : Severity.Notice,
+            Subject.Group(group.Id),
+            $"Group {group.Id} has {(lacksPartitions ? "more members than partitions" : "members without partitions")}: "
+                + $"{now.Members.Count} for {Numbers.Of(partitions, "partition")}. Idle: {Phrases.List(idle.Select(Phrases.Member))}.",
+            [
+                lacksPartitions
+                    ? MorePartitions(topic, now.Members.Count)
+                    : new Remedy("Its assignor distributes each topic by itself. Use a sticky or uniform one (partition.assignment.strategy)."),
+            ]
+        );
+    }
+
+    private static string Opening(WatchedGroup group, WatchedPosition[] positions) =>
+        $"Group {group.Id} is {Numbers.Duration(positions.Max(static each => each.Seconds))} behind on {Phrases.Partitions(positions.Select(static each => each.Partition))}";
+}

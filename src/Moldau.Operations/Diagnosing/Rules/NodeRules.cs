@@ -1,0 +1,47 @@
+using Moldau.Operations.Alerts;
+using Moldau.Operations.Diagnosing.Observing;
+
+namespace Moldau.Operations.Diagnosing.Rules;
+
+/// <summary>Applies the shipped alerts that compare one gauge of a node with a threshold.</summary>
+internal static class NodeRules
+{
+    private static readonly (string Rule, AlertRule Alert, Remedy[] Remedies)[] Rules =
+    [
+        (
+            RuleNames.CertificateExpires,
+            SharedAlerts.CertificateExpires,
+            [
+                new("Issue a new one and replace the file; no restart is needed."),
+                new("If the file was replaced already, the log of the node says why it keeps the old certificate (event 83)."),
+            ]
+        ),
+        (
+            RuleNames.ReplicaFailed,
+            SharedAlerts.ReplicaFailed,
+            [new("The log of that node has the reason (event 72). Check the disk, and the log with 'moldau log verify'.")]
+        ),
+        (
+            RuleNames.LogNotCompacted,
+            SharedAlerts.LogNotCompacted,
+            [
+                new("The log of the node names the partition and the damage (event 123), and 'moldau log verify' the file."),
+                new("If other replicas are in sync, stop the node, delete the folder of the partition, and start the node: it copies the partition."),
+            ]
+        ),
+    ];
+
+    public static IEnumerable<Finding> Apply(Evidence evidence) =>
+        from rule in Rules
+        from report in evidence.Insight.Reports
+        from gauge in report.Gauges
+        where gauge.Name == rule.Alert.Measure && rule.Alert.IsRaisedBy(gauge.Value)
+        select new Finding(
+            rule.Rule,
+            // Only the validity of a certificate becomes negative.
+            gauge.Value < 0 ? Severity.Critical : Severity.Warning,
+            Subject.Broker(report.Node),
+            $"{rule.Alert.Describe(gauge.Value, $"broker {report.Node}", gauge.Label)}.",
+            rule.Remedies
+        );
+}

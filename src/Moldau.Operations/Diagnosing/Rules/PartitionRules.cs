@@ -1,0 +1,53 @@
+using Moldau.Operations.Clusters;
+using Moldau.Operations.Diagnosing.Observing;
+using Moldau.Operations.Health;
+
+namespace Moldau.Operations.Diagnosing.Rules;
+
+/// <summary>Finds partitions that are not healthy although their brokers and disks are, and moves that cannot end.</summary>
+internal static class PartitionRules
+{
+    public static IEnumerable<Finding> Apply(Evidence evidence)
+    {
+        ClusterStatus status = evidence.Status;
+        HashSet<PartitionStatus> explained = [.. BrokerRules.Troubled(status).Union(DiskRules.Troubled(status)).SelectMany(id => Harm.By(status, id))];
+        PartitionStatus[] others = [.. status.Partitions.Where(each => !explained.Contains(each))];
+        if (others.Length > 0)
+            yield return Unhealthy(evidence, others);
+        ClusterView view = status.View;
+        HashSet<int> alive = [.. view.Cluster.Brokers.Select(static broker => broker.Id)];
+        if (MoveObstacles.Of([.. view.Moving.Values], alive, OngoingReassignments.LeaderlessOf(view.Topics)) is { } obstacles)
+            yield return new Finding(
+                RuleNames.MoveStuck,
+                Severity.Warning,
+                Subject.Cluster,
+                $"The moves of {Phrases.Topics(view.Moving.Keys)} cannot end.",
+                [new Remedy(obstacles.Explain()), new Remedy("Or cancel all moves.", ShellCommand.Of("cluster rebalance").With("--cancel"))]
+            );
+    }
+
+    private static Finding Unhealthy(Evidence evidence, PartitionStatus[] partitions)
+    {
+        int[] late = [.. partitions.SelectMany(static each => each.State.Replicas.Except(each.State.Isr)).Distinct().Order()];
+        bool isThrottled = partitions.Any(each => evidence.Settings.GetValueOrDefault((each.Partition.Topic, TopicKeys.Throttled), "").Length > 0);
+        string cause =
+            late.Length == 0
+                ? "Partitions are not served although their brokers run."
+                : $"Replicas on {(late.Length == 1 ? "broker" : "brokers")} {string.Join(", ", late)} are not in sync{(isThrottled ? ", and their replication is throttled" : "")}.";
+        Remedy lift = new("Remove the limits. That also cancels moves in progress.", ShellCommand.Of("cluster rebalance").With("--cancel"));
+        return new Finding(
+            RuleNames.PartitionsUnhealthy,
+            Harm.SeverityOf(partitions),
+            late is [int only] ? Subject.Broker(only) : Subject.Cluster,
+            cause + Harm.Describe(partitions),
+            [
+                .. isThrottled ? [lift] : Array.Empty<Remedy>(),
+                new Remedy(
+                    "After a restart, wait until the lag of the broker is 0. Otherwise its log says why: it may be too slow, or not reach the leaders.",
+                    ShellCommand.Of("cluster status")
+                ),
+                .. Harm.LastResort(partitions),
+            ]
+        );
+    }
+}

@@ -1,0 +1,114 @@
+using Moldau.Client.Admin;
+using Moldau.Insight;
+using Moldau.Operations.Diagnosing.Observing;
+
+namespace Moldau.Operations.Diagnosing.Rules;
+
+/// <summary>Finds groups that rebalance again and again, and the member that causes it.</summary>
+internal static class RebalanceRules
+{
+    private const string PollInterval = "max.poll.interval.ms";
+
+    // A cycle is over when the next turn is overdue: after twice its period, but not before this time.
+    private const long OverdueMs = 60_000;
+
+    // Without events, a rebalance that lasts for a whole watch is reported if that was at least this long.
+    private const double LongRebalanceSeconds = 10;
+
+    public static IEnumerable<Finding> Apply(Evidence evidence)
+    {
+        ILookup<string, ClusterEvent> events = evidence
+            .RecentEvents.Where(static each => each.SubjectType == SubjectTypes.Group)
+            .ToLookup(static each => each.Subject);
+        return evidence.Groups.Select(group => OfEvents(evidence, group, [.. events[group.Id]]) ?? OfLooks(evidence, group)).OfType<Finding>();
+    }
+
+    private static Finding? OfEvents(Evidence evidence, WatchedGroup group, ClusterEvent[] events)
+    {
+        long lastArrivalMs = events.Where(static each => each.Is(EventCatalog.MemberJoined)).Select(static each => each.LastMs).DefaultIfEmpty().Max();
+        ClusterEvent[]? cycle = events
+            .Where(IsDisturbance)
+            .GroupBy(static each => (each.Kind, each.Text(EventField.Reason), each.Text(EventField.Setting)))
+            .Select(static same => same.ToArray())
+            .Where(same => IsCycle(same, group.Latest.Members.Count, lastArrivalMs, evidence.Insight.NowMs))
+            .OrderByDescending(static same => (same[0].Text(EventField.Setting) is not null, same.Sum(static each => each.Count)))
+            .FirstOrDefault();
+        if (cycle is null)
+            return null;
+        ClusterEvent worst = cycle.MaxBy(static each => (each.Count, each.LastMs))!;
+        string? setting = worst.Text(EventField.Setting);
+        string text =
+            $"Group {group.Id} rebalances again and again: member {worst.Text(EventField.Instance) ?? worst.Text(EventField.Client)} ({worst.Text(EventField.Address)})"
+            + (cycle.Length > 1 ? $", like {cycle.Length - 1} more," : "")
+            + $" {Deed(worst)} {cycle.Sum(static each => each.Count)} times in {Phrases.Time(evidence.Insight.NowMs - cycle.Min(static each => each.FirstMs))}"
+            + (worst.Text(EventField.Reason) is { } reason ? $": {reason.TrimEnd('.')}" : "")
+            + (setting is null ? "." : $" ({setting}={worst.Text(EventField.Limit)}).");
+        return Found(group, text, [new Remedy(Advice(setting)), new Remedy("The events have the whole story.", ShellCommand.Of("event list", group.Id))]);
+    }
+
+    // A rebalance for an arrival or a departure repeats that event. An arrival has a setting if the member had left while it ran.
+    private static bool IsDisturbance(ClusterEvent each) =>
+        each.Is(EventCatalog.MemberLeft)
+        || each.Is(EventCatalog.MemberRemoved)
+        || (each.Is(EventCatalog.MemberJoined) && each.Text(EventField.Setting) is not null)
+        || (each.Is(EventCatalog.RebalanceStarted) && each.Text(EventField.Client) is not null && !RepeatsEvent(each.Text(EventField.Reason) ?? ""));
+
+    private static bool RepeatsEvent(string reason) =>
+        ((string[])["it has joined", "it has left", "it was removed"]).Any(start => reason.StartsWith(start, StringComparison.Ordinal));
+
+    // A deployment makes each member leave once, and a shutdown makes all of them leave for good. An exceeded limit is never planned.
+    private static bool IsCycle(ClusterEvent[] same, int members, long lastArrivalMs, long nowMs)
+    {
+        long count = same.Sum(static each => each.Count),
+            firstMs = same.Min(static each => each.FirstMs),
+            lastMs = same.Max(static each => each.LastMs);
+        bool isOneMember = same.Length == 1 && lastMs > firstMs;
+        long least = same[0].Text(EventField.Setting) is null ? (2 * members) + 3 : isOneMember ? 2 : 3;
+        return count >= least
+            && (lastArrivalMs > firstMs || same[0].Is(EventCatalog.RebalanceStarted))
+            && nowMs - lastMs <= Math.Max(OverdueMs, 2 * (lastMs - firstMs) / (count - 1));
+    }
+
+    // All that Apache Kafka tells.
+    private static Finding? OfLooks(Evidence evidence, WatchedGroup group)
+    {
+        Remedy advice = new(
+            $"Read the logs of the members. The usual causes are restarts, and more time between two polls than {PollInterval} allows.",
+            ShellCommand.Of("group members", group.Id)
+        );
+        if (group.Seconds >= LongRebalanceSeconds && group.Looks.All(WatchedGroup.IsRebalancing))
+            return Found(
+                group,
+                $"Group {group.Id} has been rebalancing for all {group.Seconds:0} s of the examination: it waits for a member that does not poll, "
+                    + $"for up to {PollInterval}. Its members are {Phrases.List(group.Latest.Members.Select(Phrases.Member))}.",
+                [advice]
+            );
+        if (evidence.Insight.Reports.Any(report => report.Node == group.Latest.Coordinator))
+            return null;
+        HashSet<string> old = [.. group.Looks[0].Members.Select(static each => each.Id)];
+        MemberDescription? flapping = group.Departed.FirstOrDefault(gone =>
+            !old.Contains(gone.Id) && group.Departed.Count(each => (each.ClientId, each.Host) == (gone.ClientId, gone.Host)) > 1
+        );
+        return flapping is null
+            ? null
+            : Found(group, $"Group {group.Id} rebalances again and again: member {Phrases.Member(flapping)} keeps leaving and joining.", [advice]);
+    }
+
+    private static Finding Found(WatchedGroup group, string text, Remedy[] remedies) =>
+        new(RuleNames.GroupRebalancing, Severity.Warning, Subject.Group(group.Id), text, remedies);
+
+    private static string Deed(ClusterEvent each) =>
+        each.Is(EventCatalog.MemberLeft) ? "has left"
+        : each.Is(EventCatalog.MemberRemoved) ? "was removed"
+        : each.Is(EventCatalog.MemberJoined) ? "has come back"
+        : "has begun a rebalance";
+
+    private static string Advice(string? setting) =>
+        setting switch
+        {
+            PollInterval => $"It takes too long for the records of one poll. In that consumer, lower max.poll.records or raise {PollInterval}.",
+            null => "Read the log of that application: it restarts, creates its consumer anew, or changes its subscription. "
+                + "With group.instance.id, a restart causes no rebalance.",
+            _ => $"That process dies, pauses or loses its network. Read its log, or raise {setting}.",
+        };
+}

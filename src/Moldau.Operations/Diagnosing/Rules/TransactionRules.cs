@@ -1,0 +1,83 @@
+using Moldau.Insight;
+using Moldau.Operations.Diagnosing.Observing;
+
+namespace Moldau.Operations.Diagnosing.Rules;
+
+/// <summary>Finds transactions that stay open, time out or cannot end, and producers that fence each other.</summary>
+internal static class TransactionRules
+{
+    // One replaced producer is a restart.
+    private const int FencedMin = 3;
+
+    public static IEnumerable<Finding> Apply(Evidence evidence) => [.. OfOpen(evidence), .. OfEvents(evidence)];
+
+    /// <summary>Returns a clause with the transaction, its client and its age.</summary>
+    public static string Describe(Evidence evidence, LastingTransaction transaction)
+    {
+        string age = Phrases.Time(evidence.NowMs - transaction.SinceMs);
+        if (transaction.Id is not { } id)
+            return $"a transaction of producer {transaction.ProducerId} has been open for at least {age}, which no coordinator tells this user of";
+        ClientIdentity? client = evidence.Insight.Clients.Where(each => each.TransactionalIds.Contains(id)).MaxBy(static each => each.LastMs)?.Identity;
+        return $"transaction {id}{(client is null ? "" : $" (client {client.ClientId}, {client.Address})")} has been open for {age}";
+    }
+
+    public static Remedy[] RemediesFor(Evidence evidence, LastingTransaction transaction) =>
+        transaction is { Id: { } id, Timeout: { } timeout }
+            ?
+            [
+                new Remedy(
+                    $"If its producer hangs or is gone, abort it. Otherwise the coordinator does so in {Phrases.Time(transaction.SinceMs + (long)timeout.TotalMilliseconds - evidence.NowMs)} (transaction.timeout.ms).",
+                    ShellCommand.Of("transaction terminate", id)
+                ),
+            ]
+            :
+            [
+                new Remedy(
+                    "As a user who may describe all transactions, check that it hangs.",
+                    ShellCommand.Of("transaction find-hanging", transaction.Partitions[0].Topic).With("--idle", (long)evidence.Options.Behind.TotalSeconds)
+                ),
+                new Remedy(
+                    "Then abort it.",
+                    ShellCommand
+                        .Of("transaction abort", transaction.Partitions[0].Topic)
+                        .With("--partition", transaction.Partitions[0].Partition)
+                        .With("--start-offset", evidence.Partitions[transaction.Partitions[0]].HeldAt ?? 0)
+                ),
+            ];
+
+    // Some applications keep a transaction open from one checkpoint to the next.
+    private static IEnumerable<Finding> OfOpen(Evidence evidence) =>
+        from open in evidence.Transactions.Except(
+            evidence.Groups.SelectMany(static each => each.Behind).Select(each => LagRules.BlockerOf(evidence, each)).OfType<LastingTransaction>()
+        )
+        where evidence.NowMs - open.SinceMs >= evidence.Options.Behind.TotalMilliseconds
+        select new Finding(
+            RuleNames.TransactionOpen,
+            open.Id is null ? Severity.Warning : Severity.Notice,
+            open.Id is { } id ? Subject.Transaction(id) : Subject.Topic(open.Partitions[0].Topic),
+            $"Readers of committed records cannot go on in {Phrases.Partitions(open.Partitions)}: {Describe(evidence, open)}.",
+            RemediesFor(evidence, open)
+        );
+
+    private static IEnumerable<Finding> OfEvents(Evidence evidence) =>
+        from each in evidence.RecentEvents
+        where each.SubjectType == SubjectTypes.Transaction
+        group each by (each.Kind, each.Subject) into same
+        let last = same.Last()
+        let count = same.Sum(static each => each.Count)
+        let advice = AdviceFor(last, count)
+        where advice is not null
+        select new Finding(
+            RuleNames.TransactionFailing,
+            evidence.SeverityAt(last.LastMs)!.Value,
+            Subject.Transaction(last.Subject),
+            $"{last.Message}. {(count == 1 ? "That was" : $"That happened {count} times, last")} {evidence.Ago(last.LastMs)}.",
+            [new Remedy(advice, ShellCommand.Of("transaction describe", last.Subject))]
+        );
+
+    private static string? AdviceFor(ClusterEvent each, long count) =>
+        each.Is(EventCatalog.TransactionTimedOut) ? "Its producer has died or hangs, or needs a longer transaction.timeout.ms."
+        : each.Is(EventCatalog.MarkerFailing) ? "Bring back the leader and the replicas of that partition. The coordinator keeps trying."
+        : each.Is(EventCatalog.ProducerFenced) && count >= FencedMin ? "Two processes seem to share this transactional.id. Give each its own."
+        : null;
+}
