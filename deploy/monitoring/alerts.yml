@@ -83,6 +83,13 @@ groups:
         annotations:
           summary: "The volume of {{ $labels.logDirectory }} on {{ $labels.instance }} has {{ $value | humanizePercentage }} left"
 
+      - alert: MoldauDiskSlow
+        expr: moldau_log_recent_flush_ms > 100
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "The disk of {{ $labels.instance }} is slow: a flush takes {{ $value }} ms"
+
       - alert: MoldauCertificateExpires
         expr: moldau_listener_certificate_remaining_seconds < 14 * 24 * 3600
         labels: {severity: warning}

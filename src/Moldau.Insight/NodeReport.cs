@@ -16,8 +16,14 @@ public enum InsightParts
     /// <summary>The traffic of partitions.</summary>
     Partitions = 4,
 
+    /// <summary>The metrics in <see cref="NodeGauge.Names"/>.</summary>
+    Gauges = 8,
+
+    /// <summary>All metrics, as text.</summary>
+    Metrics = 16,
+
     /// <summary>Everything.</summary>
-    All = Events | Clients | Partitions,
+    All = Events | Clients | Partitions | Gauges | Metrics,
 }
 
 /// <summary>Represents the answer of one node. Parts that were not asked for are empty.</summary>
@@ -46,4 +52,10 @@ public sealed record NodeReport
 
     /// <summary>Gets or sets the number of the least busy partitions, which are left out to bound the report.</summary>
     public int OmittedPartitions { get; set; }
+
+    /// <summary>Gets or sets the series of the metrics in <see cref="NodeGauge.Names"/>.</summary>
+    public IReadOnlyList<NodeGauge> Gauges { get; set; } = [];
+
+    /// <summary>Gets or sets the metrics in the text format of Prometheus; null if they were not asked for.</summary>
+    public string? Metrics { get; set; }
 }

@@ -2,7 +2,6 @@ using System.Globalization;
 using Moldau.Client.Producing;
 using Moldau.Http;
 using Moldau.Operations;
-using Moldau.Operations.Alerts;
 using Moldau.Web.Visitors;
 
 namespace Moldau.Web;
@@ -21,11 +20,8 @@ internal sealed class PageRequest(HttpRequest request, Visitor visitor)
     /// <summary>Gets what was measured since the reader came.</summary>
     public ClusterTrends Trends => visitor.Trends;
 
-    /// <summary>Gets how far the groups that the reader may see are behind.</summary>
-    public GroupAges GroupAges => visitor.GroupAges;
-
-    /// <summary>Gets the node in which the console runs; null if it runs alone. Reading it checks no permission.</summary>
-    public INodeGauges? Node { get; init; }
+    /// <summary>Gets what the doctor finds with the permissions of the reader.</summary>
+    public Checkup Checkup => visitor.Checkup;
 
     /// <summary>Returns a field without blanks around it; empty if it is missing.</summary>
     public string this[string name] => fields[name];

@@ -2,7 +2,6 @@ using Microsoft.Extensions.Logging;
 using Moldau.Client;
 using Moldau.Http;
 using Moldau.Operations;
-using Moldau.Operations.Alerts;
 using Moldau.Protocol;
 using Moldau.Security;
 using Moldau.Web.Markup;
@@ -39,18 +38,15 @@ internal sealed class WebConsole : IAsyncDisposable
     private readonly Visitor everybody;
     private readonly LoginDesk? logins;
     private readonly ILogger logger;
-    private readonly INodeGauges? node;
 
     /// <summary>Initializes the console and begins to serve it.</summary>
     /// <param name="address">Where it is reached. The console disposes the listener.</param>
     /// <param name="options">How to connect to the cluster: as one user, or without a user where each visitor logs in.</param>
     /// <param name="time">The clock.</param>
     /// <param name="logger">The log.</param>
-    /// <param name="node">The node in which the console runs; null if it runs alone.</param>
-    public WebConsole(WebAddress address, ClientOptions options, TimeProvider time, ILogger logger, INodeGauges? node = null)
+    public WebConsole(WebAddress address, ClientOptions options, TimeProvider time, ILogger logger)
     {
         this.logger = logger;
-        this.node = node;
         options = options with { ClientId = "moldau-console" };
         server = new WebServer(address, new WebSite("console", Methods, AnswerTime, AnswerAsync), time, logger);
         everybody = new Visitor(user: null, options, server.Scheduler, server.Stopping);
@@ -109,7 +105,7 @@ internal sealed class WebConsole : IAsyncDisposable
 
     private async Task ShowAsync(HttpRequest request, HttpReply reply, Html html, Visitor visitor)
     {
-        var page = new PageRequest(request, visitor) { Node = node };
+        var page = new PageRequest(request, visitor);
         visitor.Trends.Use(visitor.Cluster);
         switch (request.Path)
         {

@@ -22,7 +22,7 @@ internal static class NodeComposition
         }
 
         var life = new LifeSigns();
-        Add(new MonitoringPart(node, roles, life, parts));
+        MonitoringPart monitoring = Add(new MonitoringPart(node, roles, life, parts));
         StoragePart storage = Add(new StoragePart(node, progress));
         QuorumPart quorum = Add(new QuorumPart(node, storage, roles));
         ControllerPart? controller = roles.IsController ? Add(new ControllerPart(node, roles, storage, quorum)) : null;
@@ -40,7 +40,7 @@ internal static class NodeComposition
         }
 
         Add(new AuthorizationPart(node, quorum));
-        var reporter = new NodeReporter(node.Options.NodeId, node.Events, node.Outcomes.Clients, storage.Partitions);
+        var reporter = new NodeReporter(node.Options.NodeId, node.Events, node.Outcomes.Clients, storage.Partitions, monitoring.Metrics);
         TopicsPart topics = Add(new TopicsPart(node, storage, quorum, reporter));
         Add(new QuotasPart(node));
         if (roles.IsBroker)

@@ -1,11 +1,13 @@
 using Moldau.Broker.Insight;
+using Moldau.Broker.Metrics;
+using Moldau.Broker.Node.Monitoring;
 using Moldau.Broker.Partitions;
 using Moldau.Insight;
 
 namespace Moldau.Broker.Node;
 
 /// <summary>Creates the report of a node with its events, clients and traffic, and takes the samples for its rates. Thread-safe.</summary>
-internal sealed class NodeReporter(int node, EventLog events, ClientTable clients, PartitionTable partitions)
+internal sealed class NodeReporter(int node, EventLog events, ClientTable clients, PartitionTable partitions, NodeMetrics metrics)
 {
     /// <summary>Minimum time between samples. A little less than the interval of the calls, which may be early.</summary>
     private const long SampleMs = 29_000;
@@ -43,7 +45,9 @@ internal sealed class NodeReporter(int node, EventLog events, ClientTable client
     }
 
     /// <summary>Returns a report. Takes time in proportion to the clients and partitions: not for a socket thread.</summary>
-    public NodeReport Report(InsightParts parts)
+    public NodeReport Report(InsightParts parts) => ReportedMetrics.AddTo(ReadActivity(parts), parts, metrics);
+
+    private NodeReport ReadActivity(InsightParts parts)
     {
         lock (gate)
         {

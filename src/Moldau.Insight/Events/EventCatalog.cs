@@ -195,6 +195,27 @@ public static class EventCatalog
         "A client has changed settings, added partitions, moved replicas or deleted records."
     );
 
+    public static readonly EventKind BalanceStarted = OfBalancing(
+        1050,
+        "balance-started",
+        "Automatic balancing moves {partitions}, and copies {bytes} bytes at up to {limit} a second. {reason}",
+        "A broker was idle, or load has stayed uneven."
+    );
+
+    public static readonly EventKind BalanceEnded = OfBalancing(
+        1051,
+        "balance-ended",
+        "Automatic balancing has ended after {durationMs} ms: {reason}",
+        "Its moves are complete or cancelled, and their limit is removed."
+    );
+
+    public static readonly EventKind BalancePostponed = OfBalancing(
+        1052,
+        "balance-postponed",
+        "Automatic balancing waits: {reason}",
+        "The cluster is not healthy, somebody else moves partitions, or a request has failed."
+    );
+
     /// <summary>Gets all kinds, by id.</summary>
     public static IReadOnlyList<EventKind> All { get; } =
     [
@@ -217,11 +238,17 @@ public static class EventCatalog
         TopicCreated,
         TopicDeleted,
         TopicChanged,
+        BalanceStarted,
+        BalanceEnded,
+        BalancePostponed,
     ];
 
     // Not distinct by member id: a consumer that is removed again and again returns with a new one each time.
     private static EventKind OfMember(int id, string name, string template, string meaning) =>
         new(id, name, SubjectTypes.Group, template, meaning) { DistinctBy = [Instance, Client, Address, Reason], LogsVariants = true };
+
+    private static EventKind OfBalancing(int id, string name, string template, string meaning) =>
+        new(id, name, SubjectTypes.Cluster, template, meaning) { DistinctBy = [Reason] };
 
     private static EventKind OfTopic(int id, string name, string template, string meaning) =>
         new(id, name, SubjectTypes.Topic, template, meaning) { DistinctBy = [Client, User, Address, Change] };

@@ -39,4 +39,7 @@ public static class SubjectTypes
 
     /// <summary>The subject is a <c>client.id</c>.</summary>
     public const string Client = "client";
+
+    /// <summary>The subject is the id of the cluster.</summary>
+    public const string Cluster = "cluster";
 }

@@ -17,7 +17,7 @@ internal static class SharedAlerts
         );
 
     public static AlertRule DiskSlow { get; } =
-        new("MoldauDiskSlow", NodeGauge.FlushMs, '>', 50, "The disk of {{ $labels.instance }} is slow: a flush takes {{ $value }} ms");
+        new("MoldauDiskSlow", NodeGauge.FlushMs, '>', 100, "The disk of {{ $labels.instance }} is slow: a flush takes {{ $value }} ms");
 
     public static AlertRule ConsumerBehind { get; } =
         new(

@@ -1,3 +1,4 @@
+using System.Text.Json.Nodes;
 using Moldau.Client.Admin;
 using Moldau.Client.Clusters;
 using Moldau.Operations.Formats;
@@ -94,6 +95,29 @@ internal static class StatusTables
 
         return listing;
     }
+
+    /// <summary>Returns the whole status as a document.</summary>
+    public static JsonObject ToJson(ClusterStatus status) =>
+        new()
+        {
+            ["clusterId"] = status.View.Cluster.ClusterId,
+            ["healthy"] = status.Problems.Count == 0,
+            ["problems"] = JsonArrays.Of(status.Problems),
+            ["quorum"] = status.Quorum is { } quorum
+                ? new JsonObject
+                {
+                    ["leader"] = quorum.LeaderId,
+                    ["epoch"] = quorum.LeaderEpoch,
+                    ["highWatermark"] = quorum.HighWatermark,
+                    ["nodes"] = Nodes(quorum).ToJson(),
+                }
+                : null,
+            ["brokers"] = Brokers(status).ToJson(),
+            ["topics"] = status.View.Topics.Count,
+            ["partitions"] = status.View.Partitions.Count(),
+            ["moving"] = status.View.Moving.Count,
+            ["unhealthy"] = Partitions(status.Partitions).ToJson(),
+        };
 
     // Scripts depend on these names.
     private static string Name(PartitionHealth health) =>

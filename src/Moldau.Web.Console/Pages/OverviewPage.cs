@@ -1,6 +1,5 @@
 using Moldau.Client;
 using Moldau.Client.Clusters;
-using Moldau.Operations.Alerts;
 using Moldau.Operations.Clusters;
 using Moldau.Operations.Formats;
 using Moldau.Operations.Health;
@@ -10,7 +9,7 @@ using Moldau.Web.Visitors;
 
 namespace Moldau.Web.Pages;
 
-/// <summary>Shows whether the cluster is healthy, which alerts are raised, and what to do about both.</summary>
+/// <summary>Shows whether the cluster is healthy, what the doctor finds, and what to do about it.</summary>
 internal static class OverviewPage
 {
     private const int RefreshSeconds = 5,
@@ -34,7 +33,7 @@ internal static class OverviewPage
 
         PageFrame.Begin(html, "Overview", "./", RefreshSeconds);
         WriteHealth(html, status);
-        await WriteWarningsAsync(html, page, status.View);
+        FindingList.Write(html, page.Checkup.Read(status.Problems.Count));
         WriteFigures(html, page, status);
         html.Write($"<h2>Brokers</h2>");
         HtmlTable.Write(html, StatusTables.Brokers(status), "There are no brokers.");
@@ -69,46 +68,6 @@ internal static class OverviewPage
         foreach (string problem in status.Problems)
             html.Write($"<li>{problem}</li>");
         html.Write($"</ul>");
-        string[] steps = [.. HealthAdvice.Of(status)];
-        if (steps.Length == 0)
-            return;
-        html.Write($"<h2>What to do</h2><ul class=\"problems\">");
-        foreach (string step in steps)
-            html.Write($"<li>{step}</li>");
-        html.Write($"</ul>");
-    }
-
-    private static async Task WriteWarningsAsync(Html html, PageRequest page, ClusterView view)
-    {
-        MeasuredAges ages = await page.GroupAges.ReadAsync();
-        RaisedAlert[] alerts = [.. RaisedAlert.OfDisks(view), .. RaisedAlert.OfNode(page.Node, view), .. RaisedAlert.OfGroups(ages.Groups)];
-        if (alerts.Length > 0 || ages.Failure is not null)
-            html.Write($"<h2>Warnings</h2>");
-        if (ages.Failure is { } failure)
-            html.Write($"<div class=\"warning\"><p>It is unknown whether groups are behind: {failure}</p></div>");
-        foreach (IGrouping<AlertRule, RaisedAlert> ofRule in alerts.GroupBy(static alert => alert.Rule))
-        {
-            html.Write($"<div class=\"warning\"><ul>");
-            foreach (RaisedAlert alert in ofRule)
-            {
-                if (alert.Link is { } link)
-                    html.Write($"<li><a href=\"{link}\">{alert.Text}</a></li>");
-                else
-                    html.Write($"<li>{alert.Text}</li>");
-            }
-
-            html.Write($"</ul><p>");
-            string[] parts = ofRule.Key.Advice.Split('`');
-            for (int i = 0; i < parts.Length; i++)
-            {
-                if (i % 2 == 0)
-                    html.Write($"{parts[i]}");
-                else
-                    html.Write($"<code>{parts[i]}</code>");
-            }
-
-            html.Write($"</p></div>");
-        }
     }
 
     private static void WriteFigures(Html html, PageRequest page, ClusterStatus status)

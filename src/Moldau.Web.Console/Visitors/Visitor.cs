@@ -30,7 +30,7 @@ internal sealed class Visitor : IClusterUser
         User = user;
         cluster = new ServerAccess(options, scheduler.Time, ending);
         Trends = new ClusterTrends(scheduler);
-        GroupAges = new GroupAges(cluster, scheduler);
+        Checkup = new Checkup(cluster, scheduler);
         FormToken = Secret.New(scheduler);
         producer = new Lazy<Producer>(() => new Producer(cluster.Client, Producing));
     }
@@ -50,8 +50,8 @@ internal sealed class Visitor : IClusterUser
     /// <summary>Gets what was measured since he came.</summary>
     public ClusterTrends Trends { get; }
 
-    /// <summary>Gets how far the groups that he may see are behind.</summary>
-    public GroupAges GroupAges { get; }
+    /// <summary>Gets what the doctor finds with his permissions.</summary>
+    public Checkup Checkup { get; }
 
     /// <summary>Gets the secret in his forms. Pages of other servers cannot read it, and so not send what changes something.</summary>
     public string FormToken { get; }

@@ -5,6 +5,7 @@ using Moldau.Commands.Benchmarks;
 using Moldau.Commands.Clusters;
 using Moldau.Commands.Completing;
 using Moldau.Commands.Configs;
+using Moldau.Commands.Diagnosing;
 using Moldau.Commands.Groups;
 using Moldau.Commands.Insight;
 using Moldau.Commands.Logs;
@@ -31,6 +32,7 @@ internal static class MoldauCommands
         ("console", ServingCommand.Console),
         ("registry", ServingCommand.Registry),
         ("health", HealthCommand.Create),
+        ("doctor", DoctorCommand.Create),
         ("topic", TopicCommand.Create),
         ("produce", ProduceCommand.Create),
         ("consume", ConsumeCommand.Create),

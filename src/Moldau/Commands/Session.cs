@@ -20,6 +20,8 @@ internal sealed class Session : IClusterAccess, IAsyncDisposable
         DefaultValueFactory = static _ => 15,
     };
 
+    private const string UsualClientId = "moldau-cli";
+
     private readonly StopSignals signals = new();
 
     private Session(ParseResult parsed, ClientOptions options, ClientProperties properties)
@@ -77,14 +79,18 @@ internal sealed class Session : IClusterAccess, IAsyncDisposable
     /// <param name="command">The command.</param>
     /// <param name="action">The action.</param>
     /// <param name="connects">Whether the command connects itself; null: it always does.</param>
-    public static T SetAction<T>(T command, Func<Session, Task<int>> action, Func<ParseResult, bool>? connects = null)
+    /// <param name="clientId">The <c>client.id</c>, unless the properties have one.</param>
+    public static T SetAction<T>(T command, Func<Session, Task<int>> action, Func<ParseResult, bool>? connects = null, string clientId = UsualClientId)
         where T : Command
     {
         command.SetAction(
             async (parsed, _) =>
             {
                 ClientProperties properties = ConnectionProperties.Of(parsed);
-                await using var session = new Session(parsed, OptionsOf(parsed, properties), properties);
+                ClientOptions options = OptionsOf(parsed, properties);
+                if (options.ClientId == UsualClientId)
+                    options = options with { ClientId = clientId };
+                await using var session = new Session(parsed, options, properties);
                 // Fails at once if no broker listens, instead of retrying until the timeout.
                 if (connects is null || connects(parsed))
                     await session.Client.ConnectAsync(session.Cancellation);
@@ -135,7 +141,7 @@ internal sealed class Session : IClusterAccess, IAsyncDisposable
             return properties.ApplyTo(
                 ClientOptions.For(BootstrapAddresses.WithDefaultPorts(servers)) with
                 {
-                    ClientId = "moldau-cli",
+                    ClientId = UsualClientId,
                     OperationTimeout = timeout,
                 }
             );

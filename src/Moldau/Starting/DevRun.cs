@@ -27,6 +27,8 @@ internal static class DevRun
             return ExitCode.Success;
         }
 
+        foreach (BrokerNode node in nodes.Running)
+            NodeBalancing.Start(node);
         bool takesInput = configurations.Count > 1 && Terminal.CanRead;
         DevBanner.Write(Console.Out, settings, nodes, takesInput);
         using var end = CancellationTokenSource.CreateLinkedTokenSource(signals.Token);
@@ -77,6 +79,8 @@ internal static class DevRun
         try
         {
             await (stops ? nodes.StopAsync(node) : nodes.StartAsync(node, cancellation));
+            if (!stops)
+                NodeBalancing.Start(nodes.Find(node)!);
             ended();
             Console.Out.WriteLine($"Node {node} is {(stops ? "down" : "up")}.");
         }

@@ -3,7 +3,6 @@ using Moldau.Broker;
 using Moldau.Broker.Configuration;
 using Moldau.Broker.Requests.Connections;
 using Moldau.Client;
-using Moldau.Hosting;
 using Moldau.Metadata.Configuration;
 using Moldau.Web;
 using Moldau.Web.Schemas;
@@ -49,8 +48,7 @@ internal sealed class NodePages : IAsyncDisposable
     {
         if (forConsole is not null)
         {
-            var gauges = new NodeGauges(started, node.NodeId);
-            console = new WebConsole(forConsole.Address, ForUsers(forConsole.Options, started), time, logger, gauges);
+            console = new WebConsole(forConsole.Address, ForUsers(forConsole.Options, started), time, logger);
             logger.ServingConsole(console.Url);
         }
 
@@ -58,7 +56,7 @@ internal sealed class NodePages : IAsyncDisposable
         {
             ClientOptions users = ForUsers(forRegistry.Options, started);
             registry = forRegistry.Options.HasLogins
-                ? new RegistryServer(forRegistry.Address, ForNode(started), time, logger, users)
+                ? new RegistryServer(forRegistry.Address, NodeClients.AsNode(started, node.Values), time, logger, users)
                 : new RegistryServer(forRegistry.Address, users, time, logger);
             logger.ServingSchemas(registry.Url);
         }
@@ -78,22 +76,10 @@ internal sealed class NodePages : IAsyncDisposable
     }
 
     private static ClientOptions ForUsers(WebOptions options, BrokerNode started) =>
-        ConnectTo(started, options.Listener.Name) with
+        NodeClients.At(started, options.Listener.Name) with
         {
             Security = options.Security,
         };
-
-    // As other nodes connect to this one.
-    private ClientOptions ForNode(BrokerNode started) =>
-        ConnectTo(started, NodeSecurity.ListenerOfBrokers(node.Values)) with
-        {
-            Security = NodeSecurity.ToBrokers(node.Values),
-        };
-
-    private static ClientOptions ConnectTo(BrokerNode started, string listener) =>
-        ClientOptions.For(
-            ClientAddress.Of(started.Listeners.First(each => each.Name.Equals(listener, StringComparison.OrdinalIgnoreCase)))
-        );
 
     private static Place? Listen(ConfigValues values, ConfigKey<string?> key, WebOptions? options, TimeProvider time, ILogger logger)
     {

@@ -34,6 +34,7 @@ internal static class NodeRun
         progress.End();
         StartupGarbage.Collect();
         pages.Serve(node, host.Time, logger);
+        NodeBalancing.Start(node);
         var notice = new SystemdNotifier(Environment.GetEnvironmentVariable("NOTIFY_SOCKET"));
         notice.Ready();
         if (OperatingSystem.IsWindows())

@@ -93,26 +93,6 @@ public sealed class ClusterStatusTests
     }
 
     [Fact]
-    public void The_console_has_advice_for_each_kind_of_problem_that_there_is()
-    {
-        ClusterView view = View([Partition(0, 1, [1, 3], [1]), Partition(1, -1, [3], [])]) with
-        {
-            Directories = new Dictionary<int, IReadOnlyList<LogDirDescription>> { [1] = [new("/a", ErrorCode.None, 1000, 0, [])] },
-        };
-        var quorum = new QuorumDescription(1, 5, 100, [Voter(1, 100, -1, 90_000)], []);
-        var status = new ClusterStatus(view, quorum, [], new Dictionary<int, long>(), []);
-        Assert.Collection(
-            HealthAdvice.Of(status),
-            static step => Assert.StartsWith("Read the log of a broker", step, StringComparison.Ordinal),
-            static step => Assert.StartsWith("Make room", step, StringComparison.Ordinal)
-        );
-        List<PartitionStatus> partitions = PartitionStatus.Of(view, new Dictionary<string, int>());
-        string all = string.Join('\n', HealthAdvice.Of(status with { Quorum = null, Partitions = partitions }));
-        Assert.StartsWith("Start the missing voters", all, StringComparison.Ordinal);
-        Assert.Contains("moldau topic elect --unclean", all, StringComparison.Ordinal);
-    }
-
-    [Fact]
     public void A_voter_stays_while_the_others_have_no_majority()
     {
         var quorum = new QuorumDescription(

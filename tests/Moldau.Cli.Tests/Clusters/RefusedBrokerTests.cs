@@ -13,29 +13,27 @@ public sealed class RefusedBrokerTests
 
     private static readonly ClusterDescription Cluster = new("id", 1, [new(1, "host1", 9092), new(2, "host2", 9092)]);
 
+    private static readonly BrokerFailure Refusal = new(new KafkaException(ErrorCode.SaslAuthenticationFailed, Reason), IsReached: false);
+
     [Fact]
-    public async Task A_broker_with_a_wrong_certificate_is_a_problem_with_its_reason()
+    public void A_broker_with_a_wrong_certificate_is_a_problem_with_its_reason()
     {
-        Dictionary<int, string> refusals = [];
-        IReadOnlyDictionary<int, IReadOnlyList<LogDirDescription>> found = await ClusterView.ReadDirectoriesAsync(
-            Cluster,
-            static broker => broker == 2 ? Task.FromResult<IReadOnlyList<LogDirDescription>>([]) : Refuse(),
-            refusals
-        );
-        Assert.Equal([2], found.Keys);
-        var view = new ClusterView(Cluster, [], found, new Dictionary<TopicPartition, PartitionReassignment>()) { Refusals = refusals };
-        Assert.Equal([$"broker 1 cannot be asked: {Reason}"], HealthProblems.Of(view, quorum: null, []));
+        ClusterStatus status = StatusOf(new BrokerSurvey(new Dictionary<int, IReadOnlyList<LogDirDescription>> { [2] = [] }, Refusing(1)));
+        Assert.Equal([$"broker 1 cannot be asked: {Reason}"], HealthProblems.Of(status.UnlessRefused().View, quorum: null, []));
     }
 
     [Fact]
-    public async Task If_no_broker_can_be_asked_the_reason_ends_the_command() =>
-        Assert.Equal(
-            Reason,
-            (
-                await Assert.ThrowsAsync<KafkaException>(static () => ClusterView.ReadDirectoriesAsync(Cluster, static _ => Refuse(), []))
-            ).Message
-        );
+    public void If_no_broker_can_be_asked_the_reason_ends_the_command()
+    {
+        ClusterStatus status = StatusOf(new BrokerSurvey(new Dictionary<int, IReadOnlyList<LogDirDescription>>(), Refusing(1, 2)));
+        Assert.Equal(Reason, Assert.Throws<KafkaException>(status.UnlessRefused).Message);
+    }
 
-    private static Task<IReadOnlyList<LogDirDescription>> Refuse() =>
-        Task.FromException<IReadOnlyList<LogDirDescription>>(new KafkaException(ErrorCode.SaslAuthenticationFailed, Reason));
+    private static Dictionary<int, BrokerFailure> Refusing(params int[] brokers) => brokers.ToDictionary(static id => id, static _ => Refusal);
+
+    private static ClusterStatus StatusOf(BrokerSurvey survey)
+    {
+        var view = new ClusterView(Cluster, [], survey.Directories, new Dictionary<TopicPartition, PartitionReassignment>()) { Refusals = survey.Refusals };
+        return new ClusterStatus(view, null, [], new Dictionary<int, long>(), []) { Failures = survey.Failures };
+    }
 }

@@ -3,26 +3,25 @@ using System.Security.Cryptography.X509Certificates;
 using System.Text.RegularExpressions;
 using Moldau.Client;
 using Moldau.Client.Admin;
-using Moldau.Client.Clusters;
 using Moldau.Client.Consuming;
 using Moldau.Client.Producing;
 using Moldau.Fixtures.Certificates;
 using Moldau.Operations.Alerts;
-using Moldau.Operations.Clusters;
+using Moldau.Operations.Diagnosing;
 using Moldau.Processes;
 using Moldau.Protocol;
 using Moldau.Security;
 
 namespace Moldau.Cli.Tests.Consoles;
 
-/// <summary>Tests the warnings of the overview, and that they agree with the shipped alerts.</summary>
+/// <summary>Tests the findings on the overview, and that they agree with the shipped alerts.</summary>
 public sealed partial class OverviewAlertTests : IDisposable
 {
     private const string Password = "the password";
 
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
 
-    private static readonly AlertRule[] Rules = [OverviewRules.DiskFillsUp, OverviewRules.ConsumerBehind, .. OverviewRules.OfNode];
+    private static readonly AlertRule[] Rules = [.. typeof(SharedAlerts).GetProperties().Select(static each => (AlertRule)each.GetValue(null)!)];
 
     private readonly string folder = Directory.CreateTempSubdirectory("moldau-alerts-").FullName;
 
@@ -49,56 +48,12 @@ public sealed partial class OverviewAlertTests : IDisposable
     }
 
     [Fact]
-    public void Each_sentence_of_the_advice_is_in_the_runbook()
+    public void The_manual_of_the_doctor_names_each_rule_and_each_shipped_alert()
     {
-        string runbook = MarkdownLink().Replace(Read("docs/operations/monitoring.md"), "$1").Replace('\n', ' ');
-        foreach (string sentence in Rules.SelectMany(static rule => rule.Advice.Split(". ")))
-            Assert.Contains(sentence, runbook, StringComparison.OrdinalIgnoreCase);
-    }
-
-    [Fact]
-    public void The_manual_of_the_console_names_each_shipped_alert()
-    {
-        string manual = Read("docs/operations/console.md");
+        string manual = Read("docs/operations/doctor.md");
         foreach (Match rule in ShippedRule().Matches(Read("deploy/monitoring/alerts.yml")).Cast<Match>())
             Assert.Contains($"`{rule.Groups["name"].Value}`", manual, StringComparison.Ordinal);
-    }
-
-    [Fact]
-    public void A_volume_warns_below_the_threshold_unless_it_is_full_offline_or_of_unknown_size()
-    {
-        ClusterView view = ViewWith(
-            new LogDirDescription("/low", ErrorCode.None, 1000, 149, []),
-            new LogDirDescription("/enough", ErrorCode.None, 1000, 150, []),
-            new LogDirDescription("/full", ErrorCode.None, 1000, 0, []),
-            new LogDirDescription("/unknown", ErrorCode.None, -1, -1, []),
-            new LogDirDescription("/offline", ErrorCode.KafkaStorageError, 1000, 1, [])
-        );
-        Assert.Equal("The volume of /low on broker 1 has 14.9 % left", Assert.Single(RaisedAlert.OfDisks(view)).Text);
-    }
-
-    [Fact]
-    public void A_group_warns_above_the_threshold_under_its_exact_name()
-    {
-        RaisedAlert alert = Assert.Single(RaisedAlert.OfGroups([("timely", 300L), ("{{ $value }}", 301L)]));
-        Assert.Equal("Group {{ $value }} is 5 min behind", alert.Text);
-    }
-
-    [Fact]
-    public void Conditions_of_the_node_are_shown_only_after_a_broker_has_described_its_log_directories()
-    {
-        var node = new FixedGauges();
-        ClusterView view = ViewWith();
-        Assert.Equal(
-            [
-                "The certificate of listener SOON on broker 1 is valid for 3 days",
-                "The certificate of listener OLD on broker 1 is valid for 0 s: it expired 60 min ago",
-                "2 followers on broker 1 cannot apply what their leader sends",
-                "3 damaged logs in /a of broker 1 are not compacted, and grow",
-            ],
-            RaisedAlert.OfNode(node, view).Select(static alert => alert.Text)
-        );
-        Assert.Empty(RaisedAlert.OfNode(node, view with { Directories = new Dictionary<int, IReadOnlyList<LogDirDescription>>() }));
+        Assert.All(typeof(RuleNames).GetFields(), rule => Assert.Contains($"| `{rule.GetValue(null)}` |", manual, StringComparison.Ordinal));
     }
 
     [Fact]
@@ -122,9 +77,10 @@ public sealed partial class OverviewAlertTests : IDisposable
 
         using var bob = new Browser($"http://127.0.0.1:{console}/", "bob");
         await bob.LogInAsync(Password);
-        string page = await OverviewWithAsync(bob, "<a href=\"group?id=billing\">Group billing is 3 h behind</a>");
+        string page = await OverviewWithAsync(bob, "Group billing is 3 h behind on orders-0: it has no members.");
+        Assert.Contains("<a href=\"group?id=billing\">", page, StringComparison.Ordinal);
         Assert.DoesNotContain("forbidden", page, StringComparison.Ordinal);
-        Assert.Contains("<code>moldau group delete GROUP</code>", page, StringComparison.Ordinal);
+        Assert.Contains("<code>moldau group delete billing</code>", page, StringComparison.Ordinal);
         Assert.Contains(Expiring, page, StringComparison.Ordinal);
         Assert.Contains("Issue a new one and replace the file", page, StringComparison.Ordinal);
     }
@@ -169,26 +125,20 @@ public sealed partial class OverviewAlertTests : IDisposable
             await admin.Groups.AlterOffsetsAsync(group, [new CommittedOffset(new TopicPartition("orders", 0), 0)]);
     }
 
-    // Groups are measured in the background, and can be too late for the first pages.
+    // The doctor runs in the background, and is too late for the first pages.
     private static async Task<string> OverviewWithAsync(Browser browser, string text)
     {
         long begun = TimeProvider.System.GetTimestamp();
+        using var pace = new PeriodicTimer(TimeSpan.FromMilliseconds(200));
         while (true)
         {
             string page = await browser.PageAsync("");
             if (page.Contains(text, StringComparison.Ordinal))
                 return page;
             Assert.True(TimeProvider.System.GetElapsedTime(begun) < Patience, page);
+            await pace.WaitForNextTickAsync(Cancellation);
         }
     }
-
-    private static ClusterView ViewWith(params LogDirDescription[] directories) =>
-        new(
-            new ClusterDescription("id", 1, [new(1, "host1", 9092)]),
-            Array.Empty<TopicMetadata>(),
-            new Dictionary<int, IReadOnlyList<LogDirDescription>> { [1] = directories },
-            new Dictionary<TopicPartition, PartitionReassignment>()
-        );
 
     private static string Read(string path) => File.ReadAllText(Path.Combine(RepositoryFolder.Root, path)).ReplaceLineEndings("\n");
 
@@ -197,21 +147,4 @@ public sealed partial class OverviewAlertTests : IDisposable
         RegexOptions.Singleline
     )]
     private static partial Regex ShippedRule();
-
-    [GeneratedRegex(@"\[([^\]]+)\]\([^)]+\)")]
-    private static partial Regex MarkdownLink();
-
-    private sealed class FixedGauges : INodeGauges
-    {
-        public int NodeId => 1;
-
-        public IReadOnlyList<(string Label, double Value)> Read(string metric)
-        {
-            if (metric == "moldau_listener_certificate_remaining_seconds")
-                return [("NEW", 14 * 86_400.0), ("SOON", 3 * 86_400.0), ("OLD", -3600.0)];
-            if (metric == "kafka_server_replicafetchermanager_failedpartitionscount")
-                return [("Replica", 2.0)];
-            return [("/a", 3.0), ("/b", 0.0)];
-        }
-    }
 }

@@ -15,7 +15,7 @@ internal sealed class FlushMetrics
     {
         this.time = time;
         agedAt = time.GetTimestamp();
-        store.FlushMeasured = Add;
+        store.FlushMeasured += Add;
     }
 
     /// <summary>Returns the metric.</summary>

@@ -129,6 +129,12 @@ internal sealed class MonitoringPart(NodeContext node, NodeRoles roles, LifeSign
         Metrics.Add(new DirectoryMetrics(storage.Store, volumes).Create());
         if (server is not null)
             Metrics.Add(new FlushMetrics(storage.Store, node.Scheduler.Time).Create());
+        // Without fsync no write waits for a flush, and the few that there are write whole segments.
+        if (node.Options.Values.Get(MoldauKeys.Durability) != "fsync")
+            return;
+        var flushes = new RecentFlushes(node.Scheduler.Time);
+        storage.Store.FlushMeasured += flushes.Add;
+        Metrics.Add(flushes.Create());
     }
 
     private async Task RefreshAsync()

@@ -51,6 +51,32 @@ public static class MoldauKeys
         )
     );
 
+    public static readonly ConfigKey<bool> AutoBalanceEnable = Section.Bool(
+        "moldau.auto.balance.enable",
+        false,
+        Medium(
+            ClusterWide,
+            "Whether the brokers of `moldau start` and `moldau dev` move replicas and leaders by themselves when one of them is idle or load stays uneven, as `moldau cluster rebalance` does."
+        )
+    );
+
+    public static readonly ConfigKey<int> AutoBalanceDelayMs = Section.Int(
+        "moldau.auto.balance.delay.ms",
+        300_000,
+        ConfigRule.AtLeast(0),
+        Low(ClusterWide, "How long load has to stay uneven before automatic balancing begins. For an idle broker it waits a tenth of that.")
+    );
+
+    public static readonly ConfigKey<long> AutoBalanceRate = Section.Long(
+        "moldau.auto.balance.rate",
+        50_000_000,
+        ConfigRule.AtLeast(1),
+        Low(
+            ClusterWide,
+            "The bytes per second that each broker sends and receives for the copies of automatic balancing. It has to be above what the moved partitions receive."
+        )
+    );
+
     public static readonly ConfigKey<string?> AnonymousPrincipal = Section.String(
         "moldau.anonymous.principal",
         "User:ANONYMOUS",

@@ -16,7 +16,7 @@ internal sealed class Probe
     private readonly List<Gap> gaps = [];
     private readonly HashSet<TopicPartition> usable;
 
-    private Probe(IClusterAccess cluster, ClusterStatus status)
+    public Probe(IClusterAccess cluster, ClusterStatus status)
     {
         Cluster = cluster;
         Status = status;

@@ -30,21 +30,30 @@ internal static class RebalanceRules
             .Where(IsDisturbance)
             .GroupBy(static each => (each.Kind, each.Text(EventField.Reason), each.Text(EventField.Setting)))
             .Select(static same => same.ToArray())
-            .Where(same => IsCycle(same, group.Latest.Members.Count, lastArrivalMs, evidence.Insight.NowMs))
+            .Where(same => IsCycle(same, group.Latest.Members, lastArrivalMs, evidence.Insight.NowMs))
             .OrderByDescending(static same => (same[0].Text(EventField.Setting) is not null, same.Sum(static each => each.Count)))
             .FirstOrDefault();
         if (cycle is null)
             return null;
         ClusterEvent worst = cycle.MaxBy(static each => (each.Count, each.LastMs))!;
         string? setting = worst.Text(EventField.Setting);
+        bool isLate = worst.Is(EventCatalog.MemberLeft) && worst.Text(EventField.Reason) is null && HasKeptRunning(evidence, worst);
         string text =
             $"Group {group.Id} rebalances again and again: member {worst.Text(EventField.Instance) ?? worst.Text(EventField.Client)} ({worst.Text(EventField.Address)})"
             + (cycle.Length > 1 ? $", like {cycle.Length - 1} more," : "")
             + $" {Deed(worst)} {cycle.Sum(static each => each.Count)} times in {Phrases.Time(evidence.Insight.NowMs - cycle.Min(static each => each.FirstMs))}"
             + (worst.Text(EventField.Reason) is { } reason ? $": {reason.TrimEnd('.')}" : "")
+            + (isLate ? $" while its process went on running, as librdkafka does when it exceeds {PollInterval}" : "")
             + (setting is null ? "." : $" ({setting}={worst.Text(EventField.Limit)}).");
-        return Found(group, text, [new Remedy(Advice(setting)), new Remedy("The events have the whole story.", ShellCommand.Of("event list", group.Id))]);
+        return Found(group, text, [new Remedy(Advice(isLate ? PollInterval : setting)), new Remedy("The events have the whole story.", ShellCommand.Of("event list", group.Id))]);
     }
+
+    // Librdkafka gives no reason when it leaves. A consumer that is closed or restarted closes its connections too.
+    private static bool HasKeptRunning(Evidence evidence, ClusterEvent left) =>
+        evidence.Insight.Reports.Where(report => report.Node == left.Node).SelectMany(static report => report.Clients).Any(client =>
+            (client.Identity.ClientId, client.Identity.Address) == (left.Text(EventField.Client), left.Text(EventField.Address))
+            && client.Requests.Connects - client.Connections < left.Count
+        );
 
     // A rebalance for an arrival or a departure repeats that event. An arrival has a setting if the member had left while it ran.
     private static bool IsDisturbance(ClusterEvent each) =>
@@ -57,13 +66,16 @@ internal static class RebalanceRules
         ((string[])["it has joined", "it has left", "it was removed"]).Any(start => reason.StartsWith(start, StringComparison.Ordinal));
 
     // A deployment makes each member leave once, and a shutdown makes all of them leave for good. An exceeded limit is never planned.
-    private static bool IsCycle(ClusterEvent[] same, int members, long lastArrivalMs, long nowMs)
+    private static bool IsCycle(ClusterEvent[] same, IReadOnlyList<MemberDescription> members, long lastArrivalMs, long nowMs)
     {
         long count = same.Sum(static each => each.Count),
             firstMs = same.Min(static each => each.FirstMs),
             lastMs = same.Max(static each => each.LastMs);
-        bool isOneMember = same.Length == 1 && lastMs > firstMs;
-        long least = same[0].Text(EventField.Setting) is null ? (2 * members) + 3 : isOneMember ? 2 : 3;
+        int alike = members.Count(each => each.ClientId == same[0].Text(EventField.Client) && each.Host.TrimStart('/') == same[0].Text(EventField.Address));
+        long least =
+            same[0].Text(EventField.Setting) is not null ? Math.Min(3, same.Length + 1)
+            : same is [var only] && members.Count > 0 && !only.Is(EventCatalog.RebalanceStarted) ? Math.Max(3, (2 * alike) + 1)
+            : Math.Max(5, (2 * members.Count) + 3);
         return count >= least
             && (lastArrivalMs > firstMs || same[0].Is(EventCatalog.RebalanceStarted))
             && nowMs - lastMs <= Math.Max(OverdueMs, 2 * (lastMs - firstMs) / (count - 1));

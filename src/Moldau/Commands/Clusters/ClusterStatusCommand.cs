@@ -1,6 +1,4 @@
 using System.CommandLine;
-using System.Text.Json.Nodes;
-using Moldau.Operations.Formats;
 using Moldau.Operations.Health;
 using Moldau.Output;
 
@@ -24,9 +22,11 @@ internal static class ClusterStatusCommand
     {
         ClusterStatus status = await ClusterStatus.ReadAsync(session);
         if (session.Json)
-            JsonText.Write(ToJson(status));
+            JsonText.Write(StatusTables.ToJson(status));
         else
             Write(status);
+        if (status.Problems.Count > 0 && !session.Json && Terminal.IsInteractive)
+            Console.Error.WriteLine("'moldau doctor' names the causes, and what helps.");
         return status.Problems.Count == 0 ? ExitCode.Success : ExitCode.Failure;
     }
 
@@ -52,26 +52,4 @@ internal static class ClusterStatusCommand
         if (shown < status.Partitions.Count)
             Console.Out.WriteLine($"… and {status.Partitions.Count - shown} more: --json lists all.");
     }
-
-    private static JsonObject ToJson(ClusterStatus status) =>
-        new()
-        {
-            ["clusterId"] = status.View.Cluster.ClusterId,
-            ["healthy"] = status.Problems.Count == 0,
-            ["problems"] = JsonArrays.Of(status.Problems),
-            ["quorum"] = status.Quorum is { } quorum
-                ? new JsonObject
-                {
-                    ["leader"] = quorum.LeaderId,
-                    ["epoch"] = quorum.LeaderEpoch,
-                    ["highWatermark"] = quorum.HighWatermark,
-                    ["nodes"] = StatusTables.Nodes(quorum).ToJson(),
-                }
-                : null,
-            ["brokers"] = StatusTables.Brokers(status).ToJson(),
-            ["topics"] = status.View.Topics.Count,
-            ["partitions"] = status.View.Partitions.Count(),
-            ["moving"] = status.View.Moving.Count,
-            ["unhealthy"] = StatusTables.Partitions(status.Partitions).ToJson(),
-        };
 }

@@ -39,7 +39,8 @@ internal static class PrivateFiles
         return (File.GetUnixFileMode(path) & (UnixFileMode.GroupRead | UnixFileMode.OtherRead)) != 0 ? $"chmod 600 {path}" : null;
     }
 
-    private static FileStream Create(string path) =>
+    /// <summary>Creates a new file.</summary>
+    public static FileStream Create(string path) =>
         OperatingSystem.IsWindows()
             ? new FileInfo(path).Create(
                 FileMode.CreateNew,

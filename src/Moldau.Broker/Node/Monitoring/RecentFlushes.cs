@@ -1,0 +1,58 @@
+using Moldau.Broker.Metrics;
+
+namespace Moldau.Broker.Node.Monitoring;
+
+/// <summary>Keeps the durations of the flushes of the last 30 to 60 seconds, whether or not anybody reads them. Thread-safe.</summary>
+internal sealed class RecentFlushes(TimeProvider time)
+{
+    // A few flushes say nothing about a disk: the first one of a file also allocates it.
+    private const int FlushesMin = 5;
+
+    private static readonly TimeSpan Period = TimeSpan.FromSeconds(30);
+
+    private readonly Lock gate = new();
+    private RecentValues? older,
+        newer;
+    private long begun;
+
+    /// <summary>Returns the metric.</summary>
+    public IEnumerable<MetricFamily> Create() =>
+        [
+            MetricFamily.Single(
+                "moldau.log.recent_flush_ms",
+                MetricKind.Gauge,
+                "ms",
+                "Median time of the flushes of the last minute. Missing while there are hardly any.",
+                MedianMs
+            ),
+        ];
+
+    public void Add(TimeSpan duration)
+    {
+        lock (gate)
+        {
+            Rotate();
+            (newer ??= new RecentValues()).Add(duration.TotalMicroseconds, 1);
+        }
+    }
+
+    private double? MedianMs()
+    {
+        var both = new RecentValues();
+        lock (gate)
+        {
+            Rotate();
+            foreach (RecentValues values in ((RecentValues?[])[older, newer]).OfType<RecentValues>())
+                both.Add(values);
+        }
+
+        return both.Count < FlushesMin ? null : both.Quantile(0.5) / RequestStatistics.MicrosecondsPerMs;
+    }
+
+    private void Rotate()
+    {
+        TimeSpan passed = time.GetElapsedTime(begun);
+        if (passed >= Period)
+            (older, newer, begun) = (passed < 2 * Period ? newer : null, null, time.GetTimestamp());
+    }
+}

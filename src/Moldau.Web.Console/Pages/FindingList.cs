@@ -1,0 +1,54 @@
+using Moldau.Operations.Diagnosing;
+using Moldau.Web.Markup;
+
+namespace Moldau.Web.Pages;
+
+/// <summary>Shows what <c>moldau doctor</c> prints.</summary>
+internal static class FindingList
+{
+    /// <summary>Writes the findings; for null, that the examination is under way.</summary>
+    public static void Write(Html html, Diagnosis? diagnosis)
+    {
+        html.Write($"<h2>Findings</h2>");
+        if (diagnosis is null)
+        {
+            html.Write($"<p class=\"hint\">The cluster is being examined. That takes some seconds.</p>");
+            return;
+        }
+
+        if (diagnosis.Findings.Count == 0)
+            html.Write($"<p class=\"hint\">None. These are the rules of <code>moldau doctor</code>.</p>");
+        foreach (Finding finding in diagnosis.Shown)
+            Write(html, finding);
+        foreach (string omission in diagnosis.Omissions)
+            html.Write($"<p class=\"hint\">{omission}</p>");
+        foreach (Gap gap in diagnosis.Gaps)
+            html.Write($"<p class=\"hint\">Not examined: {gap.What}: {gap.Why}.</p>");
+    }
+
+    private static void Write(Html html, Finding finding)
+    {
+        string severity = $"{finding.Severity}";
+        html.Write($"<div class=\"warning\" data-severity=\"{severity}\"><p><b>{severity}:</b> {finding.Text}");
+        if (PageOf(finding.Subject) is { } page)
+            html.Write($" <a href=\"{page + Uri.EscapeDataString(finding.Subject.Name)}\">Details</a>");
+        html.Write($"</p>");
+        foreach (Remedy remedy in finding.Remedies)
+        {
+            html.Write($"<p class=\"hint\">{remedy.Text}");
+            if (remedy.Command?.ToString() is { } command)
+                html.Write($"<br><code>{command}</code>");
+            html.Write($"</p>");
+        }
+
+        html.Write($"</div>");
+    }
+
+    private static string? PageOf(Subject subject) =>
+        subject.Kind switch
+        {
+            SubjectKind.Group => "group?id=",
+            SubjectKind.Topic => "topic?name=",
+            _ => null,
+        };
+}

@@ -1,0 +1,103 @@
+using System.CommandLine;
+using Moldau.Client;
+using Moldau.Commands.Security;
+using Moldau.Operations.Diagnosing;
+using Moldau.Operations.Diagnosing.Observing;
+using Moldau.Output;
+
+namespace Moldau.Commands.Diagnosing;
+
+/// <summary><c>moldau doctor</c>.</summary>
+internal static class DoctorCommand
+{
+    private static readonly DoctorOptions Defaults = new();
+
+    private static readonly Option<double> Watch = new("--watch")
+    {
+        Description = "How long to watch groups that are behind or rebalance, in seconds. It should cover two of their commits.",
+        HelpName = "SECONDS",
+        DefaultValueFactory = static _ => Defaults.Watch.TotalSeconds,
+    };
+    private static readonly Option<double> Behind = new("--behind")
+    {
+        Description = "The age from which unread records and open transactions are reported, in seconds.",
+        HelpName = "SECONDS",
+        DefaultValueFactory = static _ => Defaults.Behind.TotalSeconds,
+    };
+    private static readonly Option<string?> Bundle = new("--bundle")
+    {
+        Description = "Also write configuration, metrics, events and state to a new ZIP file, for a bug report. It has no secrets or records.",
+        HelpName = "FILE",
+    };
+
+    public static Command Create() =>
+        Session
+            .SetAction(
+                Session.AddOptions(
+                    new Command("doctor", "Find out what is wrong with a cluster or its clients, and what helps. Exits with 1 if something is.")
+                    {
+                        Watch,
+                        Behind,
+                        Bundle,
+                    }
+                ),
+                RunAsync,
+                connects: static _ => false,
+                clientId: Evidence.OwnClientId
+            )
+            .WithExamples("moldau doctor", "moldau doctor --json | jq -r '.findings[].message'", "moldau doctor --bundle report.zip");
+
+    private static async Task<int> RunAsync(Session session)
+    {
+        DoctorOptions options = OptionsOf(session.Parsed);
+        string? path = session.Parsed.GetValue(Bundle);
+        if (path is not null && Path.Exists(path))
+            throw new IOException($"--bundle: {path} exists already");
+        await ConnectAsync(session);
+        if (Terminal.IsInteractive && !session.Json)
+            Console.Error.WriteLine($"Examining the cluster for {options.Interval.TotalSeconds:0.#} to {options.Watch.TotalSeconds:0.#} s…");
+        Evidence evidence = await Doctor.ObserveAsync(session, options);
+        Diagnosis diagnosis = Doctor.Diagnose(evidence);
+        if (session.Json)
+            JsonText.Write(diagnosis.ToJson());
+        else
+            DiagnosisText.Write(Console.Out, diagnosis);
+        if (path is not null)
+        {
+            IReadOnlyDictionary<string, string> files = await SupportBundle.CollectAsync(session, evidence);
+            await using (FileStream target = PrivateFiles.Create(path))
+                SupportBundle.Write(target, files);
+            Console.Error.WriteLine($"Wrote {path}. It has no secrets or records, but the names of topics, groups, users and hosts.");
+        }
+
+        return diagnosis.IsHealthy ? ExitCode.Success : ExitCode.Failure;
+    }
+
+    private static DoctorOptions OptionsOf(ParseResult parsed)
+    {
+        TimeSpan watch = TimeArgument.Wait(Watch.Name, parsed.GetValue(Watch));
+        return Defaults with
+        {
+            Watch = watch,
+            Interval = watch < Defaults.Interval ? watch : Defaults.Interval,
+            Behind = TimeArgument.Wait(Behind.Name, parsed.GetValue(Behind)),
+        };
+    }
+
+    // Nodes accept clients only when the cluster has started.
+    private static async Task ConnectAsync(Session session)
+    {
+        try
+        {
+            await session.Client.ConnectAsync(session.Cancellation);
+        }
+        catch (KafkaException e) when (e is KafkaConnectionException { IsRetriable: true } or KafkaTimeoutException)
+        {
+            Terminal.Warning(
+                "if the nodes run but never become ready, the first error in their logs says why. Usually more than half of the voters do not "
+                    + "reach each other, or the cluster has an authorizer and its nodes are not in super.users"
+            );
+            throw;
+        }
+    }
+}
