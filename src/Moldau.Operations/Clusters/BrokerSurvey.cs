@@ -30,9 +30,13 @@ internal sealed record BrokerSurvey(
         Failures.Where(static each => each.Value.IsRefusal).ToDictionary(static each => each.Key, static each => each.Value.Error.Message);
 
     /// <summary>Asks all brokers at the same time, because each one that hangs takes until the timeout.</summary>
-    public static async Task<BrokerSurvey> ReadAsync(IClusterAccess session, ClusterDescription cluster)
+    public static Task<BrokerSurvey> ReadAsync(IClusterAccess session, ClusterDescription cluster) =>
+        ReadAsync(cluster, broker => AskAsync(session, cluster.ClusterId, broker));
+
+    /// <inheritdoc cref="ReadAsync(IClusterAccess, ClusterDescription)"/>
+    internal static async Task<BrokerSurvey> ReadAsync(ClusterDescription cluster, Func<BrokerEndpoint, Task<Answer>> ask)
     {
-        Answer[] answers = await Task.WhenAll(cluster.Brokers.Select(broker => AskAsync(session, cluster.ClusterId, broker)));
+        Answer[] answers = await Task.WhenAll(cluster.Brokers.Select(ask));
         return new BrokerSurvey(
             answers.Where(static each => each.Found is not null).ToDictionary(static each => each.Broker, static each => each.Found!),
             answers.Where(static each => each.Failure is not null).ToDictionary(static each => each.Broker, static each => each.Failure!)
@@ -65,5 +69,6 @@ internal sealed record BrokerSurvey(
         : InsightTag.ReportOf(found) is { } report && report.Node != broker ? $"broker {report.Node}"
         : null;
 
-    private sealed record Answer(int Broker, IReadOnlyList<LogDirDescription>? Found, BrokerFailure? Failure);
+    /// <summary>Represents the log directories of a broker, or its failure.</summary>
+    internal sealed record Answer(int Broker, IReadOnlyList<LogDirDescription>? Found, BrokerFailure? Failure);
 }

@@ -82,6 +82,55 @@ public sealed class BalancePlannerTests
         );
 
     [Fact]
+    public void Busy_partitions_are_spread_although_the_counts_are_even()
+    {
+        BalancedBroker[] brokers = [new(1), new(2)];
+        BalancedPartition[] partitions =
+        [
+            .. Enumerable.Range(0, 4).Select(static i => new BalancedPartition(new("t", i), [1 + (i / 2)], 0) { BytesIn = i < 2 ? 1_000_000 : 0 }),
+        ];
+        BalancePlan plan = BalancePlanner.Rebalance(brokers, partitions);
+        Assert.All(plan.Brokers, static broker => Assert.Equal(new BrokerLoad(2, 2, 0, 1_000_000), broker.After));
+        Assert.Equal(ImbalanceKind.Traffic, Imbalance.Of(plan)?.Kind);
+        Assert.Empty(BalancePlanner.Rebalance(brokers, [.. partitions.Select(static each => each with { BytesIn = 0 })]).Moves);
+    }
+
+    [Fact]
+    public void Traffic_is_evened_out_without_copies_where_leaderships_are_enough()
+    {
+        BalancedPartition[] partitions =
+        [
+            .. Enumerable.Range(0, 4).Select(static i => new BalancedPartition(new("t", i), i < 2 ? [1, 2] : [2, 1], Gigabyte) { BytesOut = i < 2 ? 1_000_000 : 0 }),
+        ];
+        BalancePlan plan = BalancePlanner.Rebalance([new(1), new(2)], partitions);
+        Assert.Equal((0L, 1_000_000L, 1_000_000L), (plan.CopiedBytes, plan.Brokers[0].After.Traffic, plan.Brokers[1].After.Traffic));
+    }
+
+    [Fact]
+    public void With_traffic_a_rebalance_keeps_racks_and_factors_and_leaves_nothing_to_report() =>
+        Gen.Select(Clusters, Gen.Int[-5_000_000, 5_000_000].Array[80])
+            .Sample(
+                static (cluster, rates) =>
+                {
+                    BalancedPartition[] busy = [.. cluster.Partitions.Select((each, i) => each with { BytesIn = Math.Max(0, rates[i]) })];
+                    BalancePlan plan = BalancePlanner.Rebalance(cluster.Brokers, busy);
+                    CheckMoves(plan);
+                    List<BalancedPartition> after = Apply(busy, plan);
+                    for (int i = 0; i < after.Count; i++)
+                        Assert.True(Neighbours(cluster.Brokers, after[i]) <= Neighbours(cluster.Brokers, busy[i]));
+                    Assert.Null(Imbalance.Of(BalancePlanner.Rebalance(cluster.Brokers, after)));
+                },
+                iter: 1000
+            );
+
+    [Fact]
+    public void A_plan_lists_the_topics_of_users_first()
+    {
+        BalancedPartition[] partitions = [.. ((string[])["__consumer_offsets", "orders"]).SelectMany(static topic => Enumerable.Range(0, 4).Select(i => new BalancedPartition(new(topic, i), [1], 0)))];
+        Assert.Equal(["orders", "__consumer_offsets"], BalancePlanner.Rebalance([new(1), new(2)], partitions).Moves.Select(static move => move.Partition.Topic).Distinct());
+    }
+
+    [Fact]
     public void A_drained_broker_keeps_only_replicas_that_have_no_other_broker() =>
         Clusters.Sample(
             static cluster =>

@@ -114,16 +114,18 @@ public sealed class ClusterStatusTests
     public async Task Brokers_are_asked_at_the_same_time_and_one_that_is_down_is_omitted()
     {
         var second = new TaskCompletionSource<IReadOnlyList<LogDirDescription>>();
-        IReadOnlyDictionary<int, IReadOnlyList<LogDirDescription>> found = await ClusterView
-            .ReadDirectoriesAsync(View([]).Cluster, async broker =>
+        var down = new BrokerFailure(new KafkaException(ErrorCode.NetworkException, "down"), IsReached: false);
+        BrokerSurvey found = await BrokerSurvey
+            .ReadAsync(View([]).Cluster, async broker =>
             {
-                if (broker == 2)
+                if (broker.Id == 2)
                     second.SetResult([]);
                 await second.Task;
-                return broker == 2 ? [] : throw new KafkaException(ErrorCode.NetworkException, "down");
+                return broker.Id == 2 ? new BrokerSurvey.Answer(2, [], null) : new BrokerSurvey.Answer(broker.Id, null, down);
             })
             .WaitAsync(TimeSpan.FromSeconds(30), TestContext.Current.CancellationToken);
-        Assert.Equal([2], found.Keys);
+        Assert.Equal([2], found.Directories.Keys);
+        Assert.Empty(found.Refusals);
     }
 
     private static ClusterView View(PartitionMetadata[] partitions) =>

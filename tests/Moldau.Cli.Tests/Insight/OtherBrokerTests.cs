@@ -61,7 +61,7 @@ public sealed class OtherBrokerTests(MoldauCli cli) : IAsyncLifetime
         );
     }
 
-    private sealed class IgnoringTags : IRequestFilter
+    internal sealed class IgnoringTags : IRequestFilter
     {
         public bool Concerns(RequestContext context) => context.Handler.Key == ApiKey.DescribeCluster;
 

@@ -1,0 +1,97 @@
+using Microsoft.Extensions.Logging.Abstractions;
+using Moldau.Broker;
+using Moldau.Cli.Tests.Insight;
+using Moldau.Client;
+using Moldau.Client.Admin;
+using Moldau.Hosting;
+using Moldau.Processes;
+using Moldau.Protocol.Transport;
+
+namespace Moldau.Cli.Tests.Diagnosing;
+
+/// <summary>Runs a cluster in this process whose nodes have settings and disks of their own. Only the first node is a voter.</summary>
+internal sealed class Ward : IAsyncDisposable
+{
+    private readonly string folder = Directory.CreateTempSubdirectory("moldau-ward-").FullName;
+    private readonly NodeAddress[] addresses;
+    private readonly Func<Ward, int, string[]> settings;
+    private readonly bool isKafka;
+
+    private Ward(int count, Func<Ward, int, string[]> settings, bool isKafka)
+    {
+        (this.settings, this.isKafka) = (settings, isKafka);
+        addresses = [.. Enumerable.Range(0, count).Select(static _ => FreePorts.NextPair()).Select(static port => new NodeAddress("127.0.0.1", port, port + 1))];
+        Disks = [.. addresses.Select(static _ => new AilingDisk())];
+        Nodes = new ClusterNodes(count, Create);
+        Client = KafkaClient.Create(Bootstrap);
+    }
+
+    public ClusterNodes Nodes { get; }
+
+    /// <summary>Gets the disks, from that of node 1 on.</summary>
+    public AilingDisk[] Disks { get; }
+
+    public KafkaClient Client { get; }
+
+    /// <summary>Gets the address of node 1.</summary>
+    public string Bootstrap => AddressOf(1);
+
+    public string Controller => $"127.0.0.1:{addresses[0].ControllerPort}";
+
+    /// <summary>Starts the nodes.</summary>
+    /// <param name="count">Their number.</param>
+    /// <param name="settings">Returns further settings of a node, as KEY=VALUE.</param>
+    /// <param name="isKafka">Whether they ignore the question for their reports, as Apache Kafka does.</param>
+    public static async Task<Ward> StartAsync(int count, Func<Ward, int, string[]>? settings = null, bool isKafka = false)
+    {
+        var ward = new Ward(count, settings ?? (static (_, _) => []), isKafka);
+        await ward.Nodes.StartAllAsync(Visit.Cancellation);
+        await Visit.UntilAsync(() => Task.FromResult(ward.Nodes.Running.All(node => node.Context.Metadata.Image.Cluster.Brokers.Values.Count(static each => !each.Fenced) == count)));
+        return ward;
+    }
+
+    public string AddressOf(int node) => $"127.0.0.1:{addresses[node - 1].Port}";
+
+    /// <summary>Creates a topic with the replicas of each partition, and waits until all nodes know it.</summary>
+    public async Task CreateAsync(string topic, int[][] replicas, params (string Key, string Value)[] configs)
+    {
+        var created = new NewTopic(topic) { Assignment = replicas, Configs = configs.ToDictionary() };
+        (await Client.Admin.Topics.CreateAsync([created], cancellation: Visit.Cancellation))[0].ThrowIfFailed();
+        await Visit.UntilAsync(() => Task.FromResult(Nodes.Running.All(node => node.Context.Metadata.Image.Topics.All.Any(each => each.Name == topic))));
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await Client.DisposeAsync();
+        foreach (AilingDisk disk in Disks)
+            disk.FlushTime = TimeSpan.Zero;
+        await Task.WhenAll(Enumerable.Range(1, Nodes.Count).Select(Nodes.CrashAsync));
+        Directory.Delete(folder, recursive: true);
+    }
+
+    private BrokerNode Create(int id)
+    {
+        string[] all =
+        [
+            $"node.id={id}",
+            $"process.roles={(id == 1 ? "broker,controller" : "broker")}",
+            $"listeners=PLAINTEXT://{AddressOf(id)}{(id == 1 ? $",CONTROLLER://{Controller}" : "")}",
+            "controller.listener.names=CONTROLLER",
+            $"controller.quorum.voters=1@{Controller}",
+            $"log.dirs={Path.Combine(folder, $"{id}")}",
+            "moldau.journal.bytes=0",
+            "group.initial.rebalance.delay.ms=0",
+            "offsets.topic.num.partitions=1",
+            $"offsets.topic.replication.factor={Nodes.Count}",
+            "broker.session.timeout.ms=60000",
+            .. settings(this, id),
+        ];
+        NodeOptions options = NodeConfiguration.Load(null, all.Select(static each => each.Split('=', 2)).Select(static pair => KeyValuePair.Create(pair[0], pair[1]))).Options;
+        BrokerNode? node = null;
+        var scheduler = new ThreadPoolScheduler(TimeProvider.System, (_, failure) => node!.Fail(failure));
+        return node = new BrokerNode(options, new SocketTransport(), Disks[id - 1], scheduler, NullLoggerFactory.Instance)
+        {
+            RequestFilter = isKafka ? new OtherBrokerTests.IgnoringTags() : null,
+        };
+    }
+}
