@@ -29,6 +29,10 @@ internal sealed record BrokerSurvey(
     public IReadOnlyDictionary<int, string> Refusals =>
         Failures.Where(static each => each.Value.IsRefusal).ToDictionary(static each => each.Key, static each => each.Value.Error.Message);
 
+    /// <summary>Returns this survey if a broker has answered, or none has refused.</summary>
+    /// <exception cref="KafkaException">All brokers that answer refuse the caller.</exception>
+    public BrokerSurvey UnlessRefused() => Directories.Count == 0 && Refusals.Count > 0 ? throw Failures[Refusals.Keys.Min()].Error : this;
+
     /// <summary>Asks all brokers at the same time, because each one that hangs takes until the timeout.</summary>
     public static Task<BrokerSurvey> ReadAsync(IClusterAccess session, ClusterDescription cluster) =>
         ReadAsync(cluster, broker => AskAsync(session, cluster.ClusterId, broker));

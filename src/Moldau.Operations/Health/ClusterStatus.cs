@@ -37,12 +37,12 @@ internal sealed record ClusterStatus(
 
     /// <summary>Reads the state of the cluster. Parts that do not answer become problems.</summary>
     /// <exception cref="KafkaException">No broker answers, or all that do refuse the caller.</exception>
-    public static async Task<ClusterStatus> ReadAsync(IClusterAccess session) => (await SurveyAsync(session)).UnlessRefused();
-
-    /// <summary>Returns this status if a broker has answered, or none has refused.</summary>
-    /// <exception cref="KafkaException">All brokers that answer refuse the caller.</exception>
-    public ClusterStatus UnlessRefused() =>
-        View is { Directories.Count: 0, Refusals.Count: > 0 } ? throw Failures[View.Refusals.Keys.Min()].Error : this;
+    public static async Task<ClusterStatus> ReadAsync(IClusterAccess session)
+    {
+        ClusterStatus status = await SurveyAsync(session);
+        _ = new BrokerSurvey(status.View.Directories, status.Failures).UnlessRefused();
+        return status;
+    }
 
     /// <summary>Reads the state of the cluster, as far as the caller may see it.</summary>
     /// <exception cref="KafkaException">No broker answers.</exception>

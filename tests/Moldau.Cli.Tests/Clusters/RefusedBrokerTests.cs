@@ -18,22 +18,17 @@ public sealed class RefusedBrokerTests
     [Fact]
     public void A_broker_with_a_wrong_certificate_is_a_problem_with_its_reason()
     {
-        ClusterStatus status = StatusOf(new BrokerSurvey(new Dictionary<int, IReadOnlyList<LogDirDescription>> { [2] = [] }, Refusing(1)));
-        Assert.Equal([$"broker 1 cannot be asked: {Reason}"], HealthProblems.Of(status.UnlessRefused().View, quorum: null, []));
+        BrokerSurvey survey = new BrokerSurvey(new Dictionary<int, IReadOnlyList<LogDirDescription>> { [2] = [] }, Refusing(1)).UnlessRefused();
+        var view = new ClusterView(Cluster, [], survey.Directories, new Dictionary<TopicPartition, PartitionReassignment>()) { Refusals = survey.Refusals };
+        Assert.Equal([$"broker 1 cannot be asked: {Reason}"], HealthProblems.Of(view, quorum: null, []));
     }
 
     [Fact]
     public void If_no_broker_can_be_asked_the_reason_ends_the_command()
     {
-        ClusterStatus status = StatusOf(new BrokerSurvey(new Dictionary<int, IReadOnlyList<LogDirDescription>>(), Refusing(1, 2)));
-        Assert.Equal(Reason, Assert.Throws<KafkaException>(status.UnlessRefused).Message);
+        var survey = new BrokerSurvey(new Dictionary<int, IReadOnlyList<LogDirDescription>>(), Refusing(1, 2));
+        Assert.Equal(Reason, Assert.Throws<KafkaException>(survey.UnlessRefused).Message);
     }
 
     private static Dictionary<int, BrokerFailure> Refusing(params int[] brokers) => brokers.ToDictionary(static id => id, static _ => Refusal);
-
-    private static ClusterStatus StatusOf(BrokerSurvey survey)
-    {
-        var view = new ClusterView(Cluster, [], survey.Directories, new Dictionary<TopicPartition, PartitionReassignment>()) { Refusals = survey.Refusals };
-        return new ClusterStatus(view, null, [], new Dictionary<int, long>(), []) { Failures = survey.Failures };
-    }
 }

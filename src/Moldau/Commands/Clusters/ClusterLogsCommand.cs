@@ -35,23 +35,20 @@ internal static class ClusterLogsCommand
         else
         {
             ClusterDescription cluster = await session.Admin.Cluster.DescribeAsync(session.Cancellation);
-            Dictionary<int, string> refusals = [];
-            IReadOnlyDictionary<int, IReadOnlyList<LogDirDescription>> answers = await ClusterView.ReadDirectoriesAsync(
-                session,
-                cluster,
-                refusals
-            );
+            BrokerSurvey survey = (await BrokerSurvey.ReadAsync(session, cluster)).UnlessRefused();
             foreach (int broker in cluster.Brokers.Concat(cluster.Fenced).Select(static broker => broker.Id).Order())
             {
-                if (answers.TryGetValue(broker, out IReadOnlyList<LogDirDescription>? directories))
+                if (survey.Directories.TryGetValue(broker, out IReadOnlyList<LogDirDescription>? directories))
                 {
                     found.AddRange(directories.Select(directory => (broker, directory)));
                     continue;
                 }
 
-                Terminal.Error(
-                    $"{(refusals.TryGetValue(broker, out string? reason) ? $"broker {broker} cannot be asked: {reason}" : $"broker {broker} is down")}: its logs are missing here"
-                );
+                string state =
+                    !survey.Failures.TryGetValue(broker, out BrokerFailure? failure) ? "is down"
+                    : failure.IsRefusal ? $"cannot be asked: {failure.Error.Message}"
+                    : "is down, or does not answer at its advertised address";
+                Terminal.Error($"broker {broker} {state}: its logs are missing here");
                 code = ExitCode.Failure;
             }
         }
