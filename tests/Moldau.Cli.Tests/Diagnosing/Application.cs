@@ -70,7 +70,7 @@ internal sealed class Application : IAsyncDisposable
     {
         await using var producer = new Producer(client, options ?? new ProducerOptions { Linger = TimeSpan.FromSeconds(1) });
         for (int i = 0; i < count; i++)
-            await producer.SendAsync(record(i), Visit.Cancellation);
+            await producer.EnqueueAsync(record(i), Visit.Cancellation);
         await producer.FlushAsync(Visit.Cancellation);
     }
 

@@ -22,7 +22,7 @@ public sealed class NodeDiagnosisTests
         await using Application plain = Writing(bootstrap, "shop", new ProducerOptions { Linger = TimeSpan.FromMilliseconds(50) }, static async (producer, stop) =>
         {
             for (int i = 0; i < 200; i++)
-                await producer.SendAsync(new ProducerRecord("orders", Noise(8), Noise(100)), stop);
+                await producer.EnqueueAsync(new ProducerRecord("orders", Noise(8), Noise(100)), stop);
             await Task.Delay(100, stop);
         });
         await using Application transactional = Writing(bootstrap, "checkout", new ProducerOptions { TransactionalId = "pay" }, static async (producer, stop) =>
