@@ -3,7 +3,6 @@ using Moldau.Client;
 using Moldau.Client.Schemas;
 using Moldau.Http;
 using Moldau.Operations;
-using Moldau.Operations.Alerts;
 using Moldau.Protocol;
 using Moldau.Security;
 using Moldau.Web.Markup;
@@ -40,7 +39,6 @@ internal sealed class WebConsole : IAsyncDisposable
     private readonly Visitor everybody;
     private readonly LoginDesk? logins;
     private readonly ILogger logger;
-    private readonly INodeGauges? node;
     private readonly ConsoleOptions console;
 
     /// <summary>Initializes the console and begins to serve it.</summary>
@@ -48,20 +46,17 @@ internal sealed class WebConsole : IAsyncDisposable
     /// <param name="options">How to connect to the cluster: as one user, or without a user where each visitor logs in.</param>
     /// <param name="time">The clock.</param>
     /// <param name="logger">The log.</param>
-    /// <param name="node">The node in which the console runs; null if it runs alone.</param>
     /// <param name="console">The options of the console; null for the defaults.</param>
     public WebConsole(
         WebAddress address,
         ClientOptions options,
         TimeProvider time,
         ILogger logger,
-        INodeGauges? node = null,
         ConsoleOptions? console = null
     )
     {
         this.console = console ??= new ConsoleOptions();
         this.logger = logger;
-        this.node = node;
         options = options with { ClientId = "moldau-console" };
         server = new WebServer(address, new WebSite("console", Methods, AnswerTime, AnswerAsync), time, logger);
         everybody = new Visitor(user: null, options, console, server.Scheduler, server.Stopping);
@@ -134,7 +129,7 @@ internal sealed class WebConsole : IAsyncDisposable
 
     private async Task ShowAsync(HttpRequest request, HttpReply reply, Html html, Visitor visitor)
     {
-        var page = new PageRequest(request, visitor) { Node = node };
+        var page = new PageRequest(request, visitor);
         var silence = new SilenceNotice(page, html);
         visitor.Trends.Use(visitor.Cluster);
         switch (request.Path)

@@ -59,7 +59,7 @@ internal static class BrokersPage
             { Error: not ErrorCode.None } => new Cell("offline") { Tone = Tone.Bad },
             { UsableBytes: 0, TotalBytes: < 0 } => new Cell("does not answer") { Tone = Tone.Bad },
             { UsableBytes: 0 } => new Cell("full") { Tone = Tone.Bad },
-            { UsableBytes: > 0, TotalBytes: > 0 } when OverviewRules.DiskFillsUp.IsRaisedBy((double)directory.UsableBytes / directory.TotalBytes) =>
+            { UsableBytes: > 0, TotalBytes: > 0 } when SharedAlerts.DiskFillsUp.IsRaisedBy((double)directory.UsableBytes / directory.TotalBytes) =>
                 new Cell("fills up") { Tone = Tone.Warning },
             { IsCordoned: true } => new Cell("cordoned") { Tone = Tone.Warning },
             _ => new Cell("online") { Tone = Tone.Good },

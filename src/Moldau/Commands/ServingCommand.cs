@@ -134,7 +134,7 @@ internal static class ServingCommand
         return ServeAsync(session, listen, (address, logger) =>
         {
             ClientOptions client = address.Logins is null ? session.Options : WithoutUser(session);
-            var console = new WebConsole(address, client, session.Time, logger, node: null, options);
+            var console = new WebConsole(address, client, session.Time, logger, options);
             return (console, $"The console is at {console.Url}");
         });
     }

@@ -21,7 +21,7 @@ internal sealed class ConsoleCluster : IAsyncDisposable
     {
         Kafka = kafka;
         var address = new WebAddress(new SocketTransport().Listen("127.0.0.1", 0));
-        console = new WebConsole(address, ClientOptions.For(kafka.BootstrapServers), TimeProvider.System, NullLogger.Instance, node: null, options);
+        console = new WebConsole(address, ClientOptions.For(kafka.BootstrapServers), TimeProvider.System, NullLogger.Instance, options);
         Browser = new Browser(console.Url);
     }
 
