@@ -1,0 +1,52 @@
+using System.Net;
+using Moldau.Processes;
+
+namespace Moldau.Cli.Tests.Consoles;
+
+/// <summary>Starts the program with a name, a colour and a registry for its console.</summary>
+public sealed class ConsoleOptionTests(MoldauCli cli)
+{
+    private const string Password = "the password";
+
+    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
+
+    [Fact]
+    public async Task The_console_of_a_node_has_its_name_and_changes_schemas_with_the_permissions_of_the_visitor()
+    {
+        int port = FreePorts.NextPair();
+        NodeSetup setup = LoginListener.NodeWith(
+            cli.PathOf(MoldauCli.NewName("named")),
+            port,
+            "PLAIN",
+            $"plain.PlainLoginModule required user_admin=\"{Password}\" user_eve=\"{Password}\"",
+            ("moldau.registry.listener", $"{port + 1}"),
+            ("moldau.console.name", "production"),
+            ("moldau.console.color", "red")
+        );
+        await using NodeProcess node = await NodeProcess.StartedAsync(new MoldauProgram(MoldauCli.Executable), setup, Cancellation);
+        using Browser admin = new($"http://127.0.0.1:{port}/", "admin"),
+            eve = new($"http://127.0.0.1:{port}/", "eve");
+        Assert.Contains("<b>production</b>", await eve.PageAsync(""), StringComparison.Ordinal);
+        Assert.Contains("#b3261e", await eve.PageAsync("icon.svg"), StringComparison.Ordinal);
+        await admin.LogInAsync(Password);
+        await eve.LogInAsync(Password);
+        (string, string)[] form = [("subject", "orders-value"), ("confirmed", "orders-value"), ("type", "Avro"), ("level", "none")];
+
+        Assert.Equal(HttpStatusCode.OK, (await admin.ActAsync("register-schema", [.. form, ("schema", "\"int\"")])).Status);
+        foreach (string action in new[] { "check-schema", "register-schema", "set-compatibility", "delete-schema" })
+            Assert.Equal((action, HttpStatusCode.Forbidden), (action, (await eve.ActAsync(action, [.. form, ("schema", "\"long\"")])).Status));
+        Assert.Equal(HttpStatusCode.Forbidden, (await eve.OpenAsync("edit-schema?subject=orders-value")).Status);
+        Assert.DoesNotContain("orders", (await eve.OpenAsync("schemas")).Page, StringComparison.Ordinal);
+        Assert.Equal(["orders-value", "1"], Assert.Single(PageText.Rows(await admin.PageAsync("schemas")))[..2]);
+    }
+
+    [Theory]
+    [InlineData("--color", "pink")]
+    [InlineData("--wait", "0")]
+    [InlineData("--registry", "ftp://127.0.0.1")]
+    public async Task An_invalid_option_of_the_console_exits_with_2(string option, string value)
+    {
+        Finished run = await cli.RunAsync("console", "--listen", $"{FreePorts.NextPair()}", option, value);
+        Assert.Equal((2, ""), (run.ExitCode, run.Output));
+    }
+}
