@@ -52,7 +52,12 @@ internal sealed class LoginDesk : IAsyncDisposable
         // Browsers send the cookies of a host to all of its ports.
         cookie = $"moldau-{address.Listener.Local.Port}";
         attemptCookie = $"{cookie}-state";
-        logins = new Logins<Visitor>(options, (name, own, _, ending) => new Visitor(name, own, console, scheduler, ending), scheduler, stopping);
+        logins = new Logins<Visitor>(
+            options,
+            (name, own, _, ending) => new Visitor(name, own, console, scheduler, ending),
+            scheduler,
+            stopping
+        );
         openId = ways.OpenId is { } provider ? new OpenIdLogin(provider, scheduler) : null;
     }
 

@@ -47,13 +47,7 @@ internal sealed class WebConsole : IAsyncDisposable
     /// <param name="time">The clock.</param>
     /// <param name="logger">The log.</param>
     /// <param name="console">The options of the console; null for the defaults.</param>
-    public WebConsole(
-        WebAddress address,
-        ClientOptions options,
-        TimeProvider time,
-        ILogger logger,
-        ConsoleOptions? console = null
-    )
+    public WebConsole(WebAddress address, ClientOptions options, TimeProvider time, ILogger logger, ConsoleOptions? console = null)
     {
         this.console = console ??= new ConsoleOptions();
         this.logger = logger;

@@ -45,7 +45,9 @@ internal static partial class ProtoKnownEncoder
 
     private static ProtoOutput MaskOf(string text) =>
         text.Split(',', StringSplitOptions.RemoveEmptyEntries)
-            .Select(static name => string.Concat(name.Select(static each => char.IsAsciiLetterUpper(each) ? $"_{(char)(each + 32)}" : $"{each}")))
+            .Select(static name =>
+                string.Concat(name.Select(static each => char.IsAsciiLetterUpper(each) ? $"_{(char)(each + 32)}" : $"{each}"))
+            )
             .Aggregate(new ProtoOutput(), static (output, name) => output.AddText(1, name));
 
     private static ProtoOutput StructOf(JsonElement value, string path) =>

@@ -52,7 +52,12 @@ internal static class RecordActions
         return await WriteAsync(form, new ProducerRecord(target, record.Key, record.Value) { Headers = headers.ToArray() });
     }
 
-    private static async Task<(NullableBytes Key, NullableBytes Value)> EncodeAsync(PageRequest form, string topic, NullableBytes key, NullableBytes value)
+    private static async Task<(NullableBytes Key, NullableBytes Value)> EncodeAsync(
+        PageRequest form,
+        string topic,
+        NullableBytes key,
+        NullableBytes value
+    )
     {
         string chosen = form["value-subject"];
         string[] subjects = [$"{topic}-key", chosen.Length > 0 ? chosen : $"{topic}-value"];

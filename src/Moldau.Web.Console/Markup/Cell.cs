@@ -47,7 +47,10 @@ internal readonly record struct Cell(string Text, double? Number = null)
 
     /// <summary>Returns a cell with the first items of a list, and the number of the others.</summary>
     public static Cell List<T>(IReadOnlyCollection<T> items, int named) =>
-        Of(string.Join(", ", items.Take(named)) + (items.Count > named ? $" and {items.Count - named} more" : "")) with { IsLong = true };
+        Of(string.Join(", ", items.Take(named)) + (items.Count > named ? $" and {items.Count - named} more" : "")) with
+        {
+            IsLong = true,
+        };
 
     /// <summary>Returns a cell with an amount.</summary>
     public static Cell Count(long? number) => new(Numbers.Of(number), number);

@@ -37,11 +37,16 @@ internal sealed class Chart(Html html, DateTimeOffset now)
 
     /// <summary>Writes a chart of sizes.</summary>
     public void WriteBytes(string title, IReadOnlyList<Sample> samples) =>
-        Write(title, samples, static bytes => ByteSize.Text((long)bytes), static highest =>
-        {
-            double unit = Math.Pow(1024, Math.Floor(Math.Log(Math.Max(highest, 1), 1024)));
-            return RoundUp(highest / unit) * unit;
-        });
+        Write(
+            title,
+            samples,
+            static bytes => ByteSize.Text((long)bytes),
+            static highest =>
+            {
+                double unit = Math.Pow(1024, Math.Floor(Math.Log(Math.Max(highest, 1), 1024)));
+                return RoundUp(highest / unit) * unit;
+            }
+        );
 
     /// <summary>Writes the links to the other time spans.</summary>
     public void WriteSpans()
@@ -69,14 +74,18 @@ internal sealed class Chart(Html html, DateTimeOffset now)
         Sample[] shown = [.. samples.Where(sample => sample.TimeMs >= BeginMs)];
         double highest = shown.Length == 0 ? 0 : shown.Max(static sample => sample.Value),
             top = roundUp(highest);
-        string range = shown.Length == 0 ? "not measured yet" : $"lowest {text(shown.Min(static each => each.Value))}, highest {text(highest)}";
+        string range =
+            shown.Length == 0 ? "not measured yet" : $"lowest {text(shown.Min(static each => each.Value))}, highest {text(highest)}";
         html.Write(
             $"""
             <figure class="chart"><figcaption>{title} <b>{(Sample.Latest(shown, now) is { } latest ? text(latest) : "–")}</b>
             <span class="hint">{range}</span></figcaption>
             <div class="y" aria-hidden="true"><span>{text(top)}</span><span>{text(top / 2)}</span><span>0</span></div>
             <svg role="img" aria-label="{title} in the last {minutes} min: {range}" viewBox="0 0 {Width} {Height}" preserveAspectRatio="none">
-            <path class="grid" d="M0 0H{Width}M0 {Height / 2}H{Width}M{Width / 2} 0V{Height}"/><path class="values" d="{PathOf(shown, top)}"/>
+            <path class="grid" d="M0 0H{Width}M0 {Height / 2}H{Width}M{Width / 2} 0V{Height}"/><path class="values" d="{PathOf(
+                shown,
+                top
+            )}"/>
             """
         );
         WriteTips(shown, text);
@@ -115,5 +124,6 @@ internal sealed class Chart(Html html, DateTimeOffset now)
 
     private double XOf(Sample sample) => (double)(sample.TimeMs - BeginMs) / (EndMs - BeginMs) * Width;
 
-    private static string Clock(long timeMs) => DateTimeOffset.FromUnixTimeMilliseconds(timeMs).ToString("HH:mm:ss", CultureInfo.InvariantCulture);
+    private static string Clock(long timeMs) =>
+        DateTimeOffset.FromUnixTimeMilliseconds(timeMs).ToString("HH:mm:ss", CultureInfo.InvariantCulture);
 }

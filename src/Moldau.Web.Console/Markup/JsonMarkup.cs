@@ -55,8 +55,10 @@ internal static partial class JsonMarkup
     }
 
     // A string that is cut off lacks its last quotation mark.
-    [GeneratedRegex("""
-        "(?>[^"\\]+|\\.)*"?|-?[0-9][0-9.eE+-]*|true|false|null
-        """)]
+    [GeneratedRegex(
+        """
+            "(?>[^"\\]+|\\.)*"?|-?[0-9][0-9.eE+-]*|true|false|null
+            """
+    )]
     private static partial Regex Token();
 }

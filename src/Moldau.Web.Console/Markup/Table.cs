@@ -41,7 +41,9 @@ internal sealed class Table(params Column[] columns)
         }
 
         string order = html.Query?[Order] ?? "";
-        html.Write($"<div class=\"scroll\" tabindex=\"0\"><table class=\"{(columns.Length > NarrowColumnsMax ? "blocks" : "")}\"><thead><tr>");
+        html.Write(
+            $"<div class=\"scroll\" tabindex=\"0\"><table class=\"{(columns.Length > NarrowColumnsMax ? "blocks" : "")}\"><thead><tr>"
+        );
         foreach (Column column in columns)
             WriteHeader(html, column, order);
         html.Write($"</tr></thead><tbody>");

@@ -27,7 +27,9 @@ internal static class BrokerPage
         PageFrame.Begin(html, $"Broker {id}", "brokers");
         html.Write($"<dl><dt>Address</dt><dd>{broker.Host}:{broker.Port}</dd><dt>Rack</dt><dd>{broker.Rack ?? "none"}</dd></dl>");
         if (all.Fenced.Contains(broker))
-            html.Write($"<p class=\"health bad\">✗ It is down, or still starting. Only a broker that runs tells its directories and settings.</p>");
+            html.Write(
+                $"<p class=\"health bad\">✗ It is down, or still starting. Only a broker that runs tells its directories and settings.</p>"
+            );
         else
             await WriteDetailsAsync(page, html, id);
         PageFrame.End(html);
@@ -38,7 +40,11 @@ internal static class BrokerPage
     {
         IClusterAccess cluster = page.Cluster;
         var resource = new ConfigResource(ConfigResourceType.Broker, $"{id}");
-        Task<IReadOnlyList<ConfigEntry>> settings = cluster.Admin.Configs.DescribeAsync(resource, documentation: true, cluster.Cancellation);
+        Task<IReadOnlyList<ConfigEntry>> settings = cluster.Admin.Configs.DescribeAsync(
+            resource,
+            documentation: true,
+            cluster.Cancellation
+        );
         html.Write($"<h2>Log directories</h2>");
         await html.TryAsync(async () =>
             BrokersPage.WriteDirectories(html, [new(id, await cluster.Admin.Cluster.DescribeLogDirsAsync(id, cluster.Cancellation))])
@@ -70,7 +76,11 @@ internal static class BrokerPage
         }
 
         html.Write($"<details{new Flag("open", list.Wanted.Length > 0)}><summary>Defaults</summary>");
-        SettingsList.Write(html, Array.FindAll(wanted, static each => Sources.All(kind => kind.Source != each.Source)), "There are none of this name.");
+        SettingsList.Write(
+            html,
+            Array.FindAll(wanted, static each => Sources.All(kind => kind.Source != each.Source)),
+            "There are none of this name."
+        );
         html.Write($"</details>");
     }
 }

@@ -17,7 +17,9 @@ internal static class BrokersPage
         ClusterStatus status = await ClusterStatus.ReadAsync(page.Cluster);
         PageFrame.Begin(html, "Brokers", "brokers", RefreshSeconds);
         HtmlTable.Write(html, StatusTables.Brokers(status), "There are no brokers.", static id => $"broker?id={id}");
-        html.Write($"<p class=\"hint\">The page of a broker has its settings. Lag: the records that its followers lack.</p><h2>Log directories</h2>");
+        html.Write(
+            $"<p class=\"hint\">The page of a broker has its settings. Lag: the records that its followers lack.</p><h2>Log directories</h2>"
+        );
         WriteDirectories(html, status.View.Directories.OrderBy(static each => each.Key));
         PageFrame.End(html);
     }
@@ -59,8 +61,11 @@ internal static class BrokersPage
             { Error: not ErrorCode.None } => new Cell("offline") { Tone = Tone.Bad },
             { UsableBytes: 0, TotalBytes: < 0 } => new Cell("does not answer") { Tone = Tone.Bad },
             { UsableBytes: 0 } => new Cell("full") { Tone = Tone.Bad },
-            { UsableBytes: > 0, TotalBytes: > 0 } when SharedAlerts.DiskFillsUp.IsRaisedBy((double)directory.UsableBytes / directory.TotalBytes) =>
-                new Cell("fills up") { Tone = Tone.Warning },
+            { UsableBytes: > 0, TotalBytes: > 0 }
+                when SharedAlerts.DiskFillsUp.IsRaisedBy((double)directory.UsableBytes / directory.TotalBytes) => new Cell("fills up")
+            {
+                Tone = Tone.Warning,
+            },
             { IsCordoned: true } => new Cell("cordoned") { Tone = Tone.Warning },
             _ => new Cell("online") { Tone = Tone.Good },
         };

@@ -19,7 +19,9 @@ internal static class ClientPage
         ClusterInsight insight = await InsightReader.ReadAsync(page.Cluster, InsightParts.Clients, page.Cluster.Timeout);
         ClientActivity[] clients =
         [
-            .. insight.Clients.Where(client => client.Identity.ClientId == id).OrderByDescending(static client => (client.RequestsPerSecond.Requests, client.LastMs)),
+            .. insight
+                .Clients.Where(client => client.Identity.ClientId == id)
+                .OrderByDescending(static client => (client.RequestsPerSecond.Requests, client.LastMs)),
         ];
         if (clients.Length == 0 && insight.Gaps.Count == 0)
             throw new PageException(404, $"No client has used the id '{id}' within the last hour.");
@@ -42,12 +44,16 @@ internal static class ClientPage
         string connections = client.Connections > 0 ? Numbers.Of(client.Connections) : $"none since {Numbers.Time(client.LastMs)} UTC";
         html.Write(
             $"""
-            <h2>User {who.User} at {who.Address}</h2><dl><dt>Software</dt><dd>{SoftwareOf(who)}</dd><dt>Connections</dt><dd>{connections}</dd>
+            <h2>User {who.User} at {who.Address}</h2><dl><dt>Software</dt><dd>{SoftwareOf(
+                who
+            )}</dd><dt>Connections</dt><dd>{connections}</dd>
             <dt>Brokers</dt><dd>{string.Join(", ", client.Nodes)}</dd><dt>Counted since</dt><dd>{Numbers.Time(client.FirstMs)} UTC</dd>
             """
         );
         if (client.RecordsPerProduceRequest is { } records && client.Compression.Count > 0)
-            html.Write($"<dt>Records per request</dt><dd>{Chart.TextOf(records)}</dd><dt>Compression</dt><dd>{string.Join(", ", client.Compression)}</dd>");
+            html.Write(
+                $"<dt>Records per request</dt><dd>{Chart.TextOf(records)}</dd><dt>Compression</dt><dd>{string.Join(", ", client.Compression)}</dd>"
+            );
         if (client.TransactionalIds.Count > 0)
             html.Write($"<dt>Transactional ids</dt><dd>{string.Join(", ", client.TransactionalIds)}</dd>");
         html.Write($"</dl>");

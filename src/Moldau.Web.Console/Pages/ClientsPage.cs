@@ -42,11 +42,14 @@ internal static class ClientsPage
             """
         );
         list.Write(html, TableOf(clients), clients.Length, "client", "There are no such clients.");
-        html.Write($"<p class=\"hint\">Rates are those of the last 30 to 60 seconds. Errors and throttling are counted since the client came.</p>");
+        html.Write(
+            $"<p class=\"hint\">Rates are those of the last 30 to 60 seconds. Errors and throttling are counted since the client came.</p>"
+        );
     }
 
     // One that has just left counts, so that short connections are seen too.
-    private static bool IsActive(ClientActivity client) => !client.IsNode && (client.Connections > 0 || client.RequestsPerSecond.Requests > 0);
+    private static bool IsActive(ClientActivity client) =>
+        !client.IsNode && (client.Connections > 0 || client.RequestsPerSecond.Requests > 0);
 
     private static Table TableOf(ClientActivity[] clients)
     {
@@ -63,7 +66,11 @@ internal static class ClientsPage
             new("Throttled", "throttled", true),
             new("Topics", "topics")
         );
-        foreach (ClientActivity client in clients.OrderByDescending(static each => (each.RecordsPerSecond.BytesIn + each.RecordsPerSecond.BytesOut, each.RequestsPerSecond.Requests)))
+        foreach (
+            ClientActivity client in clients.OrderByDescending(static each =>
+                (each.RecordsPerSecond.BytesIn + each.RecordsPerSecond.BytesOut, each.RequestsPerSecond.Requests)
+            )
+        )
         {
             ClientIdentity who = client.Identity;
             table.Add(
@@ -76,8 +83,14 @@ internal static class ClientsPage
                 Cell.Bytes((long)client.RecordsPerSecond.BytesIn),
                 Cell.Bytes((long)client.RecordsPerSecond.BytesOut),
                 // Other errors are often routine.
-                Cell.Count((long)client.Requests.Errors) with { Tone = client.RecordsPerSecond.RefusedRecords > 0 ? Tone.Bad : Tone.Plain },
-                Cell.Seconds((long)Math.Ceiling(client.Requests.ThrottleMs / 1000)) with { Tone = client.RequestsPerSecond.ThrottleMs > 0 ? Tone.Warning : Tone.Plain },
+                Cell.Count((long)client.Requests.Errors) with
+                {
+                    Tone = client.RecordsPerSecond.RefusedRecords > 0 ? Tone.Bad : Tone.Plain,
+                },
+                Cell.Seconds((long)Math.Ceiling(client.Requests.ThrottleMs / 1000)) with
+                {
+                    Tone = client.RequestsPerSecond.ThrottleMs > 0 ? Tone.Warning : Tone.Plain,
+                },
                 Cell.List(client.Topics.Select(static each => each.Topic).ToArray(), NamedTopics)
             );
         }

@@ -29,7 +29,9 @@ internal static class Coordinated
         TopicMetadata keeping = (await cluster.Admin.Topics.DescribeAsync([topic], cluster.Cancellation))[0];
         if (keeping.Partitions.Count(static partition => partition.LeaderId < 0) is > 0 and int lost)
             gaps.Add($"{name} may be missing: {lost} of the {keeping.Partitions.Count} partitions of {topic} have no leader.");
-        foreach ((int broker, Task<IEnumerable<T>> answer) in cluster.Client.Snapshot.Brokers.Select(each => (each.Id, list(each.Id))).ToArray())
+        foreach (
+            (int broker, Task<IEnumerable<T>> answer) in cluster.Client.Snapshot.Brokers.Select(each => (each.Id, list(each.Id))).ToArray()
+        )
         {
             try
             {
@@ -37,7 +39,9 @@ internal static class Coordinated
             }
             catch (KafkaException e) when (!AccessErrors.IsRefusal(e.Code))
             {
-                gaps.Add($"{name} that broker {broker} coordinates are missing{(e.Code == ErrorCode.BrokerNotAvailable ? "" : $": {e.Message}")}.");
+                gaps.Add(
+                    $"{name} that broker {broker} coordinates are missing{(e.Code == ErrorCode.BrokerNotAvailable ? "" : $": {e.Message}")}."
+                );
             }
         }
 

@@ -34,13 +34,19 @@ internal static class EventsPage
         ];
         ClusterEvent[] events =
         [
-            .. all.Reverse().Where(each => named.Contains(each) && (kind.Length == 0 || each.Kind == kind) && (each.IsWarning || !isForWarnings)),
+            .. all.Reverse()
+                .Where(each => named.Contains(each) && (kind.Length == 0 || each.Kind == kind) && (each.IsWarning || !isForWarnings)),
         ];
         html.Write($"<form action=\"events\">");
         list.WriteField(html, "Group, topic, transaction or client", "pay-*");
         html.Write($"<label>Kind <select name=\"kind\"><option value=\"\">any</option>");
         // Brokers of a later release may know further kinds.
-        foreach (string name in EventCatalog.All.Select(static each => each.Name).Union(all.Select(static each => each.Kind)).Order(StringComparer.Ordinal))
+        foreach (
+            string name in EventCatalog
+                .All.Select(static each => each.Name)
+                .Union(all.Select(static each => each.Kind))
+                .Order(StringComparer.Ordinal)
+        )
             html.Write($"<option{new Flag("selected", name == kind)}>{name}</option>");
         html.Write(
             $"""
@@ -49,7 +55,9 @@ internal static class EventsPage
             """
         );
         list.Write(html, TableOf(events), events.Length, "event", "There are no such events.");
-        html.Write($"<p class=\"hint\">Each broker keeps its latest events in memory, since its start. Of repeats, the last one is shown.</p>");
+        html.Write(
+            $"<p class=\"hint\">Each broker keeps its latest events in memory, since its start. Of repeats, the last one is shown.</p>"
+        );
     }
 
     private static Table TableOf(ClusterEvent[] events)
@@ -66,11 +74,17 @@ internal static class EventsPage
         {
             table.Add(
                 Cell.Of(Numbers.Time(each.LastMs)),
-                Cell.Of(each.Kind) with { Tone = each.IsWarning ? Tone.Warning : Tone.Plain },
+                Cell.Of(each.Kind) with
+                {
+                    Tone = each.IsWarning ? Tone.Warning : Tone.Plain,
+                },
                 SubjectOf(each),
                 Cell.Count(each.Count),
                 Cell.Broker(each.Node),
-                Cell.Of(each.Message) with { IsLong = true }
+                Cell.Of(each.Message) with
+                {
+                    IsLong = true,
+                }
             );
         }
 

@@ -17,8 +17,7 @@ internal static class GroupPage
     {
         IClusterAccess cluster = page.Cluster;
         GroupDescription group = await DescribedGroup.FindAsync(cluster, page.Required("id"));
-        Table partitions =
-            group.Type == GroupPositions.ShareType ? await ShareAsync(cluster, group) : await ConsumersAsync(cluster, group);
+        Table partitions = group.Type == GroupPositions.ShareType ? await ShareAsync(cluster, group) : await ConsumersAsync(cluster, group);
         if (partitions.Count == 0 && DescribedGroup.IsMissing(group))
             throw new PageException(404, $"There is no group '{group.Id}'.");
         PageFrame.Begin(html, $"Group {group.Id}", "groups", RefreshSeconds);
@@ -33,7 +32,12 @@ internal static class GroupPage
         html.Write($"<h2>Members</h2>");
         var members = new Table(new("Member", "id"), new("Client", "clientId"), new("Host", "host"), new("Partitions", "partitions"));
         foreach (MemberDescription member in group.Members)
-            members.Add(Cell.Of(member.Id), Cell.Client(member.ClientId), Cell.Of(member.Host), new Cell(PartitionsOf(member)) { IsLong = true });
+            members.Add(
+                Cell.Of(member.Id),
+                Cell.Client(member.ClientId),
+                Cell.Of(member.Host),
+                new Cell(PartitionsOf(member)) { IsLong = true }
+            );
         members.Write(html, "Nobody reads in this group at present.");
         WriteForms(html, group);
         PageFrame.End(html);

@@ -79,9 +79,15 @@ internal sealed class GroupTable
             new("State", "state"),
             new("Kind", "type"),
         ]);
-        foreach ((GroupListing group, long? lag) in groups.Select(group => (group, Lag: LagOf(group))).OrderByDescending(static row => row.Lag ?? -1))
+        foreach (
+            (GroupListing group, long? lag) in groups
+                .Select(group => (group, Lag: LagOf(group)))
+                .OrderByDescending(static row => row.Lag ?? -1)
+        )
         {
-            Cell[] line = trends is null ? [] : [new($"Records behind over time, now {Numbers.Of(lag)}") { Trend = trends.LagsOf(group.Id) }];
+            Cell[] line = trends is null
+                ? []
+                : [new($"Records behind over time, now {Numbers.Of(lag)}") { Trend = trends.LagsOf(group.Id) }];
             Cell time = lag > 0 ? CellOf(delays[group.Id]) : Cell.Seconds(lag is null ? null : 0);
             table.Add([Cell.Group(group.Id), time, Cell.Count(lag), .. line, StateOf(group.State), Cell.Of(group.Type)]);
         }

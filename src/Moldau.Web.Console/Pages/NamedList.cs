@@ -29,7 +29,9 @@ internal sealed class NamedList(PageRequest page, int pageSize)
 
     /// <summary>Writes the field for a form.</summary>
     public void WriteField(Html html, string label, string example) =>
-        html.Write($"<label>{label} <input name=\"q\" value=\"{Wanted}\" size=\"26\" placeholder=\"part of a name, or {example}\"></label>");
+        html.Write(
+            $"<label>{label} <input name=\"q\" value=\"{Wanted}\" size=\"26\" placeholder=\"part of a name, or {example}\"></label>"
+        );
 
     /// <summary>Writes the page of a table, the number of all items, and links to the other pages.</summary>
     /// <param name="html">The page.</param>
@@ -39,7 +41,12 @@ internal sealed class NamedList(PageRequest page, int pageSize)
     /// <param name="empty">What to say if there are none, and none was filtered out.</param>
     public void Write(Html html, Table table, int count, string name, string empty)
     {
-        table.Write(html, Wanted.Length > 0 || count > 0 ? $"There are no such {name}s." : empty, table.Count == count ? Skipped : 0, pageSize);
+        table.Write(
+            html,
+            Wanted.Length > 0 || count > 0 ? $"There are no such {name}s." : empty,
+            table.Count == count ? Skipped : 0,
+            pageSize
+        );
         if (count == 0)
             return;
         html.Write($"<p class=\"hint\">{Numbers.Of(count, name)}");

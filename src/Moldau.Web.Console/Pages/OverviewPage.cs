@@ -77,9 +77,12 @@ internal static class OverviewPage
         ClusterDescription cluster = status.View.Cluster;
         html.Write(
             $"""
-            <div class="figures"><div>Brokers that answer <b>{status.View.Directories.Count} of {cluster.Brokers.Count + cluster.Fenced.Count}</b></div>
+            <div class="figures"><div>Brokers that answer <b>{status.View.Directories.Count} of {cluster.Brokers.Count
+                + cluster.Fenced.Count}</b></div>
             <div>Topics <b>{Numbers.Of(topics.Count(static topic => !topic.IsInternal))}</b></div>
-            <div>Partitions <b>{Numbers.Of(topics.Sum(static topic => topic.Partitions.Count))}</b><span class="empty">with internal topics</span></div>
+            <div>Partitions <b>{Numbers.Of(
+                topics.Sum(static topic => topic.Partitions.Count)
+            )}</b><span class="empty">with internal topics</span></div>
             <div>On the disks <b>{ByteSize.Text(ClusterView.BytesIn(status.View.Directories))}</b></div></div><div class="charts">
             """
         );

@@ -21,8 +21,10 @@ internal static class ReassignmentsPage
         IClusterAccess cluster = page.Cluster;
         PartitionReassignment[] moves = await ListAsync(cluster);
         string[] names = [.. moves.Select(static move => move.Partition.Topic).Distinct()];
-        IReadOnlyList<TopicMetadata> topics = names.Length == 0 ? [] : await cluster.Admin.Topics.DescribeAsync(names, cluster.Cancellation);
-        HashSet<int> alive = [.. (await cluster.Admin.Cluster.DescribeAsync(cluster.Cancellation)).Brokers.Select(static broker => broker.Id)],
+        IReadOnlyList<TopicMetadata> topics =
+            names.Length == 0 ? [] : await cluster.Admin.Topics.DescribeAsync(names, cluster.Cancellation);
+        HashSet<int> alive =
+            [.. (await cluster.Admin.Cluster.DescribeAsync(cluster.Cancellation)).Brokers.Select(static broker => broker.Id)],
             silent = [];
         HashSet<TopicPartition> leaderless = OngoingReassignments.LeaderlessOf(topics);
         Dictionary<(int, TopicPartition), long> sizes = await ShownSizes.OfReplicasAsync(
@@ -38,7 +40,9 @@ internal static class ReassignmentsPage
         if (silent.Count > 0)
             ShownSizes.WriteWhyUnknown(html, silent);
         html.Write($"<p class=\"hint\">");
-        html.WriteWithCode("`moldau cluster rebalance`, `moldau cluster drain` and `moldau topic move` begin moves. `moldau topic move TOPIC --cancel` ends them.");
+        html.WriteWithCode(
+            "`moldau cluster rebalance`, `moldau cluster drain` and `moldau topic move` begin moves. `moldau topic move TOPIC --cancel` ends them."
+        );
         html.Write($"</p>");
         PageFrame.End(html);
     }
@@ -68,7 +72,11 @@ internal static class ReassignmentsPage
             ? new Cell($"waits for broker {string.Join(", ", down)}") { Tone = Tone.Bad }
         : new Cell("copying");
 
-    private static Table TableOf(PartitionReassignment[] moves, Dictionary<(int, TopicPartition), long> sizes, Func<PartitionReassignment, Cell> stateOf)
+    private static Table TableOf(
+        PartitionReassignment[] moves,
+        Dictionary<(int, TopicPartition), long> sizes,
+        Func<PartitionReassignment, Cell> stateOf
+    )
     {
         var table = new Table(
             new("Topic", "topic"),
@@ -83,7 +91,9 @@ internal static class ReassignmentsPage
         {
             long? size = move.Replicas.Max(broker => SizeAt(broker, move));
             // The slowest new replica decides. One that has not reported counts as unknown, not as complete.
-            long? copied = move.Adding.Aggregate(size, (least, broker) => least is { } known && SizeAt(broker, move) is { } own ? Math.Min(known, own) : null),
+            long? copied = move.Adding.Aggregate(size, (least, broker) =>
+                    least is { } known && SizeAt(broker, move) is { } own ? Math.Min(known, own) : null
+                ),
                 percent = size > 0 ? copied * 100 / size : null;
             table.Add(
                 Cell.Topic(move.Partition.Topic),

@@ -23,13 +23,21 @@ internal static class RecordForm
             <input type="hidden" name="topic" value="{field("topic")}"><p class="hint">{hint}</p>
             <label>Key <input name="key" placeholder="none" value="{field("key")}"></label>
             <label>Partition <input name="partition" inputmode="numeric" size="5" placeholder="by key" value="{field("partition")}"></label>
-            <label>Subject of the value <input name="value-subject" placeholder="{field("topic")}-value" value="{field("value-subject")}"></label>
+            <label>Subject of the value <input name="value-subject" placeholder="{field("topic")}-value" value="{field(
+                "value-subject"
+            )}"></label>
             <label>Protobuf message <input name="message" placeholder="the first one" value="{field("message")}"></label>
             <label class="wide">Value <textarea name="value" rows="6" spellcheck="false">
             {field("value")}</textarea></label>
             <label class="wide">Headers <textarea name="headers" rows="2" placeholder="name: value">{field("headers")}</textarea></label>
-            <label class="choice"><input type="checkbox" name="empty" value="1"{new Flag("checked", field("empty").Length > 0)}> No value: deletes the key in a compacted topic</label>
-            <label class="choice"><input type="checkbox" name="plain" value="1"{new Flag("checked", field("plain").Length > 0)}> As typed: without a schema</label>
+            <label class="choice"><input type="checkbox" name="empty" value="1"{new Flag(
+                "checked",
+                field("empty").Length > 0
+            )}> No value: deletes the key in a compacted topic</label>
+            <label class="choice"><input type="checkbox" name="plain" value="1"{new Flag(
+                "checked",
+                field("plain").Length > 0
+            )}> As typed: without a schema</label>
             <button>Write</button></form>
             """
         );

@@ -26,7 +26,9 @@ internal static class RecordPage
         schemas.OnFetched();
         PageFrame.Begin(html, $"Record {record.Offset} of {partition}", "records");
         if (transaction is not null)
-            html.Write($"<p class=\"warning\"><span class=\"mark {transaction}\">{transaction} transaction</span> {RecordTable.MeaningOf(transaction)}</p>");
+            html.Write(
+                $"<p class=\"warning\"><span class=\"mark {transaction}\">{transaction} transaction</span> {RecordTable.MeaningOf(transaction)}</p>"
+            );
         html.Write(
             $"""
             <dl><dt>Topic</dt><dd><a href="records?topic={topic}">{partition.Topic}</a></dd><dt>Partition</dt><dd>{partition.Partition}</dd>

@@ -31,7 +31,13 @@ internal static class RecordsPage
     }
 
     // The page may be half sent when a broker fails: the reader keeps what was found, and learns the reason.
-    private static async Task TryWriteRecordsAsync(PageRequest page, Html html, PageStream stream, RecordSelection selection, RecordScan scan)
+    private static async Task TryWriteRecordsAsync(
+        PageRequest page,
+        Html html,
+        PageStream stream,
+        RecordSelection selection,
+        RecordScan scan
+    )
     {
         html.Write($"<p class=\"links\"><a href=\"{selection.AddressOf("tail")}\">Live tail</a>");
         html.Write($"<a href=\"topic?name={Uri.EscapeDataString(page["topic"])}\">About the topic</a></p>");
@@ -93,7 +99,9 @@ internal static class RecordsPage
         if (scan.Positions.Any())
         {
             // A partition that has not answered stays where it was. Without an offset it begins where the search does.
-            string at = RecordSelection.FieldOf(scan.Positions.Select(each => (each.Partition, each.Offset ?? selection.Positions?[each.Partition]))),
+            string at = RecordSelection.FieldOf(
+                    scan.Positions.Select(each => (each.Partition, each.Offset ?? selection.Positions?[each.Partition]))
+                ),
                 text = page["order"] == "oldest" ? "Newer records" : "Older records";
             html.Write($"<p><a href=\"{selection.AddressOf("records", "from", "order")}&amp;{at}\">{text}</a></p>");
         }

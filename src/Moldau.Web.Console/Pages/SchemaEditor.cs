@@ -75,10 +75,14 @@ internal static class SchemaEditor
     private static void WriteForm(Html html, string subject, string type, string text, string references)
     {
         html.BeginForm("register-schema");
-        html.Write($"<label>Subject <input name=\"subject\" required value=\"{subject}\" size=\"30\" placeholder=\"orders-value\"></label>");
+        html.Write(
+            $"<label>Subject <input name=\"subject\" required value=\"{subject}\" size=\"30\" placeholder=\"orders-value\"></label>"
+        );
         html.Write($"<label>Language <select name=\"type\">");
         foreach (SchemaType each in Enum.GetValues<SchemaType>())
-            html.Write($"<option value=\"{each.ToString()}\"{new Flag("selected", $"{each}" == type)}>{SubjectVersion.NameOf(each)}</option>");
+            html.Write(
+                $"<option value=\"{each.ToString()}\"{new Flag("selected", $"{each}" == type)}>{SubjectVersion.NameOf(each)}</option>"
+            );
         int rows = Math.Clamp(text.Count('\n') + 3, RowsMin, RowsMax);
         html.Write(
             $"""

@@ -47,7 +47,9 @@ internal static class SchemaPage
         );
         WriteForm(html, shown, versions, earlier);
         if (page.Schemas.CanChange && shown.Subject.Length > 0)
-            html.Write($"<p><a href=\"edit-schema?subject={Uri.EscapeDataString(shown.Subject)}&amp;version={shown.Version}\">Edit it as the next version</a></p>");
+            html.Write(
+                $"<p><a href=\"edit-schema?subject={Uri.EscapeDataString(shown.Subject)}&amp;version={shown.Version}\">Edit it as the next version</a></p>"
+            );
         // Only JSON that could be indented has lines.
         if (shown.Schema.Type != SchemaType.Protobuf && text != shown.Schema.Text)
             JsonMarkup.WriteFoldable(html, text);

@@ -26,7 +26,13 @@ internal static class SchemasPage
         html.Write($"<form action=\"schemas\">");
         list.WriteField(html, "Subject", "orders-*");
         html.Write($"<button>Show</button></form>");
-        list.Write(html, table, count, "subject", "There are no schemas. Serializers register them with a registry: 'moldau start --registry 8081'.");
+        list.Write(
+            html,
+            table,
+            count,
+            "subject",
+            "There are no schemas. Serializers register them with a registry: 'moldau start --registry 8081'."
+        );
         if (page.Schemas.CanChange)
             html.Write($"<p><a href=\"edit-schema\">Register a schema</a></p>");
         PageFrame.End(html);
@@ -38,7 +44,10 @@ internal static class SchemasPage
         {
             using RegistryApi registry = await page.Schemas.OpenAsync();
             string[] subjects = list.Select(await registry.SubjectsAsync(), static subject => subject);
-            return (subjects.Length, await registry.FindAsync(list.Needed(subjects).Select(static subject => (subject, RegistryApi.Latest))));
+            return (
+                subjects.Length,
+                await registry.FindAsync(list.Needed(subjects).Select(static subject => (subject, RegistryApi.Latest)))
+            );
         }
         catch (KafkaException e) when (e.Code == ErrorCode.UnknownTopicOrPartition)
         {

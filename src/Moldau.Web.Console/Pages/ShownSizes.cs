@@ -21,7 +21,11 @@ internal static class ShownSizes
     /// <param name="cluster">The cluster.</param>
     /// <param name="topics">The topics.</param>
     /// <param name="silent">Receives the brokers that are down or too slow.</param>
-    public static async Task<Dictionary<string, long>> ReadAsync(IClusterAccess cluster, IReadOnlyList<TopicMetadata> topics, ISet<int>? silent = null)
+    public static async Task<Dictionary<string, long>> ReadAsync(
+        IClusterAccess cluster,
+        IReadOnlyList<TopicMetadata> topics,
+        ISet<int>? silent = null
+    )
     {
         Dictionary<(int, TopicPartition), long> replicas = await OfReplicasAsync(cluster, topics.SelectMany(ReplicasOf), silent);
         return topics
@@ -50,7 +54,9 @@ internal static class ShownSizes
             IReadOnlyList<LogDirDescription>? directories = await answer;
             if (directories is null)
                 silent?.Add(broker);
-            foreach (LogDirReplica replica in (directories ?? []).SelectMany(static each => each.Replicas).Where(static each => !each.IsFuture))
+            foreach (
+                LogDirReplica replica in (directories ?? []).SelectMany(static each => each.Replicas).Where(static each => !each.IsFuture)
+            )
                 sizes[(broker, replica.Partition)] = replica.Bytes;
         }
 
@@ -59,7 +65,9 @@ internal static class ShownSizes
 
     /// <summary>Writes why sizes are missing, with the brokers that have not reported them.</summary>
     public static void WriteWhyUnknown(Html html, IReadOnlyCollection<int> silent) =>
-        html.Write($"<p class=\"hint\">{WhyUnknown}{(silent.Count == 0 ? "" : $" Missing: broker {string.Join(", ", silent.Order())}.")}</p>");
+        html.Write(
+            $"<p class=\"hint\">{WhyUnknown}{(silent.Count == 0 ? "" : $" Missing: broker {string.Join(", ", silent.Order())}.")}</p>"
+        );
 
     private static IEnumerable<(int Broker, TopicPartition Partition)> ReplicasOf(TopicMetadata topic) =>
         from partition in topic.Partitions

@@ -39,22 +39,35 @@ internal static class TailPage
             found.AddRange(range);
         PageFrame.Begin(html, $"Live tail of {topic.Name}", "records");
         WriteControls(html, selection, NextAddress(selection, scan, partitions.Keys, ends));
-        WriteNotices(html, scan, [.. ends.Where(end => highest.GetValueOrDefault(end.Key) > end.Value).Select(static end => end.Key.Partition)]);
+        WriteNotices(
+            html,
+            scan,
+            [.. ends.Where(end => highest.GetValueOrDefault(end.Key) > end.Value).Select(static end => end.Key.Partition)]
+        );
         bool hasGap = selection.Positions is not null && scan.Unread.Count == 0 && scan.Left > 0;
         RecordTable.Write(html, found, hasGap ? $"Up to {Numbers.Of(scan.Left, "record")} came too fast to be shown." : null);
         PageFrame.End(html);
     }
 
     // Before the last stable offsets, so that records which arrive in between do not look like an open transaction.
-    private static async Task<Dictionary<TopicPartition, long>> HighWatermarksAsync(PageRequest page, Dictionary<TopicPartition, ErrorCode> partitions)
+    private static async Task<Dictionary<TopicPartition, long>> HighWatermarksAsync(
+        PageRequest page,
+        Dictionary<TopicPartition, ErrorCode> partitions
+    )
     {
         IEnumerable<TopicPartition> led = partitions.Where(static each => each.Value == ErrorCode.None).Select(static each => each.Key);
-        return (await page.Cluster.Admin.Partitions.ListOffsetsAsync(led, OffsetSpec.Latest, cancellation: page.Cluster.Cancellation))
-            .ToDictionary(static end => end.Partition, static end => end.Offset);
+        return (
+            await page.Cluster.Admin.Partitions.ListOffsetsAsync(led, OffsetSpec.Latest, cancellation: page.Cluster.Cancellation)
+        ).ToDictionary(static end => end.Partition, static end => end.Offset);
     }
 
     // A partition that has not answered stays where it was.
-    private static string NextAddress(RecordSelection selection, RecordScan scan, IEnumerable<TopicPartition> partitions, Dictionary<TopicPartition, long> ends)
+    private static string NextAddress(
+        RecordSelection selection,
+        RecordScan scan,
+        IEnumerable<TopicPartition> partitions,
+        Dictionary<TopicPartition, long> ends
+    )
     {
         HashSet<int> unread = [.. scan.Unread];
         IEnumerable<(int, long?)> positions = partitions.Select(each =>
@@ -79,7 +92,9 @@ internal static class TailPage
     {
         html.Write($"<div id=\"notices\">");
         if (scan.Unread.Count > 0)
-            html.Write($"<p class=\"bad\" role=\"alert\">{RecordScan.Describe(scan.Unread)}: records are missing here until that changes.</p>");
+            html.Write(
+                $"<p class=\"bad\" role=\"alert\">{RecordScan.Describe(scan.Unread)}: records are missing here until that changes.</p>"
+            );
         if (waiting.Length > 0)
         {
             html.Write(

@@ -61,7 +61,11 @@ internal static class TopicPage
     }
 
     private static int MinIsrOf(IReadOnlyList<ConfigEntry> settings) =>
-        int.TryParse(settings.FirstOrDefault(static each => each.Name == "min.insync.replicas")?.Value, CultureInfo.InvariantCulture, out int minimum)
+        int.TryParse(
+            settings.FirstOrDefault(static each => each.Name == "min.insync.replicas")?.Value,
+            CultureInfo.InvariantCulture,
+            out int minimum
+        )
             ? minimum
             : 1;
 
@@ -74,7 +78,9 @@ internal static class TopicPage
             <a href="clients?topic={name}">Its clients</a><a href="events?q={name}">Its events</a></p>
             <div class="figures"><div>Health <b class="{health.ToneClass}">{health.Text}</b></div>
             <div>Records <b>{Numbers.Of(records)}</b><span class="empty">at most, by its offsets</span></div>
-            <div>Size <b>{(sizes.TryGetValue(topic.Name, out long bytes) ? ByteSize.Text(bytes) : "–")}</b><span class="empty">on the disks, with replicas</span></div>
+            <div>Size <b>{(
+                sizes.TryGetValue(topic.Name, out long bytes) ? ByteSize.Text(bytes) : "–"
+            )}</b><span class="empty">on the disks, with replicas</span></div>
             <div>Partitions <b>{topic.Partitions.Count}</b></div></div>
             """
         );

@@ -15,7 +15,10 @@ internal sealed class TopicPartitionTable(TopicMetadata topic, Dictionary<int, l
     /// <summary>Looks up the bounds. Those of partitions that do not answer stay unknown.</summary>
     public static async Task<TopicPartitionTable> ReadAsync(IClusterAccess cluster, TopicMetadata topic)
     {
-        TopicPartition[] led = [.. topic.Partitions.Where(static each => each.LeaderId >= 0).Select(each => new TopicPartition(topic.Name, each.Number))];
+        TopicPartition[] led =
+        [
+            .. topic.Partitions.Where(static each => each.LeaderId >= 0).Select(each => new TopicPartition(topic.Name, each.Number)),
+        ];
         Dictionary<int, long>[] bounds = await Task.WhenAll(ReadAsync(OffsetSpec.Earliest), ReadAsync(OffsetSpec.Latest));
         return new TopicPartitionTable(topic, bounds[0], bounds[1]);
 
@@ -42,7 +45,10 @@ internal sealed class TopicPartitionTable(TopicMetadata topic, Dictionary<int, l
         foreach (PartitionMetadata partition in topic.Partitions)
         {
             table.Add(
-                Cell.Id(partition.Number) with { Link = $"records?topic={Uri.EscapeDataString(topic.Name)}&partition={partition.Number}" },
+                Cell.Id(partition.Number) with
+                {
+                    Link = $"records?topic={Uri.EscapeDataString(topic.Name)}&partition={partition.Number}",
+                },
                 health.CellOf(partition),
                 Cell.Broker(partition.LeaderId),
                 Cell.Id(partition.LeaderEpoch),
@@ -59,5 +65,6 @@ internal sealed class TopicPartitionTable(TopicMetadata topic, Dictionary<int, l
 
     private long? RecordsOf(int partition) => Find(ends, partition) - Find(begins, partition) is { } count ? Math.Max(0, count) : null;
 
-    private static long? Find(Dictionary<int, long> offsets, int partition) => offsets.TryGetValue(partition, out long offset) ? offset : null;
+    private static long? Find(Dictionary<int, long> offsets, int partition) =>
+        offsets.TryGetValue(partition, out long offset) ? offset : null;
 }

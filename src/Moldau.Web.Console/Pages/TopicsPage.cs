@@ -30,7 +30,13 @@ internal static class TopicsPage
             <option value="1"{new Flag("selected", showsInternal)}>shown</option></select></label><button>Show</button></form>
             """
         );
-        list.Write(html, TableOf(page, needed, sizes), topics.Length, "topic", "There are no topics. A producer or 'moldau topic create NAME' creates one.");
+        list.Write(
+            html,
+            TableOf(page, needed, sizes),
+            topics.Length,
+            "topic",
+            "There are no topics. A producer or 'moldau topic create NAME' creates one."
+        );
         if (sizes.Count < needed.Length)
             ShownSizes.WriteWhyUnknown(html, silent);
         WriteForm(html);

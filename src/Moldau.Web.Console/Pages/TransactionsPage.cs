@@ -20,8 +20,11 @@ internal static class TransactionsPage
     {
         IClusterAccess cluster = page.Cluster;
         var list = new NamedList(page, PageSize);
-        (List<TransactionListing> all, List<string> gaps) = await Coordinated.ListAsync(cluster, "Transactions", "__transaction_state", broker =>
-            cluster.Admin.Transactions.ListAtAsync(broker, new TransactionFilter(), cluster.Cancellation)
+        (List<TransactionListing> all, List<string> gaps) = await Coordinated.ListAsync(
+            cluster,
+            "Transactions",
+            "__transaction_state",
+            broker => cluster.Admin.Transactions.ListAtAsync(broker, new TransactionFilter(), cluster.Cancellation)
         );
         TransactionListing[] ids = list.Select(all.DistinctBy(static each => each.Id), static each => each.Id);
         Dictionary<string, TransactionDescription> open = await DescribeAsync(cluster, Array.FindAll(ids, IsUnfinished), gaps);
@@ -30,24 +33,43 @@ internal static class TransactionsPage
         list.WriteField(html, "Transactional id", "pay-*");
         html.Write($"<button>Show</button></form>");
         html.WriteGaps(gaps);
-        list.Write(html, TableOf(ids, open, cluster.Time.GetUtcNow()), ids.Length, "transactional id", "There are none. A producer with a transactional.id makes one.");
-        html.Write($"<p class=\"hint\">Consumers with read_committed wait for an open transaction. <code>moldau transaction find-hanging</code> finds those that no coordinator knows.</p>");
+        list.Write(
+            html,
+            TableOf(ids, open, cluster.Time.GetUtcNow()),
+            ids.Length,
+            "transactional id",
+            "There are none. A producer with a transactional.id makes one."
+        );
+        html.Write(
+            $"<p class=\"hint\">Consumers with read_committed wait for an open transaction. <code>moldau transaction find-hanging</code> finds those that no coordinator knows.</p>"
+        );
         WriteForm(html, open.Keys);
         PageFrame.End(html);
     }
 
-    private static bool IsUnfinished(TransactionListing id) => id.State == "Ongoing" || id.State.StartsWith("Prepare", StringComparison.Ordinal);
+    private static bool IsUnfinished(TransactionListing id) =>
+        id.State == "Ongoing" || id.State.StartsWith("Prepare", StringComparison.Ordinal);
 
-    private static async Task<Dictionary<string, TransactionDescription>> DescribeAsync(IClusterAccess cluster, TransactionListing[] ids, List<string> gaps)
+    private static async Task<Dictionary<string, TransactionDescription>> DescribeAsync(
+        IClusterAccess cluster,
+        TransactionListing[] ids,
+        List<string> gaps
+    )
     {
         Dictionary<string, TransactionDescription> found = new(StringComparer.Ordinal);
         if (ids.Length > DescribedMax)
-            gaps.Add($"Only {DescribedMax} of {Numbers.Of(ids.Length)} open transactions have their details here. The filter finds the others.");
+            gaps.Add(
+                $"Only {DescribedMax} of {Numbers.Of(ids.Length)} open transactions have their details here. The filter finds the others."
+            );
         try
         {
             foreach (TransactionListing[] chunk in ids.Take(DescribedMax).Chunk(ParallelRequests))
             {
-                foreach (TransactionDescription each in await Task.WhenAll(chunk.Select(id => cluster.Admin.Transactions.DescribeAsync(id.Id, cluster.Cancellation))))
+                foreach (
+                    TransactionDescription each in await Task.WhenAll(
+                        chunk.Select(id => cluster.Admin.Transactions.DescribeAsync(id.Id, cluster.Cancellation))
+                    )
+                )
                     found[each.Id] = each;
             }
         }
@@ -78,7 +100,10 @@ internal static class TransactionsPage
             TransactionDescription? details = open.GetValueOrDefault(each.Id);
             table.Add(
                 Cell.Of(each.Id),
-                Cell.Of(each.State) with { Tone = IsUnfinished(each) ? Tone.Warning : Tone.Plain },
+                Cell.Of(each.State) with
+                {
+                    Tone = IsUnfinished(each) ? Tone.Warning : Tone.Plain,
+                },
                 Cell.Seconds(details?.StartedAt is { } since ? Math.Max(0, (long)(now - since).TotalSeconds) : null),
                 Cell.Seconds((long?)details?.Timeout.TotalSeconds),
                 Cell.List(details?.Partitions ?? [], NamedPartitions),

@@ -48,7 +48,10 @@ internal sealed class BatchOutlineReader(IClusterAccess cluster)
             throw KafkaException.Of(errors[partition], $"transactions of {partition}", ApiKey.Fetch);
         return data is null
             ? ([], [])
-            : (Outline(data.Records.ToMemory()), [.. (data.AbortedTransactions ?? []).Select(static each => (each.ProducerId, each.FirstOffset))]);
+            : (
+                Outline(data.Records.ToMemory()),
+                [.. (data.AbortedTransactions ?? []).Select(static each => (each.ProducerId, each.FirstOffset))]
+            );
     }
 
     private static FetchRequest Request(TopicPartition partition, long offset, IsolationLevel isolation)

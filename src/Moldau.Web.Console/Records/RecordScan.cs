@@ -155,14 +155,20 @@ internal sealed class RecordScan : IAsyncDisposable
     /// <summary>Reads the record at an offset, with the state of its transaction. Returns null if it does not exist any more.</summary>
     /// <exception cref="KafkaTimeoutException">The partition does not answer.</exception>
     /// <exception cref="KafkaException">The brokers refuse the read, for example for lack of a permission.</exception>
-    public static async Task<(ConsumedRecord Record, string? Transaction)?> FindAsync(ScanOptions options, TopicPartition partition, long offset)
+    public static async Task<(ConsumedRecord Record, string? Transaction)?> FindAsync(
+        ScanOptions options,
+        TopicPartition partition,
+        long offset
+    )
     {
         IClusterAccess cluster = options.Reader;
         await using RecordScan scan = await BeginAsync(options, [partition], (_, log) => (offset, log.End));
         ErrorCode error = scan.unread.TryGetValue(partition, out ErrorCode reason) ? reason : ErrorCode.None;
         // With the API of the read: its permission includes that to look up the offsets.
         if (error is not (ErrorCode.None or ErrorCode.UnknownTopicOrPartition or ErrorCode.InvalidTopicException))
-            throw error.IsRetriable() || error == ErrorCode.BrokerNotAvailable ? Silent() : KafkaException.Of(error, $"fetch from {partition}", ApiKey.Fetch);
+            throw error.IsRetriable() || error == ErrorCode.BrokerNotAvailable
+                ? Silent()
+                : KafkaException.Of(error, $"fetch from {partition}", ApiKey.Fetch);
         if (!scan.left.TryGetValue(partition, out var range) || range.From != offset || range.To <= offset)
             return null;
         scan.consumer.Seek(partition, offset);

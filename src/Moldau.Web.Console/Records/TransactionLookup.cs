@@ -42,7 +42,11 @@ internal sealed class TransactionLookup(IClusterAccess cluster)
 
     private async Task<Window> ReadAsync(TopicPartition partition, long offset)
     {
-        (List<BatchOutline> batches, List<(long Producer, long First)> aborted) = await log.ReadAsync(partition, offset, IsolationLevel.ReadCommitted);
+        (List<BatchOutline> batches, List<(long Producer, long First)> aborted) = await log.ReadAsync(
+            partition,
+            offset,
+            IsolationLevel.ReadCommitted
+        );
         if (batches.Count > 0)
             return new Window(offset, batches[^1].Last + 1, Stable(batches, aborted));
         (batches, _) = await log.ReadAsync(partition, offset, IsolationLevel.ReadUncommitted);
@@ -87,7 +91,9 @@ internal sealed class TransactionLookup(IClusterAccess cluster)
             if (!states.TryGetValue(batch.Producer, out string? state))
             {
                 producers ??= await cluster.Admin.Partitions.DescribeProducersAsync(partition, cluster.Cancellation);
-                bool isOpen = producers.Any(each => each.ProducerId == batch.Producer && each.TransactionStart is >= 0 and var start && start <= batch.Last);
+                bool isOpen = producers.Any(each =>
+                    each.ProducerId == batch.Producer && each.TransactionStart is >= 0 and var start && start <= batch.Last
+                );
                 states[batch.Producer] = state = isOpen ? Open : await FindEndingAsync(partition, batch.Producer, batches[^1].Last + 1);
             }
 

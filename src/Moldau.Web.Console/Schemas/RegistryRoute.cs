@@ -35,7 +35,9 @@ internal static class RegistryRoute
         {
             string body = request.Content is null ? "" : await request.Content.ReadAsStringAsync(cancellationToken);
             RegistryRequest asked = new(request.Method.Method, request.RequestUri!.PathAndQuery, body);
-            RegistryResponse response = await server.HandleAsync(asked, visitor.User ?? "ANONYMOUS", visitor.Client).WaitAsync(cancellationToken);
+            RegistryResponse response = await server
+                .HandleAsync(asked, visitor.User ?? "ANONYMOUS", visitor.Client)
+                .WaitAsync(cancellationToken);
             return new HttpResponseMessage((HttpStatusCode)response.Status) { Content = new StringContent(response.Body) };
         }
     }

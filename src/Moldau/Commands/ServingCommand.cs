@@ -50,7 +50,8 @@ internal static class ServingCommand
 
     private static readonly Option<string?> EditedRegistry = new("--registry")
     {
-        Description = "The cluster's schema registry, through which schemas are changed. With --login it gets the password of each visitor.",
+        Description =
+            "The cluster's schema registry, through which schemas are changed. With --login it gets the password of each visitor.",
         HelpName = "URL",
     };
 

@@ -16,7 +16,9 @@ public sealed class ClusterPageTests
     [Fact]
     public async Task Each_page_has_the_name_of_the_cluster_and_the_style_its_colour()
     {
-        await using ConsoleCluster cluster = await ConsoleCluster.StartAsync(options: new ConsoleOptions { Name = "production", Color = "red" });
+        await using ConsoleCluster cluster = await ConsoleCluster.StartAsync(
+            options: new ConsoleOptions { Name = "production", Color = "red" }
+        );
         foreach (string address in new[] { "topics", "nothing" })
             Assert.Matches("(?s)· production</title>.*<b>production</b>", (await cluster.Browser.OpenAsync(address)).Page);
         Assert.Matches(@"\.cluster \{[^}]*background: #b3261e", await cluster.Browser.PageAsync("console.css"));
@@ -119,6 +121,10 @@ public sealed class ClusterPageTests
         for (int i = 0; i < 3; i++)
             await cluster.Kafka.ProduceAsync(Topic, null, $"{i}");
         foreach ((string group, string topic, int offset) in new[] { ("billing", Topic, 0), ("archive", Topic, 2), ("bills", "other", 0) })
-            await cluster.Kafka.Client.Admin.Groups.AlterOffsetsAsync(group, [new CommittedOffset(new TopicPartition(topic, 0), offset)], Cancellation);
+            await cluster.Kafka.Client.Admin.Groups.AlterOffsetsAsync(
+                group,
+                [new CommittedOffset(new TopicPartition(topic, 0), offset)],
+                Cancellation
+            );
     }
 }

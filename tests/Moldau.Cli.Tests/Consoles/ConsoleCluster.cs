@@ -43,7 +43,8 @@ internal sealed class ConsoleCluster : IAsyncDisposable
 
     /// <summary>Creates a topic with the replicas of each partition.</summary>
     public async Task CreateAsync(string topic, params int[][] replicas) =>
-        (await Kafka.Client.Admin.Topics.CreateAsync([new NewTopic(topic) { Assignment = replicas }], cancellation: Cancellation))[0].ThrowIfFailed();
+        (await Kafka.Client.Admin.Topics.CreateAsync([new NewTopic(topic) { Assignment = replicas }], cancellation: Cancellation))[0]
+            .ThrowIfFailed();
 
     /// <summary>Begins a transaction and writes records to partition 0 in it. Its producer lives as long as the cluster.</summary>
     public async Task<Transaction> BeginAsync(string id, string topic, params string[] values)

@@ -34,7 +34,10 @@ public sealed class ConsoleOptionTests(MoldauCli cli)
 
         Assert.Equal(HttpStatusCode.OK, (await admin.ActAsync("register-schema", [.. form, ("schema", "\"int\"")])).Status);
         foreach (string action in new[] { "check-schema", "register-schema", "set-compatibility", "delete-schema" })
-            Assert.Equal((action, HttpStatusCode.Forbidden), (action, (await eve.ActAsync(action, [.. form, ("schema", "\"long\"")])).Status));
+            Assert.Equal(
+                (action, HttpStatusCode.Forbidden),
+                (action, (await eve.ActAsync(action, [.. form, ("schema", "\"long\"")])).Status)
+            );
         Assert.Equal(HttpStatusCode.Forbidden, (await eve.OpenAsync("edit-schema?subject=orders-value")).Status);
         Assert.DoesNotContain("orders", (await eve.OpenAsync("schemas")).Page, StringComparison.Ordinal);
         Assert.Equal(["orders-value", "1"], Assert.Single(PageText.Rows(await admin.PageAsync("schemas")))[..2]);

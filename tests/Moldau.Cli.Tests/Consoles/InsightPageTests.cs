@@ -36,7 +36,9 @@ public sealed class InsightPageTests
     {
         await using ConsoleCluster cluster = await ConsoleCluster.StartAsync();
         await using KafkaClient client = await WriteAsync(cluster);
-        await cluster.Browser.UntilAsync($"events{query}", page => string.Join(' ', PageText.Rows(page).Select(static row => row[1])) == kinds);
+        await cluster.Browser.UntilAsync($"events{query}", page =>
+            string.Join(' ', PageText.Rows(page).Select(static row => row[1])) == kinds
+        );
     }
 
     // Writes one record that is stored, and one that is refused.
@@ -49,7 +51,9 @@ public sealed class InsightPageTests
         await producer.ProduceAsync(new ProducerRecord(Topic, new byte[10]), Cancellation);
         byte[] large = new byte[2000];
         new Random(1).NextBytes(large);
-        await Assert.ThrowsAnyAsync<KafkaException>(async () => await producer.ProduceAsync(new ProducerRecord(Topic, large), Cancellation));
+        await Assert.ThrowsAnyAsync<KafkaException>(async () =>
+            await producer.ProduceAsync(new ProducerRecord(Topic, large), Cancellation)
+        );
         return client;
     }
 }

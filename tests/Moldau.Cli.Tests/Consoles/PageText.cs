@@ -12,7 +12,10 @@ internal static partial class PageText
     /// <summary>Returns the texts of the cells in all tables, without their headers.</summary>
     public static string[][] Rows(string page) =>
         [
-            .. Row().Matches(page).Select(static row => Cell().Matches(row.Value).Select(static cell => Of(cell.Value)).ToArray()).Where(static cells => cells.Length > 0),
+            .. Row()
+                .Matches(page)
+                .Select(static row => Cell().Matches(row.Value).Select(static cell => Of(cell.Value)).ToArray())
+                .Where(static cells => cells.Length > 0),
         ];
 
     /// <summary>Returns the first cell of each row.</summary>

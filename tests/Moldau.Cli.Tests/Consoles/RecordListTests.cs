@@ -61,6 +61,10 @@ public sealed class RecordListTests
         string list = await cluster.Browser.PageAsync($"records?topic={Topic}");
         Assert.Equal("h0: <b>h1: <b>h2: <b>h3: <b>h4: <b>h5: <b>and 2 more", PageText.Rows(list)[0][5]);
         Assert.Contains("<span class=\"j-name\">&quot;lines&quot;</span>", list, StringComparison.Ordinal);
-        Assert.Contains("<details open><summary class=\"array\">", await cluster.Browser.PageAsync($"record?topic={Topic}&offset=0"), StringComparison.Ordinal);
+        Assert.Contains(
+            "<details open><summary class=\"array\">",
+            await cluster.Browser.PageAsync($"record?topic={Topic}&offset=0"),
+            StringComparison.Ordinal
+        );
     }
 }

@@ -18,7 +18,11 @@ public sealed class SchemaEditingTests
         await using ConsoleCluster cluster = await ConsoleCluster.StartWithRegistryAsync();
         Browser browser = cluster.Browser;
         Assert.Equal(HttpStatusCode.OK, (await SendAsync(browser, "register-schema", Order("long"))).Status);
-        Assert.Contains("\"type\": \"long\"", PageText.Of(await browser.PageAsync($"edit-schema?subject={Subject}")), StringComparison.Ordinal);
+        Assert.Contains(
+            "\"type\": \"long\"",
+            PageText.Of(await browser.PageAsync($"edit-schema?subject={Subject}")),
+            StringComparison.Ordinal
+        );
 
         Assert.Contains("would refuse it", (await SendAsync(browser, "check-schema", Order("string"))).Page, StringComparison.Ordinal);
         (HttpStatusCode status, string page) = await SendAsync(browser, "register-schema", Order("string"));
@@ -29,9 +33,16 @@ public sealed class SchemaEditingTests
         await browser.ActAsync("set-compatibility", ("subject", Subject), ("level", "none"));
         Assert.Contains("It can be registered", (await SendAsync(browser, "check-schema", Order("string"))).Page, StringComparison.Ordinal);
         Assert.Equal("1", PageText.Rows(await browser.PageAsync("schemas"))[0][1]);
-        Assert.Contains("Changes since version 1", (await SendAsync(browser, "register-schema", Order("string"))).Page, StringComparison.Ordinal);
+        Assert.Contains(
+            "Changes since version 1",
+            (await SendAsync(browser, "register-schema", Order("string"))).Page,
+            StringComparison.Ordinal
+        );
 
-        Assert.Equal(HttpStatusCode.BadRequest, (await browser.ActAsync("delete-schema", ("subject", Subject), ("confirmed", "other"))).Status);
+        Assert.Equal(
+            HttpStatusCode.BadRequest,
+            (await browser.ActAsync("delete-schema", ("subject", Subject), ("confirmed", "other"))).Status
+        );
         page = (await browser.ActAsync("delete-schema", ("subject", Subject), ("version", "2"), ("confirmed", Subject))).Page;
         Assert.Equal("1", PageText.Rows(page)[0][1]);
         Assert.Empty(PageText.Rows((await browser.ActAsync("delete-schema", ("subject", Subject), ("confirmed", Subject))).Page));
@@ -52,13 +63,21 @@ public sealed class SchemaEditingTests
         await using ConsoleCluster cluster = await ConsoleCluster.StartWithRegistryAsync();
         await cluster.Kafka.CreateTopicAsync(Topic);
         await SendAsync(cluster.Browser, "register-schema", Order("long"));
-        Assert.Contains($"{Subject}: Avro Order", PageText.Of(await cluster.Browser.PageAsync($"topic?name={Topic}")), StringComparison.OrdinalIgnoreCase);
+        Assert.Contains(
+            $"{Subject}: Avro Order",
+            PageText.Of(await cluster.Browser.PageAsync($"topic?name={Topic}")),
+            StringComparison.OrdinalIgnoreCase
+        );
 
         await cluster.Browser.ActAsync("write-record", ("topic", Topic), ("key", "17"), ("value", """{"id": 42}"""));
         var written = Assert.Single(await cluster.Kafka.ReadAllAsync(Topic));
         using var registry = new CachedSchemaRegistryClient(new SchemaRegistryConfig { Url = cluster.Kafka.SchemaRegistryUrl });
         var context = new SerializationContext(MessageComponentType.Value, Topic);
-        GenericRecord read = await new AvroDeserializer<GenericRecord>(registry).DeserializeAsync(written.ValueBytes, isNull: false, context);
+        GenericRecord read = await new AvroDeserializer<GenericRecord>(registry).DeserializeAsync(
+            written.ValueBytes,
+            isNull: false,
+            context
+        );
         Assert.Equal(("17", 42L), (written.Key, (long)read["id"]));
     }
 
@@ -79,11 +98,18 @@ public sealed class SchemaEditingTests
         page = (await cluster.Browser.ActAsync("write-record", ("topic", Topic), ("value", """{"id":7}"""))).Page;
         Assert.Contains($"version 1 of {Subject}", page, StringComparison.Ordinal);
         await cluster.Browser.ActAsync("write-record", ("topic", Topic), ("value", wrong), ("plain", "1"));
-        Assert.Equal([wrong, """{"id":7}"""], PageText.Rows(await cluster.Browser.PageAsync($"records?topic={Topic}")).Select(static row => row[4]));
+        Assert.Equal(
+            [wrong, """{"id":7}"""],
+            PageText.Rows(await cluster.Browser.PageAsync($"records?topic={Topic}")).Select(static row => row[4])
+        );
     }
 
     private static string Order(string type) => $$"""{"type":"record","name":"Order","fields":[{"name":"id","type":"{{type}}"}]}""";
 
-    private static Task<(HttpStatusCode Status, string Page)> SendAsync(Browser browser, string action, string schema, string type = "Avro") =>
-        browser.ActAsync(action, ("subject", Subject), ("type", type), ("schema", schema));
+    private static Task<(HttpStatusCode Status, string Page)> SendAsync(
+        Browser browser,
+        string action,
+        string schema,
+        string type = "Avro"
+    ) => browser.ActAsync(action, ("subject", Subject), ("type", type), ("schema", schema));
 }

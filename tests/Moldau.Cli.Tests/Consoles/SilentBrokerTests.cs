@@ -16,7 +16,10 @@ public sealed class SilentBrokerTests
     [Fact]
     public async Task Pages_show_what_the_other_brokers_know_and_name_the_silent_one()
     {
-        await using ConsoleCluster cluster = await ConsoleCluster.StartAsync(nodes: 3, new ConsoleOptions { Wait = TimeSpan.FromSeconds(2) });
+        await using ConsoleCluster cluster = await ConsoleCluster.StartAsync(
+            nodes: 3,
+            new ConsoleOptions { Wait = TimeSpan.FromSeconds(2) }
+        );
         AdminClient admin = cluster.Kafka.Client.Admin;
         int silent = (await admin.Quorum.DescribeAsync(Cancellation)).LeaderId % 3 + 1,
             other = silent % 3 + 1;
@@ -44,10 +47,18 @@ public sealed class SilentBrokerTests
         foreach ((string address, string shown) in pages)
         {
             // On a busy machine, the other brokers can be too late for a page as well.
-            await cluster.Browser.UntilAsync(address, page => page.Contains($">Broker {silent}</a>", StringComparison.Ordinal) && PageText.Of(page).Contains(shown, StringComparison.Ordinal), Longest);
+            await cluster.Browser.UntilAsync(
+                address,
+                page =>
+                    page.Contains($">Broker {silent}</a>", StringComparison.Ordinal)
+                    && PageText.Of(page).Contains(shown, StringComparison.Ordinal),
+                Longest
+            );
         }
 
         cluster.Kafka.Resume(silent);
-        await cluster.Browser.UntilAsync("records?topic=orders", static page => !page.Contains("does not answer", StringComparison.Ordinal));
+        await cluster.Browser.UntilAsync("records?topic=orders", static page =>
+            !page.Contains("does not answer", StringComparison.Ordinal)
+        );
     }
 }

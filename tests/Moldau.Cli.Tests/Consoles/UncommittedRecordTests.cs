@@ -33,13 +33,19 @@ public sealed class UncommittedRecordTests
         ];
 
         // Markers are written after a transaction has ended.
-        string page = await cluster.Browser.UntilAsync($"records?topic={Topic}&order=oldest", page => ValuesIn(page).SequenceEqual(committed));
+        string page = await cluster.Browser.UntilAsync($"records?topic={Topic}&order=oldest", page =>
+            ValuesIn(page).SequenceEqual(committed)
+        );
         Assert.Contains("Records of aborted and open transactions are hidden", page, StringComparison.Ordinal);
         Assert.Equal(committed.Select(static value => (value, (string?)null)), await SavedAsync(cluster, page));
         page = await cluster.Browser.PageAsync($"records{PageText.LinkTo(page, "Show them")}");
         Assert.Equal(all, PageText.Rows(page).Select(static row => (row[4], MarkIn(row[0]))));
         Assert.Equal(all, await SavedAsync(cluster, page));
-        Assert.Contains("Its transaction was aborted", await cluster.Browser.PageAsync($"record?topic={Topic}&offset=0"), StringComparison.Ordinal);
+        Assert.Contains(
+            "Its transaction was aborted",
+            await cluster.Browser.PageAsync($"record?topic={Topic}&offset=0"),
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]
@@ -54,7 +60,11 @@ public sealed class UncommittedRecordTests
         await aborted.AbortAsync();
 
         await cluster.Browser.UntilAsync($"record?topic={Topic}&offset=1", "Its transaction was aborted");
-        Assert.Contains("Its transaction is open", await cluster.Browser.PageAsync($"record?topic={Topic}&offset=0"), StringComparison.Ordinal);
+        Assert.Contains(
+            "Its transaction is open",
+            await cluster.Browser.PageAsync($"record?topic={Topic}&offset=0"),
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]
@@ -103,13 +113,17 @@ public sealed class UncommittedRecordTests
 
     private static string[] ValuesIn(string page) => [.. PageText.Rows(page).Select(static row => row[4])];
 
-    private static string? MarkIn(string cell) => Array.Find(["open", "aborted"], state => cell.EndsWith($"{state} transaction", StringComparison.Ordinal));
+    private static string? MarkIn(string cell) =>
+        Array.Find(["open", "aborted"], state => cell.EndsWith($"{state} transaction", StringComparison.Ordinal));
 
     private static async Task<IEnumerable<(string, string?)>> SavedAsync(ConsoleCluster cluster, string page) =>
         (await cluster.Browser.PageAsync(PageText.LinkTo(page, "Save all of them as a file")))
             .Split('\n', StringSplitOptions.RemoveEmptyEntries)
             .Select(static line => JsonElement.Parse(line))
             .Select(static record =>
-                (record.GetProperty("value").GetString()!, record.TryGetProperty("transaction", out JsonElement state) ? state.GetString() : null)
+                (
+                    record.GetProperty("value").GetString()!,
+                    record.TryGetProperty("transaction", out JsonElement state) ? state.GetString() : null
+                )
             );
 }

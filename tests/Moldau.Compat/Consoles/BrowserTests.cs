@@ -180,7 +180,11 @@ public sealed class BrowserTests
             new MoldauProgram(MoldauProgram.BuiltExecutable()),
             new NodeSetup(folder.File("node"), FreePorts.NextPair())
             {
-                Settings = new Dictionary<string, string> { ["moldau.console.listener"] = $"{console}", ["moldau.console.wait.ms"] = "60000" },
+                Settings = new Dictionary<string, string>
+                {
+                    ["moldau.console.listener"] = $"{console}",
+                    ["moldau.console.wait.ms"] = "60000",
+                },
             },
             deadline.Token
         );

@@ -33,7 +33,11 @@ internal static class SchemaFile
         };
         try
         {
-            return new SchemaDocument(type, TextOf(path), [.. parsed.GetValue(References)!.Select(static text => SchemaText.ParseReference(References.Name, text))]);
+            return new SchemaDocument(
+                type,
+                TextOf(path),
+                [.. parsed.GetValue(References)!.Select(static text => SchemaText.ParseReference(References.Name, text))]
+            );
         }
         catch (Exception e) when (e is FileNotFoundException or DirectoryNotFoundException)
         {
