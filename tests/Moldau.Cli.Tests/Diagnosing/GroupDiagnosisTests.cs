@@ -71,7 +71,7 @@ public sealed class GroupDiagnosisTests : IAsyncLifetime
             await Task.Delay(100, stop);
         });
         Finding finding = await OnlyAsync(RuleNames.GroupStuck, "stuck at offset 7 of payments-1", "member reader (127.0.0.1)");
-        Assert.Equal(["moldau consume payments:1 --from 7 --max 1", "moldau group reset billing --topic payments:1 --to 8"], CommandsOf(finding)[..2]);
+        Assert.Equal(["moldau consume payments:1 --from 7 --max 1", "moldau doctor --watch 120", "moldau group reset billing --topic payments:1 --to 8"], CommandsOf(finding));
     }
 
     [Fact]

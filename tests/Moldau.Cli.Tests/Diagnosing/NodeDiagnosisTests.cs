@@ -5,6 +5,7 @@ using Moldau.Operations.Diagnosing;
 using Moldau.Processes;
 using Moldau.Protocol;
 using Moldau.Testing;
+using Moldau.Web.Visitors;
 using static Moldau.Cli.Tests.Diagnosing.Application;
 using static Moldau.Cli.Tests.Diagnosing.Visit;
 
@@ -64,6 +65,21 @@ public sealed class NodeDiagnosisTests
         );
         Assert.Equal(finding, diagnosis.Findings[0]);
         Assert.DoesNotContain(diagnosis.Findings, static each => each.Rule is RuleNames.PartitionsUnhealthy or RuleNames.BrokerAddress);
+    }
+
+    [Theory]
+    [InlineData(2, RuleNames.BrokerDown, "is down")]
+    [InlineData(1, RuleNames.NoController, "no active controller")]
+    public async Task A_node_that_has_just_died_is_not_taken_for_a_wrong_address(int died, string rule, string words)
+    {
+        await using Ward ward = await Ward.StartAsync(2);
+        await ward.CreateAsync("orders", [[1, 2], [2, 1]]);
+        await ward.Nodes.CrashAsync(died);
+        await using ServerAccess access = AccessTo(ward.AddressOf(3 - died), TimeSpan.FromSeconds(died == 1 ? 5 : 30));
+        IReadOnlyList<Finding> findings = (await Doctor.ExamineAsync(access)).Findings;
+        Assert.Equal(rule, findings[0].Rule);
+        Assert.Contains(words, findings[0].Text, StringComparison.Ordinal);
+        Assert.DoesNotContain(findings, static each => each.Rule == RuleNames.BrokerAddress);
     }
 
     [Theory]

@@ -20,8 +20,11 @@ internal static class Visit
 
     public static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
-    public static ServerAccess AccessTo(string bootstrap) =>
-        new(ClientOptions.For(bootstrap) with { ClientId = Evidence.OwnClientId }, TimeProvider.System, Cancellation);
+    public static ServerAccess AccessTo(string bootstrap, TimeSpan? timeout = null)
+    {
+        ClientOptions options = ClientOptions.For(bootstrap) with { ClientId = Evidence.OwnClientId };
+        return new(timeout is { } time ? options with { OperationTimeout = time, ConnectTimeout = time } : options, TimeProvider.System, Cancellation);
+    }
 
     /// <summary>Examines a cluster once, and checks that each proposed command exists.</summary>
     public static async Task<Diagnosis> ExamineAsync(string bootstrap, DoctorOptions? options = null)

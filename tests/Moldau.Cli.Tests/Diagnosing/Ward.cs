@@ -1,10 +1,12 @@
 using Microsoft.Extensions.Logging.Abstractions;
 using Moldau.Broker;
+using Moldau.Broker.Quorum.Formatting;
 using Moldau.Cli.Tests.Insight;
 using Moldau.Client;
 using Moldau.Client.Admin;
 using Moldau.Hosting;
 using Moldau.Processes;
+using Moldau.Protocol;
 using Moldau.Protocol.Transport;
 
 namespace Moldau.Cli.Tests.Diagnosing;
@@ -45,6 +47,7 @@ internal sealed class Ward : IAsyncDisposable
     public static async Task<Ward> StartAsync(int count, Func<Ward, int, string[]>? settings = null, bool isKafka = false)
     {
         var ward = new Ward(count, settings ?? (static (_, _) => []), isKafka);
+        await Task.WhenAll(Enumerable.Range(1, count).Select(ward.FormatAsync));
         await ward.Nodes.StartAllAsync(Visit.Cancellation);
         await Visit.UntilAsync(() => Task.FromResult(ward.Nodes.Running.All(node => node.Context.Metadata.Image.Cluster.Brokers.Values.Count(static each => !each.Fenced) == count)));
         return ward;
@@ -69,7 +72,23 @@ internal sealed class Ward : IAsyncDisposable
         Directory.Delete(folder, recursive: true);
     }
 
-    private BrokerNode Create(int id)
+    private async Task FormatAsync(int id)
+    {
+        NodeOptions options = OptionsOf(id);
+        await new StorageFormatter(Disks[id - 1], new ThreadPoolScheduler(TimeProvider.System, static (_, _) => { })).EnsureFormattedAsync(
+            new FormatOptions
+            {
+                ClusterId = NodeSetup.ClusterId,
+                NodeId = (BrokerId)id,
+                Directories = options.LogDirs,
+                MetadataDirectory = options.MetadataLogDir,
+                IsController = id == 1,
+                HasConfiguredVoters = true,
+            }
+        );
+    }
+
+    private NodeOptions OptionsOf(int id)
     {
         string[] all =
         [
@@ -86,10 +105,14 @@ internal sealed class Ward : IAsyncDisposable
             "broker.session.timeout.ms=60000",
             .. settings(this, id),
         ];
-        NodeOptions options = NodeConfiguration.Load(null, all.Select(static each => each.Split('=', 2)).Select(static pair => KeyValuePair.Create(pair[0], pair[1]))).Options;
+        return NodeConfiguration.Load(null, all.Select(static each => each.Split('=', 2)).Select(static pair => KeyValuePair.Create(pair[0], pair[1]))).Options;
+    }
+
+    private BrokerNode Create(int id)
+    {
         BrokerNode? node = null;
         var scheduler = new ThreadPoolScheduler(TimeProvider.System, (_, failure) => node!.Fail(failure));
-        return node = new BrokerNode(options, new SocketTransport(), Disks[id - 1], scheduler, NullLoggerFactory.Instance)
+        return node = new BrokerNode(OptionsOf(id), new SocketTransport(), Disks[id - 1], scheduler, NullLoggerFactory.Instance)
         {
             RequestFilter = isKafka ? new OtherBrokerTests.IgnoringTags() : null,
         };

@@ -104,8 +104,8 @@ internal static class LagRules
                     "Read the log of that member: it may hang, or fail on one record again and again. This shows the record.",
                     ShellCommand.Of("consume", place).With("--from", first.Offset).With("--max", 1)
                 ),
+                new Remedy("A slow member that commits only after many records looks the same. To tell, watch it for longer.", ShellCommand.Of("doctor").With("--watch", 120)),
                 .. first.IsCommitted ? [skip] : Array.Empty<Remedy>(),
-                new Remedy("If it may only be slow and commit rarely, watch it for longer.", ShellCommand.Of("doctor").With("--watch", 120)),
             ]
         );
     }

@@ -1,0 +1,165 @@
+using Moldau.Client.Admin;
+using Moldau.Client.Clusters;
+using Moldau.Insight;
+using Moldau.Operations.Clusters;
+using Moldau.Operations.Diagnosing;
+using Moldau.Operations.Diagnosing.Observing;
+using Moldau.Operations.Health;
+using Moldau.Operations.Insight;
+using Moldau.Protocol;
+
+namespace Moldau.Cli.Tests.Diagnosing;
+
+/// <summary>Applies the rules to evidence of incidents that take long to cause, and to values at their thresholds.</summary>
+public sealed class RuleTests
+{
+    private const long NowMs = 1_000_000;
+    private static readonly TopicPartition Orders = new("orders", 0);
+
+    [Fact]
+    public void A_volume_warns_below_the_threshold_and_has_other_findings_when_it_is_full_offline_or_hangs()
+    {
+        Evidence evidence = Of(
+            [],
+            new("/low", ErrorCode.None, 1000, 149, []),
+            new("/enough", ErrorCode.None, 1000, 150, []),
+            new("/full", ErrorCode.None, 1000, 0, []),
+            new("/unknown", ErrorCode.None, -1, -1, []),
+            new("/offline", ErrorCode.KafkaStorageError, 1000, 1, []),
+            new("/hanging", ErrorCode.None, -1, 0, [])
+        );
+        IReadOnlyList<Finding> findings = Doctor.Diagnose(evidence).Findings;
+        Assert.Equal([RuleNames.DiskFull, RuleNames.DiskFailed, RuleNames.DiskFailed, RuleNames.DiskFilling], findings.Select(static each => each.Rule));
+        Assert.StartsWith("The volume of /low on broker 1 has 14.9 % left", findings[^1].Text, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void The_gauges_of_each_broker_are_compared_with_the_thresholds_of_the_alerts()
+    {
+        NodeGauge[] gauges =
+        [
+            new(NodeGauge.CertificateSeconds, "NEW", 14 * 86_400),
+            new(NodeGauge.CertificateSeconds, "SOON", 3 * 86_400),
+            new(NodeGauge.CertificateSeconds, "OLD", -3600),
+            new(NodeGauge.FailedReplicas, "Replica", 2),
+            new(NodeGauge.UncleanableLogs, "/a", 3),
+            new(NodeGauge.UncleanableLogs, "/b"),
+            new(NodeGauge.FlushMs, "", 100),
+        ];
+        Assert.Equal(
+            [
+                "The certificate of listener OLD on broker 2 is valid for 0 s: it expired 60 min ago.",
+                "The certificate of listener SOON on broker 2 is valid for 3 days.",
+                "2 followers on broker 2 cannot apply what their leader sends.",
+                "3 damaged logs in /a of broker 2 are not compacted, and grow.",
+            ],
+            Texts(Of([]) with { Insight = new ClusterInsight([new NodeReport { Node = 2, Gauges = gauges }], []) })
+        );
+    }
+
+    [Fact]
+    public void A_replica_that_stays_behind_on_a_running_broker_is_named_with_its_throttle()
+    {
+        Evidence evidence = Of([new(0, ErrorCode.None, 1, 1, [1, 2], [1], [])]) with
+        {
+            Settings = new Dictionary<(string, string), string> { [("orders", TopicKeys.Throttled)] = "*" },
+        };
+        Assert.Equal(["Replicas on broker 2 are not in sync, and their replication is throttled. Working with fewer replicas: orders-0."], Texts(evidence));
+    }
+
+    [Fact]
+    public void A_move_to_a_broker_that_is_down_cannot_end()
+    {
+        Evidence evidence = Of([new(0, ErrorCode.None, 1, 1, [1, 2, 3], [1, 2], [])]);
+        ClusterView view = evidence.View with { Moving = new Dictionary<TopicPartition, PartitionReassignment> { [Orders] = new(Orders, [1, 2, 3], [3], [2]) } };
+        Assert.Contains("The moves of orders-0 cannot end.", Texts(evidence with { Status = evidence.Status with { View = view } }));
+    }
+
+    [Fact]
+    public void A_silent_voter_that_is_no_broker_is_named()
+    {
+        Evidence evidence = Of([]);
+        var quorum = new QuorumDescription(1, 1, 10, [new(1, default, 10, -1, NowMs), new(2, default, 10, NowMs, NowMs), new(9, default, 5, NowMs - 60_000, 0)], []);
+        Finding finding = Assert.Single(Doctor.Diagnose(evidence with { Status = evidence.Status with { Quorum = quorum } }).Findings);
+        Assert.Equal((RuleNames.VoterMissing, Subject.Broker(9)), (finding.Rule, finding.Subject));
+    }
+
+    [Fact]
+    public void A_transaction_that_no_coordinator_knows_is_checked_before_it_is_aborted()
+    {
+        Evidence evidence = Of([]) with
+        {
+            Partitions = new Dictionary<TopicPartition, WatchedPartition> { [Orders] = new(0, 50) { HeldAt = 42 } },
+            Transactions = [new LastingTransaction(null, 7, NowMs - 600_000, [Orders])],
+        };
+        Assert.Equal(
+            ["moldau transaction find-hanging orders --idle 20", "moldau transaction abort orders --partition 0 --start-offset 42"],
+            Visit.CommandsOf(Assert.Single(Doctor.Diagnose(evidence).Findings))
+        );
+    }
+
+    [Fact]
+    public void A_broker_that_has_not_got_its_leaderships_back_is_named()
+    {
+        Evidence evidence = Of([new(0, ErrorCode.None, 1, 1, [2, 1], [1, 2], [])]) with { Plan = new([], [], []) };
+        Assert.Equal(["moldau topic elect"], Visit.CommandsOf(Assert.Single(Doctor.Diagnose(evidence).Findings)));
+    }
+
+    [Theory]
+    [InlineData(1, 3, true)]
+    [InlineData(3, 3, false)]
+    [InlineData(3, 7, true)]
+    public void A_deployment_in_which_each_member_leaves_once_is_no_cycle(int members, int departures, bool isReported)
+    {
+        Finding[] findings = [.. Doctor.Diagnose(WithDepartures(members, departures, closedConnections: departures)).Findings];
+        Assert.Equal(isReported, findings.Length > 0);
+        Assert.DoesNotContain(findings, static each => each.Text.Contains("max.poll", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public void A_member_that_leaves_without_a_reason_and_keeps_its_connections_polls_too_rarely() =>
+        Assert.Contains("max.poll.interval.ms", Assert.Single(Texts(WithDepartures(1, 3, closedConnections: 1))), StringComparison.Ordinal);
+
+    private static Evidence WithDepartures(int members, int departures, int closedConnections)
+    {
+        ClusterEvent Event(EventKind kind) =>
+            new()
+            {
+                Node = 1,
+                Kind = kind.Name,
+                SubjectType = kind.SubjectType,
+                Subject = "billing",
+                Fields = new Dictionary<string, string> { [EventField.Client] = "rdkafka", [EventField.Address] = "10.0.0.1" },
+                Count = departures,
+                FirstMs = NowMs - 40_000,
+                LastMs = NowMs - 1000,
+            };
+        var client = new ClientActivity(new ClientIdentity("alice", "rdkafka", "10.0.0.1", "librdkafka", "2"))
+        {
+            Connections = members,
+            Requests = new RequestFlow { Connects = members + closedConnections },
+        };
+        var report = new NodeReport { Node = 1, NowMs = NowMs, Events = [Event(EventCatalog.MemberLeft), Event(EventCatalog.MemberJoined)], Clients = [client] };
+        MemberDescription[] all = [.. Enumerable.Range(0, members).Select(static i => new MemberDescription($"m{i}", null, "rdkafka", "/10.0.0.1", [new("orders", i)]))];
+        return Of([]) with
+        {
+            Insight = new ClusterInsight([report], []),
+            Groups = [new WatchedGroup([new GroupDescription("billing", ErrorCode.None, "Stable", "consumer", "range", 1, all)], [], 3)],
+        };
+    }
+
+    private static string[] Texts(Evidence evidence) => [.. Doctor.Diagnose(evidence).Findings.Select(static each => each.Text)];
+
+    // Two brokers, of which the first has the directories.
+    private static Evidence Of(PartitionMetadata[] partitions, params LogDirDescription[] directories)
+    {
+        var view = new ClusterView(
+            new ClusterDescription("id", 1, [new(1, "host1", 9092), new(2, "host2", 9092)]),
+            [new TopicMetadata("orders", default, ErrorCode.None, false, partitions)],
+            new Dictionary<int, IReadOnlyList<LogDirDescription>> { [1] = directories, [2] = [] },
+            new Dictionary<TopicPartition, PartitionReassignment>()
+        );
+        var status = new ClusterStatus(view, null, PartitionStatus.Of(view, new Dictionary<string, int>()), new Dictionary<int, long>(), []);
+        return new Evidence(status, new DoctorOptions()) { NowMs = NowMs };
+    }
+}
