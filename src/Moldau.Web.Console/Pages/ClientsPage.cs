@@ -66,35 +66,32 @@ internal static class ClientsPage
             new("Throttled", "throttled", true),
             new("Topics", "topics")
         );
-        foreach (
-            ClientActivity client in clients.OrderByDescending(static each =>
-                (each.RecordsPerSecond.BytesIn + each.RecordsPerSecond.BytesOut, each.RequestsPerSecond.Requests)
-            )
-        )
-        {
-            ClientIdentity who = client.Identity;
-            table.Add(
-                Cell.Client(who.ClientId),
-                Cell.Of(who.User),
-                Cell.Of(who.Address),
-                Cell.Of(ClientPage.SoftwareOf(who)),
-                Cell.Count(client.Connections),
-                Cell.Rate(client.RequestsPerSecond.Requests),
-                Cell.Bytes((long)client.RecordsPerSecond.BytesIn),
-                Cell.Bytes((long)client.RecordsPerSecond.BytesOut),
-                // Other errors are often routine.
-                Cell.Count((long)client.Requests.Errors) with
-                {
-                    Tone = client.RecordsPerSecond.RefusedRecords > 0 ? Tone.Bad : Tone.Plain,
-                },
-                Cell.Seconds((long)Math.Ceiling(client.Requests.ThrottleMs / 1000)) with
-                {
-                    Tone = client.RequestsPerSecond.ThrottleMs > 0 ? Tone.Warning : Tone.Plain,
-                },
-                Cell.List(client.Topics.Select(static each => each.Topic).ToArray(), NamedTopics)
-            );
-        }
-
+        IEnumerable<ClientActivity> ordered = clients.OrderByDescending(static each =>
+            (each.RecordsPerSecond.BytesIn + each.RecordsPerSecond.BytesOut, each.RequestsPerSecond.Requests)
+        );
+        foreach (ClientActivity client in ordered)
+            table.Add(RowOf(client));
         return table;
+    }
+
+    private static Cell[] RowOf(ClientActivity client)
+    {
+        // Errors other than refused records are often routine.
+        Tone errors = client.RecordsPerSecond.RefusedRecords > 0 ? Tone.Bad : Tone.Plain,
+            throttling = client.RequestsPerSecond.ThrottleMs > 0 ? Tone.Warning : Tone.Plain;
+        return
+        [
+            Cell.Client(client.Identity.ClientId),
+            Cell.Of(client.Identity.User),
+            Cell.Of(client.Identity.Address),
+            Cell.Of(ClientPage.SoftwareOf(client.Identity)),
+            Cell.Count(client.Connections),
+            Cell.Rate(client.RequestsPerSecond.Requests),
+            Cell.Bytes((long)client.RecordsPerSecond.BytesIn),
+            Cell.Bytes((long)client.RecordsPerSecond.BytesOut),
+            Cell.Count((long)client.Requests.Errors) with { Tone = errors },
+            Cell.Seconds((long)Math.Ceiling(client.Requests.ThrottleMs / 1000)) with { Tone = throttling },
+            Cell.List(client.Topics.Select(static each => each.Topic).ToArray(), NamedTopics),
+        ];
     }
 }

@@ -17,7 +17,7 @@ internal static class RegistryRoute
             Retries = 0,
         };
 
-    /// <summary>Returns the route to a registry elsewhere. A visitor who has logged in sends his own password instead of the configured login.</summary>
+    /// <summary>Returns the route to a remote registry. A visitor's own password replaces the configured login.</summary>
     public static Func<Visitor, SchemaRegistryOptions> To(SchemaRegistryOptions remote) =>
         visitor =>
             visitor.User is null
