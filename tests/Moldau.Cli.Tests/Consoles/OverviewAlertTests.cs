@@ -53,7 +53,7 @@ public sealed partial class OverviewAlertTests : IDisposable
         string manual = Read("docs/operations/doctor.md");
         foreach (Match rule in ShippedRule().Matches(Read("deploy/monitoring/alerts.yml")).Cast<Match>())
             Assert.Contains($"`{rule.Groups["name"].Value}`", manual, StringComparison.Ordinal);
-        Assert.All(typeof(RuleNames).GetFields(), rule => Assert.Contains($"| `{rule.GetValue(null)}` |", manual, StringComparison.Ordinal));
+        Assert.All(typeof(RuleNames).GetFields(), rule => Assert.Contains($"\n| `{rule.GetValue(null)}` ", manual, StringComparison.Ordinal));
     }
 
     [Fact]

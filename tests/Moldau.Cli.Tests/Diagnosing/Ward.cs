@@ -78,7 +78,8 @@ internal sealed class Ward : IAsyncDisposable
         await new StorageFormatter(Disks[id - 1], new ThreadPoolScheduler(TimeProvider.System, static (_, _) => { })).EnsureFormattedAsync(
             new FormatOptions
             {
-                ClusterId = NodeSetup.ClusterId,
+                ClusterId = "",
+                NewClusterId = NodeSetup.ClusterId,
                 NodeId = (BrokerId)id,
                 Directories = options.LogDirs,
                 MetadataDirectory = options.MetadataLogDir,
