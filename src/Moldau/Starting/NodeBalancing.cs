@@ -2,6 +2,7 @@ using Moldau.Broker;
 using Moldau.Broker.Configuration;
 using Moldau.Broker.Node;
 using Moldau.Client;
+using Moldau.Insight;
 using Moldau.Metadata.Configuration;
 using Moldau.Operations.AutoBalancing;
 using Moldau.Web.Visitors;
@@ -54,10 +55,10 @@ internal static class NodeBalancing
     private static async Task BalanceAsync(BrokerNode node, CancellationToken stopped)
     {
         NodeContext context = node.Context;
-        int id = context.Options.NodeId;
-        ClientOptions client = NodeClients.AsNode(node, context.Options.Values) with { ClientId = $"broker-{id}-balancer" };
+        if (ClientOf(node) is not { } client)
+            return;
         await using var cluster = new ServerAccess(client, context.Scheduler.Time, stopped);
-        var balancer = new AutoBalancer(cluster, id, context.Events.Add);
+        var balancer = new AutoBalancer(cluster, context.Options.NodeId, context.Events.Add);
         while (IsEnabled(context) || balancer.IsMoving)
         {
             var options = new AutoBalanceOptions(DelayOf(context), context.DynamicConfig.Current.Values.Get(MoldauKeys.AutoBalanceRate));
@@ -65,6 +66,26 @@ internal static class NodeBalancing
             TimeSpan pause = PauseOf(context);
             await context.Scheduler.Delay(balancer.IsMoving && pause > MovingPause ? MovingPause : pause, stopped);
         }
+    }
+
+    // A node that is alone needs no listener or login for other brokers, and the setting can be turned on while it runs.
+    private static ClientOptions? ClientOf(BrokerNode node)
+    {
+        NodeOptions options = node.Context.Options;
+        string listener = NodeSecurity.ListenerOfBrokers(options.Values),
+            reason = $"this node has no listener {listener}; name the one for brokers in inter.broker.listener.name";
+        try
+        {
+            if (node.Listeners.Any(each => each.Name.Equals(listener, StringComparison.OrdinalIgnoreCase)))
+                return NodeClients.AsNode(node, options.Values) with { ClientId = $"broker-{options.NodeId}-balancer" };
+        }
+        catch (ConfigException e)
+        {
+            reason = e.Message;
+        }
+
+        node.Context.Events.Add(EventCatalog.BalancePostponed.Of(node.ClusterId).With(EventField.Reason, reason));
+        return null;
     }
 
     private static bool IsEnabled(NodeContext node) => node.DynamicConfig.Current.Values.Get(MoldauKeys.AutoBalanceEnable);

@@ -16,6 +16,9 @@ internal static class FloodRules
         BytesPerSecond = 5 * 1024 * 1024,
         BytesMin = 16 * 1024 * 1024;
 
+    private const int RequestsPerConnection = 20,
+        CommitFactor = 10;
+
     // A fetch that returns less has returned nothing, mostly.
     private const double EmptyFetchBytes = 10;
 
@@ -62,8 +65,9 @@ internal static class FloodRules
             : null;
 
     private static Finding? OfRequests(ClientActivity client, double factor) =>
-        client.Apis.Where(api => api.Requests >= RequestsMin && IsWaste(client, api)).MaxBy(static api => api.PerSecond) is { } most
-        && most.PerSecond > RequestsPerSecond * factor * (most.Api.EndsWith("Heartbeat", StringComparison.Ordinal) ? Math.Max(1, client.Connections) : 1)
+        client
+            .Apis.Where(api => api.Requests >= RequestsMin && api.PerSecond > LimitOf(client, api) * factor && IsWaste(client, api))
+            .MaxBy(static api => api.PerSecond) is { } most
             ? Flood(
                 client,
                 Severity.Warning,
@@ -72,6 +76,10 @@ internal static class FloodRules
                 new Remedy("Until then, limit it.", Quota(client.Identity, "request_percentage=10"))
             )
             : null;
+
+    // Processes with the same client id and address count as one client. Many frameworks commit after each poll.
+    private static double LimitOf(ClientActivity client, ApiActivity api) =>
+        Math.Max(RequestsPerSecond, RequestsPerConnection * client.Connections) * (api.Api == "OffsetCommit" ? CommitFactor : 1);
 
     // Requests that move records, or belong to their transactions, are the purpose of a cluster.
     private static bool IsWaste(ClientActivity client, ApiActivity api) =>

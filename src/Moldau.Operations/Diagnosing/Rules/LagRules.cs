@@ -21,8 +21,14 @@ internal static class LagRules
         Slow,
     }
 
-    public static IEnumerable<Finding> Apply(Evidence evidence) =>
-        evidence.Groups.SelectMany(group => OfLag(evidence, group).Concat(OfIdleMembers(group)));
+    public static IEnumerable<Finding> Apply(Evidence evidence)
+    {
+        // Between two turns such a group has no members, although its application runs.
+        HashSet<Subject> cycling = [.. RebalanceRules.Apply(evidence).Select(static each => each.Subject)];
+        return evidence
+            .Groups.SelectMany(group => OfLag(evidence, group).Concat(OfIdleMembers(group)))
+            .Where(each => each.Rule != RuleNames.GroupNoMembers || !cycling.Contains(each.Subject));
+    }
 
     /// <summary>Returns the transaction before which a group waits; null if there is none.</summary>
     public static LastingTransaction? BlockerOf(Evidence evidence, WatchedPosition position) =>
