@@ -56,14 +56,14 @@ internal static class Limits
     public const int ClientNameLength = 249;
 
     /// <summary>
-    /// Maximum number of clients without a connection whose use is remembered. A client takes 2 KB, and 30 KB with the most topics and errors.
+    /// Maximum number of clients without a connection that are remembered. One takes 2 KB, and 30 KB with the most topics and errors.
     /// </summary>
     public const int DepartedClients = 1000;
 
     /// <summary>Maximum number of topics whose records are counted apart for a client. The others count for its totals only.</summary>
     public const int TopicsPerClient = 50;
 
-    /// <summary>How often a connection may change its client id and be counted under the new one. After that it counts as <c>*</c>.</summary>
+    /// <summary>How often a connection may change its client id and count under the new one. After that it counts as <c>*</c>.</summary>
     public const int ClientIdChanges = 8;
 
     /// <summary>

@@ -6,8 +6,8 @@ namespace Moldau.Broker.Insight;
 
 /// <summary>Counts what a client does on one connection.</summary>
 /// <remarks>
-/// A connection handles one request at a time, so there is one writer, and counting takes plain additions: no lock, no clock, no memory that
-/// other connections write. Only a topic or an API that is new to the connection takes the lock of the account, under which others read.
+/// A connection handles one request at a time, so there is one writer, and counting takes plain additions: no lock, no clock, no memory
+/// that other connections write. Only a topic or API that is new to the connection takes the lock of the account, under which others read.
 /// </remarks>
 internal sealed class ConnectionUsage(ClientAccount account)
 {

@@ -3,7 +3,7 @@ using Moldau.Insight;
 
 namespace Moldau.Broker.Insight;
 
-/// <summary>Keeps the events of a node and writes them to its log. Has no timer: <see cref="Flush"/> is called for it. Thread-safe.</summary>
+/// <summary>Keeps the events of a node and writes them to its log. Has no timer of its own for <see cref="Flush"/>. Thread-safe.</summary>
 internal sealed class EventLog(int node, TimeProvider time, ILogger logger)
 {
     private readonly Lock gate = new();

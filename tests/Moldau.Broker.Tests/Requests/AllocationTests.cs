@@ -21,7 +21,9 @@ using Moldau.Storage.Files;
 
 namespace Moldau.Broker.Tests.Requests;
 
-/// <summary>Bytes that a request allocates in steady state, from its frame to its encoded response, with a real log and the accounting of clients.</summary>
+/// <summary>
+/// Bytes that a request allocates in steady state, from its frame to its encoded response, with a real log and the accounting of clients.
+/// </summary>
 public sealed class AllocationTests : IAsyncLifetime
 {
     private const int Partitions = 20,

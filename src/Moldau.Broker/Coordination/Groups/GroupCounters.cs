@@ -9,7 +9,7 @@ namespace Moldau.Broker.Coordination.Groups;
 /// <summary>Counts offsets and rebalances by the records and events of the group coordinator's shards. Thread-safe.</summary>
 internal sealed class GroupCounters
 {
-    /// <summary>Maximum number of groups whose rebalances are counted. Beyond it, the half that has been calm for longest is dropped.</summary>
+    /// <summary>Maximum number of groups whose rebalances are counted. Beyond it, the half that was calm for longest is dropped.</summary>
     private const int CountedGroups = 10_000;
 
     private readonly Lock gate = new();
