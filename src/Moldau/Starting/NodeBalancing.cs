@@ -31,7 +31,7 @@ internal static class NodeBalancing
         using var stopped = new CancellationTokenSource();
         Task watching = WatchAsync(node, stopped.Token);
         await Task.WhenAny(watching, node.Completion);
-        await stopped.CancelAsync();
+        stopped.Cancel();
         try
         {
             await watching;
