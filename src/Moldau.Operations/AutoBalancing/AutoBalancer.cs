@@ -145,12 +145,18 @@ internal sealed class AutoBalancer(IClusterAccess cluster, int node, Action<Occu
 
     // A preferred leader that cannot lead now is elected by the controller later.
     private async Task ElectAsync(PlannedMove[] moves) =>
-        await cluster.Admin.Replicas.ElectLeadersAsync(ElectionType.Preferred, [.. moves.Select(static move => move.Partition)], cluster.Cancellation);
+        await cluster.Admin.Replicas.ElectLeadersAsync(
+            ElectionType.Preferred,
+            [.. moves.Select(static move => move.Partition)],
+            cluster.Cancellation
+        );
 
     // The limit must not slow down replicas that catch up after a failure, so the moves end with it.
     private async Task EndAsync(Run current, string? interruption)
     {
-        Dictionary<TopicPartition, IReadOnlyList<int>?> unfinished = (await cluster.Admin.Replicas.ListReassignmentsAsync(cluster.Cancellation))
+        Dictionary<TopicPartition, IReadOnlyList<int>?> unfinished = (
+            await cluster.Admin.Replicas.ListReassignmentsAsync(cluster.Cancellation)
+        )
             .IntersectBy(current.Started.Select(static move => move.Partition), static move => move.Partition)
             .ToDictionary(static move => move.Partition, static _ => (IReadOnlyList<int>?)null);
         if (unfinished.Count > 0)
@@ -160,7 +166,8 @@ internal sealed class AutoBalancer(IClusterAccess cluster, int node, Action<Occu
         List<PartitionResult> refused = current.Starter.Refused;
         string outcome =
             interruption is not null ? $"the remaining moves are cancelled, because {interruption}"
-            : refused.Count > 0 ? $"{Numbers.Of(refused.Count, "move")} refused, such as that of {refused[0].Partition}: {refused[0].Message ?? refused[0].Error.KafkaName()}"
+            : refused.Count > 0
+                ? $"{Numbers.Of(refused.Count, "move")} refused, such as that of {refused[0].Partition}: {refused[0].Message ?? refused[0].Error.KafkaName()}"
             : "no move is left";
         report(
             EventCatalog

@@ -34,11 +34,19 @@ internal sealed record Imbalance(ImbalanceKind Kind, BrokerForecast Broker, stri
                 $"Broker {idle.Id} is idle: it has {Numbers.Of(idle.Before.Replicas, "replica")}, and its share is {idle.After.Replicas}"
             );
         return Find(plan, ImbalanceKind.Bytes, static load => load.Bytes, Tolerance.SmallBytes, static n => $"stores {ByteSize.Text(n)}")
-            ?? Find(plan, ImbalanceKind.Traffic, static load => load.Traffic, Tolerance.SmallTraffic, static n =>
-                $"receives and sends {ByteSize.Text(n)}/s"
+            ?? Find(
+                plan,
+                ImbalanceKind.Traffic,
+                static load => load.Traffic,
+                Tolerance.SmallTraffic,
+                static n => $"receives and sends {ByteSize.Text(n)}/s"
             )
-            ?? Find(plan, ImbalanceKind.Leaders, static load => load.Leaders, LeadersMin, static n =>
-                $"is to lead {Numbers.Of(n, "partition")}"
+            ?? Find(
+                plan,
+                ImbalanceKind.Leaders,
+                static load => load.Leaders,
+                LeadersMin,
+                static n => $"is to lead {Numbers.Of(n, "partition")}"
             );
     }
 
@@ -50,7 +58,8 @@ internal sealed record Imbalance(ImbalanceKind Kind, BrokerForecast Broker, stri
                 {
                     ImbalanceKind.Idle => move.Added.Contains(Broker.Id),
                     ImbalanceKind.Bytes => move.From.Contains(Broker.Id) && !move.To.Contains(Broker.Id),
-                    _ => move.From.Contains(Broker.Id) && (!move.To.Contains(Broker.Id) || (move.From[0] == Broker.Id && move.To[0] != Broker.Id)),
+                    _ => move.From.Contains(Broker.Id)
+                        && (!move.To.Contains(Broker.Id) || (move.From[0] == Broker.Id && move.To[0] != Broker.Id)),
                 }
             )
             .OrderBy(static move => TopicOrder.IsInternal(move.Partition.Topic))

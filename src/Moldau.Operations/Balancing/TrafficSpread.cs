@@ -108,7 +108,8 @@ internal sealed class TrafficSpread
     private IEnumerable<int> Leaderships(PlacedBroker from, PlacedBroker to) =>
         from.Partitions.Where(each => !placement.IsFixed(each) && placement.IsLedBy(each, from) && placement.IsOn(each, to));
 
-    private IEnumerable<int> Movable(PlacedBroker from, PlacedBroker to) => from.Partitions.Where(each => placement.CanMove(each, from, to));
+    private IEnumerable<int> Movable(PlacedBroker from, PlacedBroker to) =>
+        from.Partitions.Where(each => placement.CanMove(each, from, to));
 
     /// <summary>Represents an exchange between a busy and a quiet broker.</summary>
     /// <param name="Given">The partition that the busy broker gives.</param>

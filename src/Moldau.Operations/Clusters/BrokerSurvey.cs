@@ -54,7 +54,10 @@ internal sealed record BrokerSurvey(
         try
         {
             KafkaConnection connection = await session.Client.Cluster.BrokerAsync(broker.Id, LinkPurpose.Disks, session.Cancellation);
-            DescribeClusterResponse found = await connection.SendAsync(InsightTag.Ask(InsightParts.None), cancellation: session.Cancellation);
+            DescribeClusterResponse found = await connection.SendAsync(
+                InsightTag.Ask(InsightParts.None),
+                cancellation: session.Cancellation
+            );
             if (StrangerIn(found, clusterId, broker.Id) is { } stranger)
                 throw new KafkaException(ErrorCode.InconsistentClusterId, $"{stranger} answers at {broker.Host}:{broker.Port}");
             isReached = true;

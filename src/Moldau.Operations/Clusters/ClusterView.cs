@@ -24,7 +24,8 @@ internal sealed record ClusterView(
     public IReadOnlyDictionary<int, string> Refusals { get; init; } = new Dictionary<int, string>();
 
     /// <summary>Gets what clients write and read, which plans weigh; empty if it was not measured.</summary>
-    public IReadOnlyDictionary<TopicPartition, PartitionTraffic> Traffic { get; init; } = new Dictionary<TopicPartition, PartitionTraffic>();
+    public IReadOnlyDictionary<TopicPartition, PartitionTraffic> Traffic { get; init; } =
+        new Dictionary<TopicPartition, PartitionTraffic>();
 
     public IEnumerable<(TopicPartition Id, PartitionMetadata State)> Partitions =>
         Topics.SelectMany(static topic =>

@@ -29,7 +29,8 @@ internal static class BundledState
         return cluster;
     }
 
-    public static JsonArray Partitions(Evidence evidence) => Array(evidence.View.Partitions.Select(each => Partition(evidence, each.Id, each.State)));
+    public static JsonArray Partitions(Evidence evidence) =>
+        Array(evidence.View.Partitions.Select(each => Partition(evidence, each.Id, each.State)));
 
     public static JsonArray Groups(Evidence evidence) =>
         Array(

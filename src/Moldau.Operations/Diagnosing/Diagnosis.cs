@@ -49,7 +49,11 @@ internal sealed record Diagnosis(IReadOnlyList<Finding> Findings, IReadOnlyList<
             ["subject"] = finding.Subject.Name,
             ["message"] = finding.Text,
             ["remedies"] = new JsonArray([
-                .. finding.Remedies.Select(static remedy => new JsonObject { ["text"] = remedy.Text, ["command"] = remedy.Command?.ToString() }),
+                .. finding.Remedies.Select(static remedy => new JsonObject
+                {
+                    ["text"] = remedy.Text,
+                    ["command"] = remedy.Command?.ToString(),
+                }),
             ]),
         };
 }

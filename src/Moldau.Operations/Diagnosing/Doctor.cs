@@ -40,7 +40,11 @@ internal static class Doctor
         Evidence evidence = await Examination.RunAsync(probe, options);
         return evidence with
         {
-            Samples = await RecordSampler.ReadAsync(probe, evidence, HotPartitionRules.ToSample(evidence).Union(ProducerRules.ToSample(evidence))),
+            Samples = await RecordSampler.ReadAsync(
+                probe,
+                evidence,
+                HotPartitionRules.ToSample(evidence).Union(ProducerRules.ToSample(evidence))
+            ),
             Gaps = probe.Gaps,
         };
     }

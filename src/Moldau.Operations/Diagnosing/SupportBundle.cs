@@ -37,7 +37,12 @@ internal static partial class SupportBundle
         foreach (int broker in probe.Reached.Brokers.Select(static each => each.Id))
         {
             var resource = new ConfigResource(ConfigResourceType.Broker, $"{broker}");
-            if (await probe.TryAsync($"the configuration of broker {broker}", () => cluster.Admin.Configs.DescribeAsync(resource, cancellation: cluster.Cancellation)) is { } entries)
+            if (
+                await probe.TryAsync($"the configuration of broker {broker}", () =>
+                    cluster.Admin.Configs.DescribeAsync(resource, cancellation: cluster.Cancellation)
+                ) is
+                { } entries
+            )
                 files[$"broker-{broker}/configuration.json"] = Text(Settings(entries));
         }
 
@@ -47,7 +52,13 @@ internal static partial class SupportBundle
         foreach (NodeReport report in insight.Reports)
         {
             files[$"broker-{report.Node}/metrics.txt"] = report.Metrics ?? "";
-            files[$"broker-{report.Node}/events-and-clients.json"] = JsonSerializer.Serialize(report with { Metrics = null }, BundleJson.Default.NodeReport);
+            files[$"broker-{report.Node}/events-and-clients.json"] = JsonSerializer.Serialize(
+                report with
+                {
+                    Metrics = null,
+                },
+                BundleJson.Default.NodeReport
+            );
         }
 
         files["about.json"] = Text(About(probe));

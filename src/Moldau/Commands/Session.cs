@@ -80,7 +80,12 @@ internal sealed class Session : IClusterAccess, IAsyncDisposable
     /// <param name="action">The action.</param>
     /// <param name="connects">Whether the command connects itself; null: it always does.</param>
     /// <param name="clientId">The <c>client.id</c>, unless the properties have one.</param>
-    public static T SetAction<T>(T command, Func<Session, Task<int>> action, Func<ParseResult, bool>? connects = null, string clientId = UsualClientId)
+    public static T SetAction<T>(
+        T command,
+        Func<Session, Task<int>> action,
+        Func<ParseResult, bool>? connects = null,
+        string clientId = UsualClientId
+    )
         where T : Command
     {
         command.SetAction(

@@ -90,7 +90,8 @@ internal static class NodeBalancing
 
     private static bool IsEnabled(NodeContext node) => node.DynamicConfig.Current.Values.Get(MoldauKeys.AutoBalanceEnable);
 
-    private static TimeSpan DelayOf(NodeContext node) => TimeSpan.FromMilliseconds(node.DynamicConfig.Current.Values.Get(MoldauKeys.AutoBalanceDelayMs));
+    private static TimeSpan DelayOf(NodeContext node) =>
+        TimeSpan.FromMilliseconds(node.DynamicConfig.Current.Values.Get(MoldauKeys.AutoBalanceDelayMs));
 
     private static TimeSpan PauseOf(NodeContext node) =>
         TimeSpan.FromTicks(Math.Clamp(DelayOf(node).Ticks / LooksPerDelay, ShortestPause.Ticks, LongestPause.Ticks));

@@ -37,7 +37,10 @@ public sealed class AutoBalancerTests(MoldauCli cli)
     public async Task Moves_are_throttled_and_taken_back_when_a_broker_fails_or_the_setting_is_turned_off(bool fails, string reason)
     {
         await using Scene scene = await Scene.StartAsync();
-        await Application.WriteAsync(scene.Ward.Client, 30, static i => new ProducerRecord("orders", Application.Noise(500_000)) { Partition = i % 3 });
+        await Application.WriteAsync(scene.Ward.Client, 30, static i => new ProducerRecord("orders", Application.Noise(500_000))
+        {
+            Partition = i % 3,
+        });
         await scene.StepUntilAsync(Crawling, EventCatalog.BalanceStarted);
         await UntilAsync(async () => await scene.RatesAsync() is ["1000"]);
         Assert.NotEmpty(await scene.Access.Admin.Replicas.ListReassignmentsAsync());
@@ -98,23 +101,56 @@ public sealed class AutoBalancerTests(MoldauCli cli)
     {
         int port = FreePorts.NextPair();
         var cluster = new TwoBrokers(cli, $"127.0.0.1:{port},127.0.0.1:{port + 1}");
-        string[] command = ["dev", "--nodes", "2", "--data", cli.PathOf(MoldauCli.NewName("dev")), "--listen", $"127.0.0.1:{port}", "--set", "moldau.auto.balance.delay.ms=1000"];
+        string[] command =
+        [
+            "dev",
+            "--nodes",
+            "2",
+            "--data",
+            cli.PathOf(MoldauCli.NewName("dev")),
+            "--listen",
+            $"127.0.0.1:{port}",
+            "--set",
+            "moldau.auto.balance.delay.ms=1000",
+        ];
         return DevCluster.RunAsync(command, async _ =>
         {
             await using ServerAccess access = AccessTo($"127.0.0.1:{port}");
-            (await access.Admin.Topics.CreateAsync([new NewTopic("orders") { Assignment = [[1], [1]] }]))[0].ThrowIfFailed();
+            (
+                await access.Admin.Topics.CreateAsync([
+                    new NewTopic("orders")
+                    {
+                        Assignment =
+                        [
+                            [1],
+                            [1],
+                        ],
+                    },
+                ])
+            )[0].ThrowIfFailed();
             Assert.Equal("", (await cluster.RunAsync("cluster", "drain", "1", "--dry-run")).Errors);
             Assert.Empty(await EventsAsync());
 
             await cluster.RunAsync("config", "set", "cluster", "moldau.auto.balance.enable=true");
 
             await UntilAsync(async () => (await EventsAsync()).Contains("balance-ended"));
-            Assert.Equal([1, 2], (await access.Admin.Topics.DescribeAsync(["orders"]))[0].Partitions.SelectMany(static each => each.Replicas).Order());
-            Assert.Contains("will fill broker 1 again", (await cluster.RunAsync("cluster", "drain", "1", "--dry-run")).Errors, StringComparison.Ordinal);
+            Assert.Equal(
+                [1, 2],
+                (await access.Admin.Topics.DescribeAsync(["orders"]))[0].Partitions.SelectMany(static each => each.Replicas).Order()
+            );
+            Assert.Contains(
+                "will fill broker 1 again",
+                (await cluster.RunAsync("cluster", "drain", "1", "--dry-run")).Errors,
+                StringComparison.Ordinal
+            );
         });
 
         async Task<string?[]> EventsAsync() =>
-            [.. (await cluster.JsonAsync("event", "list", "--kind", "balance-*")).EnumerateArray().Select(static (JsonElement each) => each.GetProperty("kind").GetString())];
+            [
+                .. (await cluster.JsonAsync("event", "list", "--kind", "balance-*"))
+                    .EnumerateArray()
+                    .Select(static (JsonElement each) => each.GetProperty("kind").GetString()),
+            ];
     }
 
     private sealed class Scene : IAsyncDisposable
@@ -137,7 +173,14 @@ public sealed class AutoBalancerTests(MoldauCli cli)
         public static async Task<Scene> StartAsync(Func<Ward, int, string[]>? settings = null)
         {
             Ward ward = await Ward.StartAsync(3, settings);
-            await ward.CreateAsync("orders", [[1, 2], [2, 1], [1, 2]]);
+            await ward.CreateAsync(
+                "orders",
+                [
+                    [1, 2],
+                    [2, 1],
+                    [1, 2],
+                ]
+            );
             return new Scene(ward);
         }
 

@@ -87,7 +87,9 @@ public sealed class BalancePlannerTests
         BalancedBroker[] brokers = [new(1), new(2)];
         BalancedPartition[] partitions =
         [
-            .. Enumerable.Range(0, 4).Select(static i => new BalancedPartition(new("t", i), [1 + (i / 2)], 0) { BytesIn = i < 2 ? 1_000_000 : 0 }),
+            .. Enumerable
+                .Range(0, 4)
+                .Select(static i => new BalancedPartition(new("t", i), [1 + (i / 2)], 0) { BytesIn = i < 2 ? 1_000_000 : 0 }),
         ];
         BalancePlan plan = BalancePlanner.Rebalance(brokers, partitions);
         Assert.All(plan.Brokers, static broker => Assert.Equal(new BrokerLoad(2, 2, 0, 1_000_000), broker.After));
@@ -100,7 +102,12 @@ public sealed class BalancePlannerTests
     {
         BalancedPartition[] partitions =
         [
-            .. Enumerable.Range(0, 4).Select(static i => new BalancedPartition(new("t", i), i < 2 ? [1, 2] : [2, 1], Gigabyte) { BytesOut = i < 2 ? 1_000_000 : 0 }),
+            .. Enumerable
+                .Range(0, 4)
+                .Select(static i => new BalancedPartition(new("t", i), i < 2 ? [1, 2] : [2, 1], Gigabyte)
+                {
+                    BytesOut = i < 2 ? 1_000_000 : 0,
+                }),
         ];
         BalancePlan plan = BalancePlanner.Rebalance([new(1), new(2)], partitions);
         Assert.Equal((0L, 1_000_000L, 1_000_000L), (plan.CopiedBytes, plan.Brokers[0].After.Traffic, plan.Brokers[1].After.Traffic));
@@ -126,8 +133,16 @@ public sealed class BalancePlannerTests
     [Fact]
     public void A_plan_lists_the_topics_of_users_first()
     {
-        BalancedPartition[] partitions = [.. ((string[])["__consumer_offsets", "orders"]).SelectMany(static topic => Enumerable.Range(0, 4).Select(i => new BalancedPartition(new(topic, i), [1], 0)))];
-        Assert.Equal(["orders", "__consumer_offsets"], BalancePlanner.Rebalance([new(1), new(2)], partitions).Moves.Select(static move => move.Partition.Topic).Distinct());
+        BalancedPartition[] partitions =
+        [
+            .. ((string[])["__consumer_offsets", "orders"]).SelectMany(static topic =>
+                Enumerable.Range(0, 4).Select(i => new BalancedPartition(new(topic, i), [1], 0))
+            ),
+        ];
+        Assert.Equal(
+            ["orders", "__consumer_offsets"],
+            BalancePlanner.Rebalance([new(1), new(2)], partitions).Moves.Select(static move => move.Partition.Topic).Distinct()
+        );
     }
 
     [Fact]

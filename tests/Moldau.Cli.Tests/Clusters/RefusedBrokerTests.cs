@@ -18,8 +18,14 @@ public sealed class RefusedBrokerTests
     [Fact]
     public void A_broker_with_a_wrong_certificate_is_a_problem_with_its_reason()
     {
-        BrokerSurvey survey = new BrokerSurvey(new Dictionary<int, IReadOnlyList<LogDirDescription>> { [2] = [] }, Refusing(1)).UnlessRefused();
-        var view = new ClusterView(Cluster, [], survey.Directories, new Dictionary<TopicPartition, PartitionReassignment>()) { Refusals = survey.Refusals };
+        BrokerSurvey survey = new BrokerSurvey(
+            new Dictionary<int, IReadOnlyList<LogDirDescription>> { [2] = [] },
+            Refusing(1)
+        ).UnlessRefused();
+        var view = new ClusterView(Cluster, [], survey.Directories, new Dictionary<TopicPartition, PartitionReassignment>())
+        {
+            Refusals = survey.Refusals,
+        };
         Assert.Equal([$"broker 1 cannot be asked: {Reason}"], HealthProblems.Of(view, quorum: null, []));
     }
 
@@ -30,5 +36,6 @@ public sealed class RefusedBrokerTests
         Assert.Equal(Reason, Assert.Throws<KafkaException>(survey.UnlessRefused).Message);
     }
 
-    private static Dictionary<int, BrokerFailure> Refusing(params int[] brokers) => brokers.ToDictionary(static id => id, static _ => Refusal);
+    private static Dictionary<int, BrokerFailure> Refusing(params int[] brokers) =>
+        brokers.ToDictionary(static id => id, static _ => Refusal);
 }

@@ -21,7 +21,10 @@ public sealed partial class OverviewAlertTests : IDisposable
 
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
 
-    private static readonly AlertRule[] Rules = [.. typeof(SharedAlerts).GetProperties().Select(static each => (AlertRule)each.GetValue(null)!)];
+    private static readonly AlertRule[] Rules =
+    [
+        .. typeof(SharedAlerts).GetProperties().Select(static each => (AlertRule)each.GetValue(null)!),
+    ];
 
     private readonly string folder = Directory.CreateTempSubdirectory("moldau-alerts-").FullName;
 
@@ -53,7 +56,9 @@ public sealed partial class OverviewAlertTests : IDisposable
         string manual = Read("docs/operations/doctor.md");
         foreach (Match rule in ShippedRule().Matches(Read("deploy/monitoring/alerts.yml")).Cast<Match>())
             Assert.Contains($"`{rule.Groups["name"].Value}`", manual, StringComparison.Ordinal);
-        Assert.All(typeof(RuleNames).GetFields(), rule => Assert.Contains($"\n| `{rule.GetValue(null)}` ", manual, StringComparison.Ordinal));
+        Assert.All(typeof(RuleNames).GetFields(), rule =>
+            Assert.Contains($"\n| `{rule.GetValue(null)}` ", manual, StringComparison.Ordinal)
+        );
     }
 
     [Fact]

@@ -18,7 +18,8 @@ internal sealed class Application : IAsyncDisposable
             await run(client, stopped.Token);
         });
 
-    public static KafkaClient Connect(string bootstrap, string clientId) => KafkaClient.Create(ClientOptions.For(bootstrap) with { ClientId = clientId });
+    public static KafkaClient Connect(string bootstrap, string clientId) =>
+        KafkaClient.Create(ClientOptions.For(bootstrap) with { ClientId = clientId });
 
     /// <summary>Returns the options of a member that starts at the beginning, and commits only when it is told to.</summary>
     public static ConsumerOptions InGroup(string group) =>
@@ -37,8 +38,7 @@ internal sealed class Application : IAsyncDisposable
         string topic,
         ConsumerOptions options,
         Func<Consumer, IReadOnlyList<ConsumedRecord>, CancellationToken, Task> handle
-    ) =>
-        new(bootstrap, clientId, async (client, stop) =>
+    ) => new(bootstrap, clientId, async (client, stop) =>
         {
             await using var consumer = new Consumer(client, options);
             consumer.Subscribe([topic]);
@@ -57,8 +57,12 @@ internal sealed class Application : IAsyncDisposable
         });
 
     /// <summary>Starts a producer, which calls a function again and again.</summary>
-    public static Application Writing(string bootstrap, string clientId, ProducerOptions options, Func<Producer, CancellationToken, Task> write) =>
-        new(bootstrap, clientId, async (client, stop) =>
+    public static Application Writing(
+        string bootstrap,
+        string clientId,
+        ProducerOptions options,
+        Func<Producer, CancellationToken, Task> write
+    ) => new(bootstrap, clientId, async (client, stop) =>
         {
             await using var producer = new Producer(client, options);
             while (!stop.IsCancellationRequested)

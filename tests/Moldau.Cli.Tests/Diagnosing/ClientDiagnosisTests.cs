@@ -40,7 +40,11 @@ public sealed class ClientDiagnosisTests : IAsyncLifetime
         await WriteAsync(shop, 1000, static i => new ProducerRecord(Topic, Bytes(i % 10 == 0 ? $"user-{i}" : "guest"), Noise(10)));
         await WriteAsync(shop, 1000, static i => new ProducerRecord("even", Bytes($"user-{i}"), Noise(10)));
         int partition = (await kafka.ProduceAsync(Topic, "guest", "")).Partition.Partition;
-        (Finding finding, Diagnosis diagnosis) = await ExpectAsync(Bootstrap, RuleNames.HotPartition, [$"Partition orders-{partition} gets 9", "have the key 'guest'"]);
+        (Finding finding, Diagnosis diagnosis) = await ExpectAsync(
+            Bootstrap,
+            RuleNames.HotPartition,
+            [$"Partition orders-{partition} gets 9", "have the key 'guest'"]
+        );
         Assert.Equal([finding], diagnosis.Findings);
     }
 
@@ -60,8 +64,16 @@ public sealed class ClientDiagnosisTests : IAsyncLifetime
         await kafka.CreateTopicAsync(Topic, 1, new Dictionary<string, string> { ["max.message.bytes"] = "1000" });
         await using var producer = new Producer(shop);
         await Assert.ThrowsAnyAsync<KafkaException>(() => producer.ProduceAsync(new ProducerRecord(Topic, Noise(2000))));
-        (Finding finding, _) = await ExpectAsync(Bootstrap, RuleNames.RecordsRefused, ["Topic orders", Who, "MESSAGE_TOO_LARGE", "max.message.bytes=1000"]);
-        Assert.StartsWith("moldau topic alter orders --config max.message.bytes=4", Assert.Single(CommandsOf(finding)), StringComparison.Ordinal);
+        (Finding finding, _) = await ExpectAsync(
+            Bootstrap,
+            RuleNames.RecordsRefused,
+            ["Topic orders", Who, "MESSAGE_TOO_LARGE", "max.message.bytes=1000"]
+        );
+        Assert.StartsWith(
+            "moldau topic alter orders --config max.message.bytes=4",
+            Assert.Single(CommandsOf(finding)),
+            StringComparison.Ordinal
+        );
 
         await kafka.AdvanceAsync(TimeSpan.FromMinutes(3));
         Assert.Equal(Severity.Notice, Assert.Single((await ExamineAsync(Bootstrap)).Findings).Severity);
@@ -73,8 +85,13 @@ public sealed class ClientDiagnosisTests : IAsyncLifetime
     public async Task A_throttled_client_is_named_with_its_quota()
     {
         await kafka.CreateTopicAsync(Topic);
-        await kafka.Client.Admin.Quotas.AlterAsync([new QuotaEntityPart(QuotaEntityType.ClientId, "shop")], new Dictionary<string, double?> { ["producer_byte_rate"] = 10_000 });
-        await using Application eager = Writing(Bootstrap, "shop", new ProducerOptions(), static (producer, stop) => producer.ProduceAsync(new ProducerRecord(Topic, Noise(10_000)), stop));
+        await kafka.Client.Admin.Quotas.AlterAsync(
+            [new QuotaEntityPart(QuotaEntityType.ClientId, "shop")],
+            new Dictionary<string, double?> { ["producer_byte_rate"] = 10_000 }
+        );
+        await using Application eager = Writing(Bootstrap, "shop", new ProducerOptions(), static (producer, stop) =>
+            producer.ProduceAsync(new ProducerRecord(Topic, Noise(10_000)), stop)
+        );
         await ExpectAsync(Bootstrap, RuleNames.ClientThrottled, [Who, "producer_byte_rate=10000"]);
     }
 
@@ -117,7 +134,11 @@ public sealed class ClientDiagnosisTests : IAsyncLifetime
         await using var producer = new Producer(shop, new ProducerOptions { Linger = TimeSpan.Zero });
         for (int i = 0; i < 200; i++)
             await producer.ProduceAsync(new ProducerRecord(Topic, Noise(10)));
-        (Finding finding, Diagnosis diagnosis) = await ExpectAsync(Bootstrap, RuleNames.ProducerUnbatched, [Who, "one record a request", "to orders"]);
+        (Finding finding, Diagnosis diagnosis) = await ExpectAsync(
+            Bootstrap,
+            RuleNames.ProducerUnbatched,
+            [Who, "one record a request", "to orders"]
+        );
         Assert.Contains("linger.ms", finding.Remedies[0].Text, StringComparison.Ordinal);
         Assert.Equal([finding], diagnosis.Findings);
     }
@@ -125,14 +146,19 @@ public sealed class ClientDiagnosisTests : IAsyncLifetime
     [Fact]
     public async Task Compression_is_advised_only_where_it_is_off_and_would_halve_the_bytes()
     {
-        static ProducerRecord Order(int i) => new(Topic, Bytes($$"""{"order":{{i}},"customer":"somebody@example.com","state":"accepted","items":[]}"""));
+        static ProducerRecord Order(int i) =>
+            new(Topic, Bytes($$"""{"order":{{i}},"customer":"somebody@example.com","state":"accepted","items":[]}"""));
         await kafka.CreateTopicAsync(Topic);
         await kafka.CreateTopicAsync("images");
         await WriteAsync(kafka.Client, 500, static _ => new ProducerRecord("images", Noise(1000)));
         await using KafkaClient thrifty = Connect(Bootstrap, "thrifty");
         await WriteAsync(thrifty, 5000, Order, new ProducerOptions { Compression = CompressionType.Lz4 });
         await WriteAsync(shop, 5000, Order);
-        (Finding finding, Diagnosis diagnosis) = await ExpectAsync(Bootstrap, RuleNames.ProducerUncompressed, [Who, "to orders without compression"]);
+        (Finding finding, Diagnosis diagnosis) = await ExpectAsync(
+            Bootstrap,
+            RuleNames.ProducerUncompressed,
+            [Who, "to orders without compression"]
+        );
         Assert.Equal("In that producer, set compression.type=lz4.", finding.Remedies[0].Text);
         Assert.Equal([finding], diagnosis.Findings);
     }
@@ -141,7 +167,16 @@ public sealed class ClientDiagnosisTests : IAsyncLifetime
     public async Task A_consumer_that_may_not_join_is_named_with_the_reason()
     {
         await kafka.CreateTopicAsync(Topic);
-        await using Application hasty = Reading(Bootstrap, "shop", Topic, InGroup("billing") with { SessionTimeout = TimeSpan.FromSeconds(1) }, static (_, _, _) => Task.CompletedTask);
+        await using Application hasty = Reading(
+            Bootstrap,
+            "shop",
+            Topic,
+            InGroup("billing") with
+            {
+                SessionTimeout = TimeSpan.FromSeconds(1),
+            },
+            static (_, _, _) => Task.CompletedTask
+        );
         await ExpectAsync(Bootstrap, RuleNames.GroupRefused, [Who, "group.min.session.timeout.ms"]);
     }
 }

@@ -20,7 +20,12 @@ public sealed class DoctorCommandTests(MoldauCli cli)
     public async Task The_exit_code_text_and_JSON_tell_whether_something_is_wrong()
     {
         await using Ward ward = await Ward.StartAsync(1);
-        await ward.CreateAsync("orders", [[1]]);
+        await ward.CreateAsync(
+            "orders",
+            [
+                [1],
+            ]
+        );
         Assert.Equal(["Nothing is wrong."], (await DoctorAsync(ward)).Succeeded().Lines);
 
         await WriteAsync(ward.Client, 5, static _ => Old("orders"));
@@ -44,15 +49,32 @@ public sealed class DoctorCommandTests(MoldauCli cli)
     public async Task A_bundle_has_configuration_metrics_events_and_state_but_no_secret_or_record()
     {
         await using Ward ward = await Ward.StartAsync(1, static (_, _) => ["delegation.token.secret.key=TOP-SECRET"]);
-        await ward.CreateAsync("orders", [[1], [1], [1]], ("retention.ms", "987654321"));
-        await WriteAsync(ward.Client, 300, static _ => new ProducerRecord("orders", Bytes("TOP-SECRET-key"), Bytes("TOP-SECRET-value")) { Partition = 0 });
-        await ward.Client.Admin.Groups.AlterOffsetsAsync("billing", [new CommittedOffset(new TopicPartition("orders", 0), 300, Metadata: "TOP-SECRET")]);
+        await ward.CreateAsync(
+            "orders",
+            [
+                [1],
+                [1],
+                [1],
+            ],
+            ("retention.ms", "987654321")
+        );
+        await WriteAsync(ward.Client, 300, static _ => new ProducerRecord("orders", Bytes("TOP-SECRET-key"), Bytes("TOP-SECRET-value"))
+        {
+            Partition = 0,
+        });
+        await ward.Client.Admin.Groups.AlterOffsetsAsync(
+            "billing",
+            [new CommittedOffset(new TopicPartition("orders", 0), 300, Metadata: "TOP-SECRET")]
+        );
         string path = cli.PathOf($"{MoldauCli.NewName("bundle")}.zip");
 
         Assert.Contains("the key 'TOP-SECRET-key'", (await DoctorAsync(ward, "--bundle", path)).Output, StringComparison.Ordinal);
 
         await using ZipArchive archive = await ZipFile.OpenReadAsync(path);
-        Dictionary<string, string> files = archive.Entries.ToDictionary(static each => each.FullName, static each => new StreamReader(each.Open()).ReadToEnd());
+        Dictionary<string, string> files = archive.Entries.ToDictionary(
+            static each => each.FullName,
+            static each => new StreamReader(each.Open()).ReadToEnd()
+        );
         Assert.All(files.Values, static text => Assert.DoesNotContain("TOP-SECRET", text, StringComparison.Ordinal));
         (string File, string Words)[] expected =
         [
@@ -74,7 +96,10 @@ public sealed class DoctorCommandTests(MoldauCli cli)
     [InlineData("endpoint.url", "https://alice:hunter2@example.com/keys?code=hunter2", "https://(hidden)@example.com/keys?(hidden)")]
     [InlineData("listeners", "PLAINTEXT://a:1,SSL://b:2", "PLAINTEXT://a:1,SSL://b:2")]
     public void A_bundle_hides_secrets_that_a_broker_does_not_know_as_such(string name, string value, string expected) =>
-        Assert.Equal(expected, (string?)SupportBundle.Settings([new ConfigEntry(name, value, ConfigSource.StaticBroker, true, false, [], null)])[name]);
+        Assert.Equal(
+            expected,
+            (string?)SupportBundle.Settings([new ConfigEntry(name, value, ConfigSource.StaticBroker, true, false, [], null)])[name]
+        );
 
     [Fact]
     public void Names_cannot_control_the_terminal_and_one_rule_cannot_hide_the_others()
@@ -106,7 +131,12 @@ public sealed class DoctorCommandTests(MoldauCli cli)
                 "listener.name.guests.moldau.anonymous.principal=User:guest",
             ]
         );
-        await ward.CreateAsync("orders", [[1]]);
+        await ward.CreateAsync(
+            "orders",
+            [
+                [1],
+            ]
+        );
         Assert.Equal(RuleNames.NotPermitted, Assert.Single((await ExamineAsync($"127.0.0.1:{port}")).Findings).Rule);
 
         await using var guest = Connect($"127.0.0.1:{port}", "shop");
@@ -120,7 +150,10 @@ public sealed class DoctorCommandTests(MoldauCli cli)
         var settings = new Dictionary<string, string> { ["authorizer.class.name"] = Authorizer };
         NodeProcess[] nodes =
         [
-            .. NodeSetup.OfCluster(cli.PathOf(MoldauCli.NewName("guarded")), 3).Take(2).Select(setup => new NodeProcess(new MoldauProgram(MoldauCli.Executable), setup with { Settings = settings })),
+            .. NodeSetup
+                .OfCluster(cli.PathOf(MoldauCli.NewName("guarded")), 3)
+                .Take(2)
+                .Select(setup => new NodeProcess(new MoldauProgram(MoldauCli.Executable), setup with { Settings = settings })),
         ];
         try
         {
@@ -131,7 +164,11 @@ public sealed class DoctorCommandTests(MoldauCli cli)
             }
 
             await UntilAsync(() => Task.FromResult(nodes.All(static node => node.Log.Contains("super.users", StringComparison.Ordinal))));
-            await UntilAsync(() => Task.FromResult(nodes.Any(static node => node.Log.Contains("add User:ANONYMOUS to super.users on every node", StringComparison.Ordinal))));
+            await UntilAsync(() =>
+                Task.FromResult(
+                    nodes.Any(static node => node.Log.Contains("add User:ANONYMOUS to super.users on every node", StringComparison.Ordinal))
+                )
+            );
             Finished run = await cli.RunAsync("doctor", "--bootstrap", nodes[0].Setup.Bootstrap, "--timeout", "1");
             Assert.Equal(4, run.ExitCode);
             Assert.Contains("super.users", run.Errors, StringComparison.Ordinal);
@@ -143,5 +180,6 @@ public sealed class DoctorCommandTests(MoldauCli cli)
         }
     }
 
-    private Task<Finished> DoctorAsync(Ward ward, params string[] options) => cli.RunAsync(["doctor", "--watch", "0.3", "--bootstrap", ward.Bootstrap, .. options]);
+    private Task<Finished> DoctorAsync(Ward ward, params string[] options) =>
+        cli.RunAsync(["doctor", "--watch", "0.3", "--bootstrap", ward.Bootstrap, .. options]);
 }

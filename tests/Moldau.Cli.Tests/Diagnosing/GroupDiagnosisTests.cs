@@ -29,7 +29,10 @@ public sealed class GroupDiagnosisTests : IAsyncLifetime
     {
         await FillAsync(partitions: 1, records: 30);
         await CommitAsync(0, 10);
-        Finding finding = await OnlyAsync(RuleNames.GroupNoMembers, "Group billing is 8 min behind on payments-0: it has no members. Unread: 20 records.");
+        Finding finding = await OnlyAsync(
+            RuleNames.GroupNoMembers,
+            "Group billing is 8 min behind on payments-0: it has no members. Unread: 20 records."
+        );
         Assert.Equal(["moldau group delete billing"], CommandsOf(finding));
     }
 
@@ -49,12 +52,26 @@ public sealed class GroupDiagnosisTests : IAsyncLifetime
         await FillAsync(partitions: 3, records: 5000);
         for (int partition = 0; partition < 3; partition++)
             await CommitAsync(partition, 0);
-        await using Application slow = Reading(Bootstrap, "reader", Topic, InGroup(Group) with { PollRecordsMax = 1 }, static async (consumer, _, stop) =>
-        {
-            await Task.Delay(50, stop);
-            await consumer.CommitAsync(stop);
-        });
-        Finding finding = await OnlyAsync(RuleNames.GroupSlow, "payments-0, payments-1, payments-2: it is too slow", "while 0 arrive", "reader (127.0.0.1)");
+        await using Application slow = Reading(
+            Bootstrap,
+            "reader",
+            Topic,
+            InGroup(Group) with
+            {
+                PollRecordsMax = 1,
+            },
+            static async (consumer, _, stop) =>
+            {
+                await Task.Delay(50, stop);
+                await consumer.CommitAsync(stop);
+            }
+        );
+        Finding finding = await OnlyAsync(
+            RuleNames.GroupSlow,
+            "payments-0, payments-1, payments-2: it is too slow",
+            "while 0 arrive",
+            "reader (127.0.0.1)"
+        );
         Assert.Equal("Start more consumers: it has 1 member, and payments has partitions for 3.", finding.Remedies[0].Text);
     }
 
@@ -71,7 +88,14 @@ public sealed class GroupDiagnosisTests : IAsyncLifetime
             await Task.Delay(100, stop);
         });
         Finding finding = await OnlyAsync(RuleNames.GroupStuck, "stuck at offset 7 of payments-1", "member reader (127.0.0.1)");
-        Assert.Equal(["moldau consume payments:1 --from 7 --max 1", "moldau doctor --watch 120", "moldau group reset billing --topic payments:1 --to 8"], CommandsOf(finding));
+        Assert.Equal(
+            [
+                "moldau consume payments:1 --from 7 --max 1",
+                "moldau doctor --watch 120",
+                "moldau group reset billing --topic payments:1 --to 8",
+            ],
+            CommandsOf(finding)
+        );
     }
 
     [Fact]
@@ -88,14 +112,24 @@ public sealed class GroupDiagnosisTests : IAsyncLifetime
     {
         await FillAsync(partitions: 3, records: 5);
         await using KafkaClient checkout = Connect(Bootstrap, "checkout");
-        await using var producer = new Producer(checkout, new ProducerOptions { TransactionalId = "pay-7", TransactionTimeout = TimeSpan.FromMinutes(10) });
+        await using var producer = new Producer(
+            checkout,
+            new ProducerOptions { TransactionalId = "pay-7", TransactionTimeout = TimeSpan.FromMinutes(10) }
+        );
         await using Transaction open = await producer.BeginTransactionAsync(cancellation: Cancellation);
         await open.ProduceAsync(Old(Topic, 2), Cancellation);
         DoctorOptions soon = Quick with { Behind = TimeSpan.FromSeconds(1) };
-        await ExpectAsync(Bootstrap, RuleNames.TransactionOpen, ["cannot go on in payments-2: transaction pay-7 (client checkout, 127.0.0.1)"], soon);
+        await ExpectAsync(
+            Bootstrap,
+            RuleNames.TransactionOpen,
+            ["cannot go on in payments-2: transaction pay-7 (client checkout, 127.0.0.1)"],
+            soon
+        );
 
         ConsumerOptions options = InGroup(Group) with { IsolationLevel = IsolationLevel.ReadCommitted };
-        await using Application reader = Reading(Bootstrap, "reader", Topic, options, static (consumer, _, stop) => consumer.CommitAsync(stop));
+        await using Application reader = Reading(Bootstrap, "reader", Topic, options, static (consumer, _, stop) =>
+            consumer.CommitAsync(stop)
+        );
         await UntilAsync(async () => await kafka.Client.Admin.Groups.OffsetsAsync(Group) is [{ Offset: 5 }, { Offset: 5 }, { Offset: 5 }]);
         Finding finding = await OnlyAsync(
             RuleNames.GroupBlocked,
@@ -108,7 +142,10 @@ public sealed class GroupDiagnosisTests : IAsyncLifetime
     public async Task A_transaction_that_has_timed_out_is_named()
     {
         await kafka.CreateTopicAsync(Topic);
-        await using var producer = new Producer(kafka.Client, new ProducerOptions { TransactionalId = "pay-7", TransactionTimeout = TimeSpan.FromSeconds(60) });
+        await using var producer = new Producer(
+            kafka.Client,
+            new ProducerOptions { TransactionalId = "pay-7", TransactionTimeout = TimeSpan.FromSeconds(60) }
+        );
         await using Transaction open = await producer.BeginTransactionAsync(cancellation: Cancellation);
         await open.ProduceAsync(Old(Topic), Cancellation);
         await kafka.AdvanceAsync(TimeSpan.FromSeconds(75));
@@ -122,7 +159,11 @@ public sealed class GroupDiagnosisTests : IAsyncLifetime
         await CommitAsync(0, 0);
         await using Application first = Reading(Bootstrap, "first", Topic, InGroup(Group), static (_, _, _) => Task.CompletedTask),
             second = Reading(Bootstrap, "second", Topic, InGroup(Group), static (_, _, _) => Task.CompletedTask);
-        (Finding finding, _) = await ExpectAsync(Bootstrap, RuleNames.GroupIdleMembers, ["more members than partitions: 2 for 1 partition. Idle: second"]);
+        (Finding finding, _) = await ExpectAsync(
+            Bootstrap,
+            RuleNames.GroupIdleMembers,
+            ["more members than partitions: 2 for 1 partition. Idle: second"]
+        );
         Assert.Equal(Severity.Warning, finding.Severity);
         Assert.Equal(["moldau topic alter payments --partitions 2"], CommandsOf(finding));
     }
@@ -135,7 +176,11 @@ public sealed class GroupDiagnosisTests : IAsyncLifetime
         await kafka.CreateTopicAsync(Topic, 1, new Dictionary<string, string> { [key] = value });
         await WriteAsync(kafka.Client, 30, static _ => Old(Topic, bytes: 1000));
         await CommitAsync(0, 1);
-        (Finding finding, _) = await ExpectAsync(Bootstrap, RuleNames.GroupRetention, ["about to lose records of payments-0", words, $"{key}={value}"]);
+        (Finding finding, _) = await ExpectAsync(
+            Bootstrap,
+            RuleNames.GroupRetention,
+            ["about to lose records of payments-0", words, $"{key}={value}"]
+        );
         Assert.StartsWith($"moldau topic alter payments --config {key}=", Assert.Single(CommandsOf(finding)), StringComparison.Ordinal);
     }
 
@@ -155,8 +200,14 @@ public sealed class GroupDiagnosisTests : IAsyncLifetime
     {
         await FillAsync(partitions: 1, records: 1000);
         ConsumerOptions options = InGroup(Group) with { GroupProtocol = protocol, PollIntervalMax = TimeSpan.FromSeconds(1) };
-        await using Application late = Reading(Bootstrap, "sluggish", Topic, options, static (_, records, stop) => Task.Delay(records.Count > 0 ? 1500 : 0, stop));
-        (Finding finding, _) = await ExpectAsync(Bootstrap, RuleNames.GroupRebalancing, ["member sluggish (127.0.0.1)", "max.poll.interval.ms=1000"]);
+        await using Application late = Reading(Bootstrap, "sluggish", Topic, options, static (_, records, stop) =>
+            Task.Delay(records.Count > 0 ? 1500 : 0, stop)
+        );
+        (Finding finding, _) = await ExpectAsync(
+            Bootstrap,
+            RuleNames.GroupRebalancing,
+            ["member sluggish (127.0.0.1)", "max.poll.interval.ms=1000"]
+        );
         Assert.Contains("max.poll.records", finding.Remedies[0].Text, StringComparison.Ordinal);
     }
 

@@ -29,7 +29,10 @@ public sealed class RuleTests
             new("/hanging", ErrorCode.None, -1, 0, [])
         );
         IReadOnlyList<Finding> findings = Doctor.Diagnose(evidence).Findings;
-        Assert.Equal([RuleNames.DiskFull, RuleNames.DiskFailed, RuleNames.DiskFailed, RuleNames.DiskFilling], findings.Select(static each => each.Rule));
+        Assert.Equal(
+            [RuleNames.DiskFull, RuleNames.DiskFailed, RuleNames.DiskFailed, RuleNames.DiskFilling],
+            findings.Select(static each => each.Rule)
+        );
         Assert.StartsWith("The volume of /low on broker 1 has 14.9 % left", findings[^1].Text, StringComparison.Ordinal);
     }
 
@@ -64,14 +67,20 @@ public sealed class RuleTests
         {
             Settings = new Dictionary<(string, string), string> { [("orders", TopicKeys.Throttled)] = "*" },
         };
-        Assert.Equal(["Replicas on broker 2 are not in sync, and their replication is throttled. Working with fewer replicas: orders-0."], Texts(evidence));
+        Assert.Equal(
+            ["Replicas on broker 2 are not in sync, and their replication is throttled. Working with fewer replicas: orders-0."],
+            Texts(evidence)
+        );
     }
 
     [Fact]
     public void A_move_to_a_broker_that_is_down_cannot_end()
     {
         Evidence evidence = Of([new(0, ErrorCode.None, 1, 1, [1, 2, 3], [1, 2], [])]);
-        ClusterView view = evidence.View with { Moving = new Dictionary<TopicPartition, PartitionReassignment> { [Orders] = new(Orders, [1, 2, 3], [3], [2]) } };
+        ClusterView view = evidence.View with
+        {
+            Moving = new Dictionary<TopicPartition, PartitionReassignment> { [Orders] = new(Orders, [1, 2, 3], [3], [2]) },
+        };
         Assert.Contains("The moves of orders-0 cannot end.", Texts(evidence with { Status = evidence.Status with { View = view } }));
     }
 
@@ -79,7 +88,13 @@ public sealed class RuleTests
     public void A_silent_voter_that_is_no_broker_is_named()
     {
         Evidence evidence = Of([]);
-        var quorum = new QuorumDescription(1, 1, 10, [new(1, default, 10, -1, NowMs), new(2, default, 10, NowMs, NowMs), new(9, default, 5, NowMs - 60_000, 0)], []);
+        var quorum = new QuorumDescription(
+            1,
+            1,
+            10,
+            [new(1, default, 10, -1, NowMs), new(2, default, 10, NowMs, NowMs), new(9, default, 5, NowMs - 60_000, 0)],
+            []
+        );
         Finding finding = Assert.Single(Doctor.Diagnose(evidence with { Status = evidence.Status with { Quorum = quorum } }).Findings);
         Assert.Equal((RuleNames.VoterMissing, Subject.Broker(9)), (finding.Rule, finding.Subject));
     }
@@ -139,8 +154,19 @@ public sealed class RuleTests
             Connections = members,
             Requests = new RequestFlow { Connects = members + closedConnections },
         };
-        var report = new NodeReport { Node = 1, NowMs = NowMs, Events = [Event(EventCatalog.MemberLeft), Event(EventCatalog.MemberJoined)], Clients = [client] };
-        MemberDescription[] all = [.. Enumerable.Range(0, members).Select(static i => new MemberDescription($"m{i}", null, "rdkafka", "/10.0.0.1", [new("orders", i)]))];
+        var report = new NodeReport
+        {
+            Node = 1,
+            NowMs = NowMs,
+            Events = [Event(EventCatalog.MemberLeft), Event(EventCatalog.MemberJoined)],
+            Clients = [client],
+        };
+        MemberDescription[] all =
+        [
+            .. Enumerable
+                .Range(0, members)
+                .Select(static i => new MemberDescription($"m{i}", null, "rdkafka", "/10.0.0.1", [new("orders", i)])),
+        ];
         return Of([]) with
         {
             Insight = new ClusterInsight([report], []),
@@ -159,7 +185,13 @@ public sealed class RuleTests
             new Dictionary<int, IReadOnlyList<LogDirDescription>> { [1] = directories, [2] = [] },
             new Dictionary<TopicPartition, PartitionReassignment>()
         );
-        var status = new ClusterStatus(view, null, PartitionStatus.Of(view, new Dictionary<string, int>()), new Dictionary<int, long>(), []);
+        var status = new ClusterStatus(
+            view,
+            null,
+            PartitionStatus.Of(view, new Dictionary<string, int>()),
+            new Dictionary<int, long>(),
+            []
+        );
         return new Evidence(status, new DoctorOptions()) { NowMs = NowMs };
     }
 }

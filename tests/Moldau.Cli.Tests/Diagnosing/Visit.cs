@@ -23,7 +23,11 @@ internal static class Visit
     public static ServerAccess AccessTo(string bootstrap, TimeSpan? timeout = null)
     {
         ClientOptions options = ClientOptions.For(bootstrap) with { ClientId = Evidence.OwnClientId };
-        return new(timeout is { } time ? options with { OperationTimeout = time, ConnectTimeout = time } : options, TimeProvider.System, Cancellation);
+        return new(
+            timeout is { } time ? options with { OperationTimeout = time, ConnectTimeout = time } : options,
+            TimeProvider.System,
+            Cancellation
+        );
     }
 
     /// <summary>Examines a cluster once, and checks that each proposed command exists.</summary>
@@ -31,13 +35,23 @@ internal static class Visit
     {
         await using ServerAccess cluster = AccessTo(bootstrap);
         Diagnosis diagnosis = await Doctor.ExamineAsync(cluster, options ?? Quick);
-        foreach (ShellCommand command in diagnosis.Findings.SelectMany(static each => each.Remedies).Select(static each => each.Command).OfType<ShellCommand>())
+        foreach (
+            ShellCommand command in diagnosis
+                .Findings.SelectMany(static each => each.Remedies)
+                .Select(static each => each.Command)
+                .OfType<ShellCommand>()
+        )
             Assert.False(MoldauCommands.HasError(CommandTree.Root.Parse(command.Arguments)), $"{command}");
         return diagnosis;
     }
 
     /// <summary>Examines a cluster until a rule finds something with all the words. Incidents take a moment to develop.</summary>
-    public static async Task<(Finding Finding, Diagnosis Diagnosis)> ExpectAsync(string bootstrap, string rule, string[] words, DoctorOptions? options = null)
+    public static async Task<(Finding Finding, Diagnosis Diagnosis)> ExpectAsync(
+        string bootstrap,
+        string rule,
+        string[] words,
+        DoctorOptions? options = null
+    )
     {
         long begun = TimeProvider.System.GetTimestamp();
         while (true)
@@ -64,5 +78,6 @@ internal static class Visit
     }
 
     /// <summary>Returns the commands of a finding.</summary>
-    public static string[] CommandsOf(Finding finding) => [.. finding.Remedies.Where(static each => each.Command is not null).Select(static each => $"{each.Command}")];
+    public static string[] CommandsOf(Finding finding) =>
+        [.. finding.Remedies.Where(static each => each.Command is not null).Select(static each => $"{each.Command}")];
 }

@@ -22,7 +22,13 @@ internal sealed class Ward : IAsyncDisposable
     private Ward(int count, Func<Ward, int, string[]> settings, bool isKafka)
     {
         (this.settings, this.isKafka) = (settings, isKafka);
-        addresses = [.. Enumerable.Range(0, count).Select(static _ => FreePorts.NextPair()).Select(static port => new NodeAddress("127.0.0.1", port, port + 1))];
+        addresses =
+        [
+            .. Enumerable
+                .Range(0, count)
+                .Select(static _ => FreePorts.NextPair())
+                .Select(static port => new NodeAddress("127.0.0.1", port, port + 1)),
+        ];
         Disks = [.. addresses.Select(static _ => new AilingDisk())];
         Nodes = new ClusterNodes(count, Create);
         Client = KafkaClient.Create(Bootstrap);
@@ -49,7 +55,13 @@ internal sealed class Ward : IAsyncDisposable
         var ward = new Ward(count, settings ?? (static (_, _) => []), isKafka);
         await Task.WhenAll(Enumerable.Range(1, count).Select(ward.FormatAsync));
         await ward.Nodes.StartAllAsync(Visit.Cancellation);
-        await Visit.UntilAsync(() => Task.FromResult(ward.Nodes.Running.All(node => node.Context.Metadata.Image.Cluster.Brokers.Values.Count(static each => !each.Fenced) == count)));
+        await Visit.UntilAsync(() =>
+            Task.FromResult(
+                ward.Nodes.Running.All(node =>
+                    node.Context.Metadata.Image.Cluster.Brokers.Values.Count(static each => !each.Fenced) == count
+                )
+            )
+        );
         return ward;
     }
 
@@ -60,7 +72,9 @@ internal sealed class Ward : IAsyncDisposable
     {
         var created = new NewTopic(topic) { Assignment = replicas, Configs = configs.ToDictionary() };
         (await Client.Admin.Topics.CreateAsync([created], cancellation: Visit.Cancellation))[0].ThrowIfFailed();
-        await Visit.UntilAsync(() => Task.FromResult(Nodes.Running.All(node => node.Context.Metadata.Image.Topics.All.Any(each => each.Name == topic))));
+        await Visit.UntilAsync(() =>
+            Task.FromResult(Nodes.Running.All(node => node.Context.Metadata.Image.Topics.All.Any(each => each.Name == topic)))
+        );
     }
 
     public async ValueTask DisposeAsync()
@@ -106,7 +120,9 @@ internal sealed class Ward : IAsyncDisposable
             "broker.session.timeout.ms=60000",
             .. settings(this, id),
         ];
-        return NodeConfiguration.Load(null, all.Select(static each => each.Split('=', 2)).Select(static pair => KeyValuePair.Create(pair[0], pair[1]))).Options;
+        return NodeConfiguration
+            .Load(null, all.Select(static each => each.Split('=', 2)).Select(static pair => KeyValuePair.Create(pair[0], pair[1])))
+            .Options;
     }
 
     private BrokerNode Create(int id)

@@ -33,7 +33,8 @@ internal sealed record Evidence(ClusterStatus Status, DoctorOptions Options)
     public IReadOnlyDictionary<(string Topic, string Key), string> Settings { get; init; } = new Dictionary<(string, string), string>();
 
     /// <summary>Gets the partitions whose leaders have answered.</summary>
-    public IReadOnlyDictionary<TopicPartition, WatchedPartition> Partitions { get; init; } = new Dictionary<TopicPartition, WatchedPartition>();
+    public IReadOnlyDictionary<TopicPartition, WatchedPartition> Partitions { get; init; } =
+        new Dictionary<TopicPartition, WatchedPartition>();
 
     /// <summary>Gets the size of the largest replica of each partition.</summary>
     public IReadOnlyDictionary<TopicPartition, long> Sizes { get; } = Status.View.Sizes();
@@ -86,7 +87,8 @@ internal static class TopicKeys
         UncleanElection = "unclean.leader.election.enable",
         Throttled = "follower.replication.throttled.replicas";
 
-    public static IReadOnlyCollection<string> All { get; } = [MinIsr, CleanupPolicy, RetentionMs, RetentionBytes, UncleanElection, Throttled];
+    public static IReadOnlyCollection<string> All { get; } =
+    [MinIsr, CleanupPolicy, RetentionMs, RetentionBytes, UncleanElection, Throttled];
 }
 
 /// <summary>Represents the offsets of a partition at the end of an examination, and how they have changed.</summary>
@@ -128,7 +130,9 @@ internal sealed record WatchedGroup(IReadOnlyList<GroupDescription> Looks, IRead
     public IEnumerable<MemberDescription> Departed =>
         Looks
             .Zip(Looks.Skip(1))
-            .SelectMany(static pair => pair.First.Members.ExceptBy(pair.Second.Members.Select(static each => each.Id), static each => each.Id));
+            .SelectMany(static pair =>
+                pair.First.Members.ExceptBy(pair.Second.Members.Select(static each => each.Id), static each => each.Id)
+            );
 
     /// <summary>Returns whether the partitions of a group are being distributed.</summary>
     public static bool IsRebalancing(GroupDescription group) =>

@@ -16,7 +16,10 @@ internal static class Examination
 
     public static async Task<Evidence> RunAsync(Probe probe, DoctorOptions options)
     {
-        (IReadOnlyDictionary<TopicPartition, WatchedPartition> partitions, IReadOnlyList<WatchedGroup> groups) = await WatchAsync(probe, options);
+        (IReadOnlyDictionary<TopicPartition, WatchedPartition> partitions, IReadOnlyList<WatchedGroup> groups) = await WatchAsync(
+            probe,
+            options
+        );
         return new Evidence(probe.Status, options)
         {
             Partitions = partitions,
@@ -95,11 +98,17 @@ internal static class Examination
             return null;
         if (view.Partitions.Count() > PlannedPartitionsMax)
         {
-            probe.Skip("the balance of the brokers", $"with more than {Numbers.Of(PlannedPartitionsMax)} partitions, use 'moldau cluster rebalance --dry-run'");
+            probe.Skip(
+                "the balance of the brokers",
+                $"with more than {Numbers.Of(PlannedPartitionsMax)} partitions, use 'moldau cluster rebalance --dry-run'"
+            );
             return null;
         }
 
-        view = view with { Traffic = await probe.TryAsync("the traffic of brokers", () => TrafficReader.ReadAsync(probe.Cluster, view)) ?? view.Traffic };
+        view = view with
+        {
+            Traffic = await probe.TryAsync("the traffic of brokers", () => TrafficReader.ReadAsync(probe.Cluster, view)) ?? view.Traffic,
+        };
         return BalancePlanner.Rebalance(view.ToPlan(), view.PartitionsToPlan());
     }
 

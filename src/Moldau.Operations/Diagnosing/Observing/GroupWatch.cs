@@ -26,7 +26,10 @@ internal sealed class GroupWatch(Probe probe, DoctorOptions options)
             Cluster.Admin.Groups.FindAtAsync(broker, new GroupFilter(), Cluster.Cancellation)
         );
         if (found.Length > GroupsMax)
-            probe.Skip(Numbers.Of(found.Length - GroupsMax, "group"), $"at most {Numbers.Of(GroupsMax)} are examined, those with members first");
+            probe.Skip(
+                Numbers.Of(found.Length - GroupsMax, "group"),
+                $"at most {Numbers.Of(GroupsMax)} are examined, those with members first"
+            );
         foreach (GroupListing group in found.OrderBy(static each => each.State == "Empty").Take(GroupsMax))
             groups[group.Id] = new History(Cluster.Time.GetTimestamp());
         await LookAsync();
@@ -44,7 +47,9 @@ internal sealed class GroupWatch(Probe probe, DoctorOptions options)
     {
         (History Group, WatchedPosition[] Positions)[] all =
         [
-            .. groups.OrderBy(static each => each.Key, StringComparer.Ordinal).Select(each => (each.Value, each.Value.Positions(partitions))),
+            .. groups
+                .OrderBy(static each => each.Key, StringComparer.Ordinal)
+                .Select(each => (each.Value, each.Value.Positions(partitions))),
         ];
         Dictionary<RecordPlace, Backlog> backlogs = await FirstUnread.MeasureAsync(
             Cluster,

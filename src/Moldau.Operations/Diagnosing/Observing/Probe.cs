@@ -24,13 +24,17 @@ internal sealed class Probe
         BrokerEndpoint[] reached =
         [
             .. alive.Where(broker =>
-                status.Failures.TryGetValue(broker.Id, out var failure) ? failure is { IsReached: true, IsRefusal: true } : !status.SharesAddress(broker)
+                status.Failures.TryGetValue(broker.Id, out var failure)
+                    ? failure is { IsReached: true, IsRefusal: true }
+                    : !status.SharesAddress(broker)
             ),
         ];
         Reached = status.View.Cluster with { Brokers = reached, Fenced = [] };
         HashSet<int> ids = [.. reached.Select(static broker => broker.Id)];
         usable = [.. status.View.Partitions.Where(each => ids.Contains(each.State.LeaderId)).Select(static each => each.Id)];
-        usable.ExceptWith(status.Partitions.Where(static each => each.Health == PartitionHealth.Offline).Select(static each => each.Partition));
+        usable.ExceptWith(
+            status.Partitions.Where(static each => each.Health == PartitionHealth.Offline).Select(static each => each.Partition)
+        );
         foreach (BrokerEndpoint broker in alive.Except(reached))
             Skip($"the groups, clients and partitions of broker {broker.Id}", "it cannot be asked");
     }
@@ -119,8 +123,9 @@ internal sealed class Probe
             asked = [.. (partitions ?? usable).Where(usable.Contains)];
         if (asked.Length == 0)
             return [];
-        IReadOnlyList<ListedOffset> found =
-            await TryAsync("the offsets of partitions", () => Cluster.Admin.Partitions.ListOffsetsAsync(asked, spec, isolation, Cluster.Cancellation)) ?? [];
+        IReadOnlyList<ListedOffset> found = await TryAsync("the offsets of partitions", () =>
+            Cluster.Admin.Partitions.ListOffsetsAsync(asked, spec, isolation, Cluster.Cancellation)
+        ) ?? [];
         foreach (ListedOffset failed in found.Where(static each => each.Error != ErrorCode.None))
         {
             Skip($"{failed.Partition}", failed.Error.KafkaName());
@@ -128,6 +133,8 @@ internal sealed class Probe
                 usable.Remove(failed.Partition);
         }
 
-        return found.Where(static each => each.Error == ErrorCode.None).ToDictionary(static each => each.Partition, static each => each.Offset);
+        return found
+            .Where(static each => each.Error == ErrorCode.None)
+            .ToDictionary(static each => each.Partition, static each => each.Offset);
     }
 }

@@ -33,7 +33,9 @@ internal static class RecordSampler
         {
             if (samples.Count == PartitionsMax)
                 probe.Skip($"the records of {id}", $"at most {PartitionsMax} partitions are sampled");
-            else if (await probe.TryAsync($"the records of {id}", () => ReadAsync(probe.Cluster, id, evidence.Partitions[id])) is { } sample)
+            else if (
+                await probe.TryAsync($"the records of {id}", () => ReadAsync(probe.Cluster, id, evidence.Partitions[id])) is { } sample
+            )
                 samples[id] = sample;
         }
 

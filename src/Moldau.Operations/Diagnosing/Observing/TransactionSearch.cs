@@ -24,7 +24,8 @@ internal static class TransactionSearch
         IClusterAccess cluster = probe.Cluster;
         // The producers first: a transaction that ends meanwhile is then known to its coordinator, and does not count as hanging.
         OpenTransaction[] holding = await HoldingAsync(probe, held, partitions);
-        TransactionFilter filter = holding.Length == 0 ? Open : new() { ProducerIds = [.. holding.Select(static each => each.Producer.ProducerId).Distinct()] };
+        TransactionFilter filter =
+            holding.Length == 0 ? Open : new() { ProducerIds = [.. holding.Select(static each => each.Producer.ProducerId).Distinct()] };
         TransactionListing[] listed = await probe.FromEachAsync("the transactions", broker =>
             cluster.Admin.Transactions.ListAtAsync(broker, filter, cluster.Cancellation)
         );
@@ -33,8 +34,18 @@ internal static class TransactionSearch
         List<LastingTransaction> found = [];
         foreach (TransactionListing each in listed.Take(DescribedMax))
         {
-            if (await probe.TryAsync($"transaction {each.Id}", () => cluster.Admin.Transactions.DescribeAsync(each.Id, cluster.Cancellation)) is { StartedAt: { } begun } open)
-                found.Add(new(open.Id, open.ProducerId, begun.ToUnixTimeMilliseconds(), [.. open.Partitions.Intersect(held)]) { Timeout = open.Timeout });
+            if (
+                await probe.TryAsync($"transaction {each.Id}", () =>
+                    cluster.Admin.Transactions.DescribeAsync(each.Id, cluster.Cancellation)
+                ) is
+                { StartedAt: { } begun } open
+            )
+                found.Add(
+                    new(open.Id, open.ProducerId, begun.ToUnixTimeMilliseconds(), [.. open.Partitions.Intersect(held)])
+                    {
+                        Timeout = open.Timeout,
+                    }
+                );
         }
 
         found.AddRange(await UnknownAsync(probe, holding, found, partitions));
@@ -75,7 +86,9 @@ internal static class TransactionSearch
     {
         OpenTransaction[] unknown =
         [
-            .. holding.Where(open => !known.Exists(each => each.ProducerId == open.Producer.ProducerId && each.Partitions.Contains(open.Partition))),
+            .. holding.Where(open =>
+                !known.Exists(each => each.ProducerId == open.Producer.ProducerId && each.Partitions.Contains(open.Partition))
+            ),
         ];
         Dictionary<TopicPartition, long> stable = await probe.OffsetsAsync(
             OffsetSpec.Latest,

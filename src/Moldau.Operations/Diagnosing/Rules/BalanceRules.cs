@@ -47,6 +47,11 @@ internal static class BalanceRules
             Severity.Notice,
             Subject.Broker(preferred.Key),
             $"Load is uneven: others lead {lost.Length} of the {preferred.Count()} partitions that broker {preferred.Key} should lead, as after a restart: {Phrases.Topics(lost)}.",
-            [new Remedy("Give them back now. With auto.leader.rebalance.enable the controller does so within minutes.", ShellCommand.Of("topic elect"))]
+            [
+                new Remedy(
+                    "Give them back now. With auto.leader.rebalance.enable the controller does so within minutes.",
+                    ShellCommand.Of("topic elect")
+                ),
+            ]
         );
 }

@@ -48,7 +48,11 @@ internal static class BrokerRules
                 Severity.Critical,
                 Subject.Cluster,
                 $"The cluster has no active controller, so that no leader is replaced and no topic can be changed: {failure.Message}.",
-                [new Remedy("Start the missing voters: more than half of them must run and reach each other. Their logs say what they wait for.")]
+                [
+                    new Remedy(
+                        "Start the missing voters: more than half of them must run and reach each other. Their logs say what they wait for."
+                    ),
+                ]
             );
         if (status.Quorum is not { } quorum)
             yield break;
@@ -98,7 +102,11 @@ internal static class BrokerRules
         return Runs(status, broker.Id) switch
         {
             true => WrongAddress(status, broker.Id, $"its advertised address {address} is wrong, or blocked for this machine ({reason})"),
-            false => Down(status, broker.Id, $"Broker {broker.Id} ({address}) is down or hangs, and the controller has not replaced it yet."),
+            false => Down(
+                status,
+                broker.Id,
+                $"Broker {broker.Id} ({address}) is down or hangs, and the controller has not replaced it yet."
+            ),
             null => Unusable(status, broker, $"does not answer ({reason}): it is down, or its advertised address is wrong"),
         };
     }
@@ -113,14 +121,23 @@ internal static class BrokerRules
             text + Effects(status, broker),
             [
                 new Remedy("Read its log, and start it: its replicas catch up without help."),
-                new Remedy("If it will not come back, give its replicas to the other brokers.", ShellCommand.Of("cluster drain", $"{broker}")),
+                new Remedy(
+                    "If it will not come back, give its replicas to the other brokers.",
+                    ShellCommand.Of("cluster drain", $"{broker}")
+                ),
                 .. Harm.LastResort(harmed),
             ]
         );
     }
 
     private static Finding WrongAddress(ClusterStatus status, int broker, string text) =>
-        new(RuleNames.BrokerAddress, Severity.Critical, Subject.Broker(broker), $"Broker {broker} runs, but {text}.{Effects(status, broker)}", [Listeners]);
+        new(
+            RuleNames.BrokerAddress,
+            Severity.Critical,
+            Subject.Broker(broker),
+            $"Broker {broker} runs, but {text}.{Effects(status, broker)}",
+            [Listeners]
+        );
 
     private static Finding Unusable(ClusterStatus status, BrokerEndpoint broker, string text) =>
         new(
@@ -146,7 +163,9 @@ internal static class BrokerRules
         status.Quorum is not { } quorum
             ? null
             : quorum.LeaderId == node
-                || quorum.Voters.Concat(quorum.Observers).Any(each => each.Id == node && HealthProblems.SilentMs(quorum, each) <= RunningMs);
+                || quorum
+                    .Voters.Concat(quorum.Observers)
+                    .Any(each => each.Id == node && HealthProblems.SilentMs(quorum, each) <= RunningMs);
 
     private static bool IsForbidden(BrokerFailure failure) => failure.Error.Code == ErrorCode.ClusterAuthorizationFailed;
 

@@ -34,7 +34,12 @@ internal static class DiskRules
     private static Finding? OfDirectory(ClusterStatus status, int broker, LogDirDescription directory)
     {
         if (directory.Error != ErrorCode.None)
-            return Failed(status, broker, $"Log directory {directory.Path} of broker {broker} has failed.", "Replace the disk, and restart the node.");
+            return Failed(
+                status,
+                broker,
+                $"Log directory {directory.Path} of broker {broker} has failed.",
+                "Replace the disk, and restart the node."
+            );
         if (directory is { UsableBytes: 0, TotalBytes: < 0 })
             return Failed(
                 status,
@@ -110,13 +115,19 @@ internal static class DiskRules
     {
         KeyValuePair<string, long>[] topics = Largest(directory);
         long others = directory.TotalBytes - directory.UsableBytes - topics.Sum(static topic => topic.Value);
-        return (topics.Length > 0 ? $" It has {Phrases.List(topics.Select(static each => $"{each.Key} ({ByteSize.Text(each.Value)})"))}." : "")
-            + (others > directory.TotalBytes / 2 ? $" Other files take {ByteSize.Text(others)} of the volume." : "");
+        return (
+                topics.Length > 0
+                    ? $" It has {Phrases.List(topics.Select(static each => $"{each.Key} ({ByteSize.Text(each.Value)})"))}."
+                    : ""
+            ) + (others > directory.TotalBytes / 2 ? $" Other files take {ByteSize.Text(others)} of the volume." : "");
     }
 
     private static Remedy[] MakeRoom(ClusterView view, LogDirDescription directory) =>
         [
-            new Remedy("Enlarge the volume, or delete what is no longer needed. No restart is needed.", ShellCommand.Of("cluster logs").With("--by-topic")),
+            new Remedy(
+                "Enlarge the volume, or delete what is no longer needed. No restart is needed.",
+                ShellCommand.Of("cluster logs").With("--by-topic")
+            ),
             .. from topic in Largest(directory).Take(1)
             where !TopicOrder.IsInternal(topic.Key)
             select new Remedy(

@@ -60,14 +60,18 @@ internal static class FloodRules
                 Severity.Warning,
                 $"with connections: it opens {Phrases.Rate(client.RequestsPerSecond.Connects)} a second",
                 new Remedy("Let the application keep one producer or consumer, instead of creating one for each record."),
-                new Remedy("Until then, limit it.", ShellCommand.Of("quota set", "connection_creation_rate=5").With("--ip", client.Identity.Address))
+                new Remedy(
+                    "Until then, limit it.",
+                    ShellCommand.Of("quota set", "connection_creation_rate=5").With("--ip", client.Identity.Address)
+                )
             )
             : null;
 
     private static Finding? OfRequests(ClientActivity client, double factor) =>
         client
             .Apis.Where(api => api.Requests >= RequestsMin && api.PerSecond > LimitOf(client, api) * factor && IsWaste(client, api))
-            .MaxBy(static api => api.PerSecond) is { } most
+            .MaxBy(static api => api.PerSecond)
+            is { } most
             ? Flood(
                 client,
                 Severity.Warning,
@@ -93,7 +97,8 @@ internal static class FloodRules
     private static string AdviceFor(string api) =>
         api switch
         {
-            "Fetch" or "ShareFetch" => "They return nothing. In that consumer, raise fetch.max.wait.ms, and set fetch.min.bytes to at least 1.",
+            "Fetch" or "ShareFetch" =>
+                "They return nothing. In that consumer, raise fetch.max.wait.ms, and set fetch.min.bytes to at least 1.",
             "OffsetCommit" => "Let it commit after many records or some seconds, not after each record.",
             "Metadata" => "It asks in a loop, or for a topic that does not exist. Check metadata.max.age.ms and retry.backoff.ms.",
             _ => "The application sends them in a loop, or repeats them without a pause.",
@@ -103,14 +108,23 @@ internal static class FloodRules
     {
         double own = client.RecordsPerSecond.BytesIn,
             others = allBytes - own;
-        if (own <= BytesPerSecond * factor || client.Records.BytesIn < BytesMin || others < 1 || own < others * Dominance || client.Throttles.Count > 0)
+        if (
+            own <= BytesPerSecond * factor
+            || client.Records.BytesIn < BytesMin
+            || others < 1
+            || own < others * Dominance
+            || client.Throttles.Count > 0
+        )
             return null;
         return Flood(
             client,
             Severity.Notice,
             $"with records: {ByteSize.Text((long)own)}/s to {Phrases.List(client.Topics.Where(static each => each.PerSecond.BytesIn > 0).Select(static each => each.Topic))}, "
                 + $"{Phrases.Percent(own / allBytes)} of all that is written, and no quota limits it",
-            new Remedy("If others suffer from it, limit it.", Quota(client.Identity, $"producer_byte_rate={Math.Max(1, (long)own / 2 / (1024 * 1024))}M"))
+            new Remedy(
+                "If others suffer from it, limit it.",
+                Quota(client.Identity, $"producer_byte_rate={Math.Max(1, (long)own / 2 / (1024 * 1024))}M")
+            )
         );
     }
 
@@ -120,5 +134,11 @@ internal static class FloodRules
             : ShellCommand.Of("quota set", limit).With("--user", client.User);
 
     private static Finding Flood(ClientActivity client, Severity severity, string how, params Remedy[] remedies) =>
-        new(RuleNames.ClientFloods, severity, Subject.Client(client.Identity.ClientId), $"Client {Phrases.Client(client.Identity)} floods the cluster {how}.", remedies);
+        new(
+            RuleNames.ClientFloods,
+            severity,
+            Subject.Client(client.Identity.ClientId),
+            $"Client {Phrases.Client(client.Identity)} floods the cluster {how}.",
+            remedies
+        );
 }

@@ -49,7 +49,11 @@ internal static class HotPartitionRules
         let ids = topic.Partitions.Select(each => new TopicPartition(topic.Name, each.Number)).ToArray()
         where ids.All(evidence.Partitions.ContainsKey)
         let busiest = Busiest(ids, id => evidence.Partitions[id].Written, "during the examination")
-            ?? Busiest(ids, id => (evidence.Partitions[id].End - evidence.Partitions[id].RecentStart) ?? 0, $"in the last {PartitionWatch.Recent.TotalMinutes} min")
+            ?? Busiest(
+                ids,
+                id => (evidence.Partitions[id].End - evidence.Partitions[id].RecentStart) ?? 0,
+                $"in the last {PartitionWatch.Recent.TotalMinutes} min"
+            )
         where busiest is not null && busiest.IsMost
         orderby busiest.Records descending
         select busiest;
@@ -78,7 +82,11 @@ internal static class HotPartitionRules
             return " They have no keys.";
         IGrouping<string, byte[]>[] keys =
         [
-            .. sample.Select(static record => record.Key).OfType<byte[]>().GroupBy(static key => Convert.ToBase64String(key)).OrderByDescending(static same => same.Count()),
+            .. sample
+                .Select(static record => record.Key)
+                .OfType<byte[]>()
+                .GroupBy(static key => Convert.ToBase64String(key))
+                .OrderByDescending(static same => same.Count()),
         ];
         string[] frequent =
         [
@@ -93,7 +101,10 @@ internal static class HotPartitionRules
 
     private static string Show(byte[] key)
     {
-        string text = Utf8.IsValid(key) && Encoding.UTF8.GetString(key) is var plain && !plain.Any(char.IsControl) ? plain : $"0x{Convert.ToHexStringLower(key)}";
+        string text =
+            Utf8.IsValid(key) && Encoding.UTF8.GetString(key) is var plain && !plain.Any(char.IsControl)
+                ? plain
+                : $"0x{Convert.ToHexStringLower(key)}";
         return $"'{(text.Length > KeyLength ? $"{text[..(char.IsHighSurrogate(text[KeyLength - 1]) ? KeyLength - 1 : KeyLength)]}…" : text)}'";
     }
 

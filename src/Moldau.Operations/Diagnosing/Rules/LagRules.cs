@@ -51,7 +51,10 @@ internal static class LagRules
         foreach (IGrouping<LastingTransaction, WatchedPosition> same in causes[Cause.Blocked].GroupBy(each => BlockerOf(evidence, each)!))
             yield return Blocked(evidence, group, [.. same], same.Key);
         // The console consumer of Kafka never commits.
-        WatchedPosition[] stuck = [.. causes[Cause.Stuck].Where(each => each.IsCommitted || !group.Id.StartsWith("console-consumer-", StringComparison.Ordinal))];
+        WatchedPosition[] stuck =
+        [
+            .. causes[Cause.Stuck].Where(each => each.IsCommitted || !group.Id.StartsWith("console-consumer-", StringComparison.Ordinal)),
+        ];
         if (stuck.Length > 0)
             yield return Stuck(group, stuck);
         if (causes.Contains(Cause.Slow))
@@ -100,7 +103,9 @@ internal static class LagRules
         return new Finding(
             RuleNames.GroupStuck,
             // It may keep its offsets elsewhere.
-            first.IsCommitted ? Severity.Warning : Severity.Notice,
+            first.IsCommitted
+                ? Severity.Warning
+                : Severity.Notice,
             Subject.Group(group.Id),
             first.IsCommitted
                 ? $"{Opening(group, positions)}: it is stuck at offset {first.Offset} of {first.Partition}, which member {member} has not got past in {group.Seconds:0} s of watching."
@@ -110,7 +115,10 @@ internal static class LagRules
                     "Read the log of that member: it may hang, or fail on one record again and again. This shows the record.",
                     ShellCommand.Of("consume", place).With("--from", first.Offset).With("--max", 1)
                 ),
-                new Remedy("A slow member that commits only after many records looks the same. To tell, watch it for longer.", ShellCommand.Of("doctor").With("--watch", 120)),
+                new Remedy(
+                    "A slow member that commits only after many records looks the same. To tell, watch it for longer.",
+                    ShellCommand.Of("doctor").With("--watch", 120)
+                ),
                 .. first.IsCommitted ? [skip] : Array.Empty<Remedy>(),
             ]
         );
@@ -122,14 +130,25 @@ internal static class LagRules
             written = positions.Sum(each => evidence.Partitions[each.Partition].PerSecond);
         long lag = positions.Sum(static each => each.Lag);
         double? needed = read > written ? lag / (read - written) : null;
-        string[] members = [.. positions.Select(static each => each.Owner).OfType<MemberDescription>().DistinctBy(static each => each.Id).Select(Phrases.Member)];
+        string[] members =
+        [
+            .. positions
+                .Select(static each => each.Owner)
+                .OfType<MemberDescription>()
+                .DistinctBy(static each => each.Id)
+                .Select(Phrases.Member),
+        ];
         return new Finding(
             RuleNames.GroupSlow,
             needed <= SoonSeconds ? Severity.Notice : Severity.Warning,
             Subject.Group(group.Id),
             $"{Opening(group, positions)}: it is {(needed <= SoonSeconds ? "catching up" : "too slow")}. "
                 + $"It reads {Phrases.Rate(read)} records/s there while {Phrases.Rate(written)} arrive, and "
-                + (needed is { } seconds ? $"needs {Numbers.Duration((long)seconds)} for the {Numbers.Of(lag)} that wait." : $"{Numbers.Of(lag)} wait.")
+                + (
+                    needed is { } seconds
+                        ? $"needs {Numbers.Duration((long)seconds)} for the {Numbers.Of(lag)} that wait."
+                        : $"{Numbers.Of(lag)} wait."
+                )
                 + (members.Length > 0 ? $" Read by {Phrases.List(members)}." : ""),
             [MoreMembers(group, positions[0].Partition.Topic), new Remedy("Or make the application faster for each record.")]
         );
@@ -160,7 +179,8 @@ internal static class LagRules
         int partitions = now.Members.Sum(static each => each.Assignment.Count);
         if (idle.Length == 0 || partitions == 0 || group.IsUnsettled || now.Type is "streams" or GroupPositions.ShareType)
             yield break;
-        string topic = group.Behind.FirstOrDefault()?.Partition.Topic ?? now.Members.SelectMany(static each => each.Assignment).First().Topic;
+        string topic = group.Behind.FirstOrDefault()?.Partition.Topic
+            ?? now.Members.SelectMany(static each => each.Assignment).First().Topic;
         bool lacksPartitions = now.Members.Count > partitions;
         yield return new Finding(
             RuleNames.GroupIdleMembers,
@@ -171,7 +191,9 @@ internal static class LagRules
             [
                 lacksPartitions
                     ? MorePartitions(topic, now.Members.Count)
-                    : new Remedy("Its assignor distributes each topic by itself. Use a sticky or uniform one (partition.assignment.strategy)."),
+                    : new Remedy(
+                        "Its assignor distributes each topic by itself. Use a sticky or uniform one (partition.assignment.strategy)."
+                    ),
             ]
         );
     }

@@ -26,7 +26,9 @@ internal static class NodeRules
             SharedAlerts.LogNotCompacted,
             [
                 new("The log of the node names the partition and the damage (event 123), and 'moldau log verify' the file."),
-                new("If other replicas are in sync, stop the node, delete the folder of the partition, and start the node: it copies the partition."),
+                new(
+                    "If other replicas are in sync, stop the node, delete the folder of the partition, and start the node: it copies the partition."
+                ),
             ]
         ),
     ];
@@ -39,7 +41,9 @@ internal static class NodeRules
         select new Finding(
             rule.Rule,
             // Only the validity of a certificate becomes negative.
-            gauge.Value < 0 ? Severity.Critical : Severity.Warning,
+            gauge.Value < 0
+                ? Severity.Critical
+                : Severity.Warning,
             Subject.Broker(report.Node),
             $"{rule.Alert.Describe(gauge.Value, $"broker {report.Node}", gauge.Label)}.",
             rule.Remedies

@@ -10,7 +10,10 @@ internal static class PartitionRules
     public static IEnumerable<Finding> Apply(Evidence evidence)
     {
         ClusterStatus status = evidence.Status;
-        HashSet<PartitionStatus> explained = [.. BrokerRules.Troubled(status).Union(DiskRules.Troubled(status)).SelectMany(id => Harm.By(status, id))];
+        HashSet<PartitionStatus> explained =
+        [
+            .. BrokerRules.Troubled(status).Union(DiskRules.Troubled(status)).SelectMany(id => Harm.By(status, id)),
+        ];
         PartitionStatus[] others = [.. status.Partitions.Where(each => !explained.Contains(each))];
         if (others.Length > 0)
             yield return Unhealthy(evidence, others);
@@ -29,7 +32,9 @@ internal static class PartitionRules
     private static Finding Unhealthy(Evidence evidence, PartitionStatus[] partitions)
     {
         int[] late = [.. partitions.SelectMany(static each => each.State.Replicas.Except(each.State.Isr)).Distinct().Order()];
-        bool isThrottled = partitions.Any(each => evidence.Settings.GetValueOrDefault((each.Partition.Topic, TopicKeys.Throttled), "").Length > 0);
+        bool isThrottled = partitions.Any(each =>
+            evidence.Settings.GetValueOrDefault((each.Partition.Topic, TopicKeys.Throttled), "").Length > 0
+        );
         string cause =
             late.Length == 0
                 ? "Partitions are not served although their brokers run."

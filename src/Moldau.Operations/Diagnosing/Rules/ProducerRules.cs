@@ -27,7 +27,9 @@ internal static class ProducerRules
     public static IEnumerable<Finding> Apply(Evidence evidence) =>
         [
             .. from client in evidence.Applications
-            where client.RequestsPerSecond.ProduceRequests > RequestsPerSecond * evidence.Options.RateFactor && client.Requests.ProduceRequests >= RequestsMin
+            where
+                client.RequestsPerSecond.ProduceRequests > RequestsPerSecond * evidence.Options.RateFactor
+                && client.Requests.ProduceRequests >= RequestsMin
             where client.RecordsPerSecond.RecordsIn / client.RequestsPerSecond.ProduceRequests is > 0.5 and < RecordsPerRequest
             // Large records fill a batch alone.
             where client.RecordsPerSecond.BytesIn / client.RecordsPerSecond.RecordsIn < BytesPerSecond / 2
@@ -42,7 +44,11 @@ internal static class ProducerRules
             Subject.Client(client.Identity.ClientId),
             $"Client {Phrases.Client(client.Identity)} sends one record a request: {Phrases.Rate(client.RequestsPerSecond.ProduceRequests)} requests a second "
                 + $"to {Phrases.List(client.Topics.Where(static each => each.Records.RecordsIn > 0).Select(static each => each.Topic))}.",
-            [new Remedy("In that producer, set linger.ms=20 and keep batch.size at 16384 or more. Let it neither flush nor wait for the answer after each record.")]
+            [
+                new Remedy(
+                    "In that producer, set linger.ms=20 and keep batch.size at 16384 or more. Let it neither flush nor wait for the answer after each record."
+                ),
+            ]
         );
 
     private static IEnumerable<Candidate> Uncompressed(Evidence evidence)
@@ -50,11 +56,16 @@ internal static class ProducerRules
         Dictionary<string, TopicPartition> busiest = evidence
             .Partitions.Where(static each => each.Value.End > each.Value.Start)
             .GroupBy(static each => each.Key.Topic)
-            .ToDictionary(static topic => topic.Key, static topic => topic.MaxBy(static each => (each.Value.Written, each.Value.End - each.Value.RecentStart)).Key);
+            .ToDictionary(
+                static topic => topic.Key,
+                static topic => topic.MaxBy(static each => (each.Value.Written, each.Value.End - each.Value.RecentStart)).Key
+            );
         return from client in evidence.Applications
             let topic = client.Topics.MaxBy(static each => each.PerSecond.UncompressedBytesIn)
             where topic is not null && busiest.ContainsKey(topic.Topic)
-            where topic.PerSecond.UncompressedBytesIn > BytesPerSecond * evidence.Options.RateFactor && topic.Records.UncompressedBytesIn >= BytesMin
+            where
+                topic.PerSecond.UncompressedBytesIn > BytesPerSecond * evidence.Options.RateFactor
+                && topic.Records.UncompressedBytesIn >= BytesMin
             // Producers that compress send the batches as they are that would not get smaller.
             where topic.PerSecond.UncompressedBytesIn * 2 > topic.PerSecond.BytesIn
             orderby topic.PerSecond.UncompressedBytesIn descending

@@ -20,12 +20,18 @@ internal static class RebalanceRules
         ILookup<string, ClusterEvent> events = evidence
             .RecentEvents.Where(static each => each.SubjectType == SubjectTypes.Group)
             .ToLookup(static each => each.Subject);
-        return evidence.Groups.Select(group => OfEvents(evidence, group, [.. events[group.Id]]) ?? OfLooks(evidence, group)).OfType<Finding>();
+        return evidence
+            .Groups.Select(group => OfEvents(evidence, group, [.. events[group.Id]]) ?? OfLooks(evidence, group))
+            .OfType<Finding>();
     }
 
     private static Finding? OfEvents(Evidence evidence, WatchedGroup group, ClusterEvent[] events)
     {
-        long lastArrivalMs = events.Where(static each => each.Is(EventCatalog.MemberJoined)).Select(static each => each.LastMs).DefaultIfEmpty().Max();
+        long lastArrivalMs = events
+            .Where(static each => each.Is(EventCatalog.MemberJoined))
+            .Select(static each => each.LastMs)
+            .DefaultIfEmpty()
+            .Max();
         ClusterEvent[]? cycle = events
             .Where(IsDisturbance)
             .GroupBy(static each => (each.Kind, each.Text(EventField.Reason), each.Text(EventField.Setting)))
@@ -45,22 +51,36 @@ internal static class RebalanceRules
             + (worst.Text(EventField.Reason) is { } reason ? $": {reason.TrimEnd('.')}" : "")
             + (isLate ? $" while its process went on running, as librdkafka does when it exceeds {PollInterval}" : "")
             + (setting is null ? "." : $" ({setting}={worst.Text(EventField.Limit)}).");
-        return Found(group, text, [new Remedy(Advice(isLate ? PollInterval : setting)), new Remedy("The events have the whole story.", ShellCommand.Of("event list", group.Id))]);
+        return Found(
+            group,
+            text,
+            [
+                new Remedy(Advice(isLate ? PollInterval : setting)),
+                new Remedy("The events have the whole story.", ShellCommand.Of("event list", group.Id)),
+            ]
+        );
     }
 
     // Librdkafka gives no reason when it leaves. A consumer that is closed or restarted closes its connections too.
     private static bool HasKeptRunning(Evidence evidence, ClusterEvent left) =>
-        evidence.Insight.Reports.Where(report => report.Node == left.Node).SelectMany(static report => report.Clients).Any(client =>
-            (client.Identity.ClientId, client.Identity.Address) == (left.Text(EventField.Client), left.Text(EventField.Address))
-            && client.Requests.Connects - client.Connections < left.Count
-        );
+        evidence
+            .Insight.Reports.Where(report => report.Node == left.Node)
+            .SelectMany(static report => report.Clients)
+            .Any(client =>
+                (client.Identity.ClientId, client.Identity.Address) == (left.Text(EventField.Client), left.Text(EventField.Address))
+                && client.Requests.Connects - client.Connections < left.Count
+            );
 
     // A rebalance for an arrival or a departure repeats that event. An arrival has a setting if the member had left while it ran.
     private static bool IsDisturbance(ClusterEvent each) =>
         each.Is(EventCatalog.MemberLeft)
         || each.Is(EventCatalog.MemberRemoved)
         || (each.Is(EventCatalog.MemberJoined) && each.Text(EventField.Setting) is not null)
-        || (each.Is(EventCatalog.RebalanceStarted) && each.Text(EventField.Client) is not null && !RepeatsEvent(each.Text(EventField.Reason) ?? ""));
+        || (
+            each.Is(EventCatalog.RebalanceStarted)
+            && each.Text(EventField.Client) is not null
+            && !RepeatsEvent(each.Text(EventField.Reason) ?? "")
+        );
 
     private static bool RepeatsEvent(string reason) =>
         ((string[])["it has joined", "it has left", "it was removed"]).Any(start => reason.StartsWith(start, StringComparison.Ordinal));
@@ -71,7 +91,9 @@ internal static class RebalanceRules
         long count = same.Sum(static each => each.Count),
             firstMs = same.Min(static each => each.FirstMs),
             lastMs = same.Max(static each => each.LastMs);
-        int alike = members.Count(each => each.ClientId == same[0].Text(EventField.Client) && each.Host.TrimStart('/') == same[0].Text(EventField.Address));
+        int alike = members.Count(each =>
+            each.ClientId == same[0].Text(EventField.Client) && each.Host.TrimStart('/') == same[0].Text(EventField.Address)
+        );
         long least =
             same[0].Text(EventField.Setting) is not null ? Math.Min(3, same.Length + 1)
             : same is [var only] && members.Count > 0 && !only.Is(EventCatalog.RebalanceStarted) ? Math.Max(3, (2 * alike) + 1)
@@ -103,7 +125,11 @@ internal static class RebalanceRules
         );
         return flapping is null
             ? null
-            : Found(group, $"Group {group.Id} rebalances again and again: member {Phrases.Member(flapping)} keeps leaving and joining.", [advice]);
+            : Found(
+                group,
+                $"Group {group.Id} rebalances again and again: member {Phrases.Member(flapping)} keeps leaving and joining.",
+                [advice]
+            );
     }
 
     private static Finding Found(WatchedGroup group, string text, Remedy[] remedies) =>
@@ -118,7 +144,8 @@ internal static class RebalanceRules
     private static string Advice(string? setting) =>
         setting switch
         {
-            PollInterval => $"It takes too long for the records of one poll. In that consumer, lower max.poll.records or raise {PollInterval}.",
+            PollInterval =>
+                $"It takes too long for the records of one poll. In that consumer, lower max.poll.records or raise {PollInterval}.",
             null => "Read the log of that application: it restarts, creates its consumer anew, or changes its subscription. "
                 + "With group.instance.id, a restart causes no rebalance.",
             _ => $"That process dies, pauses or loses its network. Read its log, or raise {setting}.",

@@ -25,7 +25,12 @@ internal static class RefusalRules
                 evidence.SeverityAt(each.LastMs)!.Value,
                 Subject.Group(each.Subject),
                 $"{each.Message} ({Numbers.Of(each.Count, "time")}, last {evidence.Ago(each.LastMs)}).",
-                [new Remedy("Correct the settings or permissions of that consumer. These are the members that it has to agree with.", ShellCommand.Of("group members", each.Subject))]
+                [
+                    new Remedy(
+                        "Correct the settings or permissions of that consumer. These are the members that it has to agree with.",
+                        ShellCommand.Of("group members", each.Subject)
+                    ),
+                ]
             ),
             .. evidence.Applications.SelectMany(client => OfErrors(evidence, client)),
         ];
@@ -36,7 +41,11 @@ internal static class RefusalRules
             severity,
             Subject.Topic(refusal.Topic),
             $"Topic {refusal.Topic} has refused {Numbers.Of(refusal.Records, "record")} of client {Phrases.Client(client)}, last {evidence.Ago(refusal.LastMs)}: {refusal.Error}"
-                + (refusal.Error == "MESSAGE_TOO_LARGE" ? $" for a batch of {Numbers.Of(refusal.Bytes)} bytes" : refusal.Reason is { } reason ? $": {reason}" : "")
+                + (
+                    refusal.Error == "MESSAGE_TOO_LARGE" ? $" for a batch of {Numbers.Of(refusal.Bytes)} bytes"
+                    : refusal.Reason is { } reason ? $": {reason}"
+                    : ""
+                )
                 + (refusal.Setting is { } setting ? $" ({setting}={refusal.Limit})." : "."),
             [RemedyFor(client, refusal)]
         );
@@ -46,7 +55,9 @@ internal static class RefusalRules
         {
             (_, "max.message.bytes" or "segment.bytes") => new(
                 "Send smaller records, compress them, or raise the limit.",
-                ShellCommand.Of("topic alter", refusal.Topic).With("--config", $"{refusal.Setting}={Math.Min(int.MaxValue, 2 * refusal.Bytes)}")
+                ShellCommand
+                    .Of("topic alter", refusal.Topic)
+                    .With("--config", $"{refusal.Setting}={Math.Min(int.MaxValue, 2 * refusal.Bytes)}")
             ),
             ("TOPIC_AUTHORIZATION_FAILED", _) => new(
                 "If the user shall write there, allow it.",
@@ -57,7 +68,10 @@ internal static class RefusalRules
                 ShellCommand.Of("cluster status")
             ),
             (_, "cleanup.policy") => new("Give each record a key: the topic is compacted."),
-            ("INVALID_TIMESTAMP", _) => new("Correct the clock or the timestamps of the producer, or the limits of the topic.", Settings(refusal.Topic)),
+            ("INVALID_TIMESTAMP", _) => new(
+                "Correct the clock or the timestamps of the producer, or the limits of the topic.",
+                Settings(refusal.Topic)
+            ),
             _ => new("Correct the producer, or the settings of the topic.", Settings(refusal.Topic)),
         };
 
@@ -76,7 +90,9 @@ internal static class RefusalRules
         select new Finding(
             RuleNames.ClientErrors,
             // A client that has left was a mistyped command, or has been stopped.
-            client.Connections > 0 ? last.severity!.Value : Severity.Notice,
+            client.Connections > 0
+                ? last.severity!.Value
+                : Severity.Notice,
             Subject.Client(client.Identity.ClientId),
             $"Client {Phrases.Client(client.Identity)} has got {same.Key} for {Numbers.Of(same.Sum(static each => each.error.Count), "request")} "
                 + $"({string.Join(", ", same.Select(static each => each.error.Api))}), last {evidence.Ago(last.error.LastMs)}.",

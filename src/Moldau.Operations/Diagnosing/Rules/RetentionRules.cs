@@ -34,9 +34,15 @@ internal static class RetentionRules
             [
                 new Remedy(
                     "With auto.offset.reset=latest it would skip the remaining ones too. While it has no members, let it go on at the first of them.",
-                    ShellCommand.Of("group reset", group.Id).With("--topic", $"{topic}:{string.Join(',', overtaken.Select(static each => each.Partition.Partition))}").With("--to", "beginning")
+                    ShellCommand
+                        .Of("group reset", group.Id)
+                        .With("--topic", $"{topic}:{string.Join(',', overtaken.Select(static each => each.Partition.Partition))}")
+                        .With("--to", "beginning")
                 ),
-                new Remedy("Raise retention.ms or retention.bytes.", ShellCommand.Of("config describe", "topic").With("--name", topic).With("--all")),
+                new Remedy(
+                    "Raise retention.ms or retention.bytes.",
+                    ShellCommand.Of("config describe", "topic").With("--name", topic).With("--all")
+                ),
             ]
         );
     }
@@ -45,8 +51,14 @@ internal static class RetentionRules
     {
         if (!evidence.Settings.GetValueOrDefault((topic, TopicKeys.CleanupPolicy), "").Contains("delete", StringComparison.Ordinal))
             return null;
-        WatchedPosition[] waiting = [.. group.Positions.Where(each => each.Partition.Topic == topic && each is { IsCommitted: true, Lag: > 0 })];
-        if (evidence.Number(topic, TopicKeys.RetentionMs) is > 0 and long keptMs && waiting.Where(static each => each.IsBehind).MaxBy(static each => each.Seconds) is { } oldest)
+        WatchedPosition[] waiting =
+        [
+            .. group.Positions.Where(each => each.Partition.Topic == topic && each is { IsCommitted: true, Lag: > 0 }),
+        ];
+        if (
+            evidence.Number(topic, TopicKeys.RetentionMs) is > 0 and long keptMs
+            && waiting.Where(static each => each.IsBehind).MaxBy(static each => each.Seconds) is { } oldest
+        )
         {
             long left = (keptMs / 1000) - oldest.Seconds;
             if (left <= Math.Max(SoonSeconds, keptMs / 1000 * (1 - Share)))
@@ -63,14 +75,21 @@ internal static class RetentionRules
             && waiting.Where(static each => each.IsBehind).MaxBy(each => UnreadBytes(evidence, each)) is { } largest
             && UnreadBytes(evidence, largest) is var bytes
             && bytes >= keptBytes * Share
-            ? Found(group, largest, $"it has not read about {ByteSize.Text(bytes)}", (TopicKeys.RetentionBytes, keptBytes, 4 * Math.Max(keptBytes, bytes)))
+            ? Found(
+                group,
+                largest,
+                $"it has not read about {ByteSize.Text(bytes)}",
+                (TopicKeys.RetentionBytes, keptBytes, 4 * Math.Max(keptBytes, bytes))
+            )
             : null;
     }
 
     private static long UnreadBytes(Evidence evidence, WatchedPosition position)
     {
         WatchedPartition log = evidence.Partitions[position.Partition];
-        return (long)(evidence.Sizes.GetValueOrDefault(position.Partition) * Math.Min(1, (double)position.Lag / Math.Max(1, log.End - log.Start)));
+        return (long)(
+            evidence.Sizes.GetValueOrDefault(position.Partition) * Math.Min(1, (double)position.Lag / Math.Max(1, log.End - log.Start))
+        );
     }
 
     private static Finding Found(WatchedGroup group, WatchedPosition position, string why, (string Key, long Value, long Larger) limit) =>

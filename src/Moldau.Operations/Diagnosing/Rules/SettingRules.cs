@@ -39,7 +39,12 @@ internal static class SettingRules
                 $"Topic {topic.Name} has one replica: it is unavailable while a broker is down, and loses its records with one disk.",
                 new Remedy(
                     "Add replicas.",
-                    ShellCommand.Of("topic move", topic.Name).With("--replicas", string.Join(',', fewest.Replicas.Union(brokers.Select(static each => each.Id)).Take(UsualReplicas)))
+                    ShellCommand
+                        .Of("topic move", topic.Name)
+                        .With(
+                            "--replicas",
+                            string.Join(',', fewest.Replicas.Union(brokers.Select(static each => each.Id)).Take(UsualReplicas))
+                        )
                 ),
                 new Remedy("Then spread them and their leaders.", ShellCommand.Of("cluster rebalance"))
             );
@@ -59,8 +64,13 @@ internal static class SettingRules
     private static Finding? OfRacks(TopicMetadata topic, Dictionary<int, string?> racks)
     {
         string? RackOf(PartitionMetadata partition) =>
-            partition.Replicas.Count > 1 && partition.Replicas.Select(id => racks.GetValueOrDefault(id)).Distinct().ToArray() is [var only] ? only : null;
-        PartitionMetadata[] crowded = [.. topic.Partitions.Where(each => RackOf(each) is { } rack && racks.Values.Any(other => other != rack))];
+            partition.Replicas.Count > 1 && partition.Replicas.Select(id => racks.GetValueOrDefault(id)).Distinct().ToArray() is [var only]
+                ? only
+                : null;
+        PartitionMetadata[] crowded =
+        [
+            .. topic.Partitions.Where(each => RackOf(each) is { } rack && racks.Values.Any(other => other != rack)),
+        ];
         return crowded.Length == 0
             ? null
             : Found(
@@ -80,7 +90,12 @@ internal static class SettingRules
                 Severity.Notice,
                 Subject.Cluster,
                 $"All brokers, and so all replicas, are in one rack ({rack}), and fail with it.",
-                [new Remedy("Run brokers in other racks or zones, name these in broker.rack, and spread the replicas.", ShellCommand.Of("cluster rebalance"))]
+                [
+                    new Remedy(
+                        "Run brokers in other racks or zones, name these in broker.rack, and spread the replicas.",
+                        ShellCommand.Of("cluster rebalance")
+                    ),
+                ]
             );
     }
 
@@ -90,7 +105,10 @@ internal static class SettingRules
                 RuleNames.UncleanElection,
                 topic,
                 $"Topic {topic.Name} has {TopicKeys.UncleanElection}=true: a replica that lacks acknowledged records may become its leader, and they are lost.",
-                new Remedy("Unless availability matters more than records, turn it off.", ShellCommand.Of("topic alter", topic.Name).With("--config", $"{TopicKeys.UncleanElection}=false"))
+                new Remedy(
+                    "Unless availability matters more than records, turn it off.",
+                    ShellCommand.Of("topic alter", topic.Name).With("--config", $"{TopicKeys.UncleanElection}=false")
+                )
             ) with
             {
                 Severity = Severity.Notice,

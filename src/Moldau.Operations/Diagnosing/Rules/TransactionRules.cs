@@ -17,7 +17,10 @@ internal static class TransactionRules
         string age = Phrases.Time(evidence.NowMs - transaction.SinceMs);
         if (transaction.Id is not { } id)
             return $"a transaction of producer {transaction.ProducerId} has been open for at least {age}, which no coordinator tells this user of";
-        ClientIdentity? client = evidence.Insight.Clients.Where(each => each.TransactionalIds.Contains(id)).MaxBy(static each => each.LastMs)?.Identity;
+        ClientIdentity? client = evidence
+            .Insight.Clients.Where(each => each.TransactionalIds.Contains(id))
+            .MaxBy(static each => each.LastMs)
+            ?.Identity;
         return $"transaction {id}{(client is null ? "" : $" (client {client.ClientId}, {client.Address})")} has been open for {age}";
     }
 
@@ -34,7 +37,9 @@ internal static class TransactionRules
             [
                 new Remedy(
                     "As a user who may describe all transactions, check that it hangs.",
-                    ShellCommand.Of("transaction find-hanging", transaction.Partitions[0].Topic).With("--idle", (long)evidence.Options.Behind.TotalSeconds)
+                    ShellCommand
+                        .Of("transaction find-hanging", transaction.Partitions[0].Topic)
+                        .With("--idle", (long)evidence.Options.Behind.TotalSeconds)
                 ),
                 new Remedy(
                     "Then abort it.",
@@ -48,7 +53,10 @@ internal static class TransactionRules
     // Some applications keep a transaction open from one checkpoint to the next.
     private static IEnumerable<Finding> OfOpen(Evidence evidence) =>
         from open in evidence.Transactions.Except(
-            evidence.Groups.SelectMany(static each => each.Behind).Select(each => LagRules.BlockerOf(evidence, each)).OfType<LastingTransaction>()
+            evidence
+                .Groups.SelectMany(static each => each.Behind)
+                .Select(each => LagRules.BlockerOf(evidence, each))
+                .OfType<LastingTransaction>()
         )
         where evidence.NowMs - open.SinceMs >= evidence.Options.Behind.TotalMilliseconds
         select new Finding(
@@ -78,6 +86,7 @@ internal static class TransactionRules
     private static string? AdviceFor(ClusterEvent each, long count) =>
         each.Is(EventCatalog.TransactionTimedOut) ? "Its producer has died or hangs, or needs a longer transaction.timeout.ms."
         : each.Is(EventCatalog.MarkerFailing) ? "Bring back the leader and the replicas of that partition. The coordinator keeps trying."
-        : each.Is(EventCatalog.ProducerFenced) && count >= FencedMin ? "Two processes seem to share this transactional.id. Give each its own."
+        : each.Is(EventCatalog.ProducerFenced) && count >= FencedMin
+            ? "Two processes seem to share this transactional.id. Give each its own."
         : null;
 }

@@ -26,7 +26,8 @@ internal static class DoctorCommand
     };
     private static readonly Option<string?> Bundle = new("--bundle")
     {
-        Description = "Also write configuration, metrics, events and state to a new ZIP file, for a bug report. It has no secrets or records.",
+        Description =
+            "Also write configuration, metrics, events and state to a new ZIP file, for a bug report. It has no secrets or records.",
         HelpName = "FILE",
     };
 
@@ -34,7 +35,10 @@ internal static class DoctorCommand
         Session
             .SetAction(
                 Session.AddOptions(
-                    new Command("doctor", "Find out what is wrong with a cluster or its clients, and what helps. Exits with 1 if something is.")
+                    new Command(
+                        "doctor",
+                        "Find out what is wrong with a cluster or its clients, and what helps. Exits with 1 if something is."
+                    )
                     {
                         Watch,
                         Behind,
@@ -55,7 +59,9 @@ internal static class DoctorCommand
             throw new IOException($"--bundle: {path} exists already");
         await ConnectAsync(session);
         if (Terminal.IsInteractive && !session.Json)
-            Console.Error.WriteLine($"Examining the cluster for {options.Interval.TotalSeconds:0.#} to {options.Watch.TotalSeconds:0.#} s…");
+            Console.Error.WriteLine(
+                $"Examining the cluster for {options.Interval.TotalSeconds:0.#} to {options.Watch.TotalSeconds:0.#} s…"
+            );
         Evidence evidence = await Doctor.ObserveAsync(session, options);
         Diagnosis diagnosis = Doctor.Diagnose(evidence);
         if (session.Json)

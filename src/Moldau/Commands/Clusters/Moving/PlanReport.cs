@@ -69,7 +69,17 @@ internal static class PlanReport
             new("then", "bytesPerSecondAfter", true)
         );
         foreach ((int id, BrokerLoad before, BrokerLoad after) in plan.Brokers)
-            listing.Add(id, before.Replicas, after.Replicas, before.Leaders, after.Leaders, before.Bytes, after.Bytes, before.Traffic, after.Traffic);
+            listing.Add(
+                id,
+                before.Replicas,
+                after.Replicas,
+                before.Leaders,
+                after.Leaders,
+                before.Bytes,
+                after.Bytes,
+                before.Traffic,
+                after.Traffic
+            );
         return listing;
     }
 }
