@@ -32,7 +32,9 @@ internal sealed class AutoBalancer(IClusterAccess cluster, int node, Action<Occu
     /// <summary>Gets whether moves of this balancer are in progress.</summary>
     public bool IsMoving => run is not null;
 
-    /// <summary>Looks at the cluster, and begins, continues or ends a run. A failure becomes an event, and the next call tries again.</summary>
+    /// <summary>
+    /// Looks at the cluster, and begins, continues or ends a run. A failure becomes an event, and the next call tries again.
+    /// </summary>
     /// <param name="options">The settings; null if balancing was turned off, which takes back the moves in progress.</param>
     public async Task StepAsync(AutoBalanceOptions? options)
     {

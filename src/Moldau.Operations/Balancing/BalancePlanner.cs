@@ -10,8 +10,8 @@ internal static class BalancePlanner
 
     /// <summary>
     /// Plans an even spread. Replicas of a partition are spread over the racks first, then each broker gets a similar number of replicas,
-    /// then of bytes, of leaders and of traffic. Drained brokers lose all replicas. A cluster that is even within a tolerance stays as it is,
-    /// because each move costs network and disk.
+    /// then of bytes, of leaders and of traffic. Drained brokers lose all replicas. A cluster that is even within a tolerance stays as it
+    /// is, because each move costs network and disk.
     /// </summary>
     public static BalancePlan Rebalance(IReadOnlyList<BalancedBroker> brokers, IReadOnlyList<BalancedPartition> partitions)
     {

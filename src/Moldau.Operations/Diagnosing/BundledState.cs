@@ -8,7 +8,9 @@ using Moldau.Protocol;
 
 namespace Moldau.Operations.Diagnosing;
 
-/// <summary>Turns the evidence into the documents of a bundle. Each field is named here, so that no record gets into one by accident.</summary>
+/// <summary>
+/// Turns the evidence into the documents of a bundle. Each field is named here, so that no record gets into one by accident.
+/// </summary>
 internal static class BundledState
 {
     public static JsonObject Cluster(ClusterStatus status)

@@ -6,7 +6,9 @@ internal sealed record DoctorOptions
     /// <summary>Gets the time between two looks at the cluster.</summary>
     public TimeSpan Interval { get; init; } = TimeSpan.FromSeconds(3);
 
-    /// <summary>Gets how long groups are watched if one of them is behind or rebalances: three times the usual time between commits.</summary>
+    /// <summary>
+    /// Gets how long groups are watched if one of them is behind or rebalances: three times the usual time between commits.
+    /// </summary>
     public TimeSpan Watch { get; init; } = TimeSpan.FromSeconds(15);
 
     /// <summary>Gets the age from which an unread record or an open transaction is reported.</summary>

@@ -13,7 +13,9 @@ using Moldau.Operations.Insight;
 
 namespace Moldau.Operations.Diagnosing;
 
-/// <summary>Collects the files for a bug report. None has a secret, or anything of a record: no key, and no metadata of an offset.</summary>
+/// <summary>
+/// Collects the files for a bug report. None has a secret, or anything of a record: no key, and no metadata of an offset.
+/// </summary>
 internal static partial class SupportBundle
 {
     private const string Hidden = "(hidden)";
@@ -76,7 +78,9 @@ internal static partial class SupportBundle
         }
     }
 
-    /// <summary>Returns the settings that were set. Brokers hide what they know to be secret; names and URLs that look so are hidden too.</summary>
+    /// <summary>
+    /// Returns the settings that were set. Brokers hide what they know to be secret; names and URLs that look so are hidden too.
+    /// </summary>
     internal static JsonObject Settings(IEnumerable<ConfigEntry> entries) =>
         new(
             from entry in entries

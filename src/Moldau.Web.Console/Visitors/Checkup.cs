@@ -19,7 +19,9 @@ internal sealed class Checkup(IClusterAccess cluster, IScheduler scheduler)
     private bool isExamining;
 
     /// <summary>Returns the latest diagnosis, and begins another examination if one is due; null while there is no valid one.</summary>
-    /// <param name="problems">The number of problems that the cluster has now. A diagnosis from a time with more or fewer is outdated.</param>
+    /// <param name="problems">
+    /// The number of problems that the cluster has now. A diagnosis from a time with more or fewer is outdated.
+    /// </param>
     public Diagnosis? Read(int problems)
     {
         Diagnosis? valid;

@@ -9,7 +9,9 @@ using Moldau.Web.Visitors;
 
 namespace Moldau.Starting;
 
-/// <summary>Runs automatic balancing beside a broker, while <c>moldau.auto.balance.enable</c> is set. Until then it has no client.</summary>
+/// <summary>
+/// Runs automatic balancing beside a broker, while <c>moldau.auto.balance.enable</c> is set. Until then it has no client.
+/// </summary>
 internal static class NodeBalancing
 {
     // The cluster is looked at ten times within the delay, and more often while moves run.
@@ -31,7 +33,7 @@ internal static class NodeBalancing
         using var stopped = new CancellationTokenSource();
         Task watching = WatchAsync(node, stopped.Token);
         await Task.WhenAny(watching, node.Completion);
-        await stopped.CancelAsync();
+        stopped.Cancel();
         try
         {
             await watching;

@@ -26,7 +26,9 @@ internal static class Harm
     public static Severity SeverityOf(IEnumerable<PartitionStatus> partitions) =>
         partitions.Any(static each => each.Health > PartitionHealth.UnderReplicated) ? Severity.Critical : Severity.Warning;
 
-    /// <summary>Returns the last resort for partitions without a leader; nothing if there are none that another replica could lead.</summary>
+    /// <summary>
+    /// Returns the last resort for partitions without a leader; nothing if there are none that another replica could lead.
+    /// </summary>
     public static IEnumerable<Remedy> LastResort(IEnumerable<PartitionStatus> partitions) =>
         partitions.Any(static each => each.State is { LeaderId: < 0, Replicas.Count: > 1 })
             ?
