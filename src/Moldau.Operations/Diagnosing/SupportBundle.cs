@@ -13,7 +13,9 @@ using Moldau.Operations.Insight;
 
 namespace Moldau.Operations.Diagnosing;
 
-/// <summary>Collects the files for a bug report. None has a secret, or anything of a record: no key, and no metadata of an offset.</summary>
+/// <summary>
+/// Collects the files for a bug report. None has a secret, or anything of a record: no key, and no metadata of an offset.
+/// </summary>
 internal static partial class SupportBundle
 {
     private const string Hidden = "(hidden)";
@@ -37,7 +39,12 @@ internal static partial class SupportBundle
         foreach (int broker in probe.Reached.Brokers.Select(static each => each.Id))
         {
             var resource = new ConfigResource(ConfigResourceType.Broker, $"{broker}");
-            if (await probe.TryAsync($"the configuration of broker {broker}", () => cluster.Admin.Configs.DescribeAsync(resource, cancellation: cluster.Cancellation)) is { } entries)
+            if (
+                await probe.TryAsync($"the configuration of broker {broker}", () =>
+                    cluster.Admin.Configs.DescribeAsync(resource, cancellation: cluster.Cancellation)
+                ) is
+                { } entries
+            )
                 files[$"broker-{broker}/configuration.json"] = Text(Settings(entries));
         }
 
@@ -47,7 +54,13 @@ internal static partial class SupportBundle
         foreach (NodeReport report in insight.Reports)
         {
             files[$"broker-{report.Node}/metrics.txt"] = report.Metrics ?? "";
-            files[$"broker-{report.Node}/events-and-clients.json"] = JsonSerializer.Serialize(report with { Metrics = null }, BundleJson.Default.NodeReport);
+            files[$"broker-{report.Node}/events-and-clients.json"] = JsonSerializer.Serialize(
+                report with
+                {
+                    Metrics = null,
+                },
+                BundleJson.Default.NodeReport
+            );
         }
 
         files["about.json"] = Text(About(probe));
@@ -65,7 +78,9 @@ internal static partial class SupportBundle
         }
     }
 
-    /// <summary>Returns the settings that were set. Brokers hide what they know to be secret; names and URLs that look so are hidden too.</summary>
+    /// <summary>
+    /// Returns the settings that were set. Brokers hide what they know to be secret; names and URLs that look so are hidden too.
+    /// </summary>
     internal static JsonObject Settings(IEnumerable<ConfigEntry> entries) =>
         new(
             from entry in entries

@@ -9,7 +9,9 @@ using Moldau.Web.Visitors;
 
 namespace Moldau.Starting;
 
-/// <summary>Runs automatic balancing beside a broker, while <c>moldau.auto.balance.enable</c> is set. Until then it has no client.</summary>
+/// <summary>
+/// Runs automatic balancing beside a broker, while <c>moldau.auto.balance.enable</c> is set. Until then it has no client.
+/// </summary>
 internal static class NodeBalancing
 {
     // The cluster is looked at ten times within the delay, and more often while moves run.
@@ -90,7 +92,8 @@ internal static class NodeBalancing
 
     private static bool IsEnabled(NodeContext node) => node.DynamicConfig.Current.Values.Get(MoldauKeys.AutoBalanceEnable);
 
-    private static TimeSpan DelayOf(NodeContext node) => TimeSpan.FromMilliseconds(node.DynamicConfig.Current.Values.Get(MoldauKeys.AutoBalanceDelayMs));
+    private static TimeSpan DelayOf(NodeContext node) =>
+        TimeSpan.FromMilliseconds(node.DynamicConfig.Current.Values.Get(MoldauKeys.AutoBalanceDelayMs));
 
     private static TimeSpan PauseOf(NodeContext node) =>
         TimeSpan.FromTicks(Math.Clamp(DelayOf(node).Ticks / LooksPerDelay, ShortestPause.Ticks, LongestPause.Ticks));
