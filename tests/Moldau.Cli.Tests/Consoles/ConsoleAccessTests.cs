@@ -125,7 +125,7 @@ public sealed class ConsoleAccessTests(LoginNode node) : IClassFixture<LoginNode
     [InlineData("describe", "cluster", "users", "")]
     [InlineData("create", "cluster", "", "")]
     [InlineData("describe-configs", "cluster", "quotas", "")]
-    [InlineData("alter-configs", "cluster", "quotas", "set-quota")]
+    [InlineData("alter-configs", "cluster", "quotas", "set-quota set-broker")]
     [InlineData("alter", "cluster", "users", "add-user delete-user add-permission delete-permission")]
     public async Task A_permission_opens_only_its_own_routes(string operation, string resource, string shown, string allowed)
     {
@@ -504,7 +504,7 @@ public sealed class ConsoleAccessTests(LoginNode node) : IClassFixture<LoginNode
             StringComparison.Ordinal
         );
         (string, string)[] quota = [("user", "carol"), ("quota", "consumer_byte_rate"), ("limit", "3M")];
-        Assert.Contains($"{3 * 1024 * 1024}", (await admin.ActAsync("set-quota", quota)).Page, StringComparison.Ordinal);
+        Assert.Contains("3,145,728", (await admin.ActAsync("set-quota", quota)).Page, StringComparison.Ordinal);
         Assert.Equal(HttpStatusCode.BadRequest, (await admin.ActAsync("delete-user", ("user", "carol"))).Status);
         Assert.DoesNotContain(
             "carol",

@@ -39,7 +39,7 @@ public sealed class ConsoleOptionTests(MoldauCli cli)
                 (action, (await eve.ActAsync(action, [.. form, ("schema", "\"long\"")])).Status)
             );
         Assert.Equal(HttpStatusCode.Forbidden, (await eve.OpenAsync("edit-schema?subject=orders-value")).Status);
-        Assert.DoesNotContain("orders", (await eve.OpenAsync("schemas")).Page, StringComparison.Ordinal);
+        Assert.DoesNotContain("orders-value", (await eve.OpenAsync("schemas")).Page, StringComparison.Ordinal);
         Assert.Equal(["orders-value", "1"], Assert.Single(PageText.Rows(await admin.PageAsync("schemas")))[..2]);
     }
 

@@ -71,7 +71,6 @@ public sealed class GroupDelayTests
     [Fact]
     public async Task The_overview_says_if_it_cannot_measure_the_delay()
     {
-        const string Unknown = "It is unknown whether groups are behind";
         await using TestKafka kafka = await TestKafka.StartAsync();
         await kafka.CreateTopicAsync(Topic);
         await CommitAsync(kafka, "current", 0);
@@ -79,15 +78,7 @@ public sealed class GroupDelayTests
         await using WebConsole console = Serve(kafka);
         using var browser = new Browser(console.Url);
 
-        // A page waits half a second for the measurement.
-        string page = "";
-        for (int attempt = 0; attempt < 100 && !page.Contains(Unknown, StringComparison.Ordinal); attempt++)
-        {
-            await Task.Delay(attempt == 0 ? 0 : 200, Cancellation);
-            page = await browser.PageAsync("");
-        }
-
-        Assert.Contains(Unknown, page, StringComparison.Ordinal);
+        await browser.UntilAsync("", "Not examined: group current");
     }
 
     [Theory]
