@@ -29,7 +29,7 @@ internal static partial class ProtoKnownEncoder
     private static ProtoOutput? TimeOf(string text) =>
         Time().Match(text) is { Success: true, Groups: var parts }
         && DateTimeOffset.TryParse($"{parts["whole"]}{parts["zone"]}", CultureInfo.InvariantCulture, out DateTimeOffset time)
-            ? new ProtoOutput().AddNumber(1, time.ToUnixTimeSeconds()).AddNumber(2, NanosOf(parts["fraction"]))
+            ? SpanOf(time.ToUnixTimeSeconds(), NanosOf(parts["fraction"]))
             : null;
 
     private static ProtoOutput? DurationOf(string text)
@@ -38,7 +38,14 @@ internal static partial class ProtoKnownEncoder
             return null;
         int sign = text.StartsWith('-') ? -1 : 1;
         long seconds = long.Parse(parts["whole"].ValueSpan, CultureInfo.InvariantCulture);
-        return new ProtoOutput().AddNumber(1, sign * seconds).AddNumber(2, sign * NanosOf(parts["fraction"]));
+        return SpanOf(sign * seconds, sign * NanosOf(parts["fraction"]));
+    }
+
+    // Zeros are left out, as Google's libraries do: inside an Any, messages are compared by their bytes.
+    private static ProtoOutput SpanOf(long seconds, int nanos)
+    {
+        ProtoOutput output = seconds == 0 ? new() : new ProtoOutput().AddNumber(1, seconds);
+        return nanos == 0 ? output : output.AddNumber(2, nanos);
     }
 
     private static int NanosOf(Group fraction) => int.Parse(fraction.Value.PadRight(9, '0'), CultureInfo.InvariantCulture);
