@@ -20,6 +20,13 @@ internal static partial class LogMessages
         Exception failure
     );
 
+    [LoggerMessage(
+        1000,
+        LogLevel.Warning,
+        "{Times} events of the kind {Kind} were neither logged nor kept: there are too many different ones"
+    )]
+    public static partial void EventsLost(this ILogger logger, long times, string kind);
+
     [LoggerMessage(2, LogLevel.Debug, "The connection from {Remote} ended: {Reason}")]
     public static partial void ConnectionEnded(this ILogger logger, EndPoint remote, string reason);
 
@@ -268,6 +275,13 @@ internal static partial class LogMessages
         "Node {NodeId} has no metadata of cluster {ClusterId} yet, and the metadata quorum has no leader. Start the voters that have been in the cluster: this node cannot replace them, because it may have lost metadata with an earlier disk"
     )]
     public static partial void EmptyVoterWithoutLeader(this ILogger logger, int nodeId, string clusterId);
+
+    [LoggerMessage(
+        214,
+        LogLevel.Error,
+        "Metadata quorum: the node at {Host} is refused, because its user is not in super.users of this node. With an authorizer the voters elect no leader, and the cluster does not start, until they are super users: add {User} to super.users on every node, and restart them"
+    )]
+    public static partial void VoterIsNoSuperUser(this ILogger logger, string host, string user);
 
     [LoggerMessage(213, LogLevel.Warning, "meta.properties could not be written; the next start repeats it: {Reason}")]
     public static partial void ClusterNotSettled(this ILogger logger, string reason);

@@ -2,7 +2,7 @@ using System.Globalization;
 using Moldau.Client.Producing;
 using Moldau.Http;
 using Moldau.Operations;
-using Moldau.Operations.Alerts;
+using Moldau.Web.Schemas;
 using Moldau.Web.Visitors;
 
 namespace Moldau.Web;
@@ -11,9 +11,19 @@ namespace Moldau.Web;
 internal sealed class PageRequest(HttpRequest request, Visitor visitor)
 {
     private readonly FormFields fields = new(request);
+    private readonly long begun = visitor.Cluster.Time.GetTimestamp();
 
-    /// <summary>Gets the reader's access to the cluster.</summary>
-    public IClusterAccess Cluster => visitor.Cluster;
+    /// <summary>Gets the reader's access to the cluster. That of a page gives up on a silent broker soon; that of a form retries.</summary>
+    public IClusterAccess Cluster => request.Method == "POST" ? visitor.Cluster : visitor.PromptCluster;
+
+    /// <summary>Gets the reader's access to the cluster that retries, for downloads.</summary>
+    public IClusterAccess PatientCluster => visitor.Cluster;
+
+    /// <summary>Gets the brokers for which the reader's pages have stopped waiting since this request has begun.</summary>
+    public IReadOnlyList<int> SilentBrokers => Cluster.Client.Cluster.Links.SilentSince(begun);
+
+    /// <summary>Gets the schemas that the reader may see.</summary>
+    public ConsoleSchemas Schemas => visitor.Schemas;
 
     /// <summary>Gets the reader's producer.</summary>
     public Producer Producer => visitor.Producer;
@@ -21,11 +31,8 @@ internal sealed class PageRequest(HttpRequest request, Visitor visitor)
     /// <summary>Gets what was measured since the reader came.</summary>
     public ClusterTrends Trends => visitor.Trends;
 
-    /// <summary>Gets how far the groups that the reader may see are behind.</summary>
-    public GroupAges GroupAges => visitor.GroupAges;
-
-    /// <summary>Gets the node in which the console runs; null if it runs alone. Reading it checks no permission.</summary>
-    public INodeGauges? Node { get; init; }
+    /// <summary>Gets what the doctor finds with the permissions of the reader.</summary>
+    public Checkup Checkup => visitor.Checkup;
 
     /// <summary>Returns a field without blanks around it; empty if it is missing.</summary>
     public string this[string name] => fields[name];

@@ -1,6 +1,6 @@
 using Moldau.Client;
+using Moldau.Client.Admin;
 using Moldau.Client.Clusters;
-using Moldau.Operations.Alerts;
 using Moldau.Operations.Clusters;
 using Moldau.Operations.Formats;
 using Moldau.Operations.Health;
@@ -10,7 +10,7 @@ using Moldau.Web.Visitors;
 
 namespace Moldau.Web.Pages;
 
-/// <summary>Shows whether the cluster is healthy, which alerts are raised, and what to do about both.</summary>
+/// <summary>Shows whether the cluster is healthy, what the doctor finds, and what to do about it.</summary>
 internal static class OverviewPage
 {
     private const int RefreshSeconds = 5,
@@ -34,10 +34,10 @@ internal static class OverviewPage
 
         PageFrame.Begin(html, "Overview", "./", RefreshSeconds);
         WriteHealth(html, status);
-        await WriteWarningsAsync(html, page, status.View);
+        FindingList.Write(html, page.Checkup.Read(status.Problems.Count));
         WriteFigures(html, page, status);
         html.Write($"<h2>Brokers</h2>");
-        HtmlTable.Write(html, StatusTables.Brokers(status), "There are no brokers.");
+        HtmlTable.Write(html, StatusTables.Brokers(status), "There are no brokers.", static id => $"broker?id={id}");
         if (status.Quorum is { } quorum)
         {
             html.Write($"<h2>Quorum</h2><p class=\"hint\">It keeps the metadata. Node {quorum.LeaderId} leads.</p>");
@@ -69,66 +69,27 @@ internal static class OverviewPage
         foreach (string problem in status.Problems)
             html.Write($"<li>{problem}</li>");
         html.Write($"</ul>");
-        string[] steps = [.. HealthAdvice.Of(status)];
-        if (steps.Length == 0)
-            return;
-        html.Write($"<h2>What to do</h2><ul class=\"problems\">");
-        foreach (string step in steps)
-            html.Write($"<li>{step}</li>");
-        html.Write($"</ul>");
-    }
-
-    private static async Task WriteWarningsAsync(Html html, PageRequest page, ClusterView view)
-    {
-        MeasuredAges ages = await page.GroupAges.ReadAsync();
-        RaisedAlert[] alerts = [.. RaisedAlert.OfDisks(view), .. RaisedAlert.OfNode(page.Node, view), .. RaisedAlert.OfGroups(ages.Groups)];
-        if (alerts.Length > 0 || ages.Failure is not null)
-            html.Write($"<h2>Warnings</h2>");
-        if (ages.Failure is { } failure)
-            html.Write($"<div class=\"warning\"><p>It is unknown whether groups are behind: {failure}</p></div>");
-        foreach (IGrouping<AlertRule, RaisedAlert> ofRule in alerts.GroupBy(static alert => alert.Rule))
-        {
-            html.Write($"<div class=\"warning\"><ul>");
-            foreach (RaisedAlert alert in ofRule)
-            {
-                if (alert.Link is { } link)
-                    html.Write($"<li><a href=\"{link}\">{alert.Text}</a></li>");
-                else
-                    html.Write($"<li>{alert.Text}</li>");
-            }
-
-            html.Write($"</ul><p>");
-            string[] parts = ofRule.Key.Advice.Split('`');
-            for (int i = 0; i < parts.Length; i++)
-            {
-                if (i % 2 == 0)
-                    html.Write($"{parts[i]}");
-                else
-                    html.Write($"<code>{parts[i]}</code>");
-            }
-
-            html.Write($"</p></div>");
-        }
     }
 
     private static void WriteFigures(Html html, PageRequest page, ClusterStatus status)
     {
         IReadOnlyList<TopicMetadata> topics = status.View.Topics;
-        IReadOnlyList<double> rates = page.Trends.RecordRates;
-        html.Write($"<div class=\"figures\"><div>Records written per second <b>");
-        if (rates.Count > 0)
-            html.Write($"{Numbers.Rounded(rates[^1])}</b>");
-        else
-            html.Write($"–</b>");
-        Sparkline.Write(html, rates, "Records written per second since this console was opened");
+        ClusterDescription cluster = status.View.Cluster;
         html.Write(
             $"""
-            </div><div>Topics <b>{topics.Count(static topic => !topic.IsInternal)}</b></div>
-            <div>Partitions <b>{topics.Sum(static topic => topic.Partitions.Count)}</b><span class="empty">with internal topics</span></div>
-            <div>On the disks <b>{ByteSize.Text(ClusterView.BytesIn(status.View.Directories))}</b>
+            <div class="figures"><div>Brokers that answer <b>{status.View.Directories.Count} of {cluster.Brokers.Count
+                + cluster.Fenced.Count}</b></div>
+            <div>Topics <b>{Numbers.Of(topics.Count(static topic => !topic.IsInternal))}</b></div>
+            <div>Partitions <b>{Numbers.Of(
+                topics.Sum(static topic => topic.Partitions.Count)
+            )}</b><span class="empty">with internal topics</span></div>
+            <div>On the disks <b>{ByteSize.Text(ClusterView.BytesIn(status.View.Directories))}</b></div></div><div class="charts">
             """
         );
-        Sparkline.Write(html, page.Trends.DiskBytes, "Bytes on the disks since this console was opened");
-        html.Write($"</div></div>");
+        var chart = new Chart(html, page.Cluster.Time.GetUtcNow());
+        chart.WriteCounts("Records written per second", page.Trends.RecordRates);
+        chart.WriteBytes("On the disks", page.Trends.DiskBytes);
+        html.Write($"</div>");
+        chart.WriteSpans();
     }
 }

@@ -5,7 +5,9 @@ using Moldau.Commands.Benchmarks;
 using Moldau.Commands.Clusters;
 using Moldau.Commands.Completing;
 using Moldau.Commands.Configs;
+using Moldau.Commands.Diagnosing;
 using Moldau.Commands.Groups;
+using Moldau.Commands.Insight;
 using Moldau.Commands.Logs;
 using Moldau.Commands.Profiles;
 using Moldau.Commands.Protocol;
@@ -30,12 +32,15 @@ internal static class MoldauCommands
         ("console", ServingCommand.Console),
         ("registry", ServingCommand.Registry),
         ("health", HealthCommand.Create),
+        ("doctor", DoctorCommand.Create),
         ("topic", TopicCommand.Create),
         ("produce", ProduceCommand.Create),
         ("consume", ConsumeCommand.Create),
         ("schema", SchemaCommand.Create),
         ("group", GroupCommand.Create),
         ("transaction", TransactionCommand.Create),
+        ("client", ClientCommand.Create),
+        ("event", EventCommand.Create),
         ("config", ConfigCommand.Create),
         ("cluster", ClusterCommand.Create),
         ("quota", QuotaCommand.Create),

@@ -51,6 +51,32 @@ public static class MoldauKeys
         )
     );
 
+    public static readonly ConfigKey<bool> AutoBalanceEnable = Section.Bool(
+        "moldau.auto.balance.enable",
+        false,
+        Medium(
+            ClusterWide,
+            "Whether the brokers of `moldau start` and `moldau dev` move replicas and leaders by themselves when one of them is idle or load stays uneven, as `moldau cluster rebalance` does."
+        )
+    );
+
+    public static readonly ConfigKey<int> AutoBalanceDelayMs = Section.Int(
+        "moldau.auto.balance.delay.ms",
+        300_000,
+        ConfigRule.AtLeast(0),
+        Low(ClusterWide, "How long load has to stay uneven before automatic balancing begins. For an idle broker it waits a tenth of that.")
+    );
+
+    public static readonly ConfigKey<long> AutoBalanceRate = Section.Long(
+        "moldau.auto.balance.rate",
+        50_000_000,
+        ConfigRule.AtLeast(1),
+        Low(
+            ClusterWide,
+            "The bytes per second that each broker sends and receives for the copies of automatic balancing. It has to be above what the moved partitions receive."
+        )
+    );
+
     public static readonly ConfigKey<string?> AnonymousPrincipal = Section.String(
         "moldau.anonymous.principal",
         "User:ANONYMOUS",
@@ -119,6 +145,27 @@ public static class MoldauKeys
             ReadOnly,
             "Where `moldau start` serves the web console: a port on this machine, such as `8080`, or `https://0.0.0.0:8443` for others, who have to log in. Not set: nowhere."
         )
+    );
+
+    public static readonly ConfigKey<string?> ConsoleName = Section.String(
+        "moldau.console.name",
+        null,
+        null,
+        Low(ReadOnly, "The name of the cluster on every page of the web console, such as `production`. Not set: the id of the cluster.")
+    );
+
+    public static readonly ConfigKey<string?> ConsoleColor = Section.String(
+        "moldau.console.color",
+        "gray",
+        ConfigRule.OneOf("gray", "red", "orange", "yellow", "green", "blue", "purple"),
+        Low(ReadOnly, "The colour of the head and the icon of the web console, so that production does not look like test.")
+    );
+
+    public static readonly ConfigKey<int> ConsoleWaitMs = Section.Int(
+        "moldau.console.wait.ms",
+        2000,
+        ConfigRule.Between(100, 600_000),
+        Low(ReadOnly, "How long a page of the web console waits for a broker, before it shows what the others know.")
     );
 
     public static readonly ConfigKey<string?> ConsoleUrl = Section.String(

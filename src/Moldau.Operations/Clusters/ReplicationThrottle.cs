@@ -1,0 +1,156 @@
+using Moldau.Client;
+using Moldau.Client.Admin;
+using Moldau.Client.Clusters;
+using Moldau.Operations.Balancing;
+using Moldau.Protocol;
+
+namespace Moldau.Operations.Clusters;
+
+/// <summary>Limits the rate at which moved partitions are copied, with the configuration keys that Kafka's own tools use.</summary>
+internal sealed class ReplicationThrottle(IClusterAccess session)
+{
+    private const string LeaderRate = "leader.replication.throttled.rate",
+        FollowerRate = "follower.replication.throttled.rate";
+    private const string LeaderReplicas = "leader.replication.throttled.replicas",
+        FollowerReplicas = "follower.replication.throttled.replicas";
+
+    // Longer lists make metadata records large. The limit then applies to all replicas of the topic that are not in sync.
+    private const int ListedReplicas = 1000;
+    private const string AllReplicas = "*";
+    private const int TopicsPerRequest = 500;
+
+    // The keys that this instance has set. After short moves, brokers may not show them yet.
+    private readonly Dictionary<ConfigResource, string[]> written = [];
+
+    /// <summary>Sets the rate of each broker, and applies it to planned moves and to those in progress.</summary>
+    public Task SetAsync(long bytesPerSecond, BalancePlan plan, IReadOnlyDictionary<TopicPartition, PartitionReassignment> inProgress) =>
+        SetAsync(
+            bytesPerSecond,
+            [
+                .. plan
+                    .Moves.Select(move => OngoingReassignments.Forecast(move, inProgress.GetValueOrDefault(move.Partition)))
+                    .UnionBy(inProgress.Values, static each => each.Partition),
+            ]
+        );
+
+    /// <summary>
+    /// Returns the rates that limit the copies of topics, in words; none if their replicas are not limited. They may be those of another
+    /// tool, or of an interrupted command.
+    /// </summary>
+    public async Task<IReadOnlyList<string>> DescribeAsync(IReadOnlyCollection<string> topics) =>
+        (await TopicLimitsAsync(topics)).Any(static topic => topic.Limits.Length > 0)
+            ?
+            [
+                .. from broker in await BrokerLimitsAsync()
+                from limit in broker.Limits
+                select $"{limit.Name}={limit.Value} of broker {broker.Resource.Name}",
+            ]
+            : [];
+
+    /// <summary>Returns the different rates that brokers have, in bytes per second.</summary>
+    public async Task<IReadOnlyList<string?>> RatesAsync() =>
+        [.. (await BrokerLimitsAsync()).SelectMany(static broker => broker.Limits).Select(static limit => limit.Value).Distinct()];
+
+    /// <summary>Removes all limits, also those that an interrupted command left behind.</summary>
+    public async Task ClearAsync()
+    {
+        string[] topics = [.. (await session.Admin.Topics.ListAsync(session.Cancellation)).Select(static topic => topic.Name)];
+        foreach ((ConfigResource resource, ConfigEntry[] limits) in (await TopicLimitsAsync(topics)).Concat(await BrokerLimitsAsync()))
+            await DeleteAsync(resource, limits.Select(static limit => limit.Name).Union(written.GetValueOrDefault(resource, [])));
+    }
+
+    private async Task SetAsync(long bytesPerSecond, PartitionReassignment[] moves)
+    {
+        foreach (BrokerEndpoint broker in (await session.Admin.Cluster.DescribeAsync(session.Cancellation)).Brokers)
+            await WriteAsync(Resource(broker), [Set(LeaderRate, $"{bytesPerSecond}"), Set(FollowerRate, $"{bytesPerSecond}")]);
+        foreach (
+            IGrouping<string, PartitionReassignment> topic in moves.GroupBy(static move => move.Partition.Topic, StringComparer.Ordinal)
+        )
+        {
+            string leaders = List(topic, static move => move.Replicas.Except(move.Adding)),
+                followers = List(topic, static move => move.Adding);
+            await WriteAsync(
+                new ConfigResource(ConfigResourceType.Topic, topic.Key),
+                [Set(LeaderReplicas, leaders), Set(FollowerReplicas, followers)]
+            );
+        }
+    }
+
+    private async Task<IReadOnlyList<(ConfigResource Resource, ConfigEntry[] Limits)>> TopicLimitsAsync(IEnumerable<string> topics)
+    {
+        List<(ConfigResource, ConfigEntry[])> found = [];
+        foreach (string[] names in topics.Chunk(TopicsPerRequest))
+        {
+            foreach (
+                (string topic, IReadOnlyList<ConfigEntry> entries) in await session.Admin.Configs.DescribeTopicsAsync(
+                    names,
+                    [LeaderReplicas, FollowerReplicas],
+                    session.Cancellation
+                )
+            )
+                found.Add(
+                    (
+                        new ConfigResource(ConfigResourceType.Topic, topic),
+                        [.. entries.Where(static entry => entry.Source == ConfigSource.DynamicTopic)]
+                    )
+                );
+        }
+
+        return found;
+    }
+
+    private async Task<IReadOnlyList<(ConfigResource Resource, ConfigEntry[] Limits)>> BrokerLimitsAsync()
+    {
+        List<(ConfigResource, ConfigEntry[])> found = [];
+        foreach (BrokerEndpoint broker in (await session.Admin.Cluster.DescribeAsync(session.Cancellation)).Brokers)
+        {
+            IReadOnlyList<ConfigEntry> entries = await session.Admin.Configs.DescribeAsync(
+                Resource(broker),
+                cancellation: session.Cancellation
+            );
+            found.Add(
+                (
+                    Resource(broker),
+                    [.. entries.Where(static entry => entry is { Name: LeaderRate or FollowerRate, Source: ConfigSource.DynamicBroker })]
+                )
+            );
+        }
+
+        return found;
+    }
+
+    private Task WriteAsync(ConfigResource resource, ConfigChange[] limits)
+    {
+        written[resource] = [.. limits.Select(static limit => limit.Name)];
+        return AlterAsync(resource, limits);
+    }
+
+    private async Task DeleteAsync(ConfigResource resource, IEnumerable<string> keys)
+    {
+        ConfigChange[] changes = [.. keys.Select(static key => new ConfigChange(key, ConfigOperation.Delete, null))];
+        if (changes.Length > 0)
+            await AlterAsync(resource, changes);
+    }
+
+    private async Task AlterAsync(ConfigResource resource, ConfigChange[] changes)
+    {
+        try
+        {
+            await session.Admin.Configs.AlterAsync(resource, changes, cancellation: session.Cancellation);
+        }
+        catch (KafkaException e) when (resource.Type == ConfigResourceType.Topic && e.Code == ErrorCode.UnknownTopicOrPartition)
+        {
+            // The topic was deleted meanwhile, and its settings with it.
+        }
+    }
+
+    private static ConfigResource Resource(BrokerEndpoint broker) => new(ConfigResourceType.Broker, $"{broker.Id}");
+
+    private static ConfigChange Set(string key, string value) => new(key, ConfigOperation.Set, value);
+
+    private static string List(IEnumerable<PartitionReassignment> moves, Func<PartitionReassignment, IEnumerable<int>> replicas)
+    {
+        string[] items = [.. moves.SelectMany(move => replicas(move).Select(broker => $"{move.Partition.Partition}:{broker}"))];
+        return items.Length > ListedReplicas ? AllReplicas : string.Join(',', items);
+    }
+}
