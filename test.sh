@@ -2,7 +2,8 @@
 # Runs the tests, after bringing the foreign programs that some of them use. Ends with `N passed, N failed` for the whole run.
 #
 #   ./test.sh                        a program that cannot be brought is skipped, with a line that says so
-#   ./test.sh --full                 also Moldau.Compat (foreign clients, Apache Kafka's tools, a browser), the category "full", and twice the seeds
+#   ./test.sh --full                 also the projects with large packages (Aspire, examples, microbenchmarks), Moldau.Compat (foreign clients, Apache
+#                                    Kafka's tools, a browser), the category "full", and twice the seeds
 #   ./test.sh --long                 all that, the category "long" (also Windows under Wine, arm64 under qemu), and twenty times the seeds
 #   MOLDAU_REQUIRE_CLIENTS=1 ./test.sh    a skipped test is a failure, unless it needs ../shared, or what this machine does not allow
 #   ./test.sh --no-install           brings nothing, uses what is there
@@ -22,10 +23,16 @@ for argument in "$@"; do
 done
 export MOLDAU_SEEDS=${MOLDAU_SEEDS:-$((long ? 400 : full ? 40 : 20))}
 
+# Projects that only --full restores, builds and runs. Their packages are half of all.
+heavy='examples/|Moldau\.Aspire|Moldau\.Benchmarks|Moldau\.Compat|Moldau\.Crash'
+# Java and Prometheus are large too. A run in which no test may be skipped needs them.
+thorough=$full
+[ -z "${MOLDAU_REQUIRE_CLIENTS:-}" ] || thorough=1
+
 bring_debian() {
   command -v apt-get >/dev/null 2>&1 && [ "$(id -u)" = 0 ] || { say "clients: no apt-get as root here; using what is installed"; return; }
   local missing=()
-  command -v java >/dev/null 2>&1 || missing+=(openjdk-17-jre-headless)
+  [ $thorough = 0 ] || command -v java >/dev/null 2>&1 || missing+=(openjdk-17-jre-headless)
   for program in zsh fish; do command -v $program >/dev/null 2>&1 || missing+=($program); done
   if [ $full = 1 ]; then
     for program in kcat chromium; do command -v $program >/dev/null 2>&1 || missing+=($program); done
@@ -99,7 +106,7 @@ run_projects() {
   for project in "$@"; do
     name=${project##*/} options=(--output Detailed --no-progress --no-ansi)
     [[ $long = 1 || $project = examples/* ]] || options+=(--filter-not-trait category=long)
-    [[ $full = 1 || $project = examples/* ]] || options+=(category=full)
+    [ $full = 1 ] || options+=(category=full)
     # These mostly wait for timeouts.
     case $name in Moldau.Cli.Tests | Moldau.Client.Tests) options+=(--max-threads 1.5x) ;; esac
     nice -n "$priority" "$project/bin/Release/net10.0/$name" "${options[@]}" >"$logs/$name.log" 2>&1 </dev/null || touch "$logs/$name.failed"
@@ -108,7 +115,8 @@ run_projects() {
 }
 
 {
-  if [ $install = 1 ]; then bring_debian; bring_unpacked prometheus; fi
+  if [ $install = 1 ]; then bring_debian; fi
+  if [[ $install = 1 && $thorough = 1 ]]; then bring_unpacked prometheus; fi
   if [[ $install = 1 && $full = 1 ]]; then bring_unpacked nginx; bring_npm; fi
   tests/java-archives.sh
 } &
@@ -120,7 +128,13 @@ publish() {
   export MOLDAU_EXE=$PWD/artifacts/published/moldau
   sdk publish src/Moldau -o artifacts/published
 }
-{ { [ -n "${MOLDAU_EXE:-}" ] || publish; } && sdk build Moldau.slnx -clp:NoSummary; } >&2 \
+solution=Moldau.slnx
+if [ $full = 0 ]; then
+  solution=artifacts/Quick.slnx
+  mkdir -p artifacts
+  grep -vE "Path=\".*($heavy)" Moldau.slnx | sed 's|Path="|&../|' >$solution
+fi
+{ { [ -n "${MOLDAU_EXE:-}" ] || publish; } && sdk build $solution -clp:NoSummary; } >&2 \
   || { wait $bringing; say "the build failed"; echo "0 passed, 1 failed"; exit 1; }
 wait $bringing
 
@@ -128,10 +142,10 @@ wait $bringing
 export DOTNET_ROOT=${DOTNET_ROOT:-$(dotnet --list-runtimes | sed -n 's|^Microsoft.NETCore.App .* \[\(.*\).shared.Microsoft.NETCore.App\]$|\1|p' | tail -1)}
 computing=() waiting=()
 for project in tests/Moldau.* examples/Shop.*; do
+  [[ $full = 0 && $project =~ $heavy ]] && continue
   case ${project#tests/Moldau.} in
     Fixtures | Processes) ;; # libraries
-    Compat) [ $full = 0 ] || waiting=("$project" "${waiting[@]}") ;;
-    Client.Tests | Testing.Tests) waiting=("$project" "${waiting[@]}") ;; # they wait most, and so come first
+    Compat | Client.Tests | Testing.Tests) waiting=("$project" "${waiting[@]}") ;; # they wait most, and so come first
     Coordinators.* | House.* | Load.* | Metadata.* | Protocol.* | Raft.* | Registry.* | Replication.* | Schemas.* | Security.* | Simulation.* | Storage.*)
       computing+=("$project") ;;
     *) waiting+=("$project") ;;
@@ -179,7 +193,7 @@ if [ -n "${MOLDAU_REQUIRE_CLIENTS:-}" ] && [ "$skipped" != 0 ]; then
   fi
 fi
 
-[ $full = 1 ] || echo "./test.sh --full also runs the tests with foreign clients, and others that take long"
+[ $full = 1 ] || echo "./test.sh --full also runs the examples, the tests with Aspire and with foreign clients, and others that take long"
 [ $long = 1 ] || echo "./test.sh --long runs all tests"
 if [ "$skipped" = 0 ]; then echo "$passed passed, $failed failed"; else echo "$passed passed, $failed failed, $skipped skipped"; fi
 [ "$failed" = 0 ]

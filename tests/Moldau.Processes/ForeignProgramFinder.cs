@@ -26,7 +26,7 @@ public static class ForeignProgramFinder
         new(
             "prometheus",
             OnPath("prometheus") ?? Unpacked("prometheus", "bin"),
-            "run ./test.sh as root on Debian, which unpacks it in artifacts/prometheus"
+            "run ./test.sh --full as root on Debian, which unpacks it in artifacts/prometheus"
         );
 
     /// <summary>Gets Debian's Python interpreter. Another interpreter on the path would not find Debian's kafka package.</summary>
