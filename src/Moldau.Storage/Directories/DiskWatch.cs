@@ -32,7 +32,8 @@ internal sealed class DiskWatch(LogStore store, LogDirectory directory)
     private const int IdleRoundsMax = 10;
 
     private readonly Lock gate = new();
-    private readonly List<long> operations = [];
+    private readonly List<long> creations = [],
+        awaitedFlushes = [];
     private readonly CancellationTokenSource closed = new();
     private volatile bool isAwake,
         isBlocked,
@@ -54,7 +55,7 @@ internal sealed class DiskWatch(LogStore store, LogDirectory directory)
     }
 
     /// <summary>Runs the creation of a log, which may hang too.</summary>
-    public T Watch<T>(Func<T> creation) => Watch(creation, directory.UptimeMs);
+    public T Watch<T>(Func<T> creation) => Watch(creation, creations);
 
     /// <summary>
     /// Runs flushes that an append waits for on its own thread. After <see cref="HangingTime"/> they block the directory, so that a
@@ -67,16 +68,17 @@ internal sealed class DiskWatch(LogStore store, LogDirectory directory)
                 flushes();
                 return true;
             },
-            directory.UptimeMs + (long)(HangingTime - BlockedTime).TotalMilliseconds
+            awaitedFlushes
         );
 
     /// <summary>Ends the loop. It changes nothing, so that nobody waits for its end.</summary>
     public void Stop() => closed.Cancel();
 
-    private T Watch<T>(Func<T> operation, long countedFromMs)
+    private T Watch<T>(Func<T> operation, List<long> running)
     {
+        long begun = directory.UptimeMs;
         lock (gate)
-            operations.Add(countedFromMs);
+            running.Add(begun);
         Wake();
         try
         {
@@ -85,7 +87,7 @@ internal sealed class DiskWatch(LogStore store, LogDirectory directory)
         finally
         {
             lock (gate)
-                operations.Remove(countedFromMs);
+                running.Remove(begun);
         }
     }
 
@@ -136,8 +138,15 @@ internal sealed class DiskWatch(LogStore store, LogDirectory directory)
         TimeSpan flush = directory.JournalRounds.BegunAt is > 0 and var round ? store.Scheduler.Time.GetElapsedTime(round) : TimeSpan.Zero;
         lock (gate)
         {
-            foreach (long operation in operations)
-                begun = Math.Min(begun, operation);
+            foreach (long creation in creations)
+                begun = Math.Min(begun, creation);
+            foreach (long awaited in awaitedFlushes)
+            {
+                var time = TimeSpan.FromMilliseconds(now - awaited);
+                flush = Max(flush, time);
+                if (time >= HangingTime)
+                    begun = Math.Min(begun, awaited);
+            }
         }
 
         store.AnyLog(log =>

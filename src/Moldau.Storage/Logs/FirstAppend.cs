@@ -26,19 +26,10 @@ internal static class FirstAppend
     {
         lock (log.FlushGate)
         {
-            // For DiskWatch: the log may be the only one that is written to.
-            log.Ticket.BegunAt = Math.Max(1, log.Directory.Scheduler.Time.GetTimestamp());
-            try
-            {
-                if (log is { IsFlushDeferred: true, Closed: false })
-                    RunDeferredFlush(log);
-                if (log is { TopicIdUnflushed: true, Closed: false })
-                    FlushTopicId(log);
-            }
-            finally
-            {
-                log.Ticket.BegunAt = 0;
-            }
+            if (log is { IsFlushDeferred: true, Closed: false })
+                RunDeferredFlush(log);
+            if (log is { TopicIdUnflushed: true, Closed: false })
+                FlushTopicId(log);
         }
     }
 

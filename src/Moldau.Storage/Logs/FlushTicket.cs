@@ -34,7 +34,7 @@ internal sealed class FlushTicket
     /// <summary>Gets or sets the scope of the flush in progress. Used by the group commit only.</summary>
     public FlushScope Covered { get; set; }
 
-    /// <summary>Gets or sets the timestamp at which the flush in progress began; 0 if there is none.</summary>
+    /// <summary>Gets or sets the timestamp at which the flush of the group commit began; 0 if there is none.</summary>
     public long BegunAt
     {
         get => Volatile.Read(ref begunAt);

@@ -16,16 +16,20 @@ internal static class LogRetention
     /// </summary>
     public static void Prepare(LogState log, long nowMs)
     {
-        if (!log.Config.Delete || log.Config.RetentionMs < 0)
+        LogConfig config = log.Config;
+        if (!config.Delete)
             return;
         foreach (LogSegment segment in log.Segments)
         {
-            if (!new TooOld(log.Config.RetentionMs).IsDue(log, segment, null, nowMs))
-                return;
+            if (!IsTooOld(segment))
+                break;
         }
 
-        if (log.IsFlushDeferred && log.Active.Size > 0)
+        // Only the active segment decides: the others may be removed for another reason. Size removes it only with retention.bytes=0.
+        if (log.IsFlushDeferred && log.Active.Size > 0 && (config.RetentionBytes == 0 || IsTooOld(log.Active)))
             FirstAppend.Prepare(log);
+
+        bool IsTooOld(LogSegment segment) => config.RetentionMs >= 0 && new TooOld(config.RetentionMs).IsDue(log, segment, null, nowMs);
     }
 
     /// <summary>Removes the segments that are due. Returns their number. Called with the lock held.</summary>

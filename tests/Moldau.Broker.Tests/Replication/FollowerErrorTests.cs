@@ -1,5 +1,6 @@
 using Moldau.Protocol.Messages;
 using Moldau.Simulation.Disk;
+using Moldau.Storage;
 using Moldau.Storage.Files;
 
 namespace Moldau.Broker.Tests.Replication;
@@ -63,6 +64,42 @@ public sealed class FollowerErrorTests
         cluster.Heal();
         cluster.WaitFor(() => cluster.PartitionOf(1, 1).HighWatermark == 1);
         Assert.Equal(0, cluster.PartitionOf(1).HighWatermark);
+    }
+
+    /// <summary>One fetcher serves both directories, and waits for the flush that precedes the first append to a new or idle log.</summary>
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_fetcher_that_waits_for_a_hanging_first_flush_is_replaced(bool isAfterKill)
+    {
+        using var cluster = new ReplicaCluster(6, ("log.dirs", "/data,/spare"));
+        cluster.CreateTopic(2, 1, 3);
+        if (isAfterKill)
+        {
+            cluster.Kill(3);
+            cluster.Start(3);
+        }
+
+        PartitionLog hanging = cluster.PartitionOf(3).Log;
+        Assert.True(hanging.IsFirstAppendSlow);
+        Assert.NotSame(hanging.Directory, cluster.PartitionOf(3, 1).Log.Directory);
+        TimeSpan? begun = null;
+        (TimeSpan Time, bool CanStoreRecords) whenOtherWasCopied = default;
+        cluster.MachineOf(3).Disk.BeforeOperation += operation =>
+        {
+            if (begun is not null || operation.Kind != DiskOperationKind.Flush)
+                return;
+            // The cluster runs on within the flush, which therefore does not return.
+            begun = cluster.Now;
+            cluster.Append(1, 1, "1");
+            cluster.WaitFor(() => cluster.PartitionOf(1, 1).HighWatermark == 1);
+            whenOtherWasCopied = (cluster.Now - begun.Value, hanging.CanStoreRecords);
+        };
+        cluster.Append(1, 0, "a");
+        cluster.WaitFor(() => cluster.PartitionOf(1).HighWatermark == 1);
+        Assert.InRange(whenOtherWasCopied.Time, TimeSpan.FromSeconds(8), TimeSpan.FromSeconds(12));
+        Assert.False(whenOtherWasCopied.CanStoreRecords);
+        Assert.Equal(["a"], cluster.ValuesOf(3));
     }
 
     /// <summary>Followers often learn of a new leader before it does.</summary>

@@ -111,6 +111,7 @@ internal sealed class ReplicaHost(int id, SimulatedProcess process, IReadOnlyDic
             {
                 Store = store,
                 PartitionFlushed = fetchers.LogFlushed,
+                DirectoryBlocked = fetchers.DirectoryBlocked,
             };
             Serve();
             IsRunning = true;

@@ -11,6 +11,7 @@ public sealed class IdleLogTests
 {
     private const int Batches = 12,
         Kept = 3;
+    private const long RetentionTimeMs = 1_000_000;
     private const string Segment = "/data/t-0/00000000000000000000.log";
 
     private readonly SimulatedDisk disk = new(1);
@@ -138,19 +139,39 @@ public sealed class IdleLogTests
         Assert.Equal((1, Batches), (store.Failures.Count, store["t", 0].LogEndOffset.Value));
     }
 
+    [Theory]
+    [InlineData(1000, -1)]
+    [InlineData(-1, 0)]
+    public async Task Retention_runs_the_flush_before_it_takes_the_lock_for_a_roll(long retentionMs, long retentionBytes)
+    {
+        await WriteAsync("t");
+        await AssertRetentionFlushesWithoutLockAsync(new LogConfig { RetentionMs = retentionMs, RetentionBytes = retentionBytes });
+    }
+
     [Fact]
-    public async Task Retention_runs_the_flush_before_it_takes_the_lock_for_a_roll()
+    public async Task Retention_runs_the_flush_first_if_a_recent_segment_is_removed_for_the_size_and_the_active_one_for_its_age()
+    {
+        TestStore before = await TestStore.Open(disk, "/data", policy: FlushPolicy.PageCache);
+        PartitionLog log = before.Create("t");
+        log.AppendAsFollower(TestBatch.At(0, 4, RetentionTimeMs, "recent"));
+        log.Roll();
+        for (int i = 1; i < Batches; i++)
+            log.AppendAsFollower(Batch(i, 'r'));
+        log.RequestFlush();
+        OffsetCheckpoints.WriteAll(log.Directory, before.Logs);
+        await AssertRetentionFlushesWithoutLockAsync(new LogConfig { RetentionMs = 1000, RetentionBytes = 1 });
+    }
+
+    [Fact]
+    public async Task Retention_flushes_no_log_that_it_does_not_roll()
     {
         await WriteAsync("t");
         disk.Kill();
-        await using TestStore store = await TestStore.Open(disk, "/data");
+        await using TestStore store = await TestStore.Open(disk, "/data", new LogConfig { RetentionMs = -1, RetentionBytes = 1 });
         PartitionLog log = store["t", 0];
         log.SetHighWatermark(log.LogEndOffset);
-        bool isFlushedWithLock = false;
-        disk.BeforeOperation += operation =>
-            isFlushedWithLock |= operation.Kind == DiskOperationKind.Flush && log.State.Gate.IsHeldByCurrentThread;
-        Housekeeping.Retain(log, store.Logs.Logger, nowMs: long.MaxValue / 2);
-        Assert.Equal((Batches, false), (log.LogStartOffset.Value, isFlushedWithLock));
+        Housekeeping.Retain(log, store.Logs.Logger, RetentionTimeMs);
+        Assert.Equal((0, true), (log.LogStartOffset.Value, log.IsFirstAppendSlow));
     }
 
     // Only the fetchers of a blocked directory are replaced, and one that waits here may also serve other directories.
@@ -164,16 +185,44 @@ public sealed class IdleLogTests
         PartitionLog log = store["t", 0];
         disk.BeforeOperation += operation =>
         {
-            // The watch runs on other threads as time passes.
-            while (operation.Kind == DiskOperationKind.Flush && !(log.IsBlocked && log.Directory.IsHanging))
-            {
-                timeout.ThrowIfCancellationRequested();
-                store.Time.Advance(TimeSpan.FromMilliseconds(500));
-                Thread.Yield();
-            }
+            if (operation.Kind == DiskOperationKind.Flush)
+                HangUntil(store, () => log.IsBlocked && log.Directory.IsHanging, timeout);
         };
         log.PrepareFirstAppend();
         Assert.True(log.Directory.IsHanging);
+    }
+
+    [Fact(Timeout = 60_000)]
+    public async Task The_flush_does_not_hide_that_the_group_commit_hangs_in_the_same_log()
+    {
+        CancellationToken timeout = TestContext.Current.CancellationToken;
+        await WriteAsync("t");
+        disk.Kill();
+        await using TestStore store = await TestStore.Open(disk, "/data", policy: FlushPolicy.PageCache);
+        PartitionLog log = store["t", 0];
+        bool hasBegun = false;
+        disk.BeforeOperation += operation =>
+        {
+            if (hasBegun || operation.Kind != DiskOperationKind.Flush)
+                return;
+            hasBegun = true;
+            // As an append that gets the lock of the flush before the group commit does.
+            log.PrepareFirstAppend();
+            HangUntil(store, () => log.Directory.IsHanging, timeout);
+        };
+        log.RequestFlush();
+        Assert.True(log.Directory.IsHanging);
+    }
+
+    // The watch runs on other threads as time passes.
+    private static void HangUntil(TestStore store, Func<bool> condition, CancellationToken timeout)
+    {
+        while (!condition())
+        {
+            timeout.ThrowIfCancellationRequested();
+            store.Time.Advance(TimeSpan.FromMilliseconds(500));
+            Thread.Yield();
+        }
     }
 
     private static byte[] Batch(int offset, char value) => TestBatch.At(offset, 4, 5, new string(value, 200));
@@ -207,6 +256,20 @@ public sealed class IdleLogTests
         TestStore store = await TestStore.Open(disk, "/data", policy: FlushPolicy.PageCache);
         Assert.True(store["t", 0].IsFirstAppendSlow);
         return store;
+    }
+
+    private async Task AssertRetentionFlushesWithoutLockAsync(LogConfig config)
+    {
+        disk.Kill();
+        await using TestStore store = await TestStore.Open(disk, "/data", config);
+        PartitionLog log = store["t", 0];
+        Assert.True(log.IsFirstAppendSlow);
+        log.SetHighWatermark(log.LogEndOffset);
+        bool isFlushedWithLock = false;
+        disk.BeforeOperation += operation =>
+            isFlushedWithLock |= operation.Kind == DiskOperationKind.Flush && log.State.Gate.IsHeldByCurrentThread;
+        Housekeeping.Retain(log, store.Logs.Logger, RetentionTimeMs);
+        Assert.Equal((Batches, false), (log.LogStartOffset.Value, isFlushedWithLock));
     }
 
     private List<string> RecordFlushes()
