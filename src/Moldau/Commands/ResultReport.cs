@@ -20,7 +20,7 @@ internal sealed class ResultReport(bool json, string verb)
         if (json)
             return;
         if (error == ErrorCode.None)
-            Console.Out.WriteLine($"{verb} {name}");
+            Console.Out.WriteLine(Terminal.Printable($"{verb} {name}"));
         else
             Terminal.Error($"{name}: {error.KafkaName()}{(message is null ? "" : $" ({message})")}");
     }
@@ -30,7 +30,7 @@ internal sealed class ResultReport(bool json, string verb)
     {
         listing.Add(name, null, (JsonNode)reason);
         if (!json)
-            Console.Out.WriteLine($"{name}: {reason}");
+            Console.Out.WriteLine(Terminal.Printable($"{name}: {reason}"));
     }
 
     /// <summary>Writes the JSON document, if requested, and returns the exit code.</summary>

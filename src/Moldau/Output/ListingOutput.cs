@@ -6,7 +6,7 @@ namespace Moldau.Output;
 
 /// <summary>
 /// Writes a <see cref="Listing"/> as a table to a terminal, as tab-separated lines without a header to a pipe or file, or as a JSON array
-/// with <c>--json</c>. Cells have names that clients have chosen: their control characters must not reach a terminal, or forge a row.
+/// with <c>--json</c>. Cells have names that clients have chosen: their control characters must not reach a terminal.
 /// </summary>
 internal static class ListingOutput
 {
@@ -18,22 +18,27 @@ internal static class ListingOutput
             listing.WriteText();
     }
 
-    /// <summary>Writes the rows as a table or as tab-separated lines.</summary>
-    public static void WriteText(this Listing listing)
+    /// <summary>Writes the rows as a table or as tab-separated lines. Tabs and line breaks in cells, as in records, are kept.</summary>
+    public static void WriteText(this Listing listing) => WriteCells(listing, Terminal.Printable);
+
+    /// <summary>Writes rows whose cells are names, which cannot forge a row or column with a line break or tab.</summary>
+    public static void WriteNames(this Listing listing) => WriteCells(listing, static cell => SafeText.OneLine(cell));
+
+    private static void WriteCells(Listing listing, Func<string, string> clean)
     {
         if (Console.IsOutputRedirected)
-            WriteLines(listing);
+            WriteLines(listing, clean);
         else
-            WriteTable(listing);
+            WriteTable(listing, clean);
     }
 
-    private static void WriteLines(Listing listing)
+    private static void WriteLines(Listing listing, Func<string, string> clean)
     {
         foreach (string[] row in listing.Texts)
-            Console.Out.WriteLine(string.Join('\t', row.Select(static cell => SafeText.OneLine(cell))));
+            Console.Out.WriteLine(string.Join('\t', row.Select(clean)));
     }
 
-    private static void WriteTable(Listing listing)
+    private static void WriteTable(Listing listing, Func<string, string> clean)
     {
         var table = new Table { Border = TableBorder.Rounded };
         foreach (Column column in listing.Columns)
@@ -43,9 +48,7 @@ internal static class ListingOutput
         }
 
         foreach (string[] row in listing.Texts)
-            table.AddRow([.. row.Select(static cell => new Text(KeepingLines(cell)))]);
+            table.AddRow([.. row.Select(cell => new Text(clean(cell)))]);
         AnsiConsole.Write(table);
     }
-
-    private static string KeepingLines(string cell) => string.Join('\n', cell.Split('\n').Select(static line => SafeText.OneLine(line)));
 }

@@ -2,7 +2,7 @@ using System.Runtime.InteropServices;
 
 namespace Moldau.Output;
 
-/// <summary>Writes messages to standard error.</summary>
+/// <summary>Writes messages to standard error, and keeps the text of clients from controlling a terminal.</summary>
 internal static partial class Terminal
 {
     private const int InputDescriptor = 0;
@@ -16,9 +16,25 @@ internal static partial class Terminal
     public static bool CanRead =>
         Console.IsInputRedirected || OperatingSystem.IsWindows() || ForegroundGroup(InputDescriptor) == OwnGroup();
 
-    public static void Error(string message) => Console.Error.WriteLine($"moldau: {message}");
+    public static void Error(string message) => Console.Error.WriteLine($"moldau: {Printable(message)}");
 
-    public static void Warning(string message) => Console.Error.WriteLine($"moldau: warning: {message}");
+    public static void Warning(string message) => Console.Error.WriteLine($"moldau: warning: {Printable(message)}");
+
+    /// <summary>
+    /// Returns text with a question mark for each control character, except tabs and line breaks. Also for a pipe, which often ends at a
+    /// terminal.
+    /// </summary>
+    public static string Printable(string text)
+    {
+        char[]? changed = null;
+        for (int i = 0; i < text.Length; i++)
+        {
+            if (char.IsControl(text[i]) && text.AsSpan(i) is not (['\t' or '\n', ..] or ['\r', '\n', ..]))
+                (changed ??= text.ToCharArray())[i] = '?';
+        }
+
+        return changed is null ? text : new string(changed);
+    }
 
     [LibraryImport("libc", EntryPoint = "tcgetpgrp")]
     private static partial int ForegroundGroup(int descriptor);

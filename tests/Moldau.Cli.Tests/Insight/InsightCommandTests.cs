@@ -76,6 +76,25 @@ public sealed class InsightCommandTests(MoldauCli cli)
     }
 
     [Fact]
+    public async Task Other_commands_keep_tabs_and_line_breaks_but_print_no_escapes()
+    {
+        string group = $"{id}\ta\r\nb\rc\u001b[2J\u009b",
+            shown = $"{id}\ta\r\nb?c?[2J?";
+        (await cli.RunAsync("topic", "create", topic)).Succeeded();
+        (await cli.RunAsync("group", "reset", group, "--topic", topic, "--to", "earliest")).Succeeded();
+        foreach (
+            string[] arguments in (string[][])
+                [
+                    ["group", "list"],
+                    ["group", "describe", group],
+                    ["group", "delete", group],
+                ]
+        )
+            Assert.Contains(shown, (await cli.RunAsync(arguments)).Succeeded().Output, StringComparison.Ordinal);
+        Assert.Contains(shown, (await cli.RunAsync("group", "delete", group)).Errors, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Top_shows_the_busy_client_and_the_busy_partition()
     {
         (await cli.RunAsync("topic", "create", topic, "--partitions", "3")).Succeeded();

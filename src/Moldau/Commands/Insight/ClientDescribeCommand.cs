@@ -64,7 +64,7 @@ internal static class ClientDescribeCommand
         if (client.TransactionalIds.Count > 0)
             WriteLine($"Transactional ids {string.Join(',', client.TransactionalIds)}");
         foreach (Listing listing in ClientTables.Details(client).Select(static detail => detail.Rows).Where(static rows => rows.Count > 0))
-            listing.WriteText();
+            listing.WriteNames();
     }
 
     private static void WriteLine(string line) => Console.Out.WriteLine(SafeText.OneLine(line));

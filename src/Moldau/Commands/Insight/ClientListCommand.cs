@@ -37,7 +37,7 @@ internal static class ClientListCommand
             else if (clients.Length == 0)
                 Console.Error.WriteLine("There are no such clients. --all includes those that have left.");
             else
-                ClientTables.Overview(clients).WriteText();
+                ClientTables.Overview(clients).WriteNames();
         });
     }
 }

@@ -57,7 +57,7 @@ internal static class ClientTopCommand
             else if (clients.Length == 0)
                 Console.Error.WriteLine("There are no such clients.");
             else
-                ClientTables.Rates(clients).WriteText();
+                ClientTables.Rates(clients).WriteNames();
         });
     }
 

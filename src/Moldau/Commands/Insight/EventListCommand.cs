@@ -122,7 +122,7 @@ internal static class EventListCommand
         if (listing.Count == 0)
             Console.Error.WriteLine("There are no such events. Brokers keep them in memory, since their start.");
         else
-            listing.WriteText();
+            listing.WriteNames();
     }
 
     private static JsonNode ToJson(ClusterEvent each) =>
