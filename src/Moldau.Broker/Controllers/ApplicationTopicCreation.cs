@@ -1,3 +1,5 @@
+using Moldau.Broker.Insight;
+using Moldau.Insight;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
 using Moldau.Security;
@@ -21,6 +23,9 @@ internal sealed class ApplicationTopicCreation(IControllerChannel controller, Ti
     /// <summary>The failed topics with the time until which they are not tried again. Ordered, so that no request has to search all attempts.</summary>
     private readonly PriorityQueue<string, TimeSpan> failed = new();
     private readonly long start = time.GetTimestamp();
+
+    /// <summary>Gets the events, which name the client that a topic was created for; null: none.</summary>
+    public EventLog? Events { get; init; }
 
     /// <summary>Starts to create topics, except those whose last attempt goes on or has just failed.</summary>
     /// <param name="topics">The topics, which must not change afterwards.</param>
@@ -66,7 +71,9 @@ internal sealed class ApplicationTopicCreation(IControllerChannel controller, Ti
             foreach (CreateTopicsResponse.CreatableTopicResult result in response.Topics)
             {
                 var error = (ErrorCode)result.ErrorCode;
-                if (error is not (ErrorCode.None or ErrorCode.TopicAlreadyExists))
+                if (error == ErrorCode.None)
+                    Events?.Add(EventCatalog.TopicCreated.Of(result.Name).By(access, access.ClientId).With(EventField.Change, "for its topology"));
+                else if (error != ErrorCode.TopicAlreadyExists)
                     failures[result.Name] = result.ErrorMessage ?? error.KafkaName();
             }
         }

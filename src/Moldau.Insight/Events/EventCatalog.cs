@@ -78,7 +78,7 @@ public static class EventCatalog
         1008,
         "topology-refused",
         SubjectTypes.Group,
-        "Group {subject}: the topology of client {client} ({address}) cannot run: {error}[: {reason}]",
+        "Group {subject}: the topology of client {client} ([user {user}, ]{address}) cannot run: {error}[: {reason}]",
         "The topology of a Kafka Streams application is invalid, differs from that of its group, or does not fit the topics."
     )
     {
@@ -131,7 +131,7 @@ public static class EventCatalog
         1021,
         "producer-fenced",
         SubjectTypes.Transaction,
-        $"Transaction {{subject}}: a producer[ with id {{producerId}} and epoch {{epoch}}][ of {WhichClient}] is fenced: {{reason}}",
+        $"Transaction {{subject}}: a producer[ with id {{producerId}} and epoch {{epoch}}][ of {WhichClient}] is fenced[ while it writes to {{partitions}}]: {{reason}}",
         "Another producer has taken the transactional id during a transaction, or a replaced producer goes on. Repeats mean that two processes share the id."
     )
     {
@@ -143,7 +143,7 @@ public static class EventCatalog
         1022,
         "marker-failing",
         SubjectTypes.Transaction,
-        "Transaction {subject} (producer {producerId}) cannot end for {durationMs} ms: its marker for {partitions} fails with {error}",
+        "Transaction {subject} (producer {producerId}, epoch {epoch}) cannot end for {durationMs} ms: its marker for {partitions} fails with {error}",
         "The leader of a partition does not write the end of a transaction. The coordinator keeps trying; consumers that read committed records wait."
     )
     {
@@ -167,7 +167,7 @@ public static class EventCatalog
         1031,
         "client-throttled",
         SubjectTypes.Client,
-        "Client {subject} (user {user}, {address}) is throttled for {durationMs} ms by the quota {setting}[={limit}]",
+        "Client {client} (user {user}, {address}) is throttled for {durationMs} ms by the quota {setting}[={limit}]",
         "A client has exceeded a quota."
     )
     {
@@ -192,7 +192,15 @@ public static class EventCatalog
         1042,
         "topic-changed",
         $"Topic {{subject}} was changed by {WhichClient}: {{change}}",
-        "A client has changed settings, added partitions, moved replicas or deleted records."
+        "A client has changed settings, added partitions or moved replicas."
+    );
+
+    // Not a change of the topic: Kafka Streams trims its topics all the time, which would displace those.
+    public static readonly EventKind RecordsDeleted = OfTopic(
+        1043,
+        "records-deleted",
+        $"Topic {{subject}}: {WhichClient} deleted records in partition {{partitions}}",
+        "A client has deleted the first records of partitions. Kafka Streams does so in its repartition topics."
     );
 
     public static readonly EventKind BalanceStarted = OfBalancing(
@@ -238,6 +246,7 @@ public static class EventCatalog
         TopicCreated,
         TopicDeleted,
         TopicChanged,
+        RecordsDeleted,
         BalanceStarted,
         BalanceEnded,
         BalancePostponed,

@@ -1,5 +1,7 @@
 using Moldau.Broker.Tests.Handlers.Permissions;
+using Moldau.Broker.Tests.Insight;
 using Moldau.Broker.Tests.Node;
+using Moldau.Insight;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
 using Moldau.Security;
@@ -106,6 +108,8 @@ public sealed class StreamsGroupApiTests
                     ],
                 };
                 Assert.Equal("compact", (await client.AskAsync(configs, 4)).Results[0].Configs[0].Value);
+                ClusterEvent created = Assert.Single(await world.EventsAsync(EventCatalog.TopicCreated), static each => each.Subject == Changelog);
+                Assert.Equal("test", created.Text(EventField.Client));
             },
             ("group.streams.initial.rebalance.delay.ms", "0")
         );

@@ -152,9 +152,9 @@ public sealed class NodeEventTests
                     "topic-changed all settings replaced by none",
                     "topic-changed partitions: 3",
                     "topic-changed moves of partitions: 0 to brokers 1",
-                    "topic-changed records deleted in partitions 0",
+                    "records-deleted 0 before offset 0",
                 ],
-                events.Select(static each => $"{each.Kind} {each.Text(EventField.Change)}")
+                events.Select(static each => $"{each.Kind} {each.Text(EventField.Change)}{each.Text(EventField.Partitions)}")
             );
         });
 
@@ -167,6 +167,26 @@ public sealed class NodeEventTests
             await world.Scheduler.Delay(TimeSpan.FromSeconds(1));
             ClusterEvent created = Assert.Single(await world.EventsAsync(EventCatalog.TopicCreated));
             Assert.Equal(("tpyo", "shop"), (created.Subject, created.Text(EventField.Client)));
+        });
+
+    [Fact]
+    public void A_topic_is_one_event_whichever_node_creates_it_automatically() =>
+        ClusterWorld.Run(1, async cluster =>
+        {
+            for (int id = 1; id <= 3; id++)
+            {
+                var request = new MetadataRequest { Topics = [new() { Name = $"t{id}" }], AllowAutoTopicCreation = true };
+                await (await cluster.ConnectAsync(id)).AskAsync(request, 9, "shop");
+            }
+
+            await cluster.World.Driver.Scheduler.Delay(TimeSpan.FromSeconds(5));
+            Assert.Equal(
+                [(1, "t1", "shop"), (2, "t2", "shop"), (3, "t3", "shop")],
+                Enumerable
+                    .Range(1, 3)
+                    .SelectMany(id => cluster.Node(id).Context.Events.Read())
+                    .Select(static each => (each.Node, each.Subject, each.Text(EventField.Client)!))
+            );
         });
 
     [Fact]

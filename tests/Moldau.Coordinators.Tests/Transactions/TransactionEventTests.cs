@@ -57,7 +57,7 @@ public sealed class TransactionEventTests
         }
 
         Assert.Equal(
-            "Transaction pay (producer 100) cannot end for 15000 ms: its marker for t-0, t-2 fails with NOT_ENOUGH_REPLICAS",
+            "Transaction pay (producer 100, epoch 1) cannot end for 15000 ms: its marker for t-0, t-2 fails with NOT_ENOUGH_REPLICAS",
             Assert.Single(driver.Events).ToString()
         );
     }

@@ -45,7 +45,10 @@ internal sealed class TopicsPart(NodeContext node, StoragePart storage, QuorumPa
             node.Controller,
             node.Scheduler.Time,
             TimeSpan.FromMilliseconds(node.Options.Values.Get(ListenerKeys.RequestTimeoutMs))
-        );
+        )
+        {
+            Events = node.Events,
+        };
         return Task.CompletedTask;
     }
 }

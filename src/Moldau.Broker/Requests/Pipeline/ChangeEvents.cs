@@ -1,3 +1,4 @@
+using Moldau.Broker.Requests.Connections;
 using Moldau.Insight;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
@@ -30,7 +31,7 @@ internal static class ChangeEvents
     public static IEnumerable<Occurrence> Of(RequestContext context) =>
         (context.RequestMessage, context.ResponseMessage) switch
         {
-            (CreateTopicsRequest { ValidateOnly: false }, CreateTopicsResponse response) => response
+            (CreateTopicsRequest { ValidateOnly: false }, CreateTopicsResponse response) when !IsFromBroker(context) => response
                 .Topics.Where(static topic => topic.ErrorCode == 0)
                 .Select(Created),
             (_, DeleteTopicsResponse response) => response
@@ -49,6 +50,10 @@ internal static class ChangeEvents
                 .Select(static group => EventCatalog.GroupDeleted.Of(group.GroupId)),
             _ => [],
         };
+
+    // A broker that creates a topic for a client records that itself. Brokers, also Kafka's, give a controller their id as client id.
+    private static bool IsFromBroker(RequestContext context) =>
+        context.Connection.Listener.Kind == ListenerKind.Controller && context.ClientId is { Length: > 0 } id && id.All(char.IsAsciiDigit);
 
     // Clients that may not read the configuration, and those with old versions, get no numbers.
     private static Occurrence Created(CreateTopicsResponse.CreatableTopicResult topic) =>
@@ -124,16 +129,15 @@ internal static class ChangeEvents
             select Changed(topic.Name, "moves of partitions: ", moves);
     }
 
-    // Without the offsets, so that these are repeats: Kafka Streams trims its topics all the time.
     private static IEnumerable<Occurrence> Of(DeleteRecordsResponse response) =>
         from topic in response.Topics
-        let trimmed = topic.Partitions.Where(static each => each.ErrorCode == 0).Select(static each => $"{each.PartitionIndex}").ToArray()
+        let trimmed = topic.Partitions.Where(static each => each.ErrorCode == 0).Select(static each => $"{each.PartitionIndex} before offset {each.LowWatermark}").ToArray()
         where trimmed.Length > 0
-        select Changed(topic.Name, "records deleted in partitions ", trimmed);
+        select EventCatalog.RecordsDeleted.Of(topic.Name).With(EventField.Partitions, ListOf(trimmed));
 
-    private static Occurrence Changed(string topic, string what, string[] items)
-    {
-        string more = items.Length > NamedItems ? $" and {items.Length - NamedItems} more" : "";
-        return EventCatalog.TopicChanged.Of(topic).With(EventField.Change, $"{what}{string.Join(", ", items.Take(NamedItems))}{more}");
-    }
+    private static Occurrence Changed(string topic, string what, string[] items) =>
+        EventCatalog.TopicChanged.Of(topic).With(EventField.Change, what + ListOf(items));
+
+    private static string ListOf(string[] items) =>
+        string.Join(", ", items.Take(NamedItems)) + (items.Length > NamedItems ? $" and {items.Length - NamedItems} more" : "");
 }
