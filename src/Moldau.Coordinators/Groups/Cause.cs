@@ -36,7 +36,7 @@ internal sealed record Cause(string? Reason, NamedMember? Member = null, string?
         new("it has sent no heartbeat in time", member, setting, timeoutMs);
 
     /// <summary>Returns the cause for a member that has exceeded its rebalance timeout.</summary>
-    public static Cause Slow(NamedMember member, string reason, int timeoutMs) => new(reason, member, PollInterval, timeoutMs);
+    public static Cause Slow(NamedMember member, string reason, int? timeoutMs) => new(reason, member, PollInterval, timeoutMs);
 
     /// <summary>Returns the cause for a member in a LeaveGroup request, whose reason is free text (KIP-800).</summary>
     /// <param name="member">The member.</param>

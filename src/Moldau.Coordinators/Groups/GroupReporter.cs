@@ -1,8 +1,8 @@
 namespace Moldau.Coordinators.Groups;
 
 /// <summary>
-/// Reports the members and rebalances of a consumer or streams group. A rebalance lasts from a new group epoch until every member has
-/// reached its target. Not durable, and decides nothing.
+/// Reports the members and rebalances of a consumer, streams or share group. A rebalance lasts from a new group epoch until every member
+/// has reached its target. Not durable, and decides nothing.
 /// </summary>
 internal sealed class GroupReporter
 {
@@ -20,8 +20,8 @@ internal sealed class GroupReporter
     /// <param name="groupId">The group.</param>
     /// <param name="member">The member.</param>
     /// <param name="isKnown">Whether the group has kept the partitions of its instance id.</param>
-    /// <param name="rebalanceTimeoutMs">The rebalance timeout of the member.</param>
-    public Cause Joined(RecordDraft draft, string groupId, NamedMember member, bool isKnown, int rebalanceTimeoutMs)
+    /// <param name="rebalanceTimeoutMs">The rebalance timeout of the member; null if its protocol has none.</param>
+    public Cause Joined(IEventDraft draft, string groupId, NamedMember member, bool isKnown, int? rebalanceTimeoutMs)
     {
         // These protocols have no reason for leaving. But a member keeps its id as long as it lives, so one that returns was not closed.
         Cause cause =
@@ -38,7 +38,7 @@ internal sealed class GroupReporter
     }
 
     /// <summary>Reports a member that has left or was removed.</summary>
-    public void Departed(RecordDraft draft, string groupId, Cause cause)
+    public void Departed(IEventDraft draft, string groupId, Cause cause)
     {
         draft.Report(GroupEvents.Departed(groupId, cause));
         if (!cause.IsVoluntary)
@@ -49,10 +49,10 @@ internal sealed class GroupReporter
     }
 
     /// <summary>Reports a new group epoch, unless the group has no member left.</summary>
-    public void EpochBegun(RecordDraft draft, IAssignedGroup group, Cause cause)
+    public void EpochBegun(IEventDraft draft, IGroup group, Cause cause)
     {
         moving = null;
-        startMs = group.IsEmpty ? null : startMs ?? draft.Result.NowMs;
+        startMs = group.IsEmpty ? null : startMs ?? draft.NowMs;
         if (!group.IsEmpty)
             draft.Report(GroupEvents.RebalanceStarted(group.GroupId, cause));
     }
@@ -62,11 +62,16 @@ internal sealed class GroupReporter
         moving = [.. members.Select(static member => member.InstanceId ?? member.Id)];
 
     /// <summary>Notes that a member has its target for the current epoch, and reports the end of the rebalance with the last one.</summary>
-    public void Reconciled(RecordDraft draft, IAssignedGroup group, int epoch, string memberId, string? instanceId)
+    public void Reconciled(IEventDraft draft, IAssignedGroup group, int epoch, string memberId, string? instanceId)
     {
-        if (moving?.Remove(instanceId ?? memberId) != true || moving.Count > 0)
-            return;
-        draft.Report(GroupEvents.RebalanceCompleted(group.GroupId, epoch, group.MemberCount, draft.Result.NowMs - startMs));
+        if (moving?.Remove(instanceId ?? memberId) == true && moving.Count == 0)
+            Completed(draft, group.GroupId, epoch, group.MemberCount);
+    }
+
+    /// <summary>Reports the end of the rebalance.</summary>
+    public void Completed(IEventDraft draft, string groupId, int epoch, int members)
+    {
+        draft.Report(GroupEvents.RebalanceCompleted(groupId, epoch, members, draft.NowMs - startMs));
         (moving, startMs) = (null, null);
     }
 }

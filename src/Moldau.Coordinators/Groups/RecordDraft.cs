@@ -7,7 +7,7 @@ namespace Moldau.Coordinators.Groups;
 /// Collects the records of an operation. Each is applied to the state at once, so that the next step of the operation sees it. When the draft
 /// is disposed, the state is as before: the runtime replays the records that were kept.
 /// </summary>
-internal sealed class RecordDraft : IDisposable
+internal sealed class RecordDraft : IEventDraft, IDisposable
 {
     private readonly UndoLog undo;
     private readonly GroupDirectory directory;
@@ -32,7 +32,8 @@ internal sealed class RecordDraft : IDisposable
         directory.Replay(record);
     }
 
-    /// <summary>Adds an event, which counts only if the records are kept.</summary>
+    long IEventDraft.NowMs => Result.NowMs;
+
     public void Report(Occurrence occurrence) => (events ??= []).Add(occurrence);
 
     /// <summary>

@@ -7,7 +7,7 @@ public static class EventCatalog
 {
     private const string WhichMember = "member {member}[ with instance id {instance}] (client {client}, {address})",
         WhichClient = "client {client} (user {user}, {address})",
-        WhichSetting = "[ ({setting}={limit})]";
+        WhichSetting = "[ ({setting}[={limit}])]";
 
     public static readonly EventKind MemberJoined = OfMember(
         1001,

@@ -215,9 +215,24 @@ public sealed class GroupEventTests
     public void Members_of_a_share_group_join_and_are_removed()
     {
         new ShareClient(driver).Settle("a", "in");
-        Assert.Equal(["member-joined", "rebalance-started", "rebalance-completed"], Kinds[..3]);
+        // The second rebalance follows when the partitions have their states.
+        Assert.Equal(["member-joined", "rebalance-started", "rebalance-completed", "rebalance-started", "rebalance-completed"], Kinds);
         driver.Advance(45_000);
         AssertNames(Single(EventCatalog.MemberRemoved), "a", "group.share.session.timeout.ms", 45_000);
+    }
+
+    [Fact]
+    public void The_rebalance_of_a_share_group_lasts_until_its_assignment_and_names_a_member_that_returns()
+    {
+        var share = new ShareClient(driver);
+        share.Settle("a", "in");
+        share.Settle("b", "in");
+        share.Heartbeat("b", -1);
+        driver.Advance(700);
+        driver.Events.Clear();
+        share.Settle("b", "in");
+        Assert.EndsWith($"({PollInterval})", Single(EventCatalog.MemberJoined).ToString(), StringComparison.Ordinal);
+        Assert.Equal("700", Single(EventCatalog.RebalanceCompleted).Fields[EventField.DurationMs]);
     }
 
     [Fact]

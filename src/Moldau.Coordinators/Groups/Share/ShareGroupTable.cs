@@ -8,11 +8,20 @@ internal sealed class ShareGroupTable(MemberCensus members, UndoLog undo)
 {
     private readonly ReplayedDictionary<string, ShareGroup> groups = new(undo, StringComparer.Ordinal);
     private readonly HashSet<string> settled = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, GroupReporter> reporters = new(StringComparer.Ordinal);
     private IClusterView? settledCluster;
 
     public IReadOnlyDictionary<string, ShareGroup> All => groups.Entries;
 
     public ShareGroup? Find(string groupId) => groups.Entries.GetValueOrDefault(groupId);
+
+    /// <summary>Returns what reports the events of a group. It is kept only once the group exists, whose first write may fail.</summary>
+    public GroupReporter ReporterOf(string groupId)
+    {
+        if (reporters.TryGetValue(groupId, out GroupReporter? reporter))
+            return reporter;
+        return Find(groupId) is null ? new GroupReporter() : reporters[groupId] = new GroupReporter();
+    }
 
     /// <summary>
     /// Returns whether a group has the hash and all states of its topics, and neither has changed since that was found. Its heartbeats need
@@ -52,6 +61,7 @@ internal sealed class ShareGroupTable(MemberCensus members, UndoLog undo)
     public void Remove(string groupId)
     {
         settled.Remove(groupId);
+        reporters.Remove(groupId);
         if (Find(groupId) is not { } group)
             return;
         members.Add(-group.Members.Count);

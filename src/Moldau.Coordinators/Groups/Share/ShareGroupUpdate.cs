@@ -4,11 +4,13 @@ using Moldau.Insight;
 namespace Moldau.Coordinators.Groups.Share;
 
 /// <summary>Collects the records of an operation, and shows the group as they leave it: they are replayed after the operation.</summary>
-internal sealed class ShareGroupUpdate(ShareGroup group, CoordinatorResult result)
+internal sealed class ShareGroupUpdate(ShareGroup group, ShareGroupTable groups, CoordinatorResult result) : IEventDraft
 {
     public ShareGroup Group { get; private set; } = group;
 
     public long NowMs => result.NowMs;
+
+    public GroupReporter Reporter => field ??= groups.ReporterOf(Group.GroupId);
 
     public void Append(CoordinatorRecord record)
     {
@@ -19,6 +21,13 @@ internal sealed class ShareGroupUpdate(ShareGroup group, CoordinatorResult resul
     /// <summary>Raises the group epoch, which causes a new assignment.</summary>
     public void RaiseEpoch(long topicsHash) => Append(ShareGroupRecords.Group(Group.GroupId, Group.Epoch + 1, topicsHash));
 
+    /// <summary>Raises the group epoch, and reports the rebalance if the group has members.</summary>
+    public void BeginRebalance(long topicsHash, Cause cause)
+    {
+        RaiseEpoch(topicsHash);
+        Reporter.EpochBegun(this, Group, cause);
+    }
+
     public void Report(Occurrence occurrence) => result.Report(occurrence);
 
     /// <summary>Returns a member as events name it.</summary>
@@ -28,14 +37,12 @@ internal sealed class ShareGroupUpdate(ShareGroup group, CoordinatorResult resul
     public void Remove(Cause cause)
     {
         string memberId = cause.Member!.Value.Id;
-        Report(GroupEvents.Departed(Group.GroupId, cause));
+        Reporter.Departed(this, Group.GroupId, cause);
         ShareGroupRecords.AppendMemberTombstones(Group.GroupId, memberId, result);
         Group = Group with { Members = Group.Members.Remove(memberId) };
-        RaiseEpoch(Group.TopicsHash);
+        BeginRebalance(Group.TopicsHash, cause.AsDeparture());
         // Without a timestamp the next member gets its assignment at once.
         if (Group.IsEmpty)
             Append(ShareGroupRecords.AssignmentEpoch(Group.GroupId, Group.Epoch, 0));
-        else
-            Report(GroupEvents.RebalanceStarted(Group.GroupId, cause.AsDeparture()));
     }
 }

@@ -28,7 +28,7 @@ internal sealed class ShareHeartbeat(
         ShareGroup? group = groups.Find(request.GroupId);
         if (Refuse(request, group) is { } refusal)
             return new ShareGroupHeartbeatResponse { ErrorCode = (short)refusal.Code, ErrorMessage = refusal.Message };
-        var update = new ShareGroupUpdate(group ?? new ShareGroup(request.GroupId), result);
+        var update = new ShareGroupUpdate(group ?? new ShareGroup(request.GroupId), groups, result);
         if (request.MemberEpoch == Leaving)
         {
             // The timer stays: if the records cannot be written, the member must not stay for ever.
@@ -70,21 +70,18 @@ internal sealed class ShareHeartbeat(
     {
         if (groups.Find(groupId) is not { } group || !group.Members.ContainsKey(memberId))
             return;
-        var update = new ShareGroupUpdate(group, result);
+        var update = new ShareGroupUpdate(group, groups, result);
         update.Remove(Cause.Silent(update.Named(memberId), "group.share.session.timeout.ms", config.Shares.Of(groupId).SessionTimeoutMs));
     }
 
     private static void BeginEpoch(ShareGroupUpdate update, long topicsHash, string memberId, bool isNew, bool isSubscriptionNew)
     {
-        update.RaiseEpoch(topicsHash);
-        var arrival = new Cause(null, update.Named(memberId));
-        if (isNew)
-            update.Report(GroupEvents.Joined(update.Group.GroupId, arrival));
+        NamedMember member = update.Named(memberId);
         Cause cause =
-            isNew ? arrival.AsArrival()
-            : isSubscriptionNew ? Cause.SubscriptionChanged(update.Named(memberId))
+            isNew ? update.Reporter.Joined(update, update.Group.GroupId, member, isKnown: false, rebalanceTimeoutMs: null)
+            : isSubscriptionNew ? Cause.SubscriptionChanged(member)
             : Cause.TopicsChanged;
-        update.Report(GroupEvents.RebalanceStarted(update.Group.GroupId, cause));
+        update.BeginRebalance(topicsHash, cause);
     }
 
     private Refusal? Refuse(ShareGroupHeartbeatRequest request, ShareGroup? group)
@@ -165,8 +162,8 @@ internal sealed class ShareHeartbeat(
         }
 
         update.Append(ShareGroupRecords.AssignmentEpoch(group.GroupId, group.Epoch, update.NowMs));
-        // Without a duration: no member waits for another to give something up.
-        update.Report(GroupEvents.RebalanceCompleted(group.GroupId, group.Epoch, group.Members.Count, durationMs: null));
+        // No member waits for another to give something up.
+        update.Reporter.Completed(update, group.GroupId, group.Epoch, group.Members.Count);
     }
 
     /// <summary>Returns how long the next assignment has to wait; null if the group needs none.</summary>

@@ -11,6 +11,9 @@ namespace Moldau.Coordinators.Groups.Share;
 /// </summary>
 internal sealed class ShareInitialization(ShareGroupTable groups, IShardContext context)
 {
+    /// <summary>The cause of the rebalance that follows.</summary>
+    public static readonly Cause Ready = new("the share coordinator has prepared new partitions");
+
     private readonly HashSet<string> running = new(StringComparer.Ordinal);
 
     /// <summary>Begins the missing states of a group, once the records of the result are committed.</summary>
@@ -99,7 +102,7 @@ internal sealed class ShareInitialization(ShareGroupTable groups, IShardContext 
         // higher epoch.
         bool needsAssignment = ready.Length > 0 && group.AssignmentEpoch >= group.Epoch;
         if (needsAssignment || outcome.Value?.Any(static answer => answer.Error == ErrorCode.FencedStateEpoch) == true)
-            result.Append(ShareGroupRecords.Group(groupId, group.Epoch + 1, group.TopicsHash));
+            new ShareGroupUpdate(group, groups, result).BeginRebalance(group.TopicsHash, Ready);
         return result;
     }
 }

@@ -49,7 +49,7 @@ public sealed class ShareProtocol : IGroupProtocol
                 result.SetTimer(new ShareSessionTimer(groupId, memberId), config.Shares.Of(groupId).SessionTimeoutMs);
             // Kafka does not raise the group epoch when partitions become ready, and may have stopped before it assigned them.
             if (group.AssignmentEpoch == group.Epoch && HasUnassigned(group))
-                result.Append(ShareGroupRecords.Group(groupId, group.Epoch + 1, group.TopicsHash));
+                new ShareGroupUpdate(group, groups, result).BeginRebalance(group.TopicsHash, ShareInitialization.Ready);
         }
     }
 
@@ -146,7 +146,7 @@ public sealed class ShareProtocol : IGroupProtocol
             return result;
         }
 
-        var update = new ShareGroupUpdate(group ?? new ShareGroup(groupId), result);
+        var update = new ShareGroupUpdate(group ?? new ShareGroup(groupId), groups, result);
         update.RaiseEpoch(update.Group.TopicsHash);
         var topics = update.Group.Topics.ToBuilder();
         foreach (IGrouping<Uuid, SharePartitionKey> topic in partitions.GroupBy(static partition => partition.TopicId))
