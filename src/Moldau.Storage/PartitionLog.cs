@@ -450,14 +450,7 @@ public sealed class PartitionLog
         if (log.Producers.OngoingTransactions == 0 || !TryHold(out HeldLog held))
             return null;
         using (held)
-        {
-            return held
-                .State.Producers.Ordered()
-                .Where(static producer => producer.TransactionStart >= 0)
-                .OrderBy(static producer => producer.TransactionStart)
-                .Select(static producer => (long?)producer.LastTimestampMs)
-                .FirstOrDefault();
-        }
+            return held.State.Producers.FirstInTransaction?.LastTimestampMs;
     }
 
     /// <summary>Returns the active producers, ordered by id.</summary>

@@ -28,6 +28,9 @@ internal sealed class ProducerStateTable
     /// <summary>Gets the number of transactions without a marker.</summary>
     public int OngoingTransactions => transactions?.Ongoing ?? 0;
 
+    /// <summary>Gets the producer of the first transaction without a marker; null if there is none.</summary>
+    public ProducerState? FirstInTransaction => producers?.GetValueOrDefault(transactions?.FirstOngoingProducer ?? -1);
+
     /// <summary>Gets the transactions that are being verified; null before the first one.</summary>
     public TransactionVerifications? Verifications => verifications;
 

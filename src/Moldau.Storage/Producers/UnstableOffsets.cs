@@ -25,6 +25,9 @@ internal sealed class UnstableOffsets
     /// <summary>Gets the number of transactions without a marker.</summary>
     public int Ongoing => ongoing.Count;
 
+    /// <summary>Gets the producer of the first transaction without a marker; -1 if there is none.</summary>
+    public long FirstOngoingProducer => ongoing.Count == 0 ? -1 : ongoing.First().Value;
+
     /// <summary>Adds a transaction.</summary>
     public void Begin(long firstOffset, long producerId) => ongoing[firstOffset] = producerId;
 

@@ -203,6 +203,8 @@ public sealed class NodeEventTests
                 await group.CommitAsync(8, 1, partition: 0);
                 await group.CommitAsync(8, 1, partition: 1);
                 await group.DeleteOffsetsAsync("t");
+                const string Rebalances = """kafka_consumergroup_group_rebalances_total{group="g"}""";
+                Assert.Equal(1, (await ScrapeAsync(world))[Rebalances]);
                 await world.Scheduler.Delay(TimeSpan.FromMinutes(2));
 
                 Assert.Equal(
@@ -219,7 +221,7 @@ public sealed class NodeEventTests
                     (await world.ReportAsync()).Events.Select(static each => each.Kind)
                 );
                 ScrapedMetrics metrics = await ScrapeAsync(world);
-                Assert.Equal(1, metrics["""kafka_consumergroup_group_rebalances_total{group="g"}"""]);
+                Assert.DoesNotContain(Rebalances, metrics.Names);
                 Assert.Equal(1, metrics["kafka_server_group_coordinator_metrics_offset_expiration_count_total"]);
                 Assert.Equal(1, metrics["kafka_server_group_coordinator_metrics_offset_deletion_count_total"]);
             },

@@ -83,8 +83,23 @@ internal sealed class GroupCounters
             case StreamsGroupMetadataValue:
                 Interlocked.Increment(ref streamsEpochs);
                 break;
+            case null when GroupOf(record.Key) is { } deleted:
+                lock (gate)
+                    rebalances.Remove(deleted);
+                break;
         }
     }
+
+    // The keys whose tombstone deletes a group. A group that changes its protocol begins to count again.
+    private static string? GroupOf(IMessage key) =>
+        key switch
+        {
+            GroupMetadataKey classic => classic.Group,
+            ConsumerGroupMetadataKey consumer => consumer.GroupId,
+            ShareGroupMetadataKey share => share.GroupId,
+            StreamsGroupMetadataKey streams => streams.GroupId,
+            _ => null,
+        };
 
     private static long OffsetsIn(Occurrence occurrence) => long.Parse(occurrence.Fields[EventField.Offsets], CultureInfo.InvariantCulture);
 

@@ -33,9 +33,9 @@ internal sealed class ProducerMetrics(PartitionTable partitions, NodeOptions opt
     {
         long lateMs = time.GetUtcNow().ToUnixTimeMilliseconds() - options.Values.Get(TransactionKeys.TransactionMaxTimeoutMs) - GraceMs;
         return partitions.All.Count(partition =>
-            partition.Log.OldestTransactionTimestampMs() is > 0 and long lastMs
+            partition.Leadership.Leader == options.NodeId
+            && partition.Log.OldestTransactionTimestampMs() is > 0 and long lastMs
             && lastMs < lateMs
-            && partition.Leadership.Leader == options.NodeId
         );
     }
 }
