@@ -61,7 +61,10 @@ internal static class Limits
     public const int DepartedClients = 1000;
 
     /// <summary>Maximum number of topics whose records are counted apart for a client. The others count for its totals only.</summary>
-    public const int TopicsPerClient = 50;
+    public const int TopicsPerClient = 1000;
+
+    /// <summary>Number of topics that are kept of a client without a connection: those of its last connections, and the busiest.</summary>
+    public const int TopicsPerDepartedClient = 50;
 
     /// <summary>How often a connection may change its client id and count under the new one. After that it counts as <c>*</c>.</summary>
     public const int ClientIdChanges = 8;

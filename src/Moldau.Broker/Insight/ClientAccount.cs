@@ -46,6 +46,8 @@ internal sealed class ClientAccount(ClientIdentity identity, bool isNode, long f
             open.Remove(usage);
             usage.AddTo(closed);
             LeftMs = nowMs;
+            if (open.Count == 0)
+                closed.Shorten(Limits.TopicsPerDepartedClient);
             return open.Count == 0;
         }
     }

@@ -8,8 +8,11 @@ namespace Moldau.Broker.Insight;
 internal sealed class UsageSum
 {
     private readonly Dictionary<ApiKey, long> apis = [];
-    private readonly Dictionary<string, RecordFlow> topics = [];
+    private readonly Dictionary<string, (RecordFlow Flow, long Turn)> topics = [];
     private RecordFlow unlisted;
+
+    // The number of calls of Shorten.
+    private long turn;
 
     /// <summary>Gets or sets a bit for each <see cref="CompressionType"/> in use.</summary>
     public int Codecs { get; set; }
@@ -20,9 +23,25 @@ internal sealed class UsageSum
     public void Add(string? topic, in RecordFlow flow)
     {
         if (topic is not null && (topics.Count < Limits.TopicsPerClient || topics.ContainsKey(topic)))
-            topics[topic] = topics.GetValueOrDefault(topic).Plus(flow);
+            topics[topic] = (topics.GetValueOrDefault(topic).Flow.Plus(flow), turn);
         else
             unlisted = unlisted.Plus(flow);
+    }
+
+    /// <summary>Keeps some topics: those that were added to since the last call come first, and then the busiest.</summary>
+    public void Shorten(int kept)
+    {
+        turn++;
+        if (topics.Count <= kept)
+            return;
+        foreach ((string topic, (RecordFlow flow, _)) in topics.OrderByDescending(static each => (each.Value.Turn, each.Value.Flow.BytesIn + each.Value.Flow.BytesOut)).Skip(kept).ToArray())
+        {
+            topics.Remove(topic);
+            unlisted = unlisted.Plus(flow);
+        }
+
+        // Not to the exact size, which the next topic would exceed.
+        topics.TrimExcess(2 * kept);
     }
 
     public UsageSum Copy()
@@ -30,8 +49,8 @@ internal sealed class UsageSum
         var copy = new UsageSum { Codecs = Codecs, unlisted = unlisted };
         foreach ((ApiKey api, long requests) in apis)
             copy.apis.Add(api, requests);
-        foreach ((string topic, RecordFlow flow) in topics)
-            copy.topics.Add(topic, flow);
+        foreach ((string topic, (RecordFlow flow, _)) in topics)
+            copy.Add(topic, flow);
         return copy;
     }
 
@@ -42,9 +61,9 @@ internal sealed class UsageSum
         new(identity)
         {
             Requests = others with { Requests = apis.Values.Sum(), ProduceRequests = apis.GetValueOrDefault(ApiKey.Produce) },
-            Records = topics.Values.Aggregate(unlisted, static (sum, flow) => sum.Plus(flow)),
+            Records = topics.Values.Aggregate(unlisted, static (sum, topic) => sum.Plus(topic.Flow)),
             Apis = [.. apis.Select(static api => new ApiActivity(api.Key.ToString(), api.Value))],
-            Topics = [.. topics.Select(static topic => new TopicActivity(topic.Key, topic.Value))],
+            Topics = [.. topics.Select(static topic => new TopicActivity(topic.Key, topic.Value.Flow))],
             Compression =
             [
                 .. Enum.GetValues<CompressionType>()

@@ -15,8 +15,8 @@ internal sealed class NodeReporter(int node, EventLog events, ClientTable client
     /// <summary>Maximum number of clients in a report. One with a topic takes 1 KB.</summary>
     private const int ReportedClients = 5000;
 
-    /// <summary>Number of the busiest clients that are reported with all their topics. The others have only a few.</summary>
-    private const int DetailedClients = 1000,
+    /// <summary>Number of topics of the busiest clients in a report. Further clients have only a few each.</summary>
+    private const int ReportedTopics = 50_000,
         FewTopics = 5;
 
     /// <summary>Maximum number of partitions in a report. Each takes 250 bytes.</summary>
@@ -70,18 +70,20 @@ internal sealed class NodeReporter(int node, EventLog events, ClientTable client
 
     private static double BytesOf(RecordFlow flow) => flow.BytesIn + flow.BytesOut;
 
-    private static IEnumerable<ClientActivity> Busiest(IEnumerable<ClientActivity> all) =>
-        all.OrderByDescending(static client => (BytesOf(client.RecordsPerSecond), client.RequestsPerSecond.Requests))
-            .Take(ReportedClients)
-            .Select(
-                static (client, rank) =>
-                    rank < DetailedClients
-                        ? client
-                        : client with
-                        {
-                            Topics = [.. client.Topics.OrderByDescending(static topic => BytesOf(topic.Records)).Take(FewTopics)],
-                        }
-            );
+    private static IEnumerable<ClientActivity> Busiest(IEnumerable<ClientActivity> all)
+    {
+        int room = ReportedTopics;
+        foreach (ClientActivity client in all.OrderByDescending(static each => (BytesOf(each.RecordsPerSecond), each.RequestsPerSecond.Requests)).Take(ReportedClients))
+        {
+            room -= client.Topics.Count;
+            yield return room >= 0
+                ? client
+                : client with
+                {
+                    Topics = [.. client.Topics.OrderByDescending(static topic => BytesOf(topic.Records)).Take(FewTopics)],
+                };
+        }
+    }
 
     private IEnumerable<PartitionActivity> ReadPartitions(RateWindow window) =>
         from partition in partitions.All

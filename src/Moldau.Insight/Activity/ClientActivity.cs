@@ -76,7 +76,8 @@ public sealed record ClientActivity(ClientIdentity Identity)
         if (earlier is null || earlier.FirstMs != FirstMs)
             earlier = new ClientActivity(Identity);
         double RequestsBefore(string api) => earlier.Apis.FirstOrDefault(each => each.Api == api)?.Requests ?? 0;
-        RecordFlow RecordsBefore(string topic) => earlier.Topics.FirstOrDefault(each => each.Topic == topic)?.Records ?? default;
+        ILookup<string, RecordFlow> topics = earlier.Topics.ToLookup(static each => each.Topic, static each => each.Records);
+        RecordFlow RecordsBefore(string topic) => topics[topic].FirstOrDefault();
         return this with
         {
             RequestsPerSecond = Requests.RateSince(earlier.Requests, seconds),

@@ -42,7 +42,7 @@ public sealed class ClientTableTests
     {
         ConnectionUsage closed = Open("a"),
             open = Open("a");
-        for (int i = 0; i < 200; i++)
+        for (int i = 0; i < 2000; i++)
         {
             closed.Produced($"t{i}", 1, 10, CompressionType.None);
             open.Fetched($"u{i}", 5);
@@ -50,7 +50,24 @@ public sealed class ClientTableTests
 
         clients.Close(closed);
         ClientActivity client = Assert.Single(Read());
-        Assert.Equal((Limits.TopicsPerClient, 2000.0, 1000.0), (client.Topics.Count, client.Records.BytesIn, client.Records.BytesOut));
+        Assert.Equal((Limits.TopicsPerClient, 20_000.0, 10_000.0), (client.Topics.Count, client.Records.BytesIn, client.Records.BytesOut));
+    }
+
+    [Fact]
+    public void A_client_that_has_left_keeps_its_latest_and_its_busiest_topics()
+    {
+        ConnectionUsage usage = Open("a");
+        for (int i = 1; i <= 200; i++)
+            usage.Fetched($"t{i}", i);
+        Assert.Equal(200, Assert.Single(Read()).Topics.Count);
+        clients.Close(usage);
+        usage = Open("a");
+        usage.Fetched("late", 1);
+        clients.Close(usage);
+
+        ClientActivity client = Assert.Single(Read());
+        Assert.Equal((Limits.TopicsPerDepartedClient, 20_101.0), (client.Topics.Count, client.Records.BytesOut));
+        Assert.Subset(client.Topics.Select(static each => each.Topic).ToHashSet(), new HashSet<string> { "late", "t200" });
     }
 
     [Fact]
