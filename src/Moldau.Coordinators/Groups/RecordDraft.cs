@@ -26,13 +26,13 @@ internal sealed class RecordDraft : IEventDraft, IDisposable
     /// <summary>Gets the result to which the records are added by <see cref="Keep"/>.</summary>
     public CoordinatorResult Result { get; }
 
+    long IEventDraft.NowMs => Result.NowMs;
+
     public void Append(CoordinatorRecord record)
     {
         records.Add(record);
         directory.Replay(record);
     }
-
-    long IEventDraft.NowMs => Result.NowMs;
 
     public void Report(Occurrence occurrence) => (events ??= []).Add(occurrence);
 

@@ -1,6 +1,7 @@
 using System.Text.Json;
 using Moldau.Client;
 using Moldau.Processes;
+using Moldau.Testing;
 
 namespace Moldau.Cli.Tests.Insight;
 
@@ -81,7 +82,7 @@ public sealed class InsightCommandTests(MoldauCli cli)
         string group = $"{id}\ta\r\nb\rc\u001b[2J\u009b",
             shown = $"{id}\ta\r\nb?c?[2J?";
         (await cli.RunAsync("topic", "create", topic)).Succeeded();
-        (await cli.RunAsync("group", "reset", group, "--topic", topic, "--to", "earliest")).Succeeded();
+        (await cli.RunAsync("group", "reset", group, "--topic", topic, "--to", "beginning")).Succeeded();
         foreach (
             string[] arguments in (string[][])
                 [
@@ -92,6 +93,18 @@ public sealed class InsightCommandTests(MoldauCli cli)
         )
             Assert.Contains(shown, (await cli.RunAsync(arguments)).Succeeded().Output, StringComparison.Ordinal);
         Assert.Contains(shown, (await cli.RunAsync("group", "delete", group)).Errors, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_partition_whose_leader_gives_no_report_does_not_look_idle()
+    {
+        await using TestKafka kafka = await TestKafka.StartAsync(nodes: 3);
+        await kafka.Client.Admin.Topics.CreateAsync([new(topic, 3, 1)], cancellation: TestContext.Current.CancellationToken);
+        await kafka.StopNodeAsync(3);
+
+        Finished run = await cli.RunAsync("topic", "top", topic, "--partitions", "--interval", "0.1", "--timeout", "60", "--bootstrap", kafka.BootstrapServers);
+        Assert.Equal(1, run.ExitCode);
+        Assert.Equal(["-", "0", "0"], run.Lines.Select(static line => line.Split('\t')[3]).Order(StringComparer.Ordinal));
     }
 
     [Fact]

@@ -22,7 +22,7 @@ internal static class PartitionTop
         if (probe.Silent.Any(static node => node.Cause != SilenceCause.NoAnswer))
         {
             // Offsets need no more than Describe on the topics, and every broker has them.
-            Write(session, topics, await FromOffsetsAsync(session, topics), showsIdle, hasBytes: false);
+            Write(session, topics, await FromOffsetsAsync(session, topics), showsIdle, insight: null);
             Terminal.Warning($"{string.Join(' ', probe.Gaps)} Only records are shown, from the offsets.");
             return probe.Silent.Any(static node => node.Cause == SilenceCause.NoAnswer) ? ExitCode.Failure : ExitCode.Success;
         }
@@ -32,7 +32,7 @@ internal static class PartitionTop
             static each => new TopicPartition(each.Topic, each.Partition),
             static each => each.PerSecond
         );
-        return InsightReading.Show(insight, () => Write(session, topics, rates, showsIdle, hasBytes: true));
+        return InsightReading.Show(insight, () => Write(session, topics, rates, showsIdle, insight));
     }
 
     /// <summary>Returns the end offsets of those partitions that have a leader.</summary>
@@ -65,7 +65,7 @@ internal static class PartitionTop
         IEnumerable<TopicMetadata> topics,
         Dictionary<TopicPartition, RecordFlow> rates,
         bool showsIdle,
-        bool hasBytes
+        ClusterInsight? insight
     )
     {
         var listing = new Listing(
@@ -79,12 +79,15 @@ internal static class PartitionTop
         );
         foreach ((string topic, PartitionMetadata partition, RecordFlow rate, double ofTopic) in Rows(topics, rates, showsIdle))
         {
+            // Nothing is known of a partition whose leader has given no report. Without any report, the rates are from the offsets.
+            bool hasBytes = insight?.Reports.Any(report => report.Node == partition.LeaderId) == true,
+                hasRecords = hasBytes || insight is null;
             listing.Add(
                 topic,
                 partition.Number,
                 partition.LeaderId,
-                Math.Round(rate.RecordsIn, 1),
-                ofTopic > 0 ? Math.Round(100 * rate.RecordsIn / ofTopic) : null,
+                hasRecords ? Math.Round(rate.RecordsIn, 1) : null,
+                hasRecords && ofTopic > 0 ? Math.Round(100 * rate.RecordsIn / ofTopic) : null,
                 hasBytes ? Math.Round(rate.BytesIn) : null,
                 hasBytes ? Math.Round(rate.BytesOut) : null
             );
