@@ -72,7 +72,9 @@ internal sealed class ApplicationTopicCreation(IControllerChannel controller, Ti
             {
                 var error = (ErrorCode)result.ErrorCode;
                 if (error == ErrorCode.None)
-                    Events?.Add(EventCatalog.TopicCreated.Of(result.Name).By(access, access.ClientId).With(EventField.Change, "for its topology"));
+                    Events?.Add(
+                        EventCatalog.TopicCreated.Of(result.Name).By(access, access.ClientId).With(EventField.Change, "for its topology")
+                    );
                 else if (error != ErrorCode.TopicAlreadyExists)
                     failures[result.Name] = result.ErrorMessage ?? error.KafkaName();
             }

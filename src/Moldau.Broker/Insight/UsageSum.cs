@@ -34,7 +34,12 @@ internal sealed class UsageSum
         turn++;
         if (topics.Count <= kept)
             return;
-        foreach ((string topic, (RecordFlow flow, _)) in topics.OrderByDescending(static each => (each.Value.Turn, each.Value.Flow.BytesIn + each.Value.Flow.BytesOut)).Skip(kept).ToArray())
+        foreach (
+            (string topic, (RecordFlow flow, _)) in topics
+                .OrderByDescending(static each => (each.Value.Turn, each.Value.Flow.BytesIn + each.Value.Flow.BytesOut))
+                .Skip(kept)
+                .ToArray()
+        )
         {
             topics.Remove(topic);
             unlisted = unlisted.Plus(flow);

@@ -73,7 +73,10 @@ internal sealed class NodeReporter(int node, EventLog events, ClientTable client
     private static IEnumerable<ClientActivity> Busiest(IEnumerable<ClientActivity> all)
     {
         int room = ReportedTopics;
-        foreach (ClientActivity client in all.OrderByDescending(static each => (BytesOf(each.RecordsPerSecond), each.RequestsPerSecond.Requests)).Take(ReportedClients))
+        foreach (
+            ClientActivity client in all.OrderByDescending(static each => (BytesOf(each.RecordsPerSecond), each.RequestsPerSecond.Requests))
+                .Take(ReportedClients)
+        )
         {
             room -= client.Topics.Count;
             yield return room >= 0

@@ -108,7 +108,9 @@ public sealed class StreamsGroupApiTests
                     ],
                 };
                 Assert.Equal("compact", (await client.AskAsync(configs, 4)).Results[0].Configs[0].Value);
-                ClusterEvent created = Assert.Single(await world.EventsAsync(EventCatalog.TopicCreated), static each => each.Subject == Changelog);
+                ClusterEvent created = Assert.Single(await world.EventsAsync(EventCatalog.TopicCreated), static each =>
+                    each.Subject == Changelog
+                );
                 Assert.Equal("test", created.Text(EventField.Client));
             },
             ("group.streams.initial.rebalance.delay.ms", "0")

@@ -170,8 +170,7 @@ public sealed class NodeEventTests
         });
 
     [Fact]
-    public void A_topic_is_one_event_whichever_node_creates_it_automatically() =>
-        ClusterWorld.Run(1, async cluster =>
+    public void A_topic_is_one_event_whichever_node_creates_it_automatically() => ClusterWorld.Run(1, async cluster =>
         {
             for (int id = 1; id <= 3; id++)
             {

@@ -102,7 +102,18 @@ public sealed class InsightCommandTests(MoldauCli cli)
         await kafka.Client.Admin.Topics.CreateAsync([new(topic, 3, 1)], cancellation: TestContext.Current.CancellationToken);
         await kafka.StopNodeAsync(3);
 
-        Finished run = await cli.RunAsync("topic", "top", topic, "--partitions", "--interval", "0.1", "--timeout", "60", "--bootstrap", kafka.BootstrapServers);
+        Finished run = await cli.RunAsync(
+            "topic",
+            "top",
+            topic,
+            "--partitions",
+            "--interval",
+            "0.1",
+            "--timeout",
+            "60",
+            "--bootstrap",
+            kafka.BootstrapServers
+        );
         Assert.Equal(1, run.ExitCode);
         Assert.Equal(["-", "0", "0"], run.Lines.Select(static line => line.Split('\t')[3]).Order(StringComparer.Ordinal));
     }

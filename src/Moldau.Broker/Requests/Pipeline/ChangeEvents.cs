@@ -131,7 +131,10 @@ internal static class ChangeEvents
 
     private static IEnumerable<Occurrence> Of(DeleteRecordsResponse response) =>
         from topic in response.Topics
-        let trimmed = topic.Partitions.Where(static each => each.ErrorCode == 0).Select(static each => $"{each.PartitionIndex} before offset {each.LowWatermark}").ToArray()
+        let trimmed = topic
+            .Partitions.Where(static each => each.ErrorCode == 0)
+            .Select(static each => $"{each.PartitionIndex} before offset {each.LowWatermark}")
+            .ToArray()
         where trimmed.Length > 0
         select EventCatalog.RecordsDeleted.Of(topic.Name).With(EventField.Partitions, ListOf(trimmed));
 

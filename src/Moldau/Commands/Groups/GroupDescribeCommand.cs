@@ -51,7 +51,9 @@ internal static class GroupDescribeCommand
         }
 
         Console.Out.WriteLine(
-            Terminal.Printable($"Group {group.Id}  {group.State}  {group.Members.Count} members  assignor {(group.Protocol.Length > 0 ? group.Protocol : "-")}  coordinator {group.Coordinator}  type {group.Type}")
+            Terminal.Printable(
+                $"Group {group.Id}  {group.State}  {group.Members.Count} members  assignor {(group.Protocol.Length > 0 ? group.Protocol : "-")}  coordinator {group.Coordinator}  type {group.Type}"
+            )
         );
         partitions.WriteText();
         return ExitCode.Success;

@@ -45,7 +45,9 @@ internal static class TransactionDescribeCommand
 
         string age = openMs is { } open ? $"  open for {open / 1000} s of {found.Timeout.TotalSeconds:0} s" : "";
         Console.Out.WriteLine(
-            Terminal.Printable($"Transactional id {found.Id}  {found.State}  producer {found.ProducerId} epoch {found.ProducerEpoch}  coordinator {found.Coordinator}{age}")
+            Terminal.Printable(
+                $"Transactional id {found.Id}  {found.State}  producer {found.ProducerId} epoch {found.ProducerEpoch}  coordinator {found.Coordinator}{age}"
+            )
         );
         if (partitions.Count > 0)
             partitions.WriteText();
