@@ -7,7 +7,7 @@ namespace Moldau.Coordinators.Groups;
 /// Collects the records of an operation. Each is applied to the state at once, so that the next step of the operation sees it. When the draft
 /// is disposed, the state is as before: the runtime replays the records that were kept.
 /// </summary>
-internal sealed class RecordDraft : IDisposable
+internal sealed class RecordDraft : IEventDraft, IDisposable
 {
     private readonly UndoLog undo;
     private readonly GroupDirectory directory;
@@ -26,13 +26,14 @@ internal sealed class RecordDraft : IDisposable
     /// <summary>Gets the result to which the records are added by <see cref="Keep"/>.</summary>
     public CoordinatorResult Result { get; }
 
+    long IEventDraft.NowMs => Result.NowMs;
+
     public void Append(CoordinatorRecord record)
     {
         records.Add(record);
         directory.Replay(record);
     }
 
-    /// <summary>Adds an event, which counts only if the records are kept.</summary>
     public void Report(Occurrence occurrence) => (events ??= []).Add(occurrence);
 
     /// <summary>
