@@ -52,8 +52,7 @@ internal sealed class Quorum
 
     /// <summary>
     /// Gets the high watermark of the first leader that this replica heard from, or its own if it became the leader; -1 before.
-    /// <see cref="HighWatermark"/> can be lower, because a follower
-    /// does not have all of the log yet.
+    /// <see cref="HighWatermark"/> can be lower, because a follower does not have all of the log yet.
     /// </summary>
     public long CommittedAtStart { get; private set; } = -1;
 

@@ -116,9 +116,7 @@ internal sealed class InSyncReplicas(BrokerId self, IBrokerStates brokers, long 
 
     /// <summary>
     /// Returns the in-sync follower in a rack that has an offset and the listener of the client, and the most records if there are several;
-    /// null if there is none.
-    /// Replicas outside the ISR could fall behind further and
-    /// further, and with them their consumers.
+    /// null if there is none. Replicas outside the ISR could fall behind further and further, and with them their consumers.
     /// </summary>
     public BrokerId? InRack(string rack, string listener, Offset offset)
     {

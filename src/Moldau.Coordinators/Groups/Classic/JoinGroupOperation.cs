@@ -5,8 +5,8 @@ namespace Moldau.Coordinators.Groups.Classic;
 
 /// <summary>
 /// Handles JoinGroup. The request is parked with its member (<see cref="ClassicMember.AwaitingJoin"/>) until
-/// <see cref="Rebalance.CompleteJoin"/> begins the next generation and answers all
-/// parked requests; errors, and members whose generation does not change, are answered at once.
+/// <see cref="Rebalance.CompleteJoin"/> begins the next generation and answers all parked requests; errors, and members whose generation
+/// does not change, are answered at once.
 /// </summary>
 internal sealed class JoinGroupOperation(
     GroupConfig config,

@@ -4,8 +4,8 @@ namespace Moldau.Metadata.Configuration.Rules;
 
 /// <summary>
 /// Checks group settings against the limits of the broker, which follow from the names of the keys:
-/// <c>group.consumer.session.timeout.ms</c> must be between
-/// <c>group.consumer.min.session.timeout.ms</c> and <c>group.consumer.max.session.timeout.ms</c>.
+/// <c>group.consumer.session.timeout.ms</c> must be between <c>group.consumer.min.session.timeout.ms</c> and
+/// <c>group.consumer.max.session.timeout.ms</c>.
 /// </summary>
 internal static class GroupBounds
 {
