@@ -45,6 +45,24 @@ public sealed class BenchTests(MoldauCli cli)
     }
 
     [Theory]
+    [InlineData("--payload text", 1024, 1100)]
+    [InlineData("--payload text -X compression.type=zstd", 100, 500)]
+    [InlineData("--payload text --config compression.type=zstd", 100, 500)]
+    [InlineData("--payload random -X compression.type=zstd", 1024, 1130)]
+    public async Task The_stored_size_of_a_record_follows_payload_and_compression(string options, int least, int most)
+    {
+        JsonElement figures = await cli.JsonAsync(["bench", "produce", "--warm-up", "0", "--data-max", "1M", .. options.Split(' ')]);
+        Assert.InRange(figures.GetProperty("storedBytesPerRecord").GetInt64(), least, most);
+    }
+
+    [Fact]
+    public async Task Records_that_are_still_on_their_way_after_the_last_send_count_as_delivered()
+    {
+        JsonElement figures = await cli.JsonAsync("bench", "produce", "--seconds", "0.5", "--warm-up", "0.5", "--data-max", "40M", "-X", "acks=0");
+        Assert.InRange(figures.GetProperty("records").GetInt64(), 1, 40 * 1024);
+    }
+
+    [Theory]
     [InlineData("--record-size 0")]
     [InlineData("--record-size 17M")]
     [InlineData("--partitions 0")]

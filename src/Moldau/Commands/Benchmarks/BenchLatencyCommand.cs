@@ -96,7 +96,7 @@ internal static class BenchLatencyCommand
             session.Client,
             session.Properties.ApplyTo(RecordLoad.OptionsOf(session) with { Linger = TimeSpan.Zero })
         );
-        var values = new RandomRecords(recordBytes);
+        RandomRecords values = BenchOptions.ValuesOf(session.Parsed, recordBytes);
         long start = session.Time.GetTimestamp(),
             ticksPerSecond = session.Time.TimestampFrequency;
         for (long sent = 0; sent < total; )

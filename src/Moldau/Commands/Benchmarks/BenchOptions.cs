@@ -24,10 +24,15 @@ internal static class BenchOptions
     };
     public static readonly Option<string> RecordSize = new("--record-size")
     {
-        Description = "The size of a record's value, which has random bytes.",
+        Description = "The size of a record's value.",
         HelpName = "BYTES",
         DefaultValueFactory = static _ => "1K",
     };
+    public static readonly Option<string> Payload = new Option<string>("--payload")
+    {
+        Description = "What values hold: random bytes, which cannot be compressed, or text like that of orders in JSON.",
+        DefaultValueFactory = static _ => "random",
+    }.AcceptOnlyFromAmong("random", "text");
     public static readonly Option<string> DataMax = new("--data-max")
     {
         Description = "End early after this much data, so that a fast cluster does not fill its disks.",
@@ -45,11 +50,17 @@ internal static class BenchOptions
         Description = "The number of replicas of each partition. Default: default.replication.factor of the broker.",
         HelpName = "N",
     };
+    public static readonly Option<string[]> Configs = new("--config", "-c")
+    {
+        Description = "Set a configuration key of the topic; repeatable. 'moldau config docs --kind topic' lists the keys.",
+        HelpName = "KEY=VALUE",
+        DefaultValueFactory = static _ => [],
+    };
 
     /// <summary>Adds the options to a command.</summary>
     public static Command AddTo(Command command)
     {
-        foreach (Option option in (Option[])[Seconds, WarmUp, RecordSize, Partitions, Replication])
+        foreach (Option option in (Option[])[Seconds, WarmUp, RecordSize, Payload, Partitions, Replication, Configs])
             command.Add(option);
         return command;
     }
@@ -72,6 +83,9 @@ internal static class BenchOptions
             : throw new UsageException(
                 $"--record-size {parsed.GetValue(RecordSize)}: expected {least} to {RecordBytesMax} bytes, for example 1K"
             );
+
+    /// <summary>Returns the values to write.</summary>
+    public static RandomRecords ValuesOf(ParseResult parsed, int recordBytes) => new(recordBytes, isText: parsed.GetValue(Payload) == "text");
 
     /// <summary>Returns how much data to write at most.</summary>
     /// <exception cref="UsageException">The size is invalid.</exception>

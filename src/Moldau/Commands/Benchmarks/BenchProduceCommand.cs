@@ -15,8 +15,8 @@ internal static class BenchProduceCommand
             .SetAction(command, RunAsync)
             .WithExamples(
                 "moldau bench produce",
-                "moldau bench produce --record-size 100 -X compression.type=lz4 -X acks=1",
-                "moldau bench produce --partitions 12 --replication-factor 3 --json"
+                "moldau bench produce --payload text -X compression.type=lz4 -X acks=1",
+                "moldau bench produce --partitions 12 --replication-factor 3 -c min.insync.replicas=2 --json"
             );
     }
 
@@ -34,6 +34,8 @@ internal static class BenchProduceCommand
         var report = new BenchReport("produce");
         report.AddThroughput(records, recordBytes, took);
         report.AddLatency("delivery", latencies);
+        if (await topic.StoredBytesAsync() is { } stored)
+            report.AddStored(stored / Math.Max(1, before + records));
         report.Write(session.Json);
         return ExitCode.Success;
     }

@@ -27,6 +27,13 @@ internal sealed class BenchReport(string benchmark)
         lines.Add(("measured", Invariant($"{records:#,0} records of {recordBytes:#,0} bytes in {seconds:0.0} s")));
     }
 
+    /// <summary>Adds the size of a record in a log: compressed, and with its share of the batch's header.</summary>
+    public void AddStored(long recordBytes)
+    {
+        json["storedBytesPerRecord"] = recordBytes;
+        lines.Add(("stored", Invariant($"{recordBytes:#,0} bytes for each record and replica")));
+    }
+
     /// <summary>Adds percentiles of times.</summary>
     /// <param name="title">What was measured.</param>
     /// <param name="times">The times.</param>

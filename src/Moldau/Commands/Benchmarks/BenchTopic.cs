@@ -1,6 +1,8 @@
 using System.Globalization;
 using Moldau.Client;
 using Moldau.Client.Admin;
+using Moldau.Operations.Clusters;
+using Moldau.Operations.Formats;
 using Moldau.Output;
 using Moldau.Protocol;
 
@@ -30,9 +32,33 @@ internal sealed class BenchTopic : IAsyncDisposable
             $"moldau-bench-{session.Time.GetUtcNow().ToString("yyyyMMdd-HHmmss", CultureInfo.InvariantCulture)}-{Environment.ProcessId}";
         int partitions = BenchOptions.PartitionsOf(session.Parsed);
         short replication = session.Parsed.GetValue(BenchOptions.Replication) ?? -1;
-        (await session.Admin.Topics.CreateAsync([new NewTopic(name, partitions, replication)], cancellation: session.Cancellation))[0]
-            .ThrowIfFailed();
+        var topic = new NewTopic(name, partitions, replication)
+        {
+            Configs = KeyValueParser.ParseConfigs(BenchOptions.Configs.Name, session.Parsed.GetValue(BenchOptions.Configs)!),
+        };
+        (await session.Admin.Topics.CreateAsync([topic], cancellation: session.Cancellation))[0].ThrowIfFailed();
         return new BenchTopic(session, name, partitions);
+    }
+
+    /// <summary>Returns the number of records that have been committed.</summary>
+    public async Task<long> CountAsync() =>
+        (await session.Admin.Partitions.ListOffsetsAsync(Partitions, OffsetSpec.Latest, cancellation: session.Cancellation)).Sum(
+            static end => end.Offset
+        );
+
+    /// <summary>Returns the size of one replica of each partition; null, after a warning, if the brokers do not tell it.</summary>
+    public async Task<long?> StoredBytesAsync()
+    {
+        try
+        {
+            (long bytes, int replicas) = (await TopicSizes.ReadAsync(session)).GetValueOrDefault(Name);
+            return bytes * Partitions.Length / Math.Max(1, replicas);
+        }
+        catch (KafkaException e)
+        {
+            Terminal.Warning($"the size of the records on the disk is unknown: {e.Message}");
+            return null;
+        }
     }
 
     public async ValueTask DisposeAsync()

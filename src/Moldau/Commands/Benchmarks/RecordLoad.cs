@@ -1,5 +1,4 @@
 using Moldau.Client;
-using Moldau.Client.Admin;
 using Moldau.Client.Producing;
 using Moldau.Protocol;
 
@@ -10,8 +9,9 @@ internal sealed class RecordLoad(Session session, BenchTopic topic, int recordBy
 {
     // Timing each record would slow down the sender.
     private const int RecordsPerSample = 32;
+    private static readonly TimeSpan CheckPause = TimeSpan.FromMilliseconds(50);
 
-    private readonly RandomRecords values = new(recordBytes);
+    private readonly RandomRecords values = BenchOptions.ValuesOf(session.Parsed, recordBytes);
     private readonly Producer producer = new(session.Client, OptionsOf(session));
     private long sent;
 
@@ -71,16 +71,16 @@ internal sealed class RecordLoad(Session session, BenchTopic topic, int recordBy
         samples.RemoveAll(static sample => sample.IsCompleted);
     }
 
-    // Only some deliveries are awaited. The log tells whether the others arrived too.
+    // Only some deliveries are awaited. The log tells whether the others arrived too. Without acks=all that takes a moment, because its end
+    // is the high watermark, which waits for the disks and the followers.
     private async Task CheckAsync()
     {
-        IReadOnlyList<ListedOffset> ends = await session.Admin.Partitions.ListOffsetsAsync(
-            topic.Partitions,
-            OffsetSpec.Latest,
-            cancellation: session.Cancellation
-        );
-        long written = ends.Sum(static end => end.Offset);
-        if (written < sent)
-            throw new KafkaException(ErrorCode.RequestTimedOut, $"{sent - written} of {sent} records were not delivered");
+        long start = session.Time.GetTimestamp();
+        while (await topic.CountAsync() is var written && written < sent)
+        {
+            if (session.Time.GetElapsedTime(start) > session.Timeout)
+                throw new KafkaException(ErrorCode.RequestTimedOut, $"{sent - written} of {sent} records were not delivered");
+            await Task.Delay(CheckPause, session.Time, session.Cancellation);
+        }
     }
 }
