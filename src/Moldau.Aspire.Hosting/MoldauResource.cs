@@ -1,7 +1,7 @@
 // The namespace of Aspire's own resources, so that an AppHost needs no further using directive.
 namespace Aspire.Hosting.ApplicationModel;
 
-/// <summary>Represents a Moldau node, a broker of Apache Kafka in a process of its own.</summary>
+/// <summary>Represents a Moldau node, a Kafka broker in a process of its own.</summary>
 /// <param name="name">The name of the resource, and of its connection string.</param>
 /// <param name="command">The program.</param>
 /// <param name="workingDirectory">The directory in which it runs.</param>

@@ -7,7 +7,7 @@ using Moldau.Storage;
 namespace Moldau.Hosting;
 
 /// <summary>
-/// Runs a node of Apache Kafka, or a cluster of several, in this process. The data is durable and stays in its folder for the next start.
+/// Runs a Kafka node, or a cluster of several, in this process. The data is durable and stays in its folder for the next start.
 /// Thread-safe, except that a node is stopped and started by one caller at a time.
 /// </summary>
 public sealed class KafkaServer : IAsyncDisposable

@@ -7,7 +7,7 @@ using Moldau.Testing.Records;
 namespace Moldau.Testing;
 
 /// <summary>
-/// Runs Apache Kafka inside a test: one to five real nodes in this process, on free ports of 127.0.0.1. Any client can connect to
+/// Runs a Kafka cluster inside a test: one to five real nodes in this process, on free ports of 127.0.0.1. Any client can connect to
 /// <see cref="BootstrapServers"/>. Tests can run many side by side, since they share nothing.
 /// </summary>
 /// <remarks>
