@@ -1,10 +1,9 @@
-using System.Text.RegularExpressions;
 using Moldau.Processes;
 
 namespace Moldau.Cli.Tests.Manual;
 
 /// <summary>Runs the commands of docs/concepts.md against three nodes, which are configured like those of <c>moldau dev</c>.</summary>
-public sealed partial class ConceptsTests(MoldauCli cli)
+public sealed class ConceptsTests(MoldauCli cli)
 {
     /// <summary>The words with which the page tells its reader to stop node 2.</summary>
     private const string StopOfNode = "type `2` and Enter";
@@ -14,8 +13,7 @@ public sealed partial class ConceptsTests(MoldauCli cli)
     [Fact]
     public async Task The_commands_of_the_page_print_what_it_shows()
     {
-        string page = await File.ReadAllTextAsync(Path.Combine(RepositoryFolder.Root, "docs", "concepts.md"), Cancellation);
-        string[] parts = page.ReplaceLineEndings("\n").Split(StopOfNode);
+        string[] parts = ManualPage.Read("docs/concepts.md").Split(StopOfNode);
         Assert.Equal(2, parts.Length);
 
         IReadOnlyList<NodeSetup> setups = NodeSetup.OfCluster(cli.PathOf(MoldauCli.NewName("concepts")), 3);
@@ -27,9 +25,9 @@ public sealed partial class ConceptsTests(MoldauCli cli)
         await Task.WhenAll(nodes.Select(StartAsync));
         await cli.HealthyAsync(nodes);
 
-        await RunExamplesAsync(parts[0], first.Setup.Bootstrap);
+        await ManualPage.RunExamplesAsync(cli, parts[0], first.Setup.Bootstrap);
         await second.StopAsync();
-        await RunExamplesAsync(parts[1], first.Setup.Bootstrap);
+        await ManualPage.RunExamplesAsync(cli, parts[1], first.Setup.Bootstrap);
     }
 
     private static Task StartAsync(NodeProcess node)
@@ -43,24 +41,4 @@ public sealed partial class ConceptsTests(MoldauCli cli)
         node.Start();
         return ready.Task.WaitAsync(TimeSpan.FromMinutes(2), Cancellation);
     }
-
-    private async Task RunExamplesAsync(string text, string bootstrap)
-    {
-        const string Prelude = """set -o pipefail; export MOLDAU_BOOTSTRAP=$1; moldau() { "$0" "$@"; }; """;
-        MatchCollection examples = Example().Matches(text);
-        Assert.NotEmpty(examples);
-        foreach (Match example in examples)
-        {
-            string command = example.Groups["command"].Value;
-            Finished run = (await cli.ShellAsync(Prelude + command, bootstrap)).Succeeded();
-
-            // The page shows no tables: they have another form in a terminal than in a pipe.
-            if (example.Groups["output"].Value is { Length: > 0 } output)
-                Assert.Equal($"{command}\n{output}", $"{command}\n{run.Output}");
-        }
-    }
-
-    // A line with a prompt, and the lines up to the next one or the end of the block.
-    [GeneratedRegex(@"^\$ (?<command>.+)\n(?<output>(?:[^$`].*\n)*)", RegexOptions.Multiline)]
-    private static partial Regex Example();
 }
