@@ -13,8 +13,7 @@ public sealed partial class TuningTests(MoldauCli cli) : IClassFixture<MoldauCli
     private static readonly string Page = ManualPage.Read("docs/operations/tuning.md");
 
     [Fact]
-    public Task The_commands_of_the_page_succeed() =>
-        ManualPage.RunExamplesAsync(cli, Page, cli.Bootstrap, "--seconds 0.1 --warm-up 0");
+    public Task The_commands_of_the_page_succeed() => ManualPage.RunExamplesAsync(cli, Page, cli.Bootstrap, "--seconds 0.1 --warm-up 0");
 
     [Fact]
     public void The_options_and_client_properties_in_its_tables_exist()
@@ -26,7 +25,9 @@ public sealed partial class TuningTests(MoldauCli cli) : IClassFixture<MoldauCli
             // This benchmark has all options that the tables vary.
             ParseResult parsed = CommandTree.Root.Parse($"bench latency {cell.Groups["options"].Value}");
             Assert.False(MoldauCommands.HasError(parsed), cell.Value);
-            Assert.Empty(new KafkaProperties(KeyValueParser.ParseAll("-X", parsed.GetValue(ConnectionOptions.Property) ?? [])).UnknownNames);
+            Assert.Empty(
+                new KafkaProperties(KeyValueParser.ParseAll("-X", parsed.GetValue(ConnectionOptions.Property) ?? [])).UnknownNames
+            );
         }
     }
 

@@ -85,7 +85,8 @@ internal static class BenchOptions
             );
 
     /// <summary>Returns the values to write.</summary>
-    public static RandomRecords ValuesOf(ParseResult parsed, int recordBytes) => new(recordBytes, isText: parsed.GetValue(Payload) == "text");
+    public static RandomRecords ValuesOf(ParseResult parsed, int recordBytes) =>
+        new(recordBytes, isText: parsed.GetValue(Payload) == "text");
 
     /// <summary>Returns how much data to write at most.</summary>
     /// <exception cref="UsageException">The size is invalid.</exception>
