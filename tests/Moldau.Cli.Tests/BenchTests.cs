@@ -45,6 +45,17 @@ public sealed class BenchTests(MoldauCli cli)
     }
 
     [Theory]
+    [InlineData("--payload text", 1024, 1100)]
+    [InlineData("--payload text -X compression.type=zstd", 100, 500)]
+    [InlineData("--payload text --config compression.type=zstd", 100, 500)]
+    [InlineData("--payload random -X compression.type=zstd", 1024, 1130)]
+    public async Task The_stored_size_of_a_record_follows_payload_and_compression(string options, int least, int most)
+    {
+        JsonElement figures = await cli.JsonAsync(["bench", "produce", "--warm-up", "0", "--data-max", "1M", .. options.Split(' ')]);
+        Assert.InRange(figures.GetProperty("storedBytesPerRecord").GetInt64(), least, most);
+    }
+
+    [Theory]
     [InlineData("--record-size 0")]
     [InlineData("--record-size 17M")]
     [InlineData("--partitions 0")]
