@@ -75,8 +75,8 @@ public sealed class ShareConsumer : IAsyncDisposable
     }
 
     /// <summary>
-    /// Gets how long a record is locked, from its delivery or the last renewal
-    /// (<c>share.record.lock.duration.ms</c>); null before the first response.
+    /// Gets how long a record is locked, from its delivery or the last renewal (<c>share.record.lock.duration.ms</c>); null before the
+    /// first response.
     /// </summary>
     public TimeSpan? LockDuration => fetcher.LockDuration;
 
