@@ -76,5 +76,5 @@ durability() {
 }
 
 printf '\n| `moldau.durability` | options | MB/s | p50 (ms) | p99 (ms) |\n|---|---|---:|---:|---:|\n'
-durability fsync '-r 3 -c min.insync.replicas=2' '-r 3 -c min.insync.replicas=1' '-r 3 -X acks=1' '-r 1'
+durability fsync '-r 3 -c min.insync.replicas=2' '-r 3 -c min.insync.replicas=1' '-r 3 -X acks=1' '-r 3 -X acks=0' '-r 1'
 durability pagecache '-r 3 -c min.insync.replicas=2' '-r 1'

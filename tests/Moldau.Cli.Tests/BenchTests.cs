@@ -55,6 +55,24 @@ public sealed class BenchTests(MoldauCli cli)
         Assert.InRange(figures.GetProperty("storedBytesPerRecord").GetInt64(), least, most);
     }
 
+    [Fact]
+    public async Task Records_that_are_still_on_their_way_after_the_last_send_count_as_delivered()
+    {
+        JsonElement figures = await cli.JsonAsync(
+            "bench",
+            "produce",
+            "--seconds",
+            "0.5",
+            "--warm-up",
+            "0.5",
+            "--data-max",
+            "40M",
+            "-X",
+            "acks=0"
+        );
+        Assert.InRange(figures.GetProperty("records").GetInt64(), 1, 40 * 1024);
+    }
+
     [Theory]
     [InlineData("--record-size 0")]
     [InlineData("--record-size 17M")]

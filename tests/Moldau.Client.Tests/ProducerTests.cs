@@ -159,6 +159,22 @@ public sealed class ProducerTests(Peers peers)
     }
 
     [Theory, MemberData(nameof(Clusters))]
+    public async Task Batches_without_acknowledgement_do_not_grow_beyond_what_the_topic_takes(string cluster)
+    {
+        string topic = Names.New("unacknowledged");
+        await using KafkaClient client = await peers.ClientAsync(cluster);
+        var small = new NewTopic(topic, 1, 1) { Configs = new Dictionary<string, string> { ["max.message.bytes"] = "20000" } };
+        (await client.Admin.Topics.CreateAsync([small], cancellation: Cancellation))[0].ThrowIfFailed();
+        // Waits for the leader.
+        await client.Admin.Partitions.ListOffsetsAsync([new TopicPartition(topic, 0)], OffsetSpec.Latest, cancellation: Cancellation);
+        await using var producer = new Producer(client, new ProducerOptions { Acks = Acks.None });
+        for (int i = 0; i < 2000; i++)
+            await producer.EnqueueAsync(new ProducerRecord(topic, new byte[1000]), Cancellation);
+        await producer.FlushAsync(Cancellation);
+        Assert.Equal(2000, (await ReadAllAsync(client, topic, 2000)).Count);
+    }
+
+    [Theory, MemberData(nameof(Clusters))]
     public async Task Waits_for_memory_in_a_small_buffer_and_delivers_all_records(string cluster)
     {
         string topic = Names.New("buffer");

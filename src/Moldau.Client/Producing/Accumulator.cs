@@ -240,9 +240,10 @@ internal sealed class Accumulator(ProducerOptions options, IScheduler scheduler)
     }
 
     // A full batch accepts further records until the sender takes it: while the brokers are busy, a few large batches cost much less than many
-    // small ones. Compressed batches do not grow, because compression begins when they are full.
+    // small ones. Compressed batches do not grow, because compression begins when they are full. Nor do those without
+    // acknowledgement: nothing would tell that one is too large for its topic.
     private int LimitOf(string topic) =>
-        options.Compression != CompressionType.None || ungrowing.Contains(topic)
+        options.Compression != CompressionType.None || options.Acks == Acks.None || ungrowing.Contains(topic)
             ? options.BatchBytes
             : (int)Math.Min(Math.Max(options.BatchBytes, options.RequestBytesMax), (long)options.BatchBytes * Limits.BatchGrowth);
 

@@ -62,7 +62,7 @@ public sealed record ProducerOptions
 
     /// <summary>
     /// Gets the size at which a batch is sent without waiting (<c>batch.size</c>). Default 16 KiB. While the brokers are busy, uncompressed batches
-    /// grow up to 16 times this size.
+    /// grow up to 16 times this size, except with <see cref="Acks.None"/>.
     /// </summary>
     public int BatchBytes { get; init; } = 16 * 1024;
 
