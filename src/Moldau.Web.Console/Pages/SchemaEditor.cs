@@ -43,11 +43,11 @@ internal static class SchemaEditor
         string[] objections = await registry.CheckAsync(subject, schema);
         PageFrame.Begin(html, latest is null ? "New schema" : $"Next version of {subject}", "schemas");
         if (objections.Length == 0)
-            html.Write($"<p class=\"health good\">✓ It can be registered.</p>");
+            html.Write($"<p class=\"health good\">✓ It is valid, and compatible.</p>");
         else
             html.Write($"<p class=\"health bad\">✗ The registry would refuse it:</p>");
         html.Write($"<ul class=\"problems\">");
-        foreach (string objection in objections)
+        foreach (string objection in SchemaText.ReasonsIn(objections))
             html.Write($"<li>{objection}</li>");
         html.Write($"</ul>");
         WriteAgain(form, html);

@@ -24,14 +24,20 @@ public sealed class SchemaEditingTests
             StringComparison.Ordinal
         );
 
-        Assert.Contains("would refuse it", (await SendAsync(browser, "check-schema", Order("string"))).Page, StringComparison.Ordinal);
+        string refusal = (await SendAsync(browser, "check-schema", Order("string"))).Page;
+        Assert.Contains("would refuse it", refusal, StringComparison.Ordinal);
+        Assert.DoesNotContain("errorType", refusal, StringComparison.Ordinal);
         (HttpStatusCode status, string page) = await SendAsync(browser, "register-schema", Order("string"));
         Assert.Equal(HttpStatusCode.Conflict, status);
         Assert.Contains(Order("string"), PageText.Of(page), StringComparison.Ordinal);
         Assert.Equal(HttpStatusCode.UnprocessableEntity, (await SendAsync(browser, "register-schema", "{")).Status);
 
         await browser.ActAsync("set-compatibility", ("subject", Subject), ("level", "none"));
-        Assert.Contains("It can be registered", (await SendAsync(browser, "check-schema", Order("string"))).Page, StringComparison.Ordinal);
+        Assert.Contains(
+            "valid, and compatible",
+            (await SendAsync(browser, "check-schema", Order("string"))).Page,
+            StringComparison.Ordinal
+        );
         Assert.Equal("1", PageText.Rows(await browser.PageAsync("schemas"))[0][1]);
         Assert.Contains(
             "Changes since version 1",

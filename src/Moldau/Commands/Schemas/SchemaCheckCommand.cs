@@ -63,7 +63,7 @@ internal static class SchemaCheckCommand
         IReadOnlyList<string> problems = subject is null
             ? Compare(files, SchemaFile.Read(session.Parsed, files[0]), schema, session.Parsed.GetValue(Level)!)
             : await session.Registry.CheckAsync(subject, schema);
-        string[] reasons = [.. problems.Select(Explain).OfType<string>().Distinct()];
+        string[] reasons = SchemaText.ReasonsIn(problems);
         if (session.Json)
             JsonText.Write(new JsonObject { ["compatible"] = problems.Count == 0, ["reasons"] = JsonArrays.Of(reasons) });
         else if (problems.Count == 0)
@@ -92,21 +92,5 @@ internal static class SchemaCheckCommand
         {
             throw new UsageException($"{path}: {e.Message}");
         }
-    }
-
-    // Registries answer with {errorType:'…', description:'…', additionalInfo:'…'}, and with the earlier schema, which is known.
-    private static string? Explain(string problem)
-    {
-        const string Description = "description:",
-            Info = "', additionalInfo:";
-        int start = problem.IndexOf(Description, StringComparison.Ordinal) + Description.Length + 1;
-        if (start <= Description.Length)
-            return problem.StartsWith('{') ? null : problem;
-        int end = problem.IndexOf(Info, start, StringComparison.Ordinal);
-        if (end < 0)
-            return problem[start..Math.Max(start, problem.Length - 2)];
-        string text = problem[start..end],
-            info = problem[(end + Info.Length)..].Trim('\'', '}');
-        return text.Contains(info, StringComparison.Ordinal) ? text : $"{text}: {info}";
     }
 }
