@@ -125,7 +125,7 @@ internal sealed class WebConsole : IAsyncDisposable
     {
         var page = new PageRequest(request, visitor);
         var silence = new SilenceNotice(page, html);
-        visitor.Trends.Use(visitor.Cluster);
+        visitor.Trends.Use(visitor.PromptCluster);
         switch (request.Path)
         {
             case "/records":

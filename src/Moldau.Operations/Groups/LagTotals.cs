@@ -10,7 +10,8 @@ namespace Moldau.Operations.Groups;
 /// <param name="Topic">The topic.</param>
 /// <param name="Lag">The number of records; null if no partition has a known end.</param>
 /// <param name="Ages">The lag in seconds in each partition in which the group is behind; null where it is unknown.</param>
-internal readonly record struct GroupLag(string Group, string Topic, long? Lag, IReadOnlyList<long?> Ages);
+/// <param name="IsPartial">Whether partitions are not counted, because they have no leader or do not answer.</param>
+internal readonly record struct GroupLag(string Group, string Topic, long? Lag, IReadOnlyList<long?> Ages, bool IsPartial);
 
 /// <summary>Adds up the lag of groups. The ends and the next records of all partitions are looked up together.</summary>
 internal static class LagTotals
@@ -37,11 +38,14 @@ internal static class LagTotals
                 positions.AddRange(found);
         }
 
-        Dictionary<TopicPartition, long> ends = (
-            await LogOffsets.EndsAsync(session, [.. positions.Select(static each => each.Place.Partition).Distinct()])
-        )
+        IReadOnlyList<ListedOffset> listed = await LogOffsets.EndsAsync(
+            session,
+            [.. positions.Select(static each => each.Place.Partition).Distinct()]
+        );
+        Dictionary<TopicPartition, long> ends = listed
             .Where(static end => end.Error == ErrorCode.None)
             .ToDictionary(static end => end.Partition, static end => end.Offset);
+        HashSet<TopicPartition> silent = [.. listed.Where(IsUnanswered).Select(static end => end.Partition)];
         Dictionary<RecordPlace, Backlog> backlogs = await FirstUnread.MeasureAsync(
             session,
             positions.Select(static each => each.Place),
@@ -51,8 +55,8 @@ internal static class LagTotals
         return
         [
             .. positions
-                .GroupBy(static each => (each.Group, each.Place.Partition.Topic), each => BacklogOf(each, backlogs))
-                .Select(static topic => Total(topic.Key.Group, topic.Key.Topic, topic))
+                .GroupBy(static each => (each.Group, each.Place.Partition.Topic))
+                .Select(topic => Total([.. topic], backlogs, silent))
                 .OrderBy(static each => each.Group, StringComparer.Ordinal)
                 .ThenBy(static each => each.Topic, StringComparer.Ordinal),
         ];
@@ -67,13 +71,20 @@ internal static class LagTotals
         return sum;
     }
 
-    private static GroupLag Total(string group, string topic, IEnumerable<Backlog?> partitions) =>
-        new(
-            group,
-            topic,
+    // A group can have offsets in a topic that was deleted.
+    private static bool IsUnanswered(ListedOffset end) => end.Error is not (ErrorCode.None or ErrorCode.UnknownTopicOrPartition);
+
+    private static GroupLag Total(Position[] inTopic, Dictionary<RecordPlace, Backlog> backlogs, HashSet<TopicPartition> silent)
+    {
+        Backlog?[] partitions = Array.ConvertAll(inTopic, each => BacklogOf(each, backlogs));
+        return new GroupLag(
+            inTopic[0].Group,
+            inTopic[0].Place.Partition.Topic,
             Sum(partitions.Select(static each => each?.Records)),
-            [.. partitions.Where(static each => each?.Records > 0).Select(static each => each?.Seconds)]
+            [.. partitions.Where(static each => each?.Records > 0).Select(static each => each?.Seconds)],
+            inTopic.Any(each => silent.Contains(each.Place.Partition))
         );
+    }
 
     // Only brokers know which records after its start offset a share group has finished.
     private static Backlog? BacklogOf(Position position, Dictionary<RecordPlace, Backlog> backlogs)

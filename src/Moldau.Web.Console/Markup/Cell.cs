@@ -1,5 +1,4 @@
 using Moldau.Operations.Formats;
-using Moldau.Web.Visitors;
 
 namespace Moldau.Web.Markup;
 
@@ -39,8 +38,8 @@ internal readonly record struct Cell(string Text, double? Number = null)
     /// <summary>Gets whether the text may take several lines.</summary>
     public bool IsLong { get; init; }
 
-    /// <summary>Gets values that are drawn as a small line, which the text describes; null to show the text.</summary>
-    public IReadOnlyList<Sample>? Trend { get; init; }
+    /// <summary>Gets a function that writes a drawing or a form in place of the text; null to show the text.</summary>
+    public Action<Html>? Content { get; init; }
 
     /// <summary>Returns a cell with a text; a dash if there is none.</summary>
     public static Cell Of(string? text) => new(text is { Length: > 0 } ? text : None);

@@ -93,8 +93,8 @@ internal sealed class Table(params Column[] columns)
     {
         string classes = $"{(cell.IsLong ? "long" : ClassOf(column))} {(cell.Text == Cell.None ? "none" : cell.ToneClass)}".TrimEnd();
         html.Write($"<td class=\"{classes}\" data-title=\"{column.Title}\">");
-        if (cell.Trend is { } trend)
-            Sparkline.Write(html, trend, cell.Text);
+        if (cell.Content is { } write)
+            write(html);
         else if (cell.Link is { } link)
             html.Write($"<a href=\"{link}\">{cell.Text}</a>");
         else

@@ -17,10 +17,13 @@ internal static class GroupPage
     {
         IClusterAccess cluster = page.Cluster;
         GroupDescription group = await DescribedGroup.FindAsync(cluster, page.Required("id"));
-        Table partitions = group.Type == GroupPositions.ShareType ? await ShareAsync(cluster, group) : await ConsumersAsync(cluster, group);
+        (Table partitions, IReadOnlyList<GroupPartition> read) =
+            group.Type == GroupPositions.ShareType ? await ShareAsync(cluster, group) : await ConsumersAsync(cluster, group);
         if (partitions.Count == 0 && DescribedGroup.IsMissing(group))
             throw new PageException(404, $"There is no group '{group.Id}'.");
         PageFrame.Begin(html, $"Group {group.Id}", "groups", RefreshSeconds);
+        if (read.Where(static each => each.End is null).Select(static each => each.Partition).ToArray() is [_, ..] silent)
+            html.WriteGaps([GroupTable.NotCounted(silent)]);
         Cell state = GroupTable.StateOf(group.State);
         html.Write($"<p><b class=\"{state.ToneClass}\">{state.Text}</b>, {Numbers.Of(group.Members.Count, "member")}, {group.Type} group");
         html.Write($" · <a href=\"events?q={Uri.EscapeDataString(group.Id)}\">Its events</a></p>");
@@ -29,6 +32,13 @@ internal static class GroupPage
         chart.WriteSpans();
         html.Write($"<h2>Partitions</h2>");
         partitions.Write(html, "The group has no offsets yet.");
+        WriteMembers(html, group);
+        WriteForms(html, group);
+        PageFrame.End(html);
+    }
+
+    private static void WriteMembers(Html html, GroupDescription group)
+    {
         html.Write($"<h2>Members</h2>");
         var members = new Table(new("Member", "id"), new("Client", "clientId"), new("Host", "host"), new("Partitions", "partitions"));
         foreach (MemberDescription member in group.Members)
@@ -39,8 +49,6 @@ internal static class GroupPage
                 new Cell(PartitionsOf(member)) { IsLong = true }
             );
         members.Write(html, "Nobody reads in this group at present.");
-        WriteForms(html, group);
-        PageFrame.End(html);
     }
 
     private static string PartitionsOf(MemberDescription member) =>
@@ -81,7 +89,7 @@ internal static class GroupPage
         );
     }
 
-    private static async Task<Table> ConsumersAsync(IClusterAccess cluster, GroupDescription group)
+    private static async Task<(Table, IReadOnlyList<GroupPartition>)> ConsumersAsync(IClusterAccess cluster, GroupDescription group)
     {
         var table = new Table(
             new("Topic", "topic"),
@@ -93,7 +101,8 @@ internal static class GroupPage
             new("Read by", "member")
         );
         IReadOnlyList<CommittedOffset> committed = await cluster.Admin.Groups.OffsetsAsync(group.Id, cancellation: cluster.Cancellation);
-        foreach (GroupPartition each in await GroupPartition.ReadAsync(cluster, group, committed))
+        IReadOnlyList<GroupPartition> read = await GroupPartition.ReadAsync(cluster, group, committed);
+        foreach (GroupPartition each in read)
             table.Add(
                 Cell.Topic(each.Partition.Topic),
                 Cell.Id(each.Partition.Partition),
@@ -103,10 +112,10 @@ internal static class GroupPage
                 Cell.Seconds(each.LagSeconds),
                 Cell.Of(each.Owner?.ClientId)
             );
-        return table;
+        return (table, read);
     }
 
-    private static async Task<Table> ShareAsync(IClusterAccess cluster, GroupDescription group)
+    private static async Task<(Table, IReadOnlyList<GroupPartition>)> ShareAsync(IClusterAccess cluster, GroupDescription group)
     {
         var table = new Table(
             new("Topic", "topic"),
@@ -117,10 +126,8 @@ internal static class GroupPage
         );
         IReadOnlyList<ShareGroupOffset> starts = await cluster.Admin.ShareGroups.OffsetsAsync(group.Id, cancellation: cluster.Cancellation);
         CommittedOffset[] oldest = [.. starts.Select(static start => new CommittedOffset(start.Partition, start.StartOffset))];
-        Dictionary<TopicPartition, long?> seconds = (await GroupPartition.ReadAsync(cluster, group, oldest)).ToDictionary(
-            static read => read.Partition,
-            static read => read.LagSeconds
-        );
+        IReadOnlyList<GroupPartition> read = await GroupPartition.ReadAsync(cluster, group, oldest);
+        Dictionary<TopicPartition, long?> seconds = read.ToDictionary(static each => each.Partition, static each => each.LagSeconds);
         foreach (ShareGroupOffset each in starts)
             table.Add(
                 Cell.Topic(each.Partition.Topic),
@@ -129,6 +136,6 @@ internal static class GroupPage
                 Cell.Count(each.Lag >= 0 ? each.Lag : null),
                 Cell.Seconds(seconds.GetValueOrDefault(each.Partition))
             );
-        return table;
+        return (table, read);
     }
 }

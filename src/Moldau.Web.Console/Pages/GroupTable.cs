@@ -13,7 +13,10 @@ namespace Moldau.Web.Pages;
 internal sealed class GroupTable
 {
     private const int SearchedGroupsMax = 1000,
-        ParallelGroups = 16;
+        ParallelGroups = 16,
+        NamedMax = 10;
+
+    private static readonly Cell Unknown = new("unknown");
 
     private readonly IReadOnlyList<GroupListing> groups;
     private readonly ILookup<string, GroupLag> lags;
@@ -25,6 +28,9 @@ internal sealed class GroupTable
         (this.groups, this.gaps) = (groups, gaps);
         lags = measured.ToLookup(static each => each.Group, StringComparer.Ordinal);
         delays = GroupDelay.Of(measured);
+        string[] partial = [.. measured.Where(static each => each.IsPartial).Select(static each => each.Topic).Distinct()];
+        if (partial.Length > 0)
+            gaps.Add(NotCounted(partial));
     }
 
     /// <summary>Gets the number of groups.</summary>
@@ -33,7 +39,7 @@ internal sealed class GroupTable
     /// <summary>Reads the groups that a function selects.</summary>
     public static async Task<GroupTable> ReadAsync(IClusterAccess cluster, Func<IEnumerable<GroupListing>, GroupListing[]> select)
     {
-        (GroupListing[] all, List<string> gaps) = await ListAsync(cluster);
+        (GroupListing[] all, List<string> gaps) = await Coordinated.GroupsAsync(cluster);
         GroupListing[] selected = select(all);
         return new GroupTable(selected, await MeasureAsync(cluster, selected, gaps), gaps);
     }
@@ -41,7 +47,7 @@ internal sealed class GroupTable
     /// <summary>Reads the groups that have offsets in a topic.</summary>
     public static async Task<GroupTable> ReadOfTopicAsync(IClusterAccess cluster, string topic)
     {
-        (GroupListing[] all, List<string> gaps) = await ListAsync(cluster);
+        (GroupListing[] all, List<string> gaps) = await Coordinated.GroupsAsync(cluster);
         if (all.Length > SearchedGroupsMax)
             gaps.Add($"Only the first {Numbers.Of(SearchedGroupsMax)} of {Numbers.Of(all.Length)} groups were searched.");
         List<GroupListing> readers = [];
@@ -53,6 +59,10 @@ internal sealed class GroupTable
 
         return new GroupTable(readers, (await MeasureAsync(cluster, readers, gaps)).FindAll(each => each.Topic == topic), gaps);
     }
+
+    /// <summary>Returns the sentence about topics or partitions whose ends are unknown.</summary>
+    public static string NotCounted<T>(IReadOnlyCollection<T> places) =>
+        $"The lag is unknown where a partition has no leader, or does not answer: {Cell.List(places, NamedMax).Text}.";
 
     /// <summary>Returns how the state of a group stands out.</summary>
     public static Cell StateOf(string state) =>
@@ -85,11 +95,10 @@ internal sealed class GroupTable
                 .OrderByDescending(static row => row.Lag ?? -1)
         )
         {
-            Cell[] line = trends is null
-                ? []
-                : [new($"Records behind over time, now {Numbers.Of(lag)}") { Trend = trends.LagsOf(group.Id) }];
-            Cell time = lag > 0 ? CellOf(delays[group.Id]) : Cell.Seconds(lag is null ? null : 0);
-            table.Add([Cell.Group(group.Id), time, Cell.Count(lag), .. line, StateOf(group.State), Cell.Of(group.Type)]);
+            (Cell time, Cell records) = CellsOf(group, lag);
+            string label = $"Records behind over time, now {records.Text}";
+            Cell[] line = trends is null ? [] : [new(label) { Content = html => Sparkline.Write(html, trends.LagsOf(group.Id), label) }];
+            table.Add([Cell.Group(group.Id), time, records, .. line, StateOf(group.State), Cell.Of(group.Type)]);
         }
 
         return table;
@@ -115,18 +124,17 @@ internal sealed class GroupTable
 
     private long? LagOf(GroupListing group) => LagTotals.Sum(lags[group.Id].Select(static each => each.Lag));
 
-    private static Cell CellOf(GroupDelay delay) =>
-        delay.Seconds is null ? new Cell("unknown")
-        : delay.IsComplete ? Cell.Seconds(delay.Seconds)
-        : new Cell($"at least {Numbers.Duration(delay.Seconds)}", delay.Seconds);
-
-    // Two brokers can list a group while its coordinator changes.
-    private static async Task<(GroupListing[] Groups, List<string> Gaps)> ListAsync(IClusterAccess cluster)
+    // A partition that is not counted may have any lag, so that the others give only a lower bound.
+    private (Cell Time, Cell Records) CellsOf(GroupListing group, long? lag)
     {
-        (List<GroupListing> found, List<string> gaps) = await Coordinated.ListAsync(cluster, "Groups", "__consumer_offsets", broker =>
-            cluster.Admin.Groups.FindAtAsync(broker, new GroupFilter(), cluster.Cancellation)
-        );
-        return ([.. found.DistinctBy(static group => group.Id).OrderBy(static group => group.Id, StringComparer.Ordinal)], gaps);
+        bool isPartial = lags[group.Id].Any(static each => each.IsPartial);
+        if (lag is not > 0)
+            return isPartial ? (Unknown, Unknown) : (Cell.Seconds(lag), Cell.Count(lag));
+        GroupDelay delay = delays[group.Id];
+        Cell time = delay.Seconds is null ? Unknown : Bound(Cell.Seconds(delay.Seconds), isPartial || !delay.IsComplete);
+        return (time, Bound(Cell.Count(lag), isPartial));
+
+        static Cell Bound(Cell cell, bool isLower) => isLower ? cell with { Text = $"at least {cell.Text}" } : cell;
     }
 
     private static async Task<List<GroupLag>> MeasureAsync(IClusterAccess cluster, IReadOnlyList<GroupListing> groups, List<string> gaps)

@@ -44,8 +44,8 @@ internal static class TailPage
             scan,
             [.. ends.Where(end => highest.GetValueOrDefault(end.Key) > end.Value).Select(static end => end.Key.Partition)]
         );
-        bool hasGap = selection.Positions is not null && scan.Unread.Count == 0 && scan.Left > 0;
-        RecordTable.Write(html, found, hasGap ? $"Up to {Numbers.Of(scan.Left, "record")} came too fast to be shown." : null);
+        bool hasGap = selection.Positions is not null && scan.Readable > 0;
+        RecordTable.Write(html, found, hasGap ? $"Up to {Numbers.Of(scan.Readable, "record")} came too fast to be shown." : null);
         PageFrame.End(html);
     }
 

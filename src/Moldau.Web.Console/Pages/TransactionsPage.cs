@@ -3,6 +3,7 @@ using Moldau.Client.Admin;
 using Moldau.Operations;
 using Moldau.Operations.Formats;
 using Moldau.Web.Markup;
+using Moldau.Web.Visitors;
 
 namespace Moldau.Web.Pages;
 

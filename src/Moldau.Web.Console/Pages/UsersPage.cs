@@ -108,9 +108,7 @@ internal static class UsersPage
                 .ThenBy(AclArguments.ResourceOf, StringComparer.Ordinal)
                 .ThenBy(static entry => entry.Operation),
         ];
-        WriteEntries(html, sorted.Take(ShownPermissions));
-        if (sorted.Length > ShownPermissions)
-            html.Write($"<p class=\"hint\">and {sorted.Length - ShownPermissions} more; 'moldau acl list' has them all</p>");
+        WriteEntries(html, sorted);
         html.Write($"<details><summary>Add a permission</summary>");
         WriteNew(html, "", "", "");
         html.Write($"</details>");
@@ -119,32 +117,36 @@ internal static class UsersPage
     /// <summary>Writes permissions, each with a button that removes it.</summary>
     public static void WriteEntries(Html html, IEnumerable<AclEntry> entries)
     {
-        html.Write(
-            $"""
-            <div class="scroll" tabindex="0"><table><thead><tr><th scope="col">User</th><th scope="col">May</th><th scope="col">On</th><th scope="col">From</th>
-            <th scope="col"></th></tr></thead><tbody>
-            """
-        );
+        var table = new Table(new("User", "user"), new("May", "operation"), new("On", "resource"), new("From", "host"), new("", ""));
         foreach (AclEntry entry in entries)
         {
-            string operation = AclArguments.Text(entry.Operation),
-                resource = AclArguments.ResourceOf(entry);
-            bool isDenied = entry.Permission == AclPermission.Deny;
-            html.Write(
-                $"<tr><td>{entry.Principal}</td><td>{(isDenied ? "not " : "")}{operation}</td><td>{resource}</td><td>{entry.Host}</td><td>"
-            );
-            html.BeginForm("delete-permission");
-            html.Write(
-                $"""
-                <input type="hidden" name="user" value="{entry.Principal}"><input type="hidden" name="operation" value="{operation}">
-                <input type="hidden" name="resource" value="{resource}"><input type="hidden" name="host" value="{entry.Host}">
-                <input type="hidden" name="permission" value="{(isDenied ? "deny" : "allow")}">
-                <button aria-label="Remove: {AclArguments.Text(entry)}">Remove</button></form></td></tr>
-                """
+            table.Add(
+                Cell.Of(entry.Principal),
+                Cell.Of($"{(entry.Permission == AclPermission.Deny ? "not " : "")}{AclArguments.Text(entry.Operation)}"),
+                Cell.Of(AclArguments.ResourceOf(entry)),
+                Cell.Of(entry.Host),
+                new Cell("") { Content = into => WriteRemoval(into, entry) }
             );
         }
 
-        html.Write($"</tbody></table></div>");
+        table.Write(html, "There are none.", take: ShownPermissions);
+        if (table.Count > ShownPermissions)
+            html.Write($"<p class=\"hint\">and {table.Count - ShownPermissions} more; 'moldau acl list' has them all</p>");
+    }
+
+    private static void WriteRemoval(Html html, AclEntry entry)
+    {
+        string operation = AclArguments.Text(entry.Operation),
+            resource = AclArguments.ResourceOf(entry);
+        html.BeginForm("delete-permission");
+        html.Write(
+            $"""
+            <input type="hidden" name="user" value="{entry.Principal}"><input type="hidden" name="operation" value="{operation}">
+            <input type="hidden" name="resource" value="{resource}"><input type="hidden" name="host" value="{entry.Host}">
+            <input type="hidden" name="permission" value="{(entry.Permission == AclPermission.Deny ? "deny" : "allow")}">
+            <button aria-label="Remove: {AclArguments.Text(entry)}">Remove</button></form>
+            """
+        );
     }
 
     /// <summary>Writes the form for a new permission.</summary>

@@ -63,6 +63,9 @@ internal sealed class RecordScan : IAsyncDisposable
     /// <summary>Gets the offsets that are left to read, also in partitions that have stopped answering. Not each has a record.</summary>
     public long Left => left.Values.Sum(static range => range.To - range.From);
 
+    /// <summary>Gets the offsets that are left to read in the partitions that answer.</summary>
+    public long Readable => left.Where(each => IsOpen(each.Key)).Sum(static each => each.Value.To - each.Value.From);
+
     /// <summary>Gets the partitions that do not answer, in the order in which they were left out.</summary>
     public IReadOnlyList<int> Unread => [.. unread.Keys.Select(static each => each.Partition)];
 

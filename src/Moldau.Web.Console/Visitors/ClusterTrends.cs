@@ -81,6 +81,7 @@ internal sealed class ClusterTrends(IScheduler scheduler)
     }
 
     /// <summary>Notes that somebody reads a page, and begins to measure if nobody has for a while.</summary>
+    /// <param name="cluster">An access that gives up on a silent broker, which would otherwise stop all charts.</param>
     public void Use(IClusterAccess cluster)
     {
         lock (gate)
@@ -157,15 +158,20 @@ internal sealed class ClusterTrends(IScheduler scheduler)
 
     private async Task MeasureGroupsAsync(IClusterAccess cluster)
     {
-        IReadOnlyList<GroupListing> groups = await cluster.Admin.Groups.FindAsync(new GroupFilter(), cluster.Cancellation);
+        (GroupListing[] groups, List<string> gaps) = await Coordinated.GroupsAsync(cluster);
         var measured = (await LagTotals.ReadAsync(cluster, [.. groups.Take(GroupsMax)], distanceMax: MarkersMax))
             .GroupBy(static each => each.Group, StringComparer.Ordinal)
-            .Select(static group => (Group: group.Key, Lag: LagTotals.Sum(group.Select(static each => each.Lag))))
+            .Select(static group => (Group: group.Key, Lag: LagOf(group)))
             .ToList();
         lock (gate)
         {
-            foreach (string gone in lags.Keys.Except(measured.Select(static each => each.Group)).ToArray())
-                lags.Remove(gone);
+            // A group whose coordinator does not answer is not gone.
+            if (gaps.Count == 0 || lags.Count > GroupsMax)
+            {
+                foreach (string gone in lags.Keys.Except(measured.Select(static each => each.Group)).ToArray())
+                    lags.Remove(gone);
+            }
+
             foreach ((string group, long? lag) in measured)
             {
                 if (!lags.TryGetValue(group, out Queue<Sample>? values))
@@ -175,6 +181,10 @@ internal sealed class ClusterTrends(IScheduler scheduler)
             }
         }
     }
+
+    // Without one of the partitions, the line would fall.
+    private static long? LagOf(IEnumerable<GroupLag> topics) =>
+        topics.Any(static each => each.IsPartial) ? null : LagTotals.Sum(topics.Select(static each => each.Lag));
 
     private async Task MeasureDisksAsync(IClusterAccess cluster)
     {

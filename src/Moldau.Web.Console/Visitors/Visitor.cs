@@ -50,10 +50,10 @@ internal sealed class Visitor : IClusterUser
     /// <summary>Gets how he connects to the cluster.</summary>
     public ClientOptions Options { get; }
 
-    /// <summary>Gets his access to the cluster for changes, downloads and measurements in the background. It retries.</summary>
+    /// <summary>Gets his access to the cluster for changes, downloads and the doctor. It retries.</summary>
     public IClusterAccess Cluster => cluster;
 
-    /// <summary>Gets his access to the cluster for pages. It gives up on a silent broker soon, and then at once until that answers.</summary>
+    /// <summary>Gets his access to the cluster for pages and charts. It gives up on a silent broker soon, and then at once.</summary>
     public IClusterAccess PromptCluster => promptCluster;
 
     /// <summary>Gets the schemas that he may see.</summary>

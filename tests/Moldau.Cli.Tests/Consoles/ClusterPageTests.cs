@@ -1,5 +1,6 @@
 using System.Net;
 using Moldau.Client.Admin;
+using Moldau.Client.Producing;
 using Moldau.Processes;
 using Moldau.Protocol;
 using Moldau.Web;
@@ -70,6 +71,29 @@ public sealed class ClusterPageTests
         await cluster.Browser.UntilAsync($"topic?name={Topic}", "Health 1 partition without a leader");
         page = await cluster.Browser.UntilAsync("reassignments", "waits for broker 3");
         Assert.Equal(["moved", "0", "1", "3"], Assert.Single(PageText.Rows(page))[..4]);
+    }
+
+    [Fact]
+    public async Task Groups_and_the_tail_count_what_answers_and_say_that_it_is_not_all()
+    {
+        await using ConsoleCluster cluster = await ConsoleCluster.StartAsync(nodes: 3);
+        await cluster.CreateAsync(Topic, [1], [3]);
+        for (int i = 0; i < 105; i++)
+            await cluster.Kafka.ProduceAsync(new ProducerRecord(Topic, "an order"u8.ToArray()) { Partition = 0 });
+        foreach ((string group, int offset) in new[] { ("behind", 100), ("current", 105) })
+            await cluster.Kafka.Client.Admin.Groups.AlterOffsetsAsync(
+                group,
+                [new CommittedOffset(new TopicPartition(Topic, 0), offset), new CommittedOffset(new TopicPartition(Topic, 1), 0)],
+                Cancellation
+            );
+        await cluster.Kafka.StopNodeAsync(3);
+
+        string page = await cluster.Browser.UntilAsync("groups", static page =>
+            PageText.Rows(page) is [["behind", _, "at least 5", ..], ["current", "unknown", "unknown", ..]]
+        );
+        Assert.Contains($"has no leader, or does not answer: {Topic}.", page, StringComparison.Ordinal);
+        await cluster.Browser.UntilAsync("group?id=current", $"has no leader, or does not answer: {Topic}-1.");
+        await cluster.Browser.UntilAsync($"tail?topic={Topic}&at=0-0.1-0", "Up to 5 records came too fast");
     }
 
     [Fact]

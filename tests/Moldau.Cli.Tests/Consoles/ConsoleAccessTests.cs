@@ -386,6 +386,21 @@ public sealed class ConsoleAccessTests(LoginNode node) : IClassFixture<LoginNode
     }
 
     [Fact]
+    public async Task Permissions_are_sorted_by_a_header()
+    {
+        using var admin = new Browser(node.Url, "admin");
+        await admin.LogInAsync(LoginNode.Password);
+        await admin.ActAsync("add-permission", ("user", "ada"), ("operation", "read"), ("resource", "topic:sorted-b"));
+        await admin.ActAsync("add-permission", ("user", "zoe"), ("operation", "read"), ("resource", "topic:sorted-a"));
+
+        string page = await admin.PageAsync($"users{PageText.LinkTo(await admin.PageAsync("users"), "On")}");
+        Assert.Equal(
+            ["User:zoe", "User:ada"],
+            PageText.Rows(page).Where(static row => row is [_, _, "topic:sorted-a" or "topic:sorted-b", ..]).Select(static row => row[0])
+        );
+    }
+
+    [Fact]
     public async Task A_denial_for_one_user_is_not_the_reason_for_another()
     {
         using var admin = new Browser(node.Url, "admin");

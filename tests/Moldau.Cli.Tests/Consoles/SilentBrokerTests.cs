@@ -61,4 +61,24 @@ public sealed class SilentBrokerTests
             !page.Contains("does not answer", StringComparison.Ordinal)
         );
     }
+
+    [Fact]
+    public async Task Charts_go_on_without_the_silent_broker()
+    {
+        await using ConsoleCluster cluster = await ConsoleCluster.StartAsync(
+            nodes: 3,
+            new ConsoleOptions { Wait = TimeSpan.FromSeconds(2) }
+        );
+        int silent = (await cluster.Kafka.Client.Admin.Quorum.DescribeAsync(Cancellation)).LeaderId % 3 + 1;
+        await cluster.CreateAsync("orders", [silent % 3 + 1]);
+        await cluster.CreateAsync("lost", [silent]);
+        cluster.Kafka.Pause(silent);
+
+        await cluster.Browser.UntilAsync(
+            "topic?name=orders",
+            static page => PageText.Of(page).Contains("Records written per second 0", StringComparison.Ordinal),
+            TimeSpan.FromSeconds(28)
+        );
+        cluster.Kafka.Resume(silent);
+    }
 }

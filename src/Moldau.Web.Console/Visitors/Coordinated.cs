@@ -1,14 +1,26 @@
 using Moldau.Client;
+using Moldau.Client.Admin;
 using Moldau.Client.Clusters;
 using Moldau.Operations;
 using Moldau.Protocol;
 using Moldau.Security;
 
-namespace Moldau.Web.Pages;
+namespace Moldau.Web.Visitors;
 
 /// <summary>Lists what the brokers coordinate, groups or transactional ids, by asking all of them at the same time.</summary>
 internal static class Coordinated
 {
+    /// <summary>Returns the groups of the brokers that answer by name, and a sentence for each reason why others are missing.</summary>
+    /// <exception cref="KafkaException">No broker answers, or the list is refused.</exception>
+    public static async Task<(GroupListing[] Groups, List<string> Gaps)> GroupsAsync(IClusterAccess cluster)
+    {
+        (List<GroupListing> found, List<string> gaps) = await ListAsync(cluster, "Groups", "__consumer_offsets", broker =>
+            cluster.Admin.Groups.FindAtAsync(broker, new GroupFilter(), cluster.Cancellation)
+        );
+        // Two brokers can list a group while its coordinator changes.
+        return ([.. found.DistinctBy(static group => group.Id).OrderBy(static group => group.Id, StringComparer.Ordinal)], gaps);
+    }
+
     /// <summary>Returns the items of the brokers that answer, and a sentence for each reason why others are missing.</summary>
     /// <param name="cluster">The cluster.</param>
     /// <param name="name">What the items are, in the plural and with a capital.</param>
