@@ -103,6 +103,13 @@ groups:
         annotations:
           summary: "Group {{ $labels.group }} is {{ $value | humanizeDuration }} behind"
 
+      # A transaction is late 5 minutes after the longest timeout, so that the alert needs no further time.
+      - alert: MoldauLateTransaction
+        expr: kafka_server_replicamanager_partitionswithlatetransactionscount > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $value }} partitions on {{ $labels.instance }} have a transaction that hangs: readers of committed records cannot go on"
+
       - alert: MoldauSlowProduce
         expr: kafka_network_requestmetrics_totaltimems{request="Produce",quantile="0.99"} > 1000
         for: 10m

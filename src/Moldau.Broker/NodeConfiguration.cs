@@ -82,6 +82,13 @@ public sealed record NodeConfiguration(NodeOptions Options, IReadOnlyList<string
             : throw new ConfigException(text, null, "expected key=value");
     }
 
+    /// <summary>Returns this configuration for a node that runs inside another program.</summary>
+    /// <exception cref="ConfigException">A key asks for something that only the program <c>moldau</c> does.</exception>
+    public NodeConfiguration Embedded() =>
+        ProgramKeys.Objection(Options.Values) is { } objection
+            ? throw objection
+            : new NodeConfiguration(Options with { IsEmbedded = true }, [.. Warnings, .. ProgramKeys.Warnings(Options.Values)]);
+
     private static Dictionary<string, string> ReadFile(string text, Complaints complaints)
     {
         var given = new Dictionary<string, string>(StringComparer.Ordinal);

@@ -59,6 +59,7 @@ public sealed class KafkaServerTests : IDisposable
     [InlineData(0, "127.0.0.1:0", "num.partitions", "1", "Nodes = 0: expected 1 to 9")]
     [InlineData(1, "127.0.0.1", "num.partitions", "1", "Listen = 127.0.0.1: expected HOST:PORT")]
     [InlineData(1, "127.0.0.1:0", "num.partitions", "many", "num.partitions")]
+    [InlineData(1, "127.0.0.1:0", "moldau.auto.balance.enable", "true", "runs inside another program")]
     public async Task Wrong_options_are_refused(int nodes, string listen, string key, string value, string message)
     {
         var options = new KafkaServerOptions

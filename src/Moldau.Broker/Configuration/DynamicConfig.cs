@@ -128,6 +128,9 @@ internal sealed class DynamicConfig : IMetadataObserver
             logger.ConfigIgnored(reason);
         inForce = keepsLogins ? KeepLogins(layers) : layers;
         NodeOptions next = atStart with { Values = inForce.Node() };
+        // The program may have stored it, with the same data or as another node.
+        if (next.IsEmbedded && ProgramKeys.Objection(current.Values) is null && ProgramKeys.Objection(next.Values) is { } objection)
+            logger.ConfigIgnored(objection.Message);
         current = next;
         foreach (Action<NodeOptions> apply in listeners)
             Apply(apply, next);

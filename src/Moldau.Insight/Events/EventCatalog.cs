@@ -205,8 +205,8 @@ public static class EventCatalog
     public static readonly EventKind BalanceEnded = OfBalancing(
         1051,
         "balance-ended",
-        "Automatic balancing has ended after {durationMs} ms: {reason}",
-        "Its moves are complete or cancelled, and their limit is removed."
+        "Automatic balancing has ended[ after {durationMs} ms]: {reason}",
+        "Its moves are complete or cancelled, or it has given way to those of somebody else."
     );
 
     public static readonly EventKind BalancePostponed = OfBalancing(

@@ -4,30 +4,32 @@ using Moldau.Insight;
 using Moldau.Operations.Balancing;
 using Moldau.Operations.Clusters;
 using Moldau.Operations.Diagnosing;
-using Moldau.Operations.Formats;
 using Moldau.Operations.Health;
-using Moldau.Protocol;
 
 namespace Moldau.Operations.AutoBalancing;
 
 /// <summary>
-/// Does what <c>cluster rebalance</c> does, one step for each call, when a broker is idle or load stays uneven (docs/adr/0021). It keeps
-/// nothing durable: after a restart the moves that were started end by themselves, and a new plan continues from there. Not thread-safe.
+/// Decides when to do what <c>cluster rebalance</c> does: when a broker is idle or load stays uneven (docs/adr/0021). It also takes back
+/// what a balancer that has stopped has left. Not thread-safe.
 /// </summary>
 /// <param name="cluster">The cluster, as a node.</param>
 /// <param name="node">The id of this broker.</param>
 /// <param name="report">Records an event.</param>
 internal sealed class AutoBalancer(IClusterAccess cluster, int node, Action<Occurrence> report)
 {
-    private const int MovesAtOnce = 100;
-
     // A broker that has joined need not wait as long as a difference in traffic, which may pass.
     private const int IdleDelayDivisor = 10;
 
+    private static readonly TimeSpan PauseAfterCancellation = TimeSpan.FromHours(1);
+
     private string clusterId = "";
-    private long? unevenSince;
+    private long? unevenSince,
+        cancelledAt;
     private string? obstacle;
-    private Run? run;
+    private BalanceRun? run;
+
+    // Whether the stored claim is that of a run of this instance, whose moves may go on.
+    private bool hasEndedRun;
 
     /// <summary>Gets whether moves of this balancer are in progress.</summary>
     public bool IsMoving => run is not null;
@@ -42,10 +44,8 @@ internal sealed class AutoBalancer(IClusterAccess cluster, int node, Action<Occu
         {
             if (run is not null)
                 await ContinueAsync(run, options);
-            else if (options is not null && await IsInChargeAsync())
-                await ConsiderAsync(options);
             else
-                unevenSince = null;
+                await WatchAsync(options);
         }
         catch (KafkaException e)
         {
@@ -53,17 +53,39 @@ internal sealed class AutoBalancer(IClusterAccess cluster, int node, Action<Occu
         }
     }
 
-    private async Task<bool> IsInChargeAsync()
+    private async Task WatchAsync(AutoBalanceOptions? options)
     {
         ClusterDescription described = await cluster.Admin.Cluster.DescribeAsync(cluster.Cancellation);
         clusterId = described.ClusterId;
-        return await BalancingBroker.FindAsync(cluster, described.Brokers.Select(static each => each.Id).Where(id => id < node)) is null;
+        int[] alive = [.. described.Brokers.Select(static each => each.Id)];
+        BalanceClaim? claim = await BalanceClaim.ReadAsync(cluster, node);
+        hasEndedRun &= claim is not null;
+        if (claim is not null && (claim.Node == node || !alive.Contains(claim.Node)))
+            await CleanUpAsync(claim, options);
+        if (options is not null && await BalancingBroker.FindAsync(cluster, alive.Where(id => id < node)) is null)
+            await ConsiderAsync(options, isClaimed: claim is not null);
+        else
+            unevenSince = null;
     }
 
-    private async Task ConsiderAsync(AutoBalanceOptions options)
+    // Limits must not slow down replicas that catch up after a failure. Several brokers may do this at once.
+    private async Task CleanUpAsync(BalanceClaim claim, AutoBalanceOptions? options)
+    {
+        var left = new BalanceRun(cluster, claim, []);
+        string? reason =
+            !hasEndedRun ? $"broker {claim.Node}, which began them, has stopped"
+            : options is null ? "it was turned off"
+            : (await ClusterStatus.ReadAsync(cluster)).Problems is [var problem, ..] ? $"the cluster is not healthy: {problem}"
+            : null;
+        if (reason is not null && (await cluster.Admin.Replicas.ListReassignmentsAsync(cluster.Cancellation)).Any(claim.Owns))
+            report(EventCatalog.BalanceEnded.Of(clusterId).With(EventField.Reason, await left.CancelAsync(reason)));
+        await left.ReleaseAsync();
+    }
+
+    private async Task ConsiderAsync(AutoBalanceOptions options, bool isClaimed)
     {
         ClusterStatus status = await ClusterStatus.ReadAsync(cluster);
-        if (await ObstacleAsync(status, options) is { } reason)
+        if (await ObstacleAsync(status, isClaimed) is { } reason)
         {
             Postpone(reason);
             return;
@@ -82,7 +104,25 @@ internal sealed class AutoBalancer(IClusterAccess cluster, int node, Action<Occu
         if (cluster.Time.GetElapsedTime(unevenSince.Value) < options.Delay / (imbalance.Kind == ImbalanceKind.Idle ? IdleDelayDivisor : 1))
             return;
         unevenSince = null;
-        run = new Run(cluster, plan);
+        // Only now, because that reads the settings of all topics.
+        if (await new ReplicationThrottle(cluster).IsSetAsync())
+            Postpone("somebody has limited replication; 'moldau cluster rebalance --cancel' removes the limits");
+        else
+            await BeginAsync(plan, imbalance, options);
+    }
+
+    private async Task<string?> ObstacleAsync(ClusterStatus status, bool isClaimed) =>
+        status.Problems.Count > 0 ? "the cluster is not healthy"
+        : cancelledAt is { } at && cluster.Time.GetElapsedTime(at) < PauseAfterCancellation
+            ? $"for an hour after somebody has cancelled its moves. To end it for good, set {AutoBalanceOptions.EnableKey}=false"
+        // The status does not tell if the controller has not listed the moves.
+        : (await cluster.Admin.Replicas.ListReassignmentsAsync(cluster.Cancellation)).Count > 0 ? "partitions are being moved"
+        : isClaimed ? "its last run is ending"
+        : null;
+
+    private async Task BeginAsync(BalancePlan plan, Imbalance imbalance, AutoBalanceOptions options)
+    {
+        run = new BalanceRun(cluster, new BalanceClaim(node, [], []), plan.Moves);
         report(
             EventCatalog
                 .BalanceStarted.Of(clusterId)
@@ -91,92 +131,24 @@ internal sealed class AutoBalancer(IClusterAccess cluster, int node, Action<Occu
                 .With(EventField.Bytes, plan.CopiedBytes)
                 .With(EventField.Limit, options.BytesPerSecond)
         );
-        await StartMovesAsync(run, options);
+        await run.StartMovesAsync(options.BytesPerSecond);
     }
 
-    // Limits with the rate of the setting are those of a run whose broker has stopped.
-    private async Task<string?> ObstacleAsync(ClusterStatus status, AutoBalanceOptions options)
+    private async Task ContinueAsync(BalanceRun current, AutoBalanceOptions? options)
     {
-        if (status.Problems.Count > 0)
-            return "the cluster is not healthy";
-        if (status.View.Moving.Count > 0)
-            return "partitions are being moved";
-        var throttle = new ReplicationThrottle(cluster);
-        IReadOnlyList<string?> rates = await throttle.RatesAsync();
-        if (rates.Any(rate => rate != $"{options.BytesPerSecond}"))
-            return "somebody has limited replication; 'moldau cluster rebalance --cancel' removes the limits";
-        if (rates.Count > 0)
-            await throttle.ClearAsync();
-        return null;
-    }
-
-    private async Task ContinueAsync(Run current, AutoBalanceOptions? options)
-    {
-        if (options is null)
-        {
-            await EndAsync(current, "it was turned off");
+        if (await current.StepAsync(options) is not { } outcome)
             return;
-        }
-
-        ClusterStatus status = await ClusterStatus.ReadAsync(cluster);
-        // For a moment, a move that has just ended looks like a replica that is missing.
-        bool wasUnhealthy = current.IsUnhealthy;
-        current.IsUnhealthy = status.Problems.Count > 0;
-        if (current.IsUnhealthy && wasUnhealthy)
-            await EndAsync(current, $"the cluster is not healthy: {status.Problems[0]}");
-        if (current.IsUnhealthy || status.View.Moving.Count > 0)
-            return;
-        await ElectAsync(current.Started);
-        if (current.Waiting.Count > 0)
-            await StartMovesAsync(current, options);
-        else
-            await EndAsync(current, null);
-    }
-
-    private async Task StartMovesAsync(Run current, AutoBalanceOptions options)
-    {
-        current.Started = [.. current.Waiting.Take(MovesAtOnce)];
-        await current.Throttle.SetAsync(
-            options.BytesPerSecond,
-            new BalancePlan(current.Started, [], []),
-            new Dictionary<TopicPartition, PartitionReassignment>()
-        );
-        await current.Starter.StartAsync(current.Started);
-        current.Waiting.RemoveRange(0, current.Started.Length);
-    }
-
-    // A preferred leader that cannot lead now is elected by the controller later.
-    private async Task ElectAsync(PlannedMove[] moves) =>
-        await cluster.Admin.Replicas.ElectLeadersAsync(
-            ElectionType.Preferred,
-            [.. moves.Select(static move => move.Partition)],
-            cluster.Cancellation
-        );
-
-    // The limit must not slow down replicas that catch up after a failure, so the moves end with it.
-    private async Task EndAsync(Run current, string? interruption)
-    {
-        Dictionary<TopicPartition, IReadOnlyList<int>?> unfinished = (
-            await cluster.Admin.Replicas.ListReassignmentsAsync(cluster.Cancellation)
-        )
-            .IntersectBy(current.Started.Select(static move => move.Partition), static move => move.Partition)
-            .ToDictionary(static move => move.Partition, static _ => (IReadOnlyList<int>?)null);
-        if (unfinished.Count > 0)
-            await cluster.Admin.Replicas.ReassignAsync(unfinished, cancellation: cluster.Cancellation);
-        await current.Throttle.ClearAsync();
-        run = null;
-        List<PartitionResult> refused = current.Starter.Refused;
-        string outcome =
-            interruption is not null ? $"the remaining moves are cancelled, because {interruption}"
-            : refused.Count > 0
-                ? $"{Numbers.Of(refused.Count, "move")} refused, such as that of {refused[0].Partition}: {refused[0].Message ?? refused[0].Error.KafkaName()}"
-            : "no move is left";
+        // If the release fails, the claim leads to another attempt.
+        (run, hasEndedRun) = (null, true);
+        if (current.IsCancelled)
+            cancelledAt = cluster.Time.GetTimestamp();
         report(
             EventCatalog
                 .BalanceEnded.Of(clusterId)
-                .With(EventField.DurationMs, (long)cluster.Time.GetElapsedTime(current.Begun).TotalMilliseconds)
+                .With(EventField.DurationMs, (long)current.Duration.TotalMilliseconds)
                 .With(EventField.Reason, outcome)
         );
+        await current.ReleaseAsync();
     }
 
     private void Postpone(string reason)
@@ -185,20 +157,5 @@ internal sealed class AutoBalancer(IClusterAccess cluster, int node, Action<Occu
         if (reason != obstacle)
             report(EventCatalog.BalancePostponed.Of(clusterId).With(EventField.Reason, reason));
         obstacle = reason;
-    }
-
-    private sealed class Run(IClusterAccess cluster, BalancePlan plan)
-    {
-        public long Begun { get; } = cluster.Time.GetTimestamp();
-
-        public ReplicationThrottle Throttle { get; } = new(cluster);
-
-        public MoveStarter Starter { get; } = new(cluster);
-
-        public List<PlannedMove> Waiting { get; } = [.. plan.Moves];
-
-        public PlannedMove[] Started { get; set; } = [];
-
-        public bool IsUnhealthy { get; set; }
     }
 }

@@ -51,12 +51,20 @@ internal sealed class ReplicationThrottle(IClusterAccess session)
     public async Task<IReadOnlyList<string?>> RatesAsync() =>
         [.. (await BrokerLimitsAsync()).SelectMany(static broker => broker.Limits).Select(static limit => limit.Value).Distinct()];
 
+    /// <summary>Returns whether a broker has a rate of its own, or a topic has limited replicas.</summary>
+    public async Task<bool> IsSetAsync() => (await AllLimitsAsync()).Any(static each => each.Limits.Length > 0);
+
     /// <summary>Removes all limits, also those that an interrupted command left behind.</summary>
     public async Task ClearAsync()
     {
-        string[] topics = [.. (await session.Admin.Topics.ListAsync(session.Cancellation)).Select(static topic => topic.Name)];
-        foreach ((ConfigResource resource, ConfigEntry[] limits) in (await TopicLimitsAsync(topics)).Concat(await BrokerLimitsAsync()))
+        foreach ((ConfigResource resource, ConfigEntry[] limits) in await AllLimitsAsync())
             await DeleteAsync(resource, limits.Select(static limit => limit.Name).Union(written.GetValueOrDefault(resource, [])));
+    }
+
+    private async Task<IEnumerable<(ConfigResource Resource, ConfigEntry[] Limits)>> AllLimitsAsync()
+    {
+        string[] topics = [.. (await session.Admin.Topics.ListAsync(session.Cancellation)).Select(static topic => topic.Name)];
+        return (await TopicLimitsAsync(topics)).Concat(await BrokerLimitsAsync());
     }
 
     private async Task SetAsync(long bytesPerSecond, PartitionReassignment[] moves)

@@ -31,6 +31,19 @@ internal sealed record Diagnosis(IReadOnlyList<Finding> Findings, IReadOnlyList<
     /// <summary>Returns the findings about one topic, group, broker, transaction or client.</summary>
     public IEnumerable<Finding> About(Subject subject) => Findings.Where(finding => finding.Subject == subject);
 
+    /// <summary>Returns this diagnosis with an option added to each command.</summary>
+    public Diagnosis WithOption(string option, string value) =>
+        this with
+        {
+            Findings =
+            [
+                .. Findings.Select(finding => finding with
+                {
+                    Remedies = [.. finding.Remedies.Select(remedy => remedy with { Command = remedy.Command?.With(option, value) })],
+                }),
+            ],
+        };
+
     /// <summary>Returns the document for scripts, which depend on its names.</summary>
     public JsonObject ToJson() =>
         new()

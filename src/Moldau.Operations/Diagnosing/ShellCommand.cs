@@ -22,9 +22,9 @@ internal sealed class ShellCommand
         this.options = options;
     }
 
-    /// <summary>Gets the arguments of the program. Names follow <c>--</c> if one of them looks like an option.</summary>
+    /// <summary>Gets the arguments of the program. Names follow <c>--</c> if one of them is no plain word.</summary>
     public IReadOnlyList<string> Arguments =>
-        names.Any(static name => name.StartsWith('-')) ? [.. path, .. options, "--", .. names] : [.. path, .. names, .. options];
+        names.Any(IsSpecial) ? [.. path, .. options, "--", .. names] : [.. path, .. names, .. options];
 
     /// <summary>Returns a command.</summary>
     /// <param name="path">The words that select it, such as <c>group describe</c>.</param>
@@ -36,13 +36,16 @@ internal sealed class ShellCommand
 
     /// <summary>Returns this command with an option.</summary>
     public ShellCommand With(string option, string value) =>
-        new(path, names, value.StartsWith('-') ? [.. options, $"{option}={value}"] : [.. options, option, value]);
+        new(path, names, IsSpecial(value) ? [.. options, $"{option}={value}"] : [.. options, option, value]);
 
     /// <summary>Returns this command with an option.</summary>
     public ShellCommand With(string option, long value) => With(option, value.ToString(CultureInfo.InvariantCulture));
 
     /// <summary>Returns the line for a POSIX shell.</summary>
     public override string ToString() => string.Join(' ', Arguments.Select(Quote).Prepend("moldau"));
+
+    // An option, or a file with further arguments.
+    private static bool IsSpecial(string word) => word is ['-' or '@', ..];
 
     private static string Quote(string word)
     {

@@ -79,13 +79,13 @@ internal static partial class SupportBundle
     }
 
     /// <summary>
-    /// Returns the settings that were set. Brokers hide what they know to be secret; names and URLs that look so are hidden too.
+    /// Returns the settings that were set. Brokers hide what they know to be secret; names and values that look so are hidden too.
     /// </summary>
     internal static JsonObject Settings(IEnumerable<ConfigEntry> entries) =>
         new(
             from entry in entries
             where entry.Source != ConfigSource.Default
-            let value = entry.IsSensitive || SecretName().IsMatch(entry.Name) ? Hidden : SecretInUrl().Replace(entry.Value ?? "", Hidden)
+            let value = entry.IsSensitive || SecretName().IsMatch(entry.Name) ? Hidden : SecretInValue().Replace(entry.Value ?? "", Hidden)
             select KeyValuePair.Create(entry.Name, (JsonNode?)value)
         );
 
@@ -117,12 +117,15 @@ internal static partial class SupportBundle
 
     private static string Text(JsonNode node) => node.ToJsonString(Indented);
 
-    [GeneratedRegex(@"password|secret|jaas|credential|\.key$|token$|headers$", RegexOptions.IgnoreCase)]
+    [GeneratedRegex(@"passw|passphrase|pwd|secret|jaas|credential|(key|token|headers|pass|user\.info)$", RegexOptions.IgnoreCase)]
     private static partial Regex SecretName();
 
-    // The login and the query of a URL.
-    [GeneratedRegex(@"(?<=://)[^/\s]*(?=@)|(?<=://[^?\s]*\?)\S+")]
-    private static partial Regex SecretInUrl();
+    // The login and the query of a URL, and everything from an option or a PEM block with a secret on.
+    [GeneratedRegex(
+        @"(?<=://)\S*(?=@)|(?<=://[^?\s]*\?)\S+|(?<=(password|passphrase|pwd|secret|token)[""']?[=:\s]).+|-----BEGIN.+",
+        RegexOptions.IgnoreCase | RegexOptions.Singleline
+    )]
+    private static partial Regex SecretInValue();
 
     [JsonSourceGenerationOptions(
         GenerationMode = JsonSourceGenerationMode.Metadata,

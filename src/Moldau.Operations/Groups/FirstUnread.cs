@@ -36,11 +36,13 @@ internal sealed class FirstUnread
 
     private readonly IClusterAccess session;
     private readonly SemaphoreSlim consumers;
+    private readonly IsolationLevel isolation;
     private readonly long begun;
     private readonly ConcurrentDictionary<RecordPlace, long> times = [];
 
-    private FirstUnread(IClusterAccess session, SemaphoreSlim consumers)
+    private FirstUnread(IClusterAccess session, SemaphoreSlim consumers, IsolationLevel isolation)
     {
+        this.isolation = isolation;
         this.session = session;
         this.consumers = consumers;
         begun = session.Time.GetTimestamp();
@@ -56,16 +58,18 @@ internal sealed class FirstUnread
     /// <param name="places">The offsets of the groups.</param>
     /// <param name="ends">The ends of the partitions.</param>
     /// <param name="distanceMax">The number of offsets before the end beyond which no record is read.</param>
+    /// <param name="isolation">Whether the records of aborted and open transactions count.</param>
     public static async Task<Dictionary<RecordPlace, Backlog>> MeasureAsync(
         IClusterAccess session,
         IEnumerable<RecordPlace> places,
         IReadOnlyDictionary<TopicPartition, long> ends,
-        long distanceMax = long.MaxValue
+        long distanceMax = long.MaxValue,
+        IsolationLevel isolation = IsolationLevel.ReadUncommitted
     )
     {
         RecordPlace[] known = [.. places.Distinct().Where(place => place.Offset >= 0 && ends.ContainsKey(place.Partition))];
         using var consumers = new SemaphoreSlim(ParallelConsumers);
-        var unread = new FirstUnread(session, consumers);
+        var unread = new FirstUnread(session, consumers, isolation);
         RecordPlace[] sorted =
         [
             .. known
@@ -119,7 +123,7 @@ internal sealed class FirstUnread
         Dictionary<TopicPartition, Queue<long>> open = places
             .GroupBy(static place => place.Partition, static place => place.Offset)
             .ToDictionary(static each => each.Key, static each => new Queue<long>(each));
-        await using var consumer = new Consumer(session.Client, Options);
+        await using var consumer = new Consumer(session.Client, Options with { IsolationLevel = isolation });
         consumer.Assign(open.Keys);
         foreach ((TopicPartition partition, Queue<long> offsets) in open)
             consumer.Seek(partition, offsets.Peek());

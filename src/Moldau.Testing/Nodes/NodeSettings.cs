@@ -50,7 +50,7 @@ internal static class NodeSettings
         settings.AddRange(configuration);
         try
         {
-            return NodeConfiguration.Load(null, settings).Options;
+            return NodeConfiguration.Load(null, settings).Embedded().Options;
         }
         catch (ConfigException e)
         {

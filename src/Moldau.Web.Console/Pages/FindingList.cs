@@ -30,7 +30,7 @@ internal static class FindingList
     {
         string severity = $"{finding.Severity}";
         html.Write($"<div class=\"warning\" data-severity=\"{severity}\"><p><b>{severity}:</b> {finding.Text}");
-        if (PageOf(finding.Subject) is { } page)
+        if (PageOf(finding) is { } page)
             html.Write($" <a href=\"{page + Uri.EscapeDataString(finding.Subject.Name)}\">Details</a>");
         html.Write($"</p>");
         foreach (Remedy remedy in finding.Remedies)
@@ -44,11 +44,15 @@ internal static class FindingList
         html.Write($"</div>");
     }
 
-    private static string? PageOf(Subject subject) =>
-        subject.Kind switch
+    private static string? PageOf(Finding finding) =>
+        finding.Subject.Kind switch
         {
             SubjectKind.Group => "group?id=",
             SubjectKind.Topic => "topic?name=",
+            SubjectKind.Transaction => "transactions?q=",
+            SubjectKind.Client => "client?id=",
+            // A voter need not be a broker.
+            SubjectKind.Broker when finding.Rule != RuleNames.VoterMissing => "broker?id=",
             _ => null,
         };
 }

@@ -1,6 +1,7 @@
 using Moldau.Client;
 using Moldau.Operations;
 using Moldau.Operations.Diagnosing;
+using Moldau.Operations.Diagnosing.Observing;
 using Moldau.Protocol.Transport;
 
 namespace Moldau.Web.Visitors;
@@ -12,11 +13,20 @@ namespace Moldau.Web.Visitors;
 internal sealed class Checkup(IClusterAccess cluster, IScheduler scheduler)
 {
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(30),
-        LongestValidity = TimeSpan.FromMinutes(2);
+        LongestValidity = TimeSpan.FromMinutes(2),
+        LongestWait = TimeSpan.FromSeconds(15);
 
     private readonly Lock gate = new();
     private Result? latest;
     private bool isExamining;
+
+    /// <summary>Returns the options for the doctor's client. Like the command, it does not wait a minute for a node that hangs.</summary>
+    public static ClientOptions ClientOf(ClientOptions options) =>
+        options with
+        {
+            ClientId = Evidence.OwnClientId,
+            OperationTimeout = options.OperationTimeout < LongestWait ? options.OperationTimeout : LongestWait,
+        };
 
     /// <summary>Returns the latest diagnosis, and begins another examination if one is due; null while there is no valid one.</summary>
     /// <param name="problems">

@@ -21,7 +21,8 @@ internal sealed class Visitor : IClusterUser
     private static readonly TimeSpan ReconnectPause = TimeSpan.FromMilliseconds(20);
 
     private readonly ServerAccess cluster,
-        promptCluster;
+        promptCluster,
+        doctorCluster;
     private readonly Lazy<ConsoleSchemas> schemas;
     private readonly Lazy<Producer> producer;
 
@@ -39,7 +40,8 @@ internal sealed class Visitor : IClusterUser
         promptCluster = new ServerAccess(Prompt(options, console.Wait ?? options.OperationTimeout), scheduler.Time, ending);
         schemas = new Lazy<ConsoleSchemas>(() => new ConsoleSchemas(promptCluster, console.Registry?.Invoke(this)));
         Trends = new ClusterTrends(scheduler);
-        Checkup = new Checkup(cluster, scheduler);
+        doctorCluster = new ServerAccess(Checkup.ClientOf(options), scheduler.Time, ending);
+        Checkup = new Checkup(doctorCluster, scheduler);
         FormToken = Secret.New(scheduler);
         producer = new Lazy<Producer>(() => new Producer(cluster.Client, Producing));
     }
@@ -85,6 +87,7 @@ internal sealed class Visitor : IClusterUser
             await producer.Value.DisposeAsync();
         await cluster.DisposeAsync();
         await promptCluster.DisposeAsync();
+        await doctorCluster.DisposeAsync();
     }
 
     // The last quarter of the time is for the look-ups before a request, and for the rest of the page.

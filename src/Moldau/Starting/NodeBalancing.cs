@@ -10,7 +10,8 @@ using Moldau.Web.Visitors;
 namespace Moldau.Starting;
 
 /// <summary>
-/// Runs automatic balancing beside a broker, while <c>moldau.auto.balance.enable</c> is set. Until then it has no client.
+/// Runs automatic balancing beside a broker, while <c>moldau.auto.balance.enable</c> is set or a run has left something behind. Until then
+/// it has no client.
 /// </summary>
 internal static class NodeBalancing
 {
@@ -48,7 +49,7 @@ internal static class NodeBalancing
     {
         while (true)
         {
-            if (IsEnabled(node.Context))
+            if (IsNeeded(node.Context))
                 await BalanceAsync(node, stopped);
             await node.Context.Scheduler.Delay(PauseOf(node.Context), stopped);
         }
@@ -61,12 +62,12 @@ internal static class NodeBalancing
             return;
         await using var cluster = new ServerAccess(client, context.Scheduler.Time, stopped);
         var balancer = new AutoBalancer(cluster, context.Options.NodeId, context.Events.Add);
-        while (IsEnabled(context) || balancer.IsMoving)
+        while (IsNeeded(context) || balancer.IsMoving)
         {
             var options = new AutoBalanceOptions(DelayOf(context), context.DynamicConfig.Current.Values.Get(MoldauKeys.AutoBalanceRate));
             await balancer.StepAsync(IsEnabled(context) ? options : null);
             TimeSpan pause = PauseOf(context);
-            await context.Scheduler.Delay(balancer.IsMoving && pause > MovingPause ? MovingPause : pause, stopped);
+            await context.Scheduler.Delay((balancer.IsMoving || IsClaimed(context)) && pause > MovingPause ? MovingPause : pause, stopped);
         }
     }
 
@@ -89,6 +90,10 @@ internal static class NodeBalancing
         node.Context.Events.Add(EventCatalog.BalancePostponed.Of(node.ClusterId).With(EventField.Reason, reason));
         return null;
     }
+
+    private static bool IsNeeded(NodeContext node) => IsEnabled(node) || IsClaimed(node);
+
+    private static bool IsClaimed(NodeContext node) => node.DynamicConfig.Current.Values.Get(MoldauKeys.AutoBalanceClaim) is not null;
 
     private static bool IsEnabled(NodeContext node) => node.DynamicConfig.Current.Values.Get(MoldauKeys.AutoBalanceEnable);
 

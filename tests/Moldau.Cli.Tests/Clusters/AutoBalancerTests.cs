@@ -6,6 +6,7 @@ using Moldau.Insight;
 using Moldau.Operations.AutoBalancing;
 using Moldau.Operations.Clusters;
 using Moldau.Processes;
+using Moldau.Protocol;
 using Moldau.Web.Visitors;
 using static Moldau.Cli.Tests.Diagnosing.Visit;
 
@@ -28,7 +29,7 @@ public sealed class AutoBalancerTests(MoldauCli cli)
 
         Assert.Contains("Broker 3 is idle", scene.Last(EventCatalog.BalanceStarted), StringComparison.Ordinal);
         Assert.EndsWith("no move is left", scene.Last(EventCatalog.BalanceEnded), StringComparison.Ordinal);
-        await UntilAsync(async () => await scene.ReplicasOnThirdAsync() == 2 && await scene.RatesAsync() is []);
+        await UntilAsync(async () => await scene.ReplicasOnThirdAsync() == 2 && await scene.IsCleanAsync());
     }
 
     [Theory]
@@ -37,13 +38,7 @@ public sealed class AutoBalancerTests(MoldauCli cli)
     public async Task Moves_are_throttled_and_taken_back_when_a_broker_fails_or_the_setting_is_turned_off(bool fails, string reason)
     {
         await using Scene scene = await Scene.StartAsync();
-        await Application.WriteAsync(scene.Ward.Client, 30, static i => new ProducerRecord("orders", Application.Noise(500_000))
-        {
-            Partition = i % 3,
-        });
-        await scene.StepUntilAsync(Crawling, EventCatalog.BalanceStarted);
-        await UntilAsync(async () => await scene.RatesAsync() is ["1000"]);
-        Assert.NotEmpty(await scene.Access.Admin.Replicas.ListReassignmentsAsync());
+        await scene.BeginCrawlingAsync();
         if (fails)
             await scene.Ward.Nodes.StopAsync(3);
 
@@ -65,20 +60,87 @@ public sealed class AutoBalancerTests(MoldauCli cli)
         Assert.Equal((false, 0), (scene.Balancer.IsMoving, await scene.ReplicasOnThirdAsync()));
     }
 
-    [Fact]
-    public async Task Limits_of_others_stay_and_those_that_a_stopped_balancer_has_left_are_removed()
+    [Theory]
+    [InlineData(ConfigResourceType.Broker, "2", "leader.replication.throttled.rate", "50000000")]
+    [InlineData(ConfigResourceType.Topic, "orders", "leader.replication.throttled.replicas", "*")]
+    public async Task Limits_of_others_stay_even_with_the_rate_of_the_setting(ConfigResourceType type, string name, string key, string value)
     {
         await using Scene scene = await Scene.StartAsync();
-        var limit = new ConfigChange("leader.replication.throttled.rate", ConfigOperation.Set, "12345");
-        await scene.Access.Admin.Configs.AlterAsync(new ConfigResource(ConfigResourceType.Broker, "2"), [limit]);
-        await UntilAsync(async () => await scene.RatesAsync() is ["12345"]);
+        await scene.Access.Admin.Configs.AlterAsync(new ConfigResource(type, name), [new ConfigChange(key, ConfigOperation.Set, value)]);
+        await scene.Ward.SettleAsync();
 
         await scene.StepUntilAsync(AtOnce, EventCatalog.BalancePostponed);
-        Assert.False(scene.Balancer.IsMoving);
-        Assert.Equal(["12345"], await scene.RatesAsync());
 
-        await scene.Balancer.StepAsync(new AutoBalanceOptions(TimeSpan.FromHours(1), 12345));
-        await UntilAsync(async () => await scene.RatesAsync() is []);
+        Assert.Contains("somebody has limited replication", scene.Last(EventCatalog.BalancePostponed), StringComparison.Ordinal);
+        Assert.True(await new ReplicationThrottle(scene.Access).IsSetAsync());
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Moves_and_limits_of_a_balancer_that_has_crashed_are_taken_back_also_with_the_setting_off(bool isBack)
+    {
+        await using Scene scene = await Scene.StartAsync(balancing: 2);
+        await scene.BeginCrawlingAsync();
+        var other = new AutoBalancer(scene.Access, 1, static _ => { });
+        await other.StepAsync(Crawling);
+        Assert.NotEmpty(await scene.Access.Admin.Replicas.ListReassignmentsAsync());
+        if (!isBack)
+            await scene.Ward.Nodes.StopAsync(2);
+
+        AutoBalancer successor = isBack ? new AutoBalancer(scene.Access, 2, static _ => { }) : other;
+        await UntilAsync(async () =>
+        {
+            await successor.StepAsync(null);
+            return await scene.RatesAsync() is [] && (await scene.Access.Admin.Replicas.ListReassignmentsAsync()).Count == 0;
+        });
+
+        // A broker that was down has kept its rate.
+        if (!isBack)
+            await scene.Ward.Nodes.StartAsync(2, Cancellation);
+        await UntilAsync(async () =>
+        {
+            await new AutoBalancer(scene.Access, 2, static _ => { }).StepAsync(null);
+            return await scene.IsCleanAsync();
+        });
+    }
+
+    [Fact]
+    public async Task A_move_that_an_operator_has_redirected_is_neither_cancelled_nor_loses_its_limit()
+    {
+        await using Scene scene = await Scene.StartAsync();
+        TopicPartition moved = (await scene.BeginCrawlingAsync())[0].Partition;
+        await scene.Access.Admin.Replicas.ReassignAsync(new Dictionary<TopicPartition, IReadOnlyList<int>?> { [moved] = [3, 2, 1] });
+
+        await scene.StepUntilAsync(Crawling, EventCatalog.BalanceEnded);
+        Assert.Contains("somebody else moves partitions", scene.Last(EventCatalog.BalanceEnded), StringComparison.Ordinal);
+        await scene.Balancer.StepAsync(null);
+
+        Assert.Equal(moved, Assert.Single(await scene.Access.Admin.Replicas.ListReassignmentsAsync()).Partition);
+        Assert.Equal(["1000"], await scene.RatesAsync());
+    }
+
+    [Fact]
+    public async Task Moves_that_an_operator_has_cancelled_do_not_begin_again()
+    {
+        await using Scene scene = await Scene.StartAsync();
+        await scene.BeginCrawlingAsync();
+        (await cli.RunAsync("cluster", "rebalance", "--cancel", "--bootstrap", scene.Ward.Bootstrap)).Succeeded();
+
+        await scene.StepUntilAsync(Crawling, EventCatalog.BalanceEnded);
+        await scene.StepUntilAsync(Crawling, EventCatalog.BalancePostponed);
+
+        Assert.Contains("somebody has cancelled", scene.Last(EventCatalog.BalanceEnded), StringComparison.Ordinal);
+        Assert.Contains("for an hour", scene.Last(EventCatalog.BalancePostponed), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_new_rate_applies_to_the_moves_in_progress()
+    {
+        await using Scene scene = await Scene.StartAsync();
+        await scene.BeginCrawlingAsync();
+        await scene.StepUntilAsync(AtOnce, EventCatalog.BalanceEnded);
+        Assert.EndsWith("no move is left", scene.Last(EventCatalog.BalanceEnded), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -97,7 +159,7 @@ public sealed class AutoBalancerTests(MoldauCli cli)
     }
 
     [Fact]
-    public Task The_program_balances_once_the_setting_is_on_and_warns_when_a_broker_is_drained()
+    public Task The_program_balances_once_the_setting_is_on_and_does_not_fill_a_drained_broker_again()
     {
         int port = FreePorts.NextPair();
         var cluster = new TwoBrokers(cli, $"127.0.0.1:{port},127.0.0.1:{port + 1}");
@@ -138,11 +200,9 @@ public sealed class AutoBalancerTests(MoldauCli cli)
                 [1, 2],
                 (await access.Admin.Topics.DescribeAsync(["orders"]))[0].Partitions.SelectMany(static each => each.Replicas).Order()
             );
-            Assert.Contains(
-                "will fill broker 1 again",
-                (await cluster.RunAsync("cluster", "drain", "1", "--dry-run")).Errors,
-                StringComparison.Ordinal
-            );
+
+            await cluster.RunAsync("cluster", "drain", "1", "--yes");
+            await UntilAsync(async () => (await access.Admin.Cluster.DescribeLogDirsAsync(1)).All(static each => each.IsCordoned));
         });
 
         async Task<string?[]> EventsAsync() =>
@@ -157,11 +217,11 @@ public sealed class AutoBalancerTests(MoldauCli cli)
     {
         private readonly List<Occurrence> events = [];
 
-        private Scene(Ward ward)
+        private Scene(Ward ward, int balancing)
         {
             Ward = ward;
             Access = AccessTo(ward.Bootstrap);
-            Balancer = new AutoBalancer(Access, 1, events.Add);
+            Balancer = new AutoBalancer(Access, balancing, events.Add);
         }
 
         public Ward Ward { get; }
@@ -170,7 +230,7 @@ public sealed class AutoBalancerTests(MoldauCli cli)
 
         public AutoBalancer Balancer { get; }
 
-        public static async Task<Scene> StartAsync(Func<Ward, int, string[]>? settings = null)
+        public static async Task<Scene> StartAsync(Func<Ward, int, string[]>? settings = null, int balancing = 1)
         {
             Ward ward = await Ward.StartAsync(3, settings);
             await ward.CreateAsync(
@@ -181,8 +241,26 @@ public sealed class AutoBalancerTests(MoldauCli cli)
                     [1, 2],
                 ]
             );
-            return new Scene(ward);
+            return new Scene(ward, balancing);
         }
+
+        /// <summary>Begins a run whose moves take hours, and returns them.</summary>
+        public async Task<IReadOnlyList<PartitionReassignment>> BeginCrawlingAsync()
+        {
+            await Application.WriteAsync(Ward.Client, 30, static i => new ProducerRecord("orders", Application.Noise(500_000))
+            {
+                Partition = i % 3,
+            });
+            await StepUntilAsync(Crawling, EventCatalog.BalanceStarted);
+            await Ward.SettleAsync();
+            Assert.Equal(["1000"], await RatesAsync());
+            IReadOnlyList<PartitionReassignment> moves = await Access.Admin.Replicas.ListReassignmentsAsync();
+            Assert.NotEmpty(moves);
+            return moves;
+        }
+
+        public async Task<bool> IsCleanAsync() =>
+            !await new ReplicationThrottle(Access).IsSetAsync() && await BalanceClaim.ReadAsync(Access, 1) is null;
 
         public string Last(EventKind kind) => events.Last(each => each.Kind == kind).ToString();
 

@@ -86,7 +86,7 @@ public sealed partial class OverviewAlertTests : IDisposable
         Assert.Contains("<a href=\"group?id=billing\">", page, StringComparison.Ordinal);
         Assert.DoesNotContain("forbidden", page, StringComparison.Ordinal);
         Assert.Contains("<code>moldau group delete billing</code>", page, StringComparison.Ordinal);
-        Assert.Contains(Expiring, page, StringComparison.Ordinal);
+        Assert.Contains($"{Expiring}. <a href=\"broker?id=1\">", page, StringComparison.Ordinal);
         Assert.Contains("Issue a new one and replace the file", page, StringComparison.Ordinal);
     }
 

@@ -1,7 +1,9 @@
 using Moldau.Client;
 using Moldau.Client.Admin;
+using Moldau.Client.Consuming;
 using Moldau.Client.Producing;
 using Moldau.Operations.Diagnosing;
+using Moldau.Protocol;
 using Moldau.Protocol.Compression;
 using Moldau.Testing;
 using static Moldau.Cli.Tests.Diagnosing.Application;
@@ -46,6 +48,31 @@ public sealed class ClientDiagnosisTests : IAsyncLifetime
             [$"Partition orders-{partition} gets 9", "have the key 'guest'"]
         );
         Assert.Equal([finding], diagnosis.Findings);
+    }
+
+    [Fact]
+    public async Task A_partition_with_most_bytes_is_named_although_the_numbers_of_records_are_even()
+    {
+        await kafka.CreateTopicAsync(Topic, 3);
+        await WriteAsync(shop, 300, static i => new ProducerRecord(Topic, Bytes($"user-{i % 3}"), Noise(i % 3 == 2 ? 50_000 : 10))
+        {
+            Partition = i % 3,
+        });
+        await ExpectAsync(Bootstrap, RuleNames.HotPartition, ["Partition orders-2 gets 100 % of the bytes", "have the key 'user-2'"]);
+    }
+
+    [Fact]
+    public async Task A_consumer_that_has_asked_for_deleted_records_is_named_after_it_has_gone_on()
+    {
+        await kafka.CreateTopicAsync(Topic);
+        await WriteAsync(kafka.Client, 30, static _ => new ProducerRecord(Topic, Noise(10)));
+        var partition = new TopicPartition(Topic, 0);
+        await kafka.Client.Admin.Partitions.DeleteRecordsAsync(new Dictionary<TopicPartition, long> { [partition] = 25 });
+        await using var consumer = new Consumer(shop, new ConsumerOptions { OffsetReset = OffsetReset.Earliest });
+        consumer.Assign([partition]);
+        consumer.Seek(partition, 5);
+        await UntilAsync(async () => (await consumer.PollAsync(TimeSpan.FromMilliseconds(100), Cancellation)).Count > 0);
+        await ExpectAsync(Bootstrap, RuleNames.ClientErrors, [Who, "OFFSET_OUT_OF_RANGE"]);
     }
 
     [Fact]

@@ -1,3 +1,5 @@
+using System.CommandLine;
+using System.CommandLine.Parsing;
 using System.IO.Compression;
 using System.Text.Json;
 using Moldau.Client.Admin;
@@ -6,6 +8,7 @@ using Moldau.Commands.Diagnosing;
 using Moldau.Operations.Diagnosing;
 using Moldau.Processes;
 using Moldau.Protocol;
+using Moldau.Security;
 using static Moldau.Cli.Tests.Diagnosing.Application;
 using static Moldau.Cli.Tests.Diagnosing.Visit;
 
@@ -35,7 +38,7 @@ public sealed class DoctorCommandTests(MoldauCli cli)
 
         Assert.Equal((1, 1), (text.ExitCode, json.ExitCode));
         Assert.Equal("Warning [group-no-members]", text.Lines[0]);
-        Assert.Contains("      moldau group delete 'night shift'", text.Lines);
+        Assert.Contains($"      moldau group delete 'night shift' --bootstrap {ward.Bootstrap}", text.Lines);
         JsonElement document = JsonDocument.Parse(json.Output).RootElement,
             finding = Assert.Single(document.GetProperty("findings").EnumerateArray());
         Assert.False(document.GetProperty("healthy").GetBoolean());
@@ -94,12 +97,27 @@ public sealed class DoctorCommandTests(MoldauCli cli)
     [Theory]
     [InlineData("plugin.password", "hunter2", "(hidden)")]
     [InlineData("endpoint.url", "https://alice:hunter2@example.com/keys?code=hunter2", "https://(hidden)@example.com/keys?(hidden)")]
+    [InlineData("endpoint.url", "https://alice:hunter/2@example.com", "https://(hidden)@example.com")]
+    [InlineData("plugin.basic.auth.user.info", "alice:hunter2", "(hidden)")]
+    [InlineData("plugin.apiKey", "hunter2", "(hidden)")]
+    [InlineData("plugin.options", "user=alice Password=\"hunter 2\";", "user=alice Password=(hidden)")]
+    [InlineData("plugin.identity", "-----BEGIN PRIVATE KEY-----\nhunter2", "(hidden)")]
     [InlineData("listeners", "PLAINTEXT://a:1,SSL://b:2", "PLAINTEXT://a:1,SSL://b:2")]
     public void A_bundle_hides_secrets_that_a_broker_does_not_know_as_such(string name, string value, string expected) =>
         Assert.Equal(
             expected,
             (string?)SupportBundle.Settings([new ConfigEntry(name, value, ConfigSource.StaticBroker, true, false, [], null)])[name]
         );
+
+    [Theory]
+    [InlineData("-x")]
+    [InlineData("@arguments")]
+    public void A_name_that_looks_like_an_option_or_a_file_of_arguments_stays_a_name(string name)
+    {
+        ParseResult parsed = CommandTree.Root.Parse(ShellCommand.Of("group forget", name).With("--topic", name).Arguments);
+        Assert.Empty(parsed.Errors);
+        Assert.Equal(2, parsed.Tokens.Count(token => token is { Type: TokenType.Argument } && token.Value == name));
+    }
 
     [Fact]
     public void Names_cannot_control_the_terminal_and_one_rule_cannot_hide_the_others()
@@ -142,6 +160,13 @@ public sealed class DoctorCommandTests(MoldauCli cli)
         await using var guest = Connect($"127.0.0.1:{port}", "shop");
         await Assert.ThrowsAnyAsync<Client.KafkaException>(() => WriteAsync(guest, 1, static _ => Old("orders")));
         await ExpectAsync(ward.Bootstrap, RuleNames.ClientErrors, ["shop (user guest, 127.0.0.1)", "_AUTHORIZATION_FAILED"]);
+
+        await ward.Client.Admin.Acls.CreateAsync([
+            new AclEntry(ResourceType.Cluster, AclEntry.ClusterName, "User:guest", AclOperation.Describe),
+        ]);
+        await UntilAsync(async () =>
+            (await ExamineAsync($"127.0.0.1:{port}")).Gaps.Any(static gap => gap.What.StartsWith("1 topic,", StringComparison.Ordinal))
+        );
     }
 
     [Fact]

@@ -5,6 +5,7 @@ using Moldau.Client.Producing;
 using Moldau.Operations.Diagnosing;
 using Moldau.Protocol;
 using Moldau.Testing;
+using Moldau.Web.Visitors;
 using static Moldau.Cli.Tests.Diagnosing.Application;
 using static Moldau.Cli.Tests.Diagnosing.Visit;
 
@@ -15,6 +16,8 @@ public sealed class GroupDiagnosisTests : IAsyncLifetime
 {
     private const string Group = "billing",
         Topic = "payments";
+
+    private static readonly ProducerOptions Lasting = new() { TransactionalId = "pay-7", TransactionTimeout = TimeSpan.FromMinutes(10) };
 
     private TestKafka kafka = null!;
 
@@ -112,10 +115,7 @@ public sealed class GroupDiagnosisTests : IAsyncLifetime
     {
         await FillAsync(partitions: 3, records: 5);
         await using KafkaClient checkout = Connect(Bootstrap, "checkout");
-        await using var producer = new Producer(
-            checkout,
-            new ProducerOptions { TransactionalId = "pay-7", TransactionTimeout = TimeSpan.FromMinutes(10) }
-        );
+        await using var producer = new Producer(checkout, Lasting);
         await using Transaction open = await producer.BeginTransactionAsync(cancellation: Cancellation);
         await open.ProduceAsync(Old(Topic, 2), Cancellation);
         DoctorOptions soon = Quick with { Behind = TimeSpan.FromSeconds(1) };
@@ -139,6 +139,87 @@ public sealed class GroupDiagnosisTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_group_before_aborted_records_is_not_stuck_and_is_blocked_by_the_next_transaction()
+    {
+        await FillAsync(partitions: 1, records: 5);
+        await CommitAsync(0, 5);
+        await using var producer = new Producer(kafka.Client, Lasting);
+        await using (Transaction aborted = await producer.BeginTransactionAsync(cancellation: Cancellation))
+        {
+            for (int i = 0; i < 30; i++)
+                await aborted.ProduceAsync(Old(Topic), Cancellation);
+            await aborted.AbortAsync();
+        }
+
+        await using Application reader = Reading(Bootstrap, "reader", Topic, InGroup(Group), static (_, _, _) => Task.CompletedTask);
+        await UntilAsync(async () => (await ExamineAsync(Bootstrap)).Findings.Count == 0);
+
+        await using Transaction open = await producer.BeginTransactionAsync(cancellation: Cancellation);
+        await open.ProduceAsync(Old(Topic), Cancellation);
+        await ExpectAsync(Bootstrap, RuleNames.GroupBlocked, ["transaction pay-7"]);
+    }
+
+    [Fact]
+    public async Task A_group_that_a_transaction_has_blocked_from_its_first_record_on_is_named()
+    {
+        await kafka.CreateTopicAsync(Topic);
+        await using var producer = new Producer(kafka.Client, Lasting);
+        await using Transaction open = await producer.BeginTransactionAsync(cancellation: Cancellation);
+        await open.ProduceAsync(Old(Topic), Cancellation);
+        ConsumerOptions options = InGroup(Group) with { IsolationLevel = IsolationLevel.ReadCommitted };
+        await using Application reader = Reading(Bootstrap, "reader", Topic, options, static (_, _, _) => Task.CompletedTask);
+        await OnlyAsync(RuleNames.GroupBlocked, "8 min behind on payments-0", "transaction pay-7");
+    }
+
+    [Fact]
+    public async Task A_group_whose_last_member_has_stopped_polling_names_it()
+    {
+        await FillAsync(partitions: 1, records: 30);
+        await CommitAsync(0, 10);
+        ConsumerOptions options = InGroup(Group) with { GroupProtocol = GroupProtocol.Classic, PollIntervalMax = TimeSpan.FromSeconds(1) };
+        await using Application hanging = Reading(Bootstrap, "frozen", Topic, options, static (_, records, stop) =>
+            Task.Delay(records.Count > 0 ? Timeout.Infinite : 0, stop)
+        );
+        (Finding finding, _) = await ExpectAsync(
+            Bootstrap,
+            RuleNames.GroupNoMembers,
+            ["Its last member frozen (127.0.0.1)", "max.poll.interval.ms=1000"]
+        );
+        Assert.StartsWith("That member has stopped polling", finding.Remedies[0].Text, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(GroupProtocol.Classic)]
+    [InlineData(GroupProtocol.Consumer)]
+    public async Task A_group_that_subscribes_to_a_missing_topic_is_named(GroupProtocol protocol)
+    {
+        ConsumerOptions options = InGroup(Group) with { GroupProtocol = protocol, AllowTopicCreation = false };
+        await using Application reader = Reading(Bootstrap, "reader", "paymnets", options, static (_, _, _) => Task.CompletedTask);
+        await OnlyAsync(RuleNames.GroupIdleMembers, "it has no partitions", "reader (127.0.0.1)");
+    }
+
+    [Fact]
+    public async Task Each_of_more_than_a_thousand_groups_is_examined()
+    {
+        await FillAsync(partitions: 1, records: 5);
+        await CommitToGroupsAsync(1100);
+        Diagnosis diagnosis = await ExamineAsync(Bootstrap);
+        Assert.Equal(1100, diagnosis.Findings.Count(static each => each.Rule == RuleNames.GroupNoMembers));
+    }
+
+    [Fact]
+    public async Task A_coordinator_that_stops_answering_costs_one_timeout_and_not_one_for_each_group()
+    {
+        await FillAsync(partitions: 1, records: 5);
+        await CommitToGroupsAsync(200);
+        kafka.FailNext(ApiKey.DescribeGroups, ErrorCode.CoordinatorLoadInProgress, int.MaxValue);
+        await using ServerAccess access = AccessTo(Bootstrap, TimeSpan.FromSeconds(5));
+        Diagnosis diagnosis = await Doctor.ExamineAsync(access, Quick);
+        // Three timeouts would also exceed the time for all groups, which is another gap.
+        Assert.Equal(new Gap("some groups", "broker 1 has not answered in time"), Assert.Single(diagnosis.Gaps));
+    }
+
+    [Fact]
     public async Task A_transaction_that_has_timed_out_is_named()
     {
         await kafka.CreateTopicAsync(Topic);
@@ -149,7 +230,7 @@ public sealed class GroupDiagnosisTests : IAsyncLifetime
         await using Transaction open = await producer.BeginTransactionAsync(cancellation: Cancellation);
         await open.ProduceAsync(Old(Topic), Cancellation);
         await kafka.AdvanceAsync(TimeSpan.FromSeconds(75));
-        await ExpectAsync(Bootstrap, RuleNames.TransactionFailing, ["Transaction pay-7", "transaction.timeout.ms=60000"]);
+        await ExpectAsync(Bootstrap, RuleNames.TransactionFailing, ["Transaction pay-7", "transaction.timeout.ms=60000", "Written with this id by"]);
     }
 
     [Fact]
@@ -169,9 +250,10 @@ public sealed class GroupDiagnosisTests : IAsyncLifetime
     }
 
     [Theory]
-    [InlineData("retention.ms", "1800000", "8 min old, and can be deleted in 2")]
-    [InlineData("retention.bytes", "30000", "it has not read about")]
-    public async Task A_group_is_warned_before_retention_deletes_what_it_has_not_read(string key, string value, string words)
+    [InlineData("retention.ms", "1800000", "8 min old, and can be deleted in 2", false)]
+    [InlineData("retention.ms", "640000", "8 min old, and can be deleted", true)]
+    [InlineData("retention.bytes", "30000", "it has not read about", true)]
+    public async Task A_group_is_warned_before_retention_deletes_what_it_has_not_read(string key, string value, string words, bool isCritical)
     {
         await kafka.CreateTopicAsync(Topic, 1, new Dictionary<string, string> { [key] = value });
         await WriteAsync(kafka.Client, 30, static _ => Old(Topic, bytes: 1000));
@@ -181,6 +263,7 @@ public sealed class GroupDiagnosisTests : IAsyncLifetime
             RuleNames.GroupRetention,
             ["about to lose records of payments-0", words, $"{key}={value}"]
         );
+        Assert.Equal(isCritical ? Severity.Critical : Severity.Warning, finding.Severity);
         Assert.StartsWith($"moldau topic alter payments --config {key}=", Assert.Single(CommandsOf(finding)), StringComparison.Ordinal);
     }
 
@@ -243,6 +326,14 @@ public sealed class GroupDiagnosisTests : IAsyncLifetime
 
     private async Task CommitAsync(int partition, long offset) =>
         await kafka.Client.Admin.Groups.AlterOffsetsAsync(Group, [new CommittedOffset(new TopicPartition(Topic, partition), offset)]);
+
+    private async Task CommitToGroupsAsync(int groups)
+    {
+        foreach (int[] chunk in Enumerable.Range(0, groups).Chunk(100))
+            await Task.WhenAll(
+                chunk.Select(i => kafka.Client.Admin.Groups.AlterOffsetsAsync($"g{i}", [new CommittedOffset(new TopicPartition(Topic, 0), 0)]))
+            );
+    }
 
     private async Task<Finding> OnlyAsync(string rule, params string[] words)
     {

@@ -113,6 +113,15 @@ public sealed class RuleTests
         );
     }
 
+    [Theory]
+    [InlineData(60_000, true)]
+    [InlineData(301_000, false)]
+    public void An_open_transaction_without_a_waiting_group_fails_the_examination_after_five_minutes(long ageMs, bool isHealthy)
+    {
+        var open = new LastingTransaction("pay-7", 7, NowMs - ageMs, [Orders]) { Timeout = TimeSpan.FromMinutes(15) };
+        Assert.Equal(isHealthy, Doctor.Diagnose(Of([]) with { Transactions = [open] }).IsHealthy);
+    }
+
     [Fact]
     public void A_broker_that_has_not_got_its_leaderships_back_is_named()
     {

@@ -77,6 +77,13 @@ internal sealed class Ward : IAsyncDisposable
         );
     }
 
+    /// <summary>Waits until all nodes know what has been changed so far.</summary>
+    public async Task SettleAsync()
+    {
+        long committed = (await Client.Admin.Quorum.DescribeAsync(Visit.Cancellation)).HighWatermark;
+        await Visit.UntilAsync(() => Task.FromResult(Nodes.Running.All(node => node.Context.Metadata.Image.Provenance.LastContainedOffset + 1 >= committed)));
+    }
+
     public async ValueTask DisposeAsync()
     {
         await Client.DisposeAsync();

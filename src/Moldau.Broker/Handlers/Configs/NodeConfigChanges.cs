@@ -61,6 +61,9 @@ internal sealed class NodeConfigChanges(int nodeId, NodeLogger logger, DynamicCo
         ConfigResource resource = asked.Resource;
         return resource.Type switch
         {
+            ConfigResourceType.Broker when config.AtStart.IsEmbedded && ProgramKeys.Objection(asked.Changes) is { } objection => Invalid(
+                objection.Message
+            ),
             ConfigResourceType.Broker when resource.Name.Length > 0 && ServesBroker(origin) => CheckNode(resource.Name, "broker"),
             ConfigResourceType.Broker when resource.Name.Length > 0 && !origin.IsForwarded => CheckCordoned(asked),
             ConfigResourceType.BrokerLogger when supportsLoggers => CheckAccess(resource, origin)

@@ -56,7 +56,7 @@ public static class MoldauKeys
         false,
         Medium(
             ClusterWide,
-            "Whether the brokers of `moldau start` and `moldau dev` move replicas and leaders by themselves when one of them is idle or load stays uneven, as `moldau cluster rebalance` does."
+            "Whether the brokers of `moldau start` and `moldau dev` move replicas and leaders by themselves when one of them is idle or load stays uneven, as `moldau cluster rebalance` does. Nodes inside other programs refuse it."
         )
     );
 
@@ -75,6 +75,14 @@ public static class MoldauKeys
             ClusterWide,
             "The bytes per second that each broker sends and receives for the copies of automatic balancing. It has to be above what the moved partitions receive."
         )
+    );
+
+    public static readonly ConfigKey<string?> AutoBalanceClaim = Section.String(
+        "moldau.auto.balance.claim",
+        null,
+        null,
+        Low(ClusterWide, "Written and removed by automatic balancing: its limits and moves, so that they are taken back after a crash.")
+            .Internal()
     );
 
     public static readonly ConfigKey<string?> AnonymousPrincipal = Section.String(

@@ -141,7 +141,7 @@ internal sealed record WatchedGroup(IReadOnlyList<GroupDescription> Looks, IRead
 
 /// <summary>Represents where a group reads a partition.</summary>
 /// <param name="Partition">The partition.</param>
-/// <param name="Offset">The committed offset; without one, the first offset of the last minutes.</param>
+/// <param name="Offset">The committed offset; without one, the first offset of the last minutes or of an open transaction.</param>
 /// <param name="Owner">The member that had the partition last; null if none had it at any look.</param>
 internal sealed record WatchedPosition(TopicPartition Partition, long Offset, MemberDescription? Owner)
 {
@@ -157,6 +157,9 @@ internal sealed record WatchedPosition(TopicPartition Partition, long Offset, Me
     public long Seconds { get; init; }
 
     public bool IsBehind { get; init; }
+
+    /// <summary>Gets whether no committed record lies between the offset and a transaction that was open all the time.</summary>
+    public bool IsHeld { get; init; }
 }
 
 /// <summary>Represents a transaction that holds back readers of committed records.</summary>

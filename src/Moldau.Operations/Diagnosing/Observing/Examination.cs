@@ -26,7 +26,7 @@ internal static class Examination
             Groups = groups,
             Transactions = await TransactionSearch.RunAsync(probe, partitions),
             Settings = await SettingsAsync(probe),
-            Plan = await PlanAsync(probe),
+            Plan = await SeesAllTopicsAsync(probe) ? await PlanAsync(probe) : null,
             Insight = await InsightAsync(probe),
             NowMs = probe.NowMs,
         };
@@ -89,6 +89,22 @@ internal static class Examination
         }
 
         return settings;
+    }
+
+    // Brokers omit the topics that a user may not describe, but not their logs. The second list has those that were created meanwhile.
+    private static async Task<bool> SeesAllTopicsAsync(Probe probe)
+    {
+        ClusterView view = probe.Status.View;
+        HashSet<string> hidden = [.. view.Sizes().Keys.Select(static id => id.Topic)];
+        hidden.ExceptWith(view.Topics.Select(static topic => topic.Name));
+        if (hidden.Count > 0 && await probe.TryAsync("topics", () => probe.Cluster.Admin.Topics.ListAsync(probe.Cluster.Cancellation)) is { } now)
+            hidden.ExceptWith(now.Select(static topic => topic.Name));
+        if (hidden.Count > 0)
+            probe.Skip(
+                $"{Numbers.Of(hidden.Count, "topic")}, and the balance of the brokers",
+                "this user lacks Describe on these topics, or they are being deleted"
+            );
+        return hidden.Count == 0;
     }
 
     private static async Task<BalancePlan?> PlanAsync(Probe probe)

@@ -12,8 +12,10 @@ namespace Moldau.Operations.Diagnosing.Observing;
 /// <summary>Looks at the members and offsets of groups several times, and measures how far they are behind.</summary>
 internal sealed class GroupWatch(Probe probe, DoctorOptions options)
 {
-    private const int GroupsMax = 1000,
-        ParallelGroups = 16;
+    private const int ParallelGroups = 64;
+
+    // The offsets and assigned partitions of all groups, which decide the memory of an examination.
+    private const int PositionsMax = 500_000;
 
     private readonly ConcurrentDictionary<string, History> groups = new(StringComparer.Ordinal);
 
@@ -25,20 +27,32 @@ internal sealed class GroupWatch(Probe probe, DoctorOptions options)
         GroupListing[] found = await probe.FromEachAsync("the groups", broker =>
             Cluster.Admin.Groups.FindAtAsync(broker, new GroupFilter(), Cluster.Cancellation)
         );
-        if (found.Length > GroupsMax)
+        long begun = Cluster.Time.GetTimestamp();
+        int examined = 0,
+            positions = 0;
+        foreach (GroupListing[] chunk in found.OrderBy(static each => each.State == "Empty").Chunk(ParallelGroups))
+        {
+            // One broker that hangs must not take the time of the others.
+            if (positions > PositionsMax || Cluster.Time.GetElapsedTime(begun) > Cluster.Timeout * 2)
+                break;
+            foreach (GroupListing group in chunk)
+                groups[group.Id] = new History(group.Coordinator);
+            await LookAsync(chunk.Select(static each => each.Id));
+            examined += chunk.Length;
+            positions += chunk.Sum(each => groups.GetValueOrDefault(each.Id)?.Size ?? 0);
+        }
+
+        if (examined < found.Length)
             probe.Skip(
-                Numbers.Of(found.Length - GroupsMax, "group"),
-                $"at most {Numbers.Of(GroupsMax)} are examined, those with members first"
+                Numbers.Of(found.Length - examined, "group"),
+                $"groups are examined for twice the timeout and up to {Numbers.Of(PositionsMax)} offsets, those with members first"
             );
-        foreach (GroupListing group in found.OrderBy(static each => each.State == "Empty").Take(GroupsMax))
-            groups[group.Id] = new History(Cluster.Time.GetTimestamp());
-        await LookAsync();
     }
 
     /// <summary>Takes another look at some groups, or at all. One that fails is not examined any further.</summary>
     public async Task LookAsync(IEnumerable<string>? only = null)
     {
-        foreach (string[] chunk in (only ?? groups.Keys).Where(groups.ContainsKey).ToArray().Chunk(ParallelGroups))
+        foreach (string[] chunk in (only ?? groups.Keys).Where(groups.ContainsKey).Distinct().ToArray().Chunk(ParallelGroups))
             await Task.WhenAll(chunk.Select(LookAsync));
     }
 
@@ -61,14 +75,16 @@ internal sealed class GroupWatch(Probe probe, DoctorOptions options)
             OffsetSpec.At(Cluster.Time.GetUtcNow() - options.Behind),
             backlogs.Where(static each => each.Value.Seconds is null).Select(static each => each.Key.Partition).Distinct()
         );
-        return
-        [
-            .. all.Select(each => new WatchedGroup(
-                [.. each.Group.Looks],
-                [.. each.Positions.Select(position => Measured(position, each.Group.Looks[^1]))],
-                Cluster.Time.GetElapsedTime(each.Group.Begun, each.Group.LookedAt).TotalSeconds
-            )),
-        ];
+        return await WithoutUnreadableAsync(
+            [
+                .. all.Select(each => new WatchedGroup(
+                    [.. each.Group.Looks],
+                    [.. each.Positions.Select(position => Measured(position, each.Group.Looks[^1]))],
+                    Cluster.Time.GetElapsedTime(each.Group.Begun, each.Group.LookedAt).TotalSeconds
+                )),
+            ],
+            partitions
+        );
 
         WatchedPosition Measured(WatchedPosition position, GroupDescription group)
         {
@@ -78,6 +94,31 @@ internal sealed class GroupWatch(Probe probe, DoctorOptions options)
             long seconds = age ?? (isOld ? (long)Math.Ceiling(options.Behind.TotalSeconds) : 0);
             return position with { Lag = records, Seconds = seconds, IsBehind = records > 0 && seconds >= ThresholdOf(group) };
         }
+    }
+
+    // A reader of committed records gets no aborted ones, and so may commit no offset beyond them. It is not stuck there.
+    private async Task<IReadOnlyList<WatchedGroup>> WithoutUnreadableAsync(
+        WatchedGroup[] all,
+        IReadOnlyDictionary<TopicPartition, WatchedPartition> partitions
+    )
+    {
+        Dictionary<TopicPartition, long> ends = partitions.ToDictionary(
+            static each => each.Key,
+            static each => each.Value.HeldAt ?? each.Value.End
+        );
+        bool Rests(WatchedPosition each) => each is { IsBehind: true, Advance: 0 } && each.Offset <= ends[each.Partition];
+        Dictionary<RecordPlace, Backlog> committed = await FirstUnread.MeasureAsync(
+            Cluster,
+            all.SelectMany(static each => each.Positions).Where(Rests).Select(static each => new RecordPlace(each.Partition, each.Offset)),
+            ends,
+            isolation: IsolationLevel.ReadCommitted
+        );
+        return [.. all.Select(group => group with { Positions = [.. group.Positions.Select(Checked)] })];
+
+        WatchedPosition Checked(WatchedPosition each) =>
+            !Rests(each) || committed[new RecordPlace(each.Partition, each.Offset)].Records > 0 ? each
+            : partitions[each.Partition].HeldAt is null ? each with { IsBehind = false }
+            : each with { IsHeld = true };
     }
 
     // Kafka Streams commits every 30 s, and Kafka Connect every minute.
@@ -92,19 +133,23 @@ internal sealed class GroupWatch(Probe probe, DoctorOptions options)
 
     private async Task LookAsync(string id)
     {
+        History history = groups[id];
+        // The permission to describe the cluster lists all groups. The names of those that a user may not describe are not for him.
+        if (await probe.TryAsync(history.Coordinator, "some groups", () => AddLookAsync(id, history)) is null)
+            groups.TryRemove(id, out _);
+    }
+
+    private async Task<History> AddLookAsync(string id, History history)
+    {
         try
         {
             GroupDescription group = await DescribedGroup.FindAsync(Cluster, id);
-            groups[id].Add(group, await OffsetsAsync(group), Cluster.Time.GetTimestamp());
+            history.Add(group, await OffsetsAsync(group), Cluster.Time.GetTimestamp());
+            return history;
         }
-        catch (KafkaException e)
+        catch (KafkaException e) when (AccessErrors.IsRefusal(e.Code))
         {
-            groups.TryRemove(id, out _);
-            // The permission to describe the cluster lists all groups. Their names are not for this user.
-            if (AccessErrors.IsRefusal(e.Code))
-                probe.Skip("some groups", "this user lacks Describe on them");
-            else
-                probe.Skip($"group {id}", e.Message);
+            throw new KafkaException(e.Code, "this user lacks Describe on them", e);
         }
     }
 
@@ -117,7 +162,7 @@ internal sealed class GroupWatch(Probe probe, DoctorOptions options)
                 .Where(static each => each.Offset >= 0)
                 .ToDictionary(static each => each.Partition, static each => each.Offset);
 
-    private sealed class History(long begun)
+    private sealed class History(int coordinator)
     {
         // The first ones and the latest are enough to see that a group does not settle.
         private const int LooksMax = 100;
@@ -126,7 +171,11 @@ internal sealed class GroupWatch(Probe probe, DoctorOptions options)
         private Dictionary<TopicPartition, long>? first;
         private Dictionary<TopicPartition, long> latest = [];
 
-        public long Begun => begun;
+        public int Coordinator => coordinator;
+
+        public int Size => Math.Max(latest.Count, owners.Count);
+
+        public long Begun { get; private set; }
 
         public long LookedAt { get; private set; }
 
@@ -138,7 +187,8 @@ internal sealed class GroupWatch(Probe probe, DoctorOptions options)
                 Looks.RemoveAt(LooksMax - 1);
             Looks.Add(group);
             (latest, LookedAt) = (offsets, now);
-            first ??= offsets;
+            if (first is null)
+                (first, Begun) = (offsets, now);
             // During a rebalance nobody has partitions.
             if (!WatchedGroup.IsRebalancing(group))
                 owners.Clear();
@@ -153,7 +203,7 @@ internal sealed class GroupWatch(Probe probe, DoctorOptions options)
             [
                 .. from id in latest.Keys.Union(owners.Keys)
                 where partitions.ContainsKey(id)
-                let offset = latest.TryGetValue(id, out long committed) ? committed : partitions[id].RecentStart ?? partitions[id].End
+                let offset = latest.TryGetValue(id, out long committed) ? committed : Assumed(partitions[id])
                 orderby id.Topic, id.Partition
                 select new WatchedPosition(id, offset, owners.GetValueOrDefault(id))
                 {
@@ -162,5 +212,8 @@ internal sealed class GroupWatch(Probe probe, DoctorOptions options)
                     Advance = latest.ContainsKey(id) ? offset - first!.GetValueOrDefault(id, offset - 1) : 0,
                 },
             ];
+
+        // Without a commit, the member has got no further than a transaction that was open all the time.
+        private static long Assumed(WatchedPartition log) => Math.Min(log.RecentStart ?? log.End, log.HeldAt ?? long.MaxValue);
     }
 }

@@ -15,6 +15,7 @@ internal sealed class Probe
     private readonly Lock gate = new();
     private readonly List<Gap> gaps = [];
     private readonly HashSet<TopicPartition> usable;
+    private readonly Dictionary<int, string> silent = [];
 
     public Probe(IClusterAccess cluster, ClusterStatus status)
     {
@@ -103,10 +104,36 @@ internal sealed class Probe
         }
     }
 
+    /// <summary>Returns the answer of a broker; null if the question fails, and at once if an earlier one has got no answer in time.</summary>
+    public async Task<T?> TryAsync<T>(int broker, string what, Func<Task<T>> ask)
+        where T : class
+    {
+        string? silence;
+        lock (gate)
+            silence = silent.GetValueOrDefault(broker);
+        try
+        {
+            if (silence is null)
+                return await ask();
+        }
+        catch (KafkaException e) when (e.IsRetriable || e is KafkaTimeoutException)
+        {
+            lock (gate)
+                silence = silent[broker] = $"broker {broker} has not answered in time";
+        }
+        catch (KafkaException e)
+        {
+            silence = e.Message;
+        }
+
+        Skip(what, silence);
+        return null;
+    }
+
     /// <summary>Asks each broker that answers, and returns the items of all.</summary>
     public async Task<T[]> FromEachAsync<T>(string what, Func<int, Task<IEnumerable<T>>> ask) =>
         [
-            .. (await Task.WhenAll(Reached.Brokers.Select(each => TryAsync($"{what} of broker {each.Id}", () => ask(each.Id))))).SelectMany(
+            .. (await Task.WhenAll(Reached.Brokers.Select(each => TryAsync(each.Id, $"{what} of broker {each.Id}", () => ask(each.Id))))).SelectMany(
                 static items => items ?? []
             ),
         ];
@@ -123,9 +150,16 @@ internal sealed class Probe
             asked = [.. (partitions ?? usable).Where(usable.Contains)];
         if (asked.Length == 0)
             return [];
-        IReadOnlyList<ListedOffset> found = await TryAsync("the offsets of partitions", () =>
+        IReadOnlyList<ListedOffset>? found = await TryAsync("the offsets of partitions", () =>
             Cluster.Admin.Partitions.ListOffsetsAsync(asked, spec, isolation, Cluster.Cancellation)
-        ) ?? [];
+        );
+        if (found is null)
+        {
+            lock (gate)
+                usable.ExceptWith(asked);
+            return [];
+        }
+
         foreach (ListedOffset failed in found.Where(static each => each.Error != ErrorCode.None))
         {
             Skip($"{failed.Partition}", failed.Error.KafkaName());

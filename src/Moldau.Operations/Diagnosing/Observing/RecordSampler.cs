@@ -29,10 +29,13 @@ internal static class RecordSampler
     )
     {
         Dictionary<TopicPartition, IReadOnlyList<SampledRecord>> samples = [];
-        foreach (TopicPartition id in partitions)
+        long begun = probe.Cluster.Time.GetTimestamp();
+        foreach ((int index, TopicPartition id) in partitions.Index())
         {
-            if (samples.Count == PartitionsMax)
+            if (index >= PartitionsMax)
                 probe.Skip($"the records of {id}", $"at most {PartitionsMax} partitions are sampled");
+            else if (probe.Cluster.Time.GetElapsedTime(begun) >= probe.Cluster.Timeout)
+                probe.Skip($"the records of {id}", "other samples have taken too long");
             else if (
                 await probe.TryAsync($"the records of {id}", () => ReadAsync(probe.Cluster, id, evidence.Partitions[id])) is { } sample
             )

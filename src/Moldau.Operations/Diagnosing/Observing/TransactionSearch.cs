@@ -35,7 +35,7 @@ internal static class TransactionSearch
         foreach (TransactionListing each in listed.Take(DescribedMax))
         {
             if (
-                await probe.TryAsync($"transaction {each.Id}", () =>
+                await probe.TryAsync(each.Coordinator, $"transaction {each.Id}", () =>
                     cluster.Admin.Transactions.DescribeAsync(each.Id, cluster.Cancellation)
                 ) is
                 { StartedAt: { } begun } open

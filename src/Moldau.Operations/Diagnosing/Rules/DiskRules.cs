@@ -97,7 +97,7 @@ internal static class DiskRules
                 + (waiting.Length > 0 ? $" Writes with acks=all wait for it: {Phrases.Topics(waiting)}." : ""),
             [
                 new Remedy("Check the disk: it may be failing, at the limit of its volume type, or busy for another program."),
-                .. view.Cluster.Brokers.Count > 1 ? [drain] : Array.Empty<Remedy>(),
+                .. view.Cluster.Brokers.Count > 1 && Harm.CanDrain(view, broker) ? [drain] : Array.Empty<Remedy>(),
             ]
         );
     }

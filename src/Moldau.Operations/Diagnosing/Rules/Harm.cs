@@ -1,3 +1,4 @@
+using Moldau.Operations.Clusters;
 using Moldau.Operations.Health;
 
 namespace Moldau.Operations.Diagnosing.Rules;
@@ -39,6 +40,12 @@ internal static class Harm
                 ),
             ]
             : [];
+
+    /// <summary>Returns whether each replica on a broker has a running broker to go to.</summary>
+    public static bool CanDrain(ClusterView view, int broker) =>
+        view.Partitions.All(each =>
+            !each.State.Replicas.Contains(broker) || view.Cluster.Brokers.Any(other => !each.State.Replicas.Contains(other.Id))
+        );
 
     private static string Meaning(PartitionHealth health) =>
         health switch

@@ -6,7 +6,7 @@ using Moldau.Protocol;
 
 namespace Moldau.Operations.Diagnosing.Rules;
 
-/// <summary>Finds partitions that get most of the records of their topic, and the keys that cause it.</summary>
+/// <summary>Finds partitions that get most of the records or bytes of their topic, and the keys that cause it.</summary>
 internal static class HotPartitionRules
 {
     // Fewer records are uneven by chance.
@@ -14,6 +14,9 @@ internal static class HotPartitionRules
 
     // Producers fill one partition after the other with records without keys, up to batch.size each.
     private const long StickyBytes = 256 * 1024;
+
+    // A few large records are uneven by chance.
+    private const long BytesMin = 4 * 1024 * 1024;
 
     private const int KeysMax = 3,
         KeyLength = 60;
@@ -26,13 +29,13 @@ internal static class HotPartitionRules
         from hot in Find(evidence)
         let sample = evidence.Samples.GetValueOrDefault(hot.Partition, [])
         let hasKeys = sample.Count(static record => record.Key is not null) * 2 > sample.Count
-        where hasKeys || IsLasting(evidence, hot)
+        where hasKeys || hot.IsBytes || IsLasting(evidence, hot)
         select new Finding(
             RuleNames.HotPartition,
             Severity.Warning,
             Subject.Topic(hot.Partition.Topic),
-            $"Partition {hot.Partition} gets {Phrases.Percent(hot.Share)} of the records of its topic, which has {hot.Partitions} partitions: "
-                + $"{Numbers.Of(hot.Records)} {hot.Period}.{Explain(sample, hasKeys, evidence.Options.NamesKeys)}",
+            $"Partition {hot.Partition} gets {Phrases.Percent(hot.Share)} of the {(hot.IsBytes ? "bytes" : "records")} of its topic, which has {hot.Partitions} partitions: "
+                + $"{(hot.IsBytes ? ByteSize.Text(hot.Amount) : Numbers.Of(hot.Amount))} {hot.Period}.{Explain(hot, sample, hasKeys, evidence.Options.NamesKeys)}",
             [
                 new Remedy(
                     hasKeys
@@ -48,55 +51,69 @@ internal static class HotPartitionRules
         where topic.Partitions.Count > 1 && !TopicOrder.IsInternal(topic.Name)
         let ids = topic.Partitions.Select(each => new TopicPartition(topic.Name, each.Number)).ToArray()
         where ids.All(evidence.Partitions.ContainsKey)
-        let busiest = Busiest(ids, id => evidence.Partitions[id].Written, "during the examination")
-            ?? Busiest(
-                ids,
-                id => (evidence.Partitions[id].End - evidence.Partitions[id].RecentStart) ?? 0,
-                $"in the last {PartitionWatch.Recent.TotalMinutes} min"
-            )
+        let busiest = Busiest(evidence, ids, id => evidence.Partitions[id].Written, "during the examination")
+            ?? Busiest(evidence, ids, id => Recent(evidence, id), $"in the last {PartitionWatch.Recent.TotalMinutes} min")
         where busiest is not null && busiest.IsMost
-        orderby busiest.Records descending
+        orderby busiest.IsBytes, busiest.Amount descending
         select busiest;
 
-    private static Hot? Busiest(TopicPartition[] ids, Func<TopicPartition, long> records, string period)
+    private static long Recent(Evidence evidence, TopicPartition id) =>
+        (evidence.Partitions[id].End - evidence.Partitions[id].RecentStart) ?? 0;
+
+    private static Hot? Busiest(Evidence evidence, TopicPartition[] ids, Func<TopicPartition, long> records, string period)
     {
-        long total = ids.Sum(records);
-        TopicPartition most = ids.MaxBy(records);
-        return total < RecordsMin ? null : new Hot(most, ids.Length, records(most), (double)records(most) / total, period);
+        if (ids.Sum(records) < RecordsMin)
+            return null;
+        Hot byRecords = Most(records);
+        return !byRecords.IsMost && Most(id => (long)(records(id) * RecordBytes(evidence, id))) is { Amount: >= BytesMin } byBytes
+            ? byBytes with { IsBytes = true }
+            : byRecords;
+
+        Hot Most(Func<TopicPartition, long> amount)
+        {
+            TopicPartition most = ids.MaxBy(amount);
+            return new Hot(most, ids.Length, amount(most), (double)amount(most) / ids.Sum(amount), period);
+        }
     }
+
+    // The average of what is stored, which Apache Kafka tells too.
+    private static double RecordBytes(Evidence evidence, TopicPartition id) =>
+        (double)evidence.Sizes.GetValueOrDefault(id) / Math.Max(1, evidence.Partitions[id].End - evidence.Partitions[id].Start);
 
     // Without keys, only what the topic has stored tells a lasting skew from the turn of a partition.
     private static bool IsLasting(Evidence evidence, Hot hot)
     {
         TopicPartition[] ids = [.. Enumerable.Range(0, hot.Partitions).Select(number => new TopicPartition(hot.Partition.Topic, number))];
         return evidence.Sizes.GetValueOrDefault(hot.Partition) >= StickyBytes
-            && Busiest(ids, id => (evidence.Partitions[id].End - evidence.Partitions[id].RecentStart) ?? 0, "") is { IsMost: true } recent
+            && Busiest(evidence, ids, id => Recent(evidence, id), "") is { IsMost: true } recent
             && recent.Partition == hot.Partition;
     }
 
-    private static string Explain(IReadOnlyList<SampledRecord> sample, bool hasKeys, bool namesKeys)
+    private static string Explain(Hot hot, IReadOnlyList<SampledRecord> sample, bool hasKeys, bool namesKeys)
     {
         if (sample.Count == 0)
             return "";
         if (!hasKeys)
             return " They have no keys.";
-        IGrouping<string, byte[]>[] keys =
+        double Weight(IEnumerable<SampledRecord> records) => records.Sum(record => hot.IsBytes ? record.Content.Length : 1);
+        (byte[] Key, double Share)[] keys =
         [
-            .. sample
-                .Select(static record => record.Key)
-                .OfType<byte[]>()
-                .GroupBy(static key => Convert.ToBase64String(key))
-                .OrderByDescending(static same => same.Count()),
+            .. from record in sample
+            where record.Key is not null
+            group record by Convert.ToBase64String(record.Key!) into same
+            let share = Weight(same) / Weight(sample)
+            orderby share descending
+            select (same.First().Key!, share),
         ];
         string[] frequent =
         [
-            .. from same in keys.Take(KeysMax)
-            where same.Count() >= sample.Count * KeyShareMin
-            select $"{Phrases.Percent((double)same.Count() / sample.Count)} have {(namesKeys ? $"the key {Show(same.First())}" : "one key")}",
+            .. from each in keys.Take(KeysMax)
+            where each.Share >= KeyShareMin
+            select $"{Phrases.Percent(each.Share)} have {(namesKeys ? $"the key {Show(each.Key)}" : "one key")}",
         ];
         return frequent.Length > 0
-            ? $" Of its latest {sample.Count}, {string.Join(", ", frequent)}."
-            : $" Its latest {sample.Count} have {keys.Length} different keys, so that the partitioner is the cause.";
+            ? $" Of {(hot.IsBytes ? "the bytes of " : "")}its latest {sample.Count}, {string.Join(", ", frequent)}."
+            : $" Its latest {sample.Count} have {keys.Length} different keys{(hot.IsBytes ? "" : ", so that the partitioner is the cause")}.";
     }
 
     private static string Show(byte[] key)
@@ -108,8 +125,10 @@ internal static class HotPartitionRules
         return $"'{(text.Length > KeyLength ? $"{text[..(char.IsHighSurrogate(text[KeyLength - 1]) ? KeyLength - 1 : KeyLength)]}…" : text)}'";
     }
 
-    private sealed record Hot(TopicPartition Partition, int Partitions, long Records, double Share, string Period)
+    private sealed record Hot(TopicPartition Partition, int Partitions, long Amount, double Share, string Period)
     {
+        public bool IsBytes { get; init; }
+
         // More than half, and twice its share; of two partitions, nearly everything.
         public bool IsMost => Share > Math.Clamp(2.0 / Partitions, 0.5, 0.85);
     }

@@ -1,4 +1,5 @@
 using Moldau.Client.Admin;
+using Moldau.Insight;
 using Moldau.Operations.Diagnosing.Observing;
 using Moldau.Operations.Formats;
 using Moldau.Operations.Groups;
@@ -8,7 +9,8 @@ namespace Moldau.Operations.Diagnosing.Rules;
 /// <summary>Finds out why a group is behind: nobody reads, a transaction blocks it, it is stuck, or it is too slow.</summary>
 internal static class LagRules
 {
-    // Between the last record that a group has committed and an open transaction there may be markers of others.
+    // Between the last record that a group has committed and an open transaction there may be markers of others. Not every user may
+    // read the partition to find that out.
     private const int MarkersMax = 10;
 
     private const double SoonSeconds = 60;
@@ -25,18 +27,22 @@ internal static class LagRules
     {
         // Between two turns such a group has no members, although its application runs.
         HashSet<Subject> cycling = [.. RebalanceRules.Apply(evidence).Select(static each => each.Subject)];
+        ILookup<string, ClusterEvent> departures = evidence
+            .Insight.Events.Where(static each => each.Is(EventCatalog.MemberLeft) || each.Is(EventCatalog.MemberRemoved))
+            .ToLookup(static each => each.Subject);
         return evidence
-            .Groups.SelectMany(group => OfLag(evidence, group).Concat(OfIdleMembers(group)))
+            .Groups.SelectMany(group => OfLag(evidence, group, departures[group.Id].LastOrDefault()).Concat(OfIdleMembers(group)).Concat(OfNoPartitions(group)))
             .Where(each => each.Rule != RuleNames.GroupNoMembers || !cycling.Contains(each.Subject));
     }
 
     /// <summary>Returns the transaction before which a group waits; null if there is none.</summary>
     public static LastingTransaction? BlockerOf(Evidence evidence, WatchedPosition position) =>
-        position.Owner is not null && evidence.Partitions[position.Partition].HeldAt - position.Offset is >= 0 and <= MarkersMax
+        position.Owner is not null
+        && (position.IsHeld || evidence.Partitions[position.Partition].HeldAt - position.Offset is >= 0 and <= MarkersMax)
             ? evidence.Transactions.FirstOrDefault(each => each.Partitions.Contains(position.Partition))
             : null;
 
-    private static IEnumerable<Finding> OfLag(Evidence evidence, WatchedGroup group)
+    private static IEnumerable<Finding> OfLag(Evidence evidence, WatchedGroup group, ClusterEvent? lastDeparture)
     {
         // A member that works on one partition lets its others wait. Consumers that assign partitions themselves are no members.
         HashSet<string?> working = [.. group.Behind.Where(static each => each.Advance > 0).Select(static each => each.Owner?.Id)];
@@ -47,7 +53,7 @@ internal static class LagRules
             : Cause.Stuck
         );
         if (causes.Contains(Cause.Unread) && !WatchedGroup.IsRebalancing(group.Latest))
-            yield return Unread(group, [.. causes[Cause.Unread]]);
+            yield return Unread(evidence, group, [.. causes[Cause.Unread]], lastDeparture);
         foreach (IGrouping<LastingTransaction, WatchedPosition> same in causes[Cause.Blocked].GroupBy(each => BlockerOf(evidence, each)!))
             yield return Blocked(evidence, group, [.. same], same.Key);
         // The console consumer of Kafka never commits.
@@ -61,7 +67,7 @@ internal static class LagRules
             yield return Slow(evidence, group, [.. causes[Cause.Slow]]);
     }
 
-    private static Finding Unread(WatchedGroup group, WatchedPosition[] positions)
+    private static Finding Unread(Evidence evidence, WatchedGroup group, WatchedPosition[] positions, ClusterEvent? lastDeparture)
     {
         bool isEmpty = group.Latest.Members.Count == 0;
         return new Finding(
@@ -69,9 +75,15 @@ internal static class LagRules
             Severity.Warning,
             Subject.Group(group.Id),
             $"{Opening(group, positions)}: {(isEmpty ? "it has no members" : "none of its members subscribes to that")}. "
-                + $"Unread: {Numbers.Of(positions.Sum(static each => each.Lag), "record")}.",
+                + $"Unread: {Numbers.Of(positions.Sum(static each => each.Lag), "record")}."
+                + (isEmpty && lastDeparture is not null ? $" Its last {RebalanceRules.Describe(evidence, lastDeparture)}" : ""),
             [
-                new Remedy(isEmpty ? "Start the application that reads with this group." : "Check the subscription of the application."),
+                new Remedy(
+                    !isEmpty ? "Check the subscription of the application."
+                    : lastDeparture?.Text(EventField.Setting) == RebalanceRules.PollInterval
+                        ? $"That member has stopped polling. If it still runs, it hangs or is too slow for {RebalanceRules.PollInterval}: read its log, and restart it."
+                    : "Start the application that reads with this group."
+                ),
                 isEmpty
                     ? new Remedy("If the group is no longer used, delete it.", ShellCommand.Of("group delete", group.Id))
                     : new Remedy(
@@ -187,7 +199,7 @@ internal static class LagRules
             group.Behind.Any() ? Severity.Warning : Severity.Notice,
             Subject.Group(group.Id),
             $"Group {group.Id} has {(lacksPartitions ? "more members than partitions" : "members without partitions")}: "
-                + $"{now.Members.Count} for {Numbers.Of(partitions, "partition")}. Idle: {Phrases.List(idle.Select(Phrases.Member))}.",
+                + $"{now.Members.Count} for {Numbers.Of(partitions, "partition")}. Idle: {Phrases.List(idle.Select(Phrases.Member).Order(StringComparer.Ordinal))}.",
             [
                 lacksPartitions
                     ? MorePartitions(topic, now.Members.Count)
@@ -196,6 +208,24 @@ internal static class LagRules
                     ),
             ]
         );
+    }
+
+    private static IEnumerable<Finding> OfNoPartitions(WatchedGroup group)
+    {
+        if (
+            group.Looks.All(static look =>
+                look is { State: "Stable", ProtocolType: "consumer", Members.Count: > 0 }
+                && look.Members.All(static each => each.Assignment.Count == 0)
+            )
+        )
+            yield return new Finding(
+                RuleNames.GroupIdleMembers,
+                Severity.Warning,
+                Subject.Group(group.Id),
+                $"Group {group.Id} gets no records, because it has no partitions: the topics to which it subscribes do not exist, or its user may not "
+                    + $"describe them. Idle: {Phrases.List(group.Latest.Members.Select(Phrases.Member))}.",
+                [new Remedy("Compare the subscription of that application with the topics.", ShellCommand.Of("topic list"))]
+            );
     }
 
     private static string Opening(WatchedGroup group, WatchedPosition[] positions) =>

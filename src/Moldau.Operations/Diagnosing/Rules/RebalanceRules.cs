@@ -7,7 +7,7 @@ namespace Moldau.Operations.Diagnosing.Rules;
 /// <summary>Finds groups that rebalance again and again, and the member that causes it.</summary>
 internal static class RebalanceRules
 {
-    private const string PollInterval = "max.poll.interval.ms";
+    public const string PollInterval = "max.poll.interval.ms";
 
     // A cycle is over when the next turn is overdue: after twice its period, but not before this time.
     private const long OverdueMs = 60_000;
@@ -24,6 +24,10 @@ internal static class RebalanceRules
             .Groups.Select(group => OfEvents(evidence, group, [.. events[group.Id]]) ?? OfLooks(evidence, group))
             .OfType<Finding>();
     }
+
+    /// <summary>Returns the end of a sentence about a departure: <c>member reader (10.0.3.17) has left 3 min ago: reason.</c></summary>
+    public static string Describe(Evidence evidence, ClusterEvent departure) =>
+        $"{MemberOf(departure)} {Deed(departure)} {evidence.Ago(departure.LastMs)}{ReasonOf(departure)}{LimitOf(departure)}.";
 
     private static Finding? OfEvents(Evidence evidence, WatchedGroup group, ClusterEvent[] events)
     {
@@ -45,12 +49,12 @@ internal static class RebalanceRules
         string? setting = worst.Text(EventField.Setting);
         bool isLate = worst.Is(EventCatalog.MemberLeft) && worst.Text(EventField.Reason) is null && HasKeptRunning(evidence, worst);
         string text =
-            $"Group {group.Id} rebalances again and again: member {worst.Text(EventField.Instance) ?? worst.Text(EventField.Client)} ({worst.Text(EventField.Address)})"
+            $"Group {group.Id} rebalances again and again: {MemberOf(worst)}"
             + (cycle.Length > 1 ? $", like {cycle.Length - 1} more," : "")
             + $" {Deed(worst)} {cycle.Sum(static each => each.Count)} times in {Phrases.Time(evidence.Insight.NowMs - cycle.Min(static each => each.FirstMs))}"
-            + (worst.Text(EventField.Reason) is { } reason ? $": {reason.TrimEnd('.')}" : "")
+            + ReasonOf(worst)
             + (isLate ? $" while its process went on running, as librdkafka does when it exceeds {PollInterval}" : "")
-            + (setting is null ? "." : $" ({setting}={worst.Text(EventField.Limit)}).");
+            + $"{LimitOf(worst)}.";
         return Found(
             group,
             text,
@@ -134,6 +138,14 @@ internal static class RebalanceRules
 
     private static Finding Found(WatchedGroup group, string text, Remedy[] remedies) =>
         new(RuleNames.GroupRebalancing, Severity.Warning, Subject.Group(group.Id), text, remedies);
+
+    private static string MemberOf(ClusterEvent each) =>
+        $"member {each.Text(EventField.Instance) ?? each.Text(EventField.Client)} ({each.Text(EventField.Address)})";
+
+    private static string ReasonOf(ClusterEvent each) => each.Text(EventField.Reason) is { } reason ? $": {reason.TrimEnd('.')}" : "";
+
+    private static string LimitOf(ClusterEvent each) =>
+        each.Text(EventField.Setting) is { } setting ? $" ({setting}={each.Text(EventField.Limit)})" : "";
 
     private static string Deed(ClusterEvent each) =>
         each.Is(EventCatalog.MemberLeft) ? "has left"

@@ -12,7 +12,9 @@ internal static class RefusalRules
 
     public static IEnumerable<Finding> Apply(Evidence evidence) =>
         [
-            .. from client in evidence.Applications
+            // The console writes for others, over HTTP.
+            .. from client in evidence.Insight.Clients
+            where !client.IsNode
             from refusal in client.Refusals
             let severity = evidence.SeverityAt(refusal.LastMs)
             where severity is not null
@@ -40,7 +42,7 @@ internal static class RefusalRules
             RuleNames.RecordsRefused,
             severity,
             Subject.Topic(refusal.Topic),
-            $"Topic {refusal.Topic} has refused {Numbers.Of(refusal.Records, "record")} of client {Phrases.Client(client)}, last {evidence.Ago(refusal.LastMs)}: {refusal.Error}"
+            $"Topic {refusal.Topic} has refused {Numbers.Of(refusal.Records, "record")} of client {Phrases.Client(client)}, retries included, last {evidence.Ago(refusal.LastMs)}: {refusal.Error}"
                 + (
                     refusal.Error == "MESSAGE_TOO_LARGE" ? $" for a batch of {Numbers.Of(refusal.Bytes)} bytes"
                     : refusal.Reason is { } reason ? $": {reason}"
@@ -104,6 +106,10 @@ internal static class RefusalRules
         {
             "UNKNOWN_SERVER_ERROR" => new("That is a bug, and the log of the broker has the details (event 1). Please report it."),
             "SASL_AUTHENTICATION_FAILED" => new("Its name, password or token is wrong. The log of the broker says which."),
+            "OFFSET_OUT_OF_RANGE" when error.Api == "Fetch" => new(
+                "It has asked for records that are not there: usually retention had deleted them before it read them. "
+                    + "It goes on at its auto.offset.reset. Raise retention.ms or retention.bytes, or let it read faster."
+            ),
             "UNKNOWN_TOPIC_OR_PARTITION" when error.Count >= UnknownTopicMin && client.Connections > 0 && client.Topics.Count == 0 => new(
                 "It waits for a topic that does not exist. Compare the name in its configuration.",
                 ShellCommand.Of("topic list")

@@ -13,7 +13,7 @@ internal static class RetentionRules
     public static IEnumerable<Finding> Apply(Evidence evidence) =>
         from watched in evidence.Groups
         from topic in watched.Positions.Where(static each => each.IsCommitted).GroupBy(static each => each.Partition.Topic)
-        let finding = Lost(evidence, watched, [.. topic]) ?? Threatened(evidence, watched, topic.Key)
+        let finding = Lost(evidence, watched, [.. topic]) ?? Threatened(evidence, watched, topic.Key, [.. topic.Where(static each => each.IsBehind)])
         where finding is not null
         select finding;
 
@@ -47,17 +47,13 @@ internal static class RetentionRules
         );
     }
 
-    private static Finding? Threatened(Evidence evidence, WatchedGroup group, string topic)
+    private static Finding? Threatened(Evidence evidence, WatchedGroup group, string topic, WatchedPosition[] waiting)
     {
         if (!evidence.Settings.GetValueOrDefault((topic, TopicKeys.CleanupPolicy), "").Contains("delete", StringComparison.Ordinal))
             return null;
-        WatchedPosition[] waiting =
-        [
-            .. group.Positions.Where(each => each.Partition.Topic == topic && each is { IsCommitted: true, Lag: > 0 }),
-        ];
         if (
             evidence.Number(topic, TopicKeys.RetentionMs) is > 0 and long keptMs
-            && waiting.Where(static each => each.IsBehind).MaxBy(static each => each.Seconds) is { } oldest
+            && waiting.MaxBy(static each => each.Seconds) is { } oldest
         )
         {
             long left = (keptMs / 1000) - oldest.Seconds;
@@ -67,12 +63,16 @@ internal static class RetentionRules
                     oldest,
                     $"its first unread record is {Numbers.Duration(oldest.Seconds)} old, and can be deleted {(left > 0 ? $"in {Numbers.Duration(left)}" : "at any time")}",
                     (TopicKeys.RetentionMs, keptMs, Math.Max(keptMs, oldest.Seconds * 1000) + Math.Max(keptMs, 24 * SoonSeconds * 1000))
-                );
+                ) with
+                {
+                    // With a short retention every group that is behind is within the last hour.
+                    Severity = left <= keptMs / 1000 * (1 - Share) ? Severity.Critical : Severity.Warning,
+                };
         }
 
         return
             evidence.Number(topic, TopicKeys.RetentionBytes) is > 0 and long keptBytes
-            && waiting.Where(static each => each.IsBehind).MaxBy(each => UnreadBytes(evidence, each)) is { } largest
+            && waiting.MaxBy(each => UnreadBytes(evidence, each)) is { } largest
             && UnreadBytes(evidence, largest) is var bytes
             && bytes >= keptBytes * Share
             ? Found(

@@ -37,15 +37,7 @@ internal static class SettingRules
                 RuleNames.OneReplica,
                 topic,
                 $"Topic {topic.Name} has one replica: it is unavailable while a broker is down, and loses its records with one disk.",
-                new Remedy(
-                    "Add replicas.",
-                    ShellCommand
-                        .Of("topic move", topic.Name)
-                        .With(
-                            "--replicas",
-                            string.Join(',', fewest.Replicas.Union(brokers.Select(static each => each.Id)).Take(UsualReplicas))
-                        )
-                ),
+                MoreReplicas(evidence, topic, fewest, brokers, "Add replicas"),
                 new Remedy("Then spread them and their leaders.", ShellCommand.Of("cluster rebalance"))
             );
         return evidence.Number(topic.Name, TopicKeys.MinIsr) is { } least && least >= replicas
@@ -53,13 +45,26 @@ internal static class SettingRules
                 RuleNames.MinIsr,
                 topic,
                 $"Topic {topic.Name} has {TopicKeys.MinIsr}={least} and {replicas} replicas: while any of their brokers restarts, writes with acks=all are refused.",
-                new Remedy(
-                    replicas > 2 ? "Allow one replica to be missing." : "Add a third replica, or accept writes that only one broker has.",
-                    ShellCommand.Of("topic alter", topic.Name).With("--config", $"{TopicKeys.MinIsr}={replicas - 1}")
-                )
+                [
+                    .. replicas == 2 && least == 2 && brokers.Length > 2
+                        ? [MoreReplicas(evidence, topic, fewest, brokers, "Add a third replica")]
+                        : Array.Empty<Remedy>(),
+                    new Remedy(
+                        replicas > 2 ? "Allow one replica to be missing." : "Without a third replica, accept writes that only one broker has.",
+                        ShellCommand.Of("topic alter", topic.Name).With("--config", $"{TopicKeys.MinIsr}={replicas - 1}")
+                    ),
+                ]
             )
             : null;
     }
+
+    private static Remedy MoreReplicas(Evidence evidence, TopicMetadata topic, PartitionMetadata fewest, BrokerEndpoint[] brokers, string text) =>
+        new(
+            evidence.View.Cluster.Fenced.Count > 0 ? $"{text}, when all brokers are back: until then the moves cannot end." : $"{text}.",
+            ShellCommand
+                .Of("topic move", topic.Name)
+                .With("--replicas", string.Join(',', fewest.Replicas.Union(brokers.Select(static each => each.Id)).Take(UsualReplicas)))
+        );
 
     private static Finding? OfRacks(TopicMetadata topic, Dictionary<int, string?> racks)
     {

@@ -1,4 +1,5 @@
 using Moldau.Insight;
+using Moldau.Operations.Alerts;
 using Moldau.Operations.Diagnosing.Observing;
 
 namespace Moldau.Operations.Diagnosing.Rules;
@@ -61,7 +62,7 @@ internal static class TransactionRules
         where evidence.NowMs - open.SinceMs >= evidence.Options.Behind.TotalMilliseconds
         select new Finding(
             RuleNames.TransactionOpen,
-            open.Id is null ? Severity.Warning : Severity.Notice,
+            open.Id is null || SharedAlerts.ConsumerBehind.IsRaisedBy((evidence.NowMs - open.SinceMs) / 1000.0) ? Severity.Warning : Severity.Notice,
             open.Id is { } id ? Subject.Transaction(id) : Subject.Topic(open.Partitions[0].Topic),
             $"Readers of committed records cannot go on in {Phrases.Partitions(open.Partitions)}: {Describe(evidence, open)}.",
             RemediesFor(evidence, open)
@@ -79,9 +80,15 @@ internal static class TransactionRules
             RuleNames.TransactionFailing,
             evidence.SeverityAt(last.LastMs)!.Value,
             Subject.Transaction(last.Subject),
-            $"{last.Message}. {(count == 1 ? "That was" : $"That happened {count} times, last")} {evidence.Ago(last.LastMs)}.",
+            $"{last.Message}. {(count == 1 ? "That was" : $"That happened {count} times, last")} {evidence.Ago(last.LastMs)}.{UsersOf(evidence, last.Subject)}",
             [new Remedy(advice, ShellCommand.Of("transaction describe", last.Subject))]
         );
+
+    private static string UsersOf(Evidence evidence, string id)
+    {
+        string[] clients = [.. from client in evidence.Insight.Clients where client.TransactionalIds.Contains(id) select Phrases.Client(client.Identity)];
+        return clients.Length > 0 ? $" Written with this id by {Phrases.List(clients)}." : "";
+    }
 
     private static string? AdviceFor(ClusterEvent each, long count) =>
         each.Is(EventCatalog.TransactionTimedOut) ? "Its producer has died or hangs, or needs a longer transaction.timeout.ms."

@@ -3,7 +3,6 @@ using Moldau.Client;
 using Moldau.Client.Admin;
 using Moldau.Client.Clusters;
 using Moldau.Commands.Clusters.Moving;
-using Moldau.Operations.AutoBalancing;
 using Moldau.Operations.Balancing;
 using Moldau.Operations.Clusters;
 using Moldau.Output;
@@ -53,29 +52,9 @@ internal static class ClusterDrainCommand
             && !view.Partitions.Any(partition => partition.State.Replicas.Contains(node))
         )
             throw new KafkaException(ErrorCode.BrokerIdNotRegistered, $"the cluster has no broker {node}");
-        await WarnOfBalancingAsync(session, view, node);
         return session.Parsed.GetValue(LeadersOnly)
             ? await DrainLeadersAsync(session, view, node)
             : await DrainReplicasAsync(session, view, node);
-    }
-
-    // To automatic balancing, a drained broker looks like a new one.
-    private static async Task WarnOfBalancingAsync(Session session, ClusterView view, int node)
-    {
-        try
-        {
-            if (
-                view.ToPlan().Any(broker => broker.Id == node && broker.Use == BrokerUse.Balanced)
-                && await BalancingBroker.FindAsync(session, view.Directories.Keys) is not null
-            )
-                Terminal.Warning(
-                    $"automatic balancing will fill broker {node} again. To prevent that: moldau config set broker 'cordoned.log.dirs=*' --name {node}"
-                );
-        }
-        catch (KafkaException e) when (e.Code == ErrorCode.ClusterAuthorizationFailed)
-        {
-            // Draining does not need the permission to read the configuration.
-        }
     }
 
     private static async Task<int> DrainReplicasAsync(Session session, ClusterView view, int node)
@@ -85,8 +64,11 @@ internal static class ClusterDrainCommand
         BalancePlan plan = BalancePlanner.Drain(brokers, partitions);
         if (plan.Unmovable.Count > 0)
             throw new KafkaException(ErrorCode.InvalidReplicaAssignment, $"nothing was moved: {Obstacle(brokers, partitions, plan)}");
+        bool needsCordon = await DrainCordon.AnnounceAsync(session, view, node);
         return await PlanExecution.RunAsync(session, view, plan, isLeadersOnly: false, async () =>
         {
+            if (needsCordon)
+                await DrainCordon.SetAsync(session, node);
             TopicPartition[] left =
             [
                 .. (await session.Admin.Topics.ListAsync(session.Cancellation))

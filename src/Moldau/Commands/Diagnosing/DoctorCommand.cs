@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Moldau.Client;
+using Moldau.Commands.Connecting;
 using Moldau.Commands.Security;
 using Moldau.Operations.Diagnosing;
 using Moldau.Operations.Diagnosing.Observing;
@@ -63,7 +64,7 @@ internal static class DoctorCommand
                 $"Examining the cluster for {options.Interval.TotalSeconds:0.#} to {options.Watch.TotalSeconds:0.#} s…"
             );
         Evidence evidence = await Doctor.ObserveAsync(session, options);
-        Diagnosis diagnosis = Doctor.Diagnose(evidence);
+        Diagnosis diagnosis = ForSameCluster(Doctor.Diagnose(evidence), session);
         if (session.Json)
             JsonText.Write(diagnosis.ToJson());
         else
@@ -77,6 +78,20 @@ internal static class DoctorCommand
         }
 
         return diagnosis.IsHealthy ? ExitCode.Success : ExitCode.Failure;
+    }
+
+    // Without these options a pasted command would change another cluster. Those of -X can be passwords, and are not printed.
+    private static Diagnosis ForSameCluster(Diagnosis diagnosis, Session session)
+    {
+        foreach (
+            Option<string?> option in (Option<string?>[])[ConnectionOptions.Profile, ConnectionOptions.Bootstrap, ConnectionOptions.CommandConfig]
+        )
+        {
+            if (session.IsSpecified(option) && session.Parsed.GetValue(option) is { } value)
+                diagnosis = diagnosis.WithOption(option.Name, value);
+        }
+
+        return diagnosis;
     }
 
     private static DoctorOptions OptionsOf(ParseResult parsed)

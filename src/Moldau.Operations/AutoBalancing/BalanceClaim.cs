@@ -1,0 +1,68 @@
+using System.Globalization;
+using System.Security.Cryptography;
+using System.Text;
+using Moldau.Client.Admin;
+using Moldau.Operations.Balancing;
+using Moldau.Operations.Clusters;
+using Moldau.Protocol;
+
+namespace Moldau.Operations.AutoBalancing;
+
+/// <summary>
+/// Represents which limits and moves belong to automatic balancing. It is stored in the configuration of the cluster before they are
+/// made, so that any broker can take them back after a crash, and tell them from those of an operator.
+/// </summary>
+/// <param name="Node">The broker that balances.</param>
+/// <param name="Rates">The rates that it has set: the latest, and the one before, which brokers may still have.</param>
+/// <param name="Moves">A hash for each move. The names of 100 topics can exceed the length of a value.</param>
+internal sealed record BalanceClaim(int Node, IReadOnlyList<string> Rates, IReadOnlyList<string> Moves)
+{
+    /// <summary>The key that holds it.</summary>
+    public const string Key = "moldau.auto.balance.claim";
+
+    private const int HashBytes = 6;
+
+    private static readonly ConfigResource AllBrokers = new(ConfigResourceType.Broker, "");
+
+    /// <summary>Returns the claim that a broker knows; null if there is none. One that is malformed owns nothing.</summary>
+    public static async Task<BalanceClaim?> ReadAsync(IClusterAccess cluster, int broker)
+    {
+        IReadOnlyList<ConfigEntry> entries = await cluster.Admin.Configs.DescribeAsync(
+            new ConfigResource(ConfigResourceType.Broker, $"{broker}"),
+            cancellation: cluster.Cancellation
+        );
+        if (entries.FirstOrDefault(static each => each is { Name: Key, Source: ConfigSource.DynamicDefaultBroker })?.Value is not { } text)
+            return null;
+        return text.Split(';') is [var node, var rates, var moves] && int.TryParse(node, CultureInfo.InvariantCulture, out int id)
+            ? new BalanceClaim(id, rates.Split(','), moves.Split(','))
+            : new BalanceClaim(broker, [], []);
+    }
+
+    /// <summary>Removes the stored claim.</summary>
+    public static Task RemoveAsync(IClusterAccess cluster) => AlterAsync(cluster, new ConfigChange(Key, ConfigOperation.Delete, null));
+
+    /// <summary>Returns the claim for the next moves, or for the same ones at another rate.</summary>
+    public BalanceClaim For(IEnumerable<PlannedMove> moves, long rate) =>
+        this with
+        {
+            Rates = [.. Rates.Where(each => each != $"{rate}").TakeLast(1), $"{rate}"],
+            Moves = [.. moves.Select(static move => HashOf(move.Partition, move.To))],
+        };
+
+    /// <summary>Returns whether a move in progress is one of these. Somebody may have given its partition another target.</summary>
+    public bool Owns(PartitionReassignment move) =>
+        Moves.Contains(HashOf(move.Partition, OngoingReassignments.Remaining(move.Replicas, move)));
+
+    /// <summary>Returns whether all rates of the brokers are among these.</summary>
+    public bool Owns(IEnumerable<string?> rates) => rates.All(rate => Rates.Contains(rate));
+
+    /// <summary>Stores this claim.</summary>
+    public Task StoreAsync(IClusterAccess cluster) =>
+        AlterAsync(cluster, new ConfigChange(Key, ConfigOperation.Set, $"{Node};{string.Join(',', Rates)};{string.Join(',', Moves)}"));
+
+    private static Task AlterAsync(IClusterAccess cluster, ConfigChange change) =>
+        cluster.Admin.Configs.AlterAsync(AllBrokers, [change], cancellation: cluster.Cancellation);
+
+    private static string HashOf(TopicPartition partition, IEnumerable<int> target) =>
+        Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes($"{partition} {string.Join(',', target.Order())}")), 0, HashBytes);
+}
