@@ -93,7 +93,12 @@ public sealed class KafkaServer : IAsyncDisposable
         if (options is { Nodes: > 1, DataDirectory: { } folder } && File.Exists(Path.Join(folder, MetaProperties.FileName)))
             throw new KafkaServerException($"{folder} has the data of a single node: set Nodes = 1, or another DataDirectory");
         NodeAddress[] addresses = Addresses(options, ports);
-        return [.. addresses.Select((_, i) => NodeConfiguration.Load(null, Settings(options, addresses, i + 1), new HostConfigSources()).Embedded())];
+        return
+        [
+            .. addresses.Select(
+                (_, i) => NodeConfiguration.Load(null, Settings(options, addresses, i + 1), new HostConfigSources()).Embedded()
+            ),
+        ];
     }
 
     private static IEnumerable<KeyValuePair<string, string>> Settings(KafkaServerOptions options, NodeAddress[] addresses, int node)

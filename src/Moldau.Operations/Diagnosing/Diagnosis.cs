@@ -37,10 +37,12 @@ internal sealed record Diagnosis(IReadOnlyList<Finding> Findings, IReadOnlyList<
         {
             Findings =
             [
-                .. Findings.Select(finding => finding with
-                {
-                    Remedies = [.. finding.Remedies.Select(remedy => remedy with { Command = remedy.Command?.With(option, value) })],
-                }),
+                .. Findings.Select(finding =>
+                    finding with
+                    {
+                        Remedies = [.. finding.Remedies.Select(remedy => remedy with { Command = remedy.Command?.With(option, value) })],
+                    }
+                ),
             ],
         };
 

@@ -63,7 +63,12 @@ public sealed class AutoBalancerTests(MoldauCli cli)
     [Theory]
     [InlineData(ConfigResourceType.Broker, "2", "leader.replication.throttled.rate", "50000000")]
     [InlineData(ConfigResourceType.Topic, "orders", "leader.replication.throttled.replicas", "*")]
-    public async Task Limits_of_others_stay_even_with_the_rate_of_the_setting(ConfigResourceType type, string name, string key, string value)
+    public async Task Limits_of_others_stay_even_with_the_rate_of_the_setting(
+        ConfigResourceType type,
+        string name,
+        string key,
+        string value
+    )
     {
         await using Scene scene = await Scene.StartAsync();
         await scene.Access.Admin.Configs.AlterAsync(new ConfigResource(type, name), [new ConfigChange(key, ConfigOperation.Set, value)]);

@@ -39,8 +39,7 @@ public sealed class EmbeddedBalancingTests
 
     [Fact]
     public void A_listener_for_the_console_gets_a_warning() =>
-        Assert.Contains(
-            NodeConfiguration.Load(null, [new("moldau.console.listener", "8080")]).Embedded().Warnings,
-            static warning => warning.Contains(Reason, StringComparison.Ordinal)
+        Assert.Contains(NodeConfiguration.Load(null, [new("moldau.console.listener", "8080")]).Embedded().Warnings, static warning =>
+            warning.Contains(Reason, StringComparison.Ordinal)
         );
 }

@@ -230,7 +230,11 @@ public sealed class GroupDiagnosisTests : IAsyncLifetime
         await using Transaction open = await producer.BeginTransactionAsync(cancellation: Cancellation);
         await open.ProduceAsync(Old(Topic), Cancellation);
         await kafka.AdvanceAsync(TimeSpan.FromSeconds(75));
-        await ExpectAsync(Bootstrap, RuleNames.TransactionFailing, ["Transaction pay-7", "transaction.timeout.ms=60000", "Written with this id by"]);
+        await ExpectAsync(
+            Bootstrap,
+            RuleNames.TransactionFailing,
+            ["Transaction pay-7", "transaction.timeout.ms=60000", "Written with this id by"]
+        );
     }
 
     [Fact]
@@ -253,7 +257,12 @@ public sealed class GroupDiagnosisTests : IAsyncLifetime
     [InlineData("retention.ms", "1800000", "8 min old, and can be deleted in 2", false)]
     [InlineData("retention.ms", "640000", "8 min old, and can be deleted", true)]
     [InlineData("retention.bytes", "30000", "it has not read about", true)]
-    public async Task A_group_is_warned_before_retention_deletes_what_it_has_not_read(string key, string value, string words, bool isCritical)
+    public async Task A_group_is_warned_before_retention_deletes_what_it_has_not_read(
+        string key,
+        string value,
+        string words,
+        bool isCritical
+    )
     {
         await kafka.CreateTopicAsync(Topic, 1, new Dictionary<string, string> { [key] = value });
         await WriteAsync(kafka.Client, 30, static _ => Old(Topic, bytes: 1000));
@@ -331,7 +340,9 @@ public sealed class GroupDiagnosisTests : IAsyncLifetime
     {
         foreach (int[] chunk in Enumerable.Range(0, groups).Chunk(100))
             await Task.WhenAll(
-                chunk.Select(i => kafka.Client.Admin.Groups.AlterOffsetsAsync($"g{i}", [new CommittedOffset(new TopicPartition(Topic, 0), 0)]))
+                chunk.Select(i =>
+                    kafka.Client.Admin.Groups.AlterOffsetsAsync($"g{i}", [new CommittedOffset(new TopicPartition(Topic, 0), 0)])
+                )
             );
     }
 

@@ -94,7 +94,9 @@ public sealed class NodeDiagnosisTests
         );
         Assert.Equal(finding, diagnosis.Findings[0]);
         Assert.DoesNotContain("moldau cluster drain 2", CommandsOf(finding));
-        Assert.Contains(diagnosis.About(Subject.Topic("clicks")), static each => each.Remedies[0].Text.Contains("are back", StringComparison.Ordinal));
+        Assert.Contains(diagnosis.About(Subject.Topic("clicks")), static each =>
+            each.Remedies[0].Text.Contains("are back", StringComparison.Ordinal)
+        );
         Assert.DoesNotContain(diagnosis.Findings, static each => each.Rule is RuleNames.PartitionsUnhealthy or RuleNames.BrokerAddress);
     }
 

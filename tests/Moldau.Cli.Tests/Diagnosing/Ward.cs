@@ -81,7 +81,9 @@ internal sealed class Ward : IAsyncDisposable
     public async Task SettleAsync()
     {
         long committed = (await Client.Admin.Quorum.DescribeAsync(Visit.Cancellation)).HighWatermark;
-        await Visit.UntilAsync(() => Task.FromResult(Nodes.Running.All(node => node.Context.Metadata.Image.Provenance.LastContainedOffset + 1 >= committed)));
+        await Visit.UntilAsync(() =>
+            Task.FromResult(Nodes.Running.All(node => node.Context.Metadata.Image.Provenance.LastContainedOffset + 1 >= committed))
+        );
     }
 
     public async ValueTask DisposeAsync()

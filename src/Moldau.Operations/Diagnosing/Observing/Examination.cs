@@ -97,7 +97,10 @@ internal static class Examination
         ClusterView view = probe.Status.View;
         HashSet<string> hidden = [.. view.Sizes().Keys.Select(static id => id.Topic)];
         hidden.ExceptWith(view.Topics.Select(static topic => topic.Name));
-        if (hidden.Count > 0 && await probe.TryAsync("topics", () => probe.Cluster.Admin.Topics.ListAsync(probe.Cluster.Cancellation)) is { } now)
+        if (
+            hidden.Count > 0
+            && await probe.TryAsync("topics", () => probe.Cluster.Admin.Topics.ListAsync(probe.Cluster.Cancellation)) is { } now
+        )
             hidden.ExceptWith(now.Select(static topic => topic.Name));
         if (hidden.Count > 0)
             probe.Skip(

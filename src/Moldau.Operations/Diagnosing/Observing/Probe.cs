@@ -133,9 +133,9 @@ internal sealed class Probe
     /// <summary>Asks each broker that answers, and returns the items of all.</summary>
     public async Task<T[]> FromEachAsync<T>(string what, Func<int, Task<IEnumerable<T>>> ask) =>
         [
-            .. (await Task.WhenAll(Reached.Brokers.Select(each => TryAsync(each.Id, $"{what} of broker {each.Id}", () => ask(each.Id))))).SelectMany(
-                static items => items ?? []
-            ),
+            .. (
+                await Task.WhenAll(Reached.Brokers.Select(each => TryAsync(each.Id, $"{what} of broker {each.Id}", () => ask(each.Id))))
+            ).SelectMany(static items => items ?? []),
         ];
 
     /// <summary>Returns the offsets of partitions, or of all. One that fails is omitted, from then on without being asked.</summary>

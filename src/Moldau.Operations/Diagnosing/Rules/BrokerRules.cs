@@ -122,7 +122,10 @@ internal static class BrokerRules
             [
                 new Remedy("Read its log, and start it: its replicas catch up without help."),
                 Harm.CanDrain(status.View, broker)
-                    ? new Remedy("If it will not come back, give its replicas to the other brokers.", ShellCommand.Of("cluster drain", $"{broker}"))
+                    ? new Remedy(
+                        "If it will not come back, give its replicas to the other brokers.",
+                        ShellCommand.Of("cluster drain", $"{broker}")
+                    )
                     : new Remedy(
                         $"If it will not come back, start another node with node.id={broker} and empty, formatted directories: it copies what other replicas have."
                     ),

@@ -66,7 +66,10 @@ internal static class HotPartitionRules
             return null;
         Hot byRecords = Most(records);
         return !byRecords.IsMost && Most(id => (long)(records(id) * RecordBytes(evidence, id))) is { Amount: >= BytesMin } byBytes
-            ? byBytes with { IsBytes = true }
+            ? byBytes with
+            {
+                IsBytes = true,
+            }
             : byRecords;
 
         Hot Most(Func<TopicPartition, long> amount)

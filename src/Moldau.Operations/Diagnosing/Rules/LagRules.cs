@@ -31,7 +31,9 @@ internal static class LagRules
             .Insight.Events.Where(static each => each.Is(EventCatalog.MemberLeft) || each.Is(EventCatalog.MemberRemoved))
             .ToLookup(static each => each.Subject);
         return evidence
-            .Groups.SelectMany(group => OfLag(evidence, group, departures[group.Id].LastOrDefault()).Concat(OfIdleMembers(group)).Concat(OfNoPartitions(group)))
+            .Groups.SelectMany(group =>
+                OfLag(evidence, group, departures[group.Id].LastOrDefault()).Concat(OfIdleMembers(group)).Concat(OfNoPartitions(group))
+            )
             .Where(each => each.Rule != RuleNames.GroupNoMembers || !cycling.Contains(each.Subject));
     }
 

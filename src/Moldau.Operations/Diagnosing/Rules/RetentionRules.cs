@@ -13,7 +13,8 @@ internal static class RetentionRules
     public static IEnumerable<Finding> Apply(Evidence evidence) =>
         from watched in evidence.Groups
         from topic in watched.Positions.Where(static each => each.IsCommitted).GroupBy(static each => each.Partition.Topic)
-        let finding = Lost(evidence, watched, [.. topic]) ?? Threatened(evidence, watched, topic.Key, [.. topic.Where(static each => each.IsBehind)])
+        let finding = Lost(evidence, watched, [.. topic])
+            ?? Threatened(evidence, watched, topic.Key, [.. topic.Where(static each => each.IsBehind)])
         where finding is not null
         select finding;
 

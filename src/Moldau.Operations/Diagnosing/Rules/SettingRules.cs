@@ -50,7 +50,9 @@ internal static class SettingRules
                         ? [MoreReplicas(evidence, topic, fewest, brokers, "Add a third replica")]
                         : Array.Empty<Remedy>(),
                     new Remedy(
-                        replicas > 2 ? "Allow one replica to be missing." : "Without a third replica, accept writes that only one broker has.",
+                        replicas > 2
+                            ? "Allow one replica to be missing."
+                            : "Without a third replica, accept writes that only one broker has.",
                         ShellCommand.Of("topic alter", topic.Name).With("--config", $"{TopicKeys.MinIsr}={replicas - 1}")
                     ),
                 ]
@@ -58,7 +60,13 @@ internal static class SettingRules
             : null;
     }
 
-    private static Remedy MoreReplicas(Evidence evidence, TopicMetadata topic, PartitionMetadata fewest, BrokerEndpoint[] brokers, string text) =>
+    private static Remedy MoreReplicas(
+        Evidence evidence,
+        TopicMetadata topic,
+        PartitionMetadata fewest,
+        BrokerEndpoint[] brokers,
+        string text
+    ) =>
         new(
             evidence.View.Cluster.Fenced.Count > 0 ? $"{text}, when all brokers are back: until then the moves cannot end." : $"{text}.",
             ShellCommand

@@ -62,7 +62,9 @@ internal static class TransactionRules
         where evidence.NowMs - open.SinceMs >= evidence.Options.Behind.TotalMilliseconds
         select new Finding(
             RuleNames.TransactionOpen,
-            open.Id is null || SharedAlerts.ConsumerBehind.IsRaisedBy((evidence.NowMs - open.SinceMs) / 1000.0) ? Severity.Warning : Severity.Notice,
+            open.Id is null || SharedAlerts.ConsumerBehind.IsRaisedBy((evidence.NowMs - open.SinceMs) / 1000.0)
+                ? Severity.Warning
+                : Severity.Notice,
             open.Id is { } id ? Subject.Transaction(id) : Subject.Topic(open.Partitions[0].Topic),
             $"Readers of committed records cannot go on in {Phrases.Partitions(open.Partitions)}: {Describe(evidence, open)}.",
             RemediesFor(evidence, open)
@@ -86,7 +88,10 @@ internal static class TransactionRules
 
     private static string UsersOf(Evidence evidence, string id)
     {
-        string[] clients = [.. from client in evidence.Insight.Clients where client.TransactionalIds.Contains(id) select Phrases.Client(client.Identity)];
+        string[] clients =
+        [
+            .. from client in evidence.Insight.Clients where client.TransactionalIds.Contains(id) select Phrases.Client(client.Identity),
+        ];
         return clients.Length > 0 ? $" Written with this id by {Phrases.List(clients)}." : "";
     }
 

@@ -84,7 +84,8 @@ internal static class DoctorCommand
     private static Diagnosis ForSameCluster(Diagnosis diagnosis, Session session)
     {
         foreach (
-            Option<string?> option in (Option<string?>[])[ConnectionOptions.Profile, ConnectionOptions.Bootstrap, ConnectionOptions.CommandConfig]
+            Option<string?> option in (Option<string?>[])
+                [ConnectionOptions.Profile, ConnectionOptions.Bootstrap, ConnectionOptions.CommandConfig]
         )
         {
             if (session.IsSpecified(option) && session.Parsed.GetValue(option) is { } value)
