@@ -58,13 +58,15 @@ internal static class GroupListCommand
         var filter = new GroupFilter { Types = session.Parsed.GetValue(Types)!, States = session.Parsed.GetValue(States)! };
         IReadOnlyList<GroupListing> groups = await session.Admin.Groups.FindAsync(filter, session.Cancellation);
         ConcurrentBag<string> forbidden = [];
-        Listing listing = session.Parsed.GetValue(ByTopic)
-            ? ByTopics(await LagTotals.ReadAsync(session, groups, forbidden))
-            : ByGroups(groups, session.Parsed.GetValue(Lag) ? await LagTotals.ReadAsync(session, groups, forbidden) : null);
+        bool isByTopic = session.Parsed.GetValue(ByTopic);
+        List<GroupLag>? lags = isByTopic || session.Parsed.GetValue(Lag) ? await LagTotals.ReadAsync(session, groups, forbidden) : null;
+        Listing listing = isByTopic ? ByTopics(lags!) : ByGroups(groups, lags);
         if (groups.Count == 0 && !session.Json)
             Console.Error.WriteLine(filter.Types.Count + filter.States.Count == 0 ? "There are no groups." : "There are no such groups.");
         else
             listing.Write(session.Json);
+        foreach (GroupLag each in lags?.Where(static each => each.IsPartial) ?? [])
+            Terminal.Warning($"the lag of group '{each.Group}' lacks partitions of '{each.Topic}' that have no leader or do not answer");
         foreach (string group in forbidden.Order(StringComparer.Ordinal))
             Terminal.Error($"the lag of group '{group}' is missing: you need the permission to describe the group");
         return forbidden.IsEmpty ? ExitCode.Success : ExitCode.Failure;
