@@ -174,6 +174,17 @@ public static class EventCatalog
         DistinctBy = [User, Address, Setting],
     };
 
+    public static readonly EventKind LoginRefused = new(
+        1032,
+        "login-refused",
+        SubjectTypes.Client,
+        "Client {client} ({address}) cannot log in[: {reason}]",
+        "A login with SASL has failed. The reason is what the client was told; the log has the exact one, with the id 90."
+    )
+    {
+        DistinctBy = [Address],
+    };
+
     public static readonly EventKind TopicCreated = OfTopic(
         1040,
         "topic-created",
@@ -243,6 +254,7 @@ public static class EventCatalog
         MarkerFailing,
         RecordsRefused,
         ClientThrottled,
+        LoginRefused,
         TopicCreated,
         TopicDeleted,
         TopicChanged,

@@ -1,6 +1,8 @@
+using Moldau.Client;
 using Moldau.Client.Admin;
 using Moldau.Client.Consuming;
 using Moldau.Client.Producing;
+using Moldau.Client.Security;
 using Moldau.Operations.Diagnosing;
 using Moldau.Processes;
 using Moldau.Protocol;
@@ -156,6 +158,73 @@ public sealed class NodeDiagnosisTests
             isKafka
         );
         await ExpectAsync(ward.Bootstrap, RuleNames.BrokerAddress, ["Broker 2 runs, but", words]);
+    }
+
+    [Fact]
+    public async Task A_broker_that_only_the_other_brokers_cannot_reach_is_named()
+    {
+        int[] ports = [FreePorts.NextPair(), FreePorts.NextPair(), FreePorts.NextPair()];
+        await using Ward ward = await Ward.StartAsync(3, (ward, id) =>
+            [
+                $"listeners=PLAINTEXT://{ward.AddressOf(id)},BROKERS://127.0.0.1:{ports[id - 1]}{(id == 1 ? $",CONTROLLER://{ward.Controller}" : "")}",
+                $"advertised.listeners=PLAINTEXT://{ward.AddressOf(id)},BROKERS://127.0.0.1:{ports[id - 1] + (id == 2 ? 1 : 0)}",
+                "listener.security.protocol.map=PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT,BROKERS:PLAINTEXT",
+                "inter.broker.listener.name=BROKERS",
+                "replica.lag.time.max.ms=2000",
+            ]
+        );
+        await ward.CreateAsync(
+            "orders",
+            [
+                [2, 1, 3],
+            ]
+        );
+        await ExpectAsync(ward.Bootstrap, RuleNames.BrokerAddress, ["Broker 2 runs, but brokers 1, 3 do not copy", "orders"]);
+    }
+
+    [Fact]
+    public async Task A_consumer_without_a_coordinator_is_told_of_the_replicas_of_the_internal_topic()
+    {
+        await using Ward ward = await Ward.StartAsync(1, static (_, _) => ["offsets.topic.replication.factor=3"]);
+        await ward.CreateAsync(
+            "orders",
+            [
+                [1],
+            ]
+        );
+        await using Application reader = Reading(ward.Bootstrap, "reader", "orders", InGroup("billing"), static (_, _, _) =>
+            Task.CompletedTask
+        );
+        (Finding finding, _) = await ExpectAsync(ward.Bootstrap, RuleNames.ClientErrors, ["Client reader", "COORDINATOR_NOT_AVAILABLE"]);
+        Assert.Contains("1 broker, and offsets.topic.replication.factor", finding.Remedies[0].Text, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_client_with_a_wrong_password_is_named()
+    {
+        int port = FreePorts.NextPair();
+        await using Ward ward = await Ward.StartAsync(1, (ward, _) =>
+            [
+                $"listeners=PLAINTEXT://{ward.AddressOf(1)},CONTROLLER://{ward.Controller},USERS://127.0.0.1:{port}",
+                "listener.security.protocol.map=PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT,USERS:SASL_PLAINTEXT",
+                "sasl.enabled.mechanisms=SCRAM-SHA-256",
+            ]
+        );
+        var login = new SaslOptions
+        {
+            Mechanism = "SCRAM-SHA-256",
+            UserName = "dora",
+            Password = "wrong",
+        };
+        await using KafkaClient till = KafkaClient.Create(
+            ClientOptions.For($"127.0.0.1:{port}") with
+            {
+                ClientId = "till",
+                Security = new ClientSecurity { Protocol = SecurityProtocol.SaslPlaintext, Sasl = login },
+            }
+        );
+        await Assert.ThrowsAnyAsync<KafkaException>(() => till.Admin.Topics.ListAsync(Cancellation));
+        await ExpectAsync(ward.Bootstrap, RuleNames.ClientErrors, ["Client till (127.0.0.1) cannot log in"]);
     }
 
     [Fact]

@@ -2,7 +2,7 @@ using Moldau.Broker.Metrics;
 
 namespace Moldau.Broker.Node.Monitoring;
 
-/// <summary>Keeps the durations of the flushes of the last 30 to 60 seconds, whether or not anybody reads them. Thread-safe.</summary>
+/// <summary>Keeps a sample of the durations of the flushes of the last 30 to 60 seconds, whether or not anybody reads them. Thread-safe.</summary>
 internal sealed class RecentFlushes(TimeProvider time)
 {
     // A few flushes say nothing about a disk: the first one of a file also allocates it.
@@ -10,10 +10,14 @@ internal sealed class RecentFlushes(TimeProvider time)
 
     private static readonly TimeSpan Period = TimeSpan.FromSeconds(30);
 
+    // Each moment counts the same. By their number, a few seconds of fast flushes would outweigh a minute of slow ones.
+    private static readonly TimeSpan SampleInterval = TimeSpan.FromMilliseconds(250);
+
     private readonly Lock gate = new();
     private RecentValues? older,
         newer;
-    private long begun;
+    private long begun,
+        sampled;
 
     /// <summary>Returns the metric.</summary>
     public IEnumerable<MetricFamily> Create() =>
@@ -22,7 +26,7 @@ internal sealed class RecentFlushes(TimeProvider time)
                 "moldau.log.recent_flush_ms",
                 MetricKind.Gauge,
                 "ms",
-                "Median time of the flushes of the last minute. Missing while there are hardly any.",
+                "Median time of the flushes of the last minute, four samples a second. Missing while there are hardly any.",
                 MedianMs
             ),
         ];
@@ -31,12 +35,16 @@ internal sealed class RecentFlushes(TimeProvider time)
     {
         lock (gate)
         {
+            if (newer is not null && time.GetElapsedTime(sampled) < SampleInterval)
+                return;
+            sampled = time.GetTimestamp();
             Rotate();
             (newer ??= new RecentValues()).Add(duration.TotalMicroseconds, 1);
         }
     }
 
-    private double? MedianMs()
+    /// <summary>Returns the median; null while there are hardly any flushes.</summary>
+    public double? MedianMs()
     {
         var both = new RecentValues();
         lock (gate)

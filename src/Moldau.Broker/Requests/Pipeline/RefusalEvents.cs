@@ -5,14 +5,16 @@ using Moldau.Protocol.Messages;
 namespace Moldau.Broker.Requests.Pipeline;
 
 /// <summary>
-/// Creates the events for members and producers that are refused. They follow from the response, because the handler refuses some requests
-/// and the coordinator others, which does not know the user.
+/// Creates the events for members, producers and logins that are refused. They follow from the response, because the handler refuses some
+/// requests and the coordinator others, which does not know the user.
 /// </summary>
 internal static class RefusalEvents
 {
     /// <summary>Returns the event for a response with an error; null if the error is routine.</summary>
     public static Occurrence? Of(RequestContext context, ErrorCode error) =>
         error is ErrorCode.ProducerFenced or ErrorCode.InvalidProducerEpoch ? OfProducer(context.RequestMessage, context.Version)
+        : error == ErrorCode.SaslAuthenticationFailed && context.ResponseMessage is SaslAuthenticateResponse login
+            ? EventCatalog.LoginRefused.Of(context.ClientId ?? "").With(EventField.Reason, login.ErrorMessage?.TrimEnd('.'))
         : KeepsMemberOut(error) ? OfMember(context, error)?.With(EventField.Error, error.KafkaName())
         : null;
 

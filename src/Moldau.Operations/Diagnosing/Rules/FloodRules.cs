@@ -49,7 +49,7 @@ internal static class FloodRules
             Subject.Client(client.ClientId),
             $"Client {Phrases.Client(client)} is throttled by the quota {throttle.Quota}"
                 + (throttle.Limit is { } limit ? $"={limit.ToString("0.###", CultureInfo.InvariantCulture)}" : "")
-                + $": {Numbers.Of(throttle.Count, "pause")} of {Phrases.Time(throttle.TotalMs)} in all, the last {evidence.Ago(throttle.LastMs)}.",
+                + $": {Numbers.Of(throttle.Count, "pause")} of {Numbers.Of(throttle.TotalMs / Math.Max(1, throttle.Count))} ms on average, the last {evidence.Ago(throttle.LastMs)}.",
             [new Remedy("If the client needs more, find its quota, and raise it with 'moldau quota set'.", ShellCommand.Of("quota list"))]
         );
 

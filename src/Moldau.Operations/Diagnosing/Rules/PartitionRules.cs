@@ -16,7 +16,7 @@ internal static class PartitionRules
         ];
         PartitionStatus[] others = [.. status.Partitions.Where(each => !explained.Contains(each))];
         if (others.Length > 0)
-            yield return Unhealthy(evidence, others);
+            yield return UnreachedLeader(status.View, others) ?? Unhealthy(evidence, others);
         ClusterView view = status.View;
         HashSet<int> alive = [.. view.Cluster.Brokers.Select(static broker => broker.Id)];
         if (MoveObstacles.Of([.. view.Moving.Values], alive, OngoingReassignments.LeaderlessOf(view.Topics)) is { } obstacles)
@@ -29,9 +29,38 @@ internal static class PartitionRules
             );
     }
 
+    // One follower may just be slow. If several lack only what one leader has, the cause is the way to that leader.
+    private static Finding? UnreachedLeader(ClusterView view, PartitionStatus[] partitions)
+    {
+        int leader = partitions[0].State.LeaderId;
+        int[] late = LateBrokers(partitions);
+        if (late.Length < 2 || !partitions.All(each => each.State.LeaderId == leader && each.State.Isr is [var only] && only == leader))
+            return null;
+        if (partitions.Any(each => view.Moving.ContainsKey(each.Partition)))
+            return null;
+        return new Finding(
+            RuleNames.BrokerAddress,
+            Harm.SeverityOf(partitions),
+            Subject.Broker(leader),
+            $"Broker {leader} runs, but brokers {string.Join(", ", late)} do not copy what it leads: the address that it advertises to them "
+                + $"is probably wrong or blocked.{Harm.Describe(partitions)}",
+            [
+                new Remedy(
+                    "Their logs name the address and the error (event 70). Correct its entry for inter.broker.listener.name in "
+                        + "advertised.listeners, and restart it.",
+                    ShellCommand.Of("config describe", "broker").With("--name", $"{leader}").With("--all")
+                ),
+                new Remedy("If they have only just restarted, wait until their lag is 0.", ShellCommand.Of("cluster status")),
+            ]
+        );
+    }
+
+    private static int[] LateBrokers(PartitionStatus[] partitions) =>
+        [.. partitions.SelectMany(static each => each.State.Replicas.Except(each.State.Isr)).Distinct().Order()];
+
     private static Finding Unhealthy(Evidence evidence, PartitionStatus[] partitions)
     {
-        int[] late = [.. partitions.SelectMany(static each => each.State.Replicas.Except(each.State.Isr)).Distinct().Order()];
+        int[] late = LateBrokers(partitions);
         bool isThrottled = partitions.Any(each =>
             evidence.Settings.GetValueOrDefault((each.Partition.Topic, TopicKeys.Throttled), "").Length > 0
         );

@@ -4,11 +4,18 @@ using Moldau.Operations.Formats;
 
 namespace Moldau.Operations.Diagnosing.Rules;
 
-/// <summary>Finds clients whose records or requests are refused, and consumers that may not join their group.</summary>
+/// <summary>Finds clients whose logins, records or requests are refused, and consumers that may not join their group.</summary>
 internal static class RefusalRules
 {
     // A topic that is being created is unknown for a moment.
     private const int UnknownTopicMin = 20;
+
+    // Fewer were a mistyped command.
+    private const int FailedLoginsMin = 3;
+
+    // Clients ask again at least once a second.
+    private const int CoordinatorSearchesMin = 10,
+        CoordinatorSearchMs = 5000;
 
     public static IEnumerable<Finding> Apply(Evidence evidence) =>
         [
@@ -34,8 +41,21 @@ internal static class RefusalRules
                     ),
                 ]
             ),
+            .. evidence
+                .RecentEvents.Reverse()
+                .Where(static each => each.Is(EventCatalog.LoginRefused))
+                .Select(each => OfLogin(evidence, each)),
             .. evidence.Applications.SelectMany(client => OfErrors(evidence, client)),
         ];
+
+    private static Finding OfLogin(Evidence evidence, ClusterEvent refusal) =>
+        new(
+            RuleNames.ClientErrors,
+            refusal.Count >= FailedLoginsMin ? evidence.SeverityAt(refusal.LastMs)!.Value : Severity.Notice,
+            Subject.Client(refusal.Subject),
+            $"{refusal.Message} ({Numbers.Of(refusal.Count, "time")}, last {evidence.Ago(refusal.LastMs)}).",
+            [new Remedy($"Its name, password or token is wrong. The log of broker {refusal.Node} says which (event 90).")]
+        );
 
     private static Finding Refused(Evidence evidence, ClientIdentity client, RecordRefusal refusal, Severity severity) =>
         new(
@@ -85,7 +105,7 @@ internal static class RefusalRules
         where error.Api is not ("JoinGroup" or "ConsumerGroupHeartbeat" or "ShareGroupHeartbeat" or "StreamsGroupHeartbeat")
         where !client.Refusals.Any(refusal => refusal.Error == error.Error)
         let severity = evidence.SeverityAt(error.LastMs)
-        let remedy = RemedyFor(client, error)
+        let remedy = RemedyFor(client, error) ?? WithoutCoordinator(evidence, error)
         where severity is not null && remedy is not null
         group (error, severity, remedy) by error.Error into same
         let last = same.First()
@@ -101,11 +121,23 @@ internal static class RefusalRules
             [last.remedy!]
         );
 
+    // With a broker that is down, the finding about that broker explains it.
+    private static Remedy? WithoutCoordinator(Evidence evidence, ClientError error) =>
+        error is { Api: "FindCoordinator", Error: "COORDINATOR_NOT_AVAILABLE", Count: >= CoordinatorSearchesMin }
+        && evidence.Insight.NowMs - error.LastMs <= CoordinatorSearchMs
+        && evidence.Status.Problems.Count == 0
+            ? new(
+                "Its group or transaction has no coordinator, usually because the internal topic cannot be created: the cluster has "
+                    + $"{Numbers.Of(evidence.View.Cluster.Brokers.Count, "broker")}, and offsets.topic.replication.factor and "
+                    + "transaction.state.log.replication.factor are 3 by default. Start more brokers, or lower these and "
+                    + "transaction.state.log.min.isr, and restart. The log of the broker has the reason (event 12)."
+            )
+            : null;
+
     private static Remedy? RemedyFor(ClientActivity client, ClientError error) =>
         error.Error switch
         {
             "UNKNOWN_SERVER_ERROR" => new("That is a bug, and the log of the broker has the details (event 1). Please report it."),
-            "SASL_AUTHENTICATION_FAILED" => new("Its name, password or token is wrong. The log of the broker says which."),
             "OFFSET_OUT_OF_RANGE" when error.Api == "Fetch" => new(
                 "It has asked for records that are not there: usually retention had deleted them before it read them. "
                     + "It goes on at its auto.offset.reset. Raise retention.ms or retention.bytes, or let it read faster."
