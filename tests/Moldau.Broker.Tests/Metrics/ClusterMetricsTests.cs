@@ -24,6 +24,13 @@ public sealed partial class ClusterMetricsTests
             async world =>
             {
                 await UseAsync(world);
+                // The median of the flushes needs some that are apart in time.
+                for (int i = 0; i < 5; i++)
+                {
+                    await world.World.Driver.Scheduler.Delay(TimeSpan.FromSeconds(1));
+                    await CommitAsync(world);
+                }
+
                 HashSet<string> exported =
                 [
                     .. (await ScrapeAllAsync(world)).SelectMany(static scrape => scrape.Names).Select(static name => name.Split('{')[0]),

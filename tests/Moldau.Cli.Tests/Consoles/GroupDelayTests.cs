@@ -78,7 +78,7 @@ public sealed class GroupDelayTests
         await using WebConsole console = Serve(kafka);
         using var browser = new Browser(console.Url);
 
-        await browser.UntilAsync("", "Not examined: group current");
+        await browser.UntilAsync("", "Not examined: some groups");
     }
 
     [Theory]

@@ -66,7 +66,7 @@ public sealed class BrowserTests
                     ["reassignments"] = "No partition is being moved",
                     ["groups"] = "billing",
                     ["group?id=billing"] = "Move its offsets",
-                    ["offsets?id=billing&to=beginning"] = "Afterwards",
+                    ["offsets?id=billing&to=beginning"] = "Move them",
                     ["users"] = "everybody may do everything",
                     ["access?user=alice&operation=write&resource=topic:orders"] = "Yes",
                     ["quotas"] = "There are none",

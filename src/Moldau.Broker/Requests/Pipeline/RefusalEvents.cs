@@ -1,3 +1,4 @@
+using Moldau.Broker.Insight;
 using Moldau.Insight;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
@@ -12,9 +13,18 @@ internal static class RefusalEvents
 {
     /// <summary>Returns the event for a response with an error; null if the error is routine.</summary>
     public static Occurrence? Of(RequestContext context, ErrorCode error) =>
+        error == ErrorCode.SaslAuthenticationFailed ? OfLogin(context) : OfClient(context, error)?.By(context.Access, context.ClientId);
+
+    // There is no user yet.
+    private static Occurrence OfLogin(RequestContext context) =>
+        EventCatalog
+            .LoginRefused.Of(context.ClientId ?? "")
+            .With(EventField.Client, context.ClientId ?? "")
+            .With(EventField.Address, context.Connection.RemoteAddress?.ToString() ?? "")
+            .With(EventField.Reason, (context.ResponseMessage as SaslAuthenticateResponse)?.ErrorMessage?.TrimEnd('.'));
+
+    private static Occurrence? OfClient(RequestContext context, ErrorCode error) =>
         error is ErrorCode.ProducerFenced or ErrorCode.InvalidProducerEpoch ? OfProducer(context.RequestMessage, context.Version)
-        : error == ErrorCode.SaslAuthenticationFailed && context.ResponseMessage is SaslAuthenticateResponse login
-            ? EventCatalog.LoginRefused.Of(context.ClientId ?? "").With(EventField.Reason, login.ErrorMessage?.TrimEnd('.'))
         : KeepsMemberOut(error) ? OfMember(context, error)?.With(EventField.Error, error.KafkaName())
         : null;
 

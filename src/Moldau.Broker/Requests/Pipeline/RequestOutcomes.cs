@@ -27,7 +27,7 @@ internal sealed class RequestOutcomes(ClientTable clients, EventLog events)
         {
             context.Connection.Usage?.Account.Failed(context.Handler.Name, error.KafkaName(), clients.NowMs);
             if (RefusalEvents.Of(context, error) is { } refusal)
-                events.Add(refusal.By(context.Access, context.ClientId));
+                events.Add(refusal);
         }
 
         if (!ChangeEvents.Concerns(context.Handler.Key))
