@@ -89,8 +89,14 @@ internal static class ClientsPage
             Cell.Rate(client.RequestsPerSecond.Requests),
             Cell.Bytes((long)client.RecordsPerSecond.BytesIn),
             Cell.Bytes((long)client.RecordsPerSecond.BytesOut),
-            Cell.Count((long)client.Requests.Errors) with { Tone = errors },
-            Cell.Seconds((long)Math.Ceiling(client.Requests.ThrottleMs / 1000)) with { Tone = throttling },
+            Cell.Count((long)client.Requests.Errors) with
+            {
+                Tone = errors,
+            },
+            Cell.Seconds((long)Math.Ceiling(client.Requests.ThrottleMs / 1000)) with
+            {
+                Tone = throttling,
+            },
             Cell.List(client.Topics.Select(static each => each.Topic).ToArray(), NamedTopics),
         ];
     }
