@@ -3,6 +3,7 @@ using Moldau.Client.Admin;
 using Moldau.Client.Consuming;
 using Moldau.Client.Producing;
 using Moldau.Operations.Diagnosing;
+using Moldau.Processes;
 using Moldau.Protocol;
 using Moldau.Testing;
 using Moldau.Web.Visitors;
@@ -93,12 +94,15 @@ public sealed class GroupDiagnosisTests : IAsyncLifetime
         Finding finding = await OnlyAsync(RuleNames.GroupStuck, "stuck at offset 7 of payments-1", "member reader (127.0.0.1)");
         Assert.Equal(
             [
-                "moldau consume payments:1 --from 7 --max 1",
+                "moldau consume payments --partition 1 --from 7 --max 1",
                 "moldau doctor --watch 120",
                 "moldau group reset billing --topic payments:1 --to 8",
             ],
             CommandsOf(finding)
         );
+        string[] show = [.. CommandsOf(finding)[0].Split(' ')[1..], "--format", "json", "--bootstrap", Bootstrap];
+        Finished shown = await ChildProcess.RunAsync(MoldauCli.Executable, show, token: Cancellation);
+        Assert.Contains("\"offset\":7", Assert.Single(shown.Lines), StringComparison.Ordinal);
     }
 
     [Fact]

@@ -16,8 +16,9 @@ internal static class FloodRules
         BytesPerSecond = 5 * 1024 * 1024,
         BytesMin = 16 * 1024 * 1024;
 
-    private const int RequestsPerConnection = 20,
-        CommitFactor = 10;
+    private const double RequestsPerConnection = 20,
+        CommitFactor = 10,
+        MetadataFactor = 0.25;
 
     // A fetch that returns less has returned nothing, mostly.
     private const double EmptyFetchBytes = 10;
@@ -81,9 +82,16 @@ internal static class FloodRules
             )
             : null;
 
-    // Processes with the same client id and address count as one client. Many frameworks commit after each poll.
+    // Processes with the same client id and address count as one client. Many frameworks commit after each poll. Metadata is
+    // needed once in minutes, and is expensive.
     private static double LimitOf(ClientActivity client, ApiActivity api) =>
-        Math.Max(RequestsPerSecond, RequestsPerConnection * client.Connections) * (api.Api == "OffsetCommit" ? CommitFactor : 1);
+        Math.Max(RequestsPerSecond, RequestsPerConnection * client.Connections)
+        * api.Api switch
+        {
+            "OffsetCommit" => CommitFactor,
+            "Metadata" => MetadataFactor,
+            _ => 1,
+        };
 
     // Requests that move records, or belong to their transactions, are the purpose of a cluster.
     private static bool IsWaste(ClientActivity client, ApiActivity api) =>

@@ -15,6 +15,9 @@ internal static class LagRules
 
     private const double SoonSeconds = 60;
 
+    // Rates that are closer than this are equal, as far as a short watch can tell.
+    private const double CatchingUpFactor = 1.05;
+
     private enum Cause
     {
         Unread,
@@ -108,11 +111,13 @@ internal static class LagRules
     private static Finding Stuck(WatchedGroup group, WatchedPosition[] positions)
     {
         WatchedPosition first = positions.FirstOrDefault(static each => each.IsCommitted) ?? positions[0];
-        string member = Phrases.Member(first.Owner!),
-            place = $"{first.Partition.Topic}:{first.Partition.Partition}";
+        string member = Phrases.Member(first.Owner!);
         Remedy skip = new(
             "To give up that record, stop the members, and move the group past it.",
-            ShellCommand.Of("group reset", group.Id).With("--topic", place).With("--to", first.Offset + 1)
+            ShellCommand
+                .Of("group reset", group.Id)
+                .With("--topic", $"{first.Partition.Topic}:{first.Partition.Partition}")
+                .With("--to", first.Offset + 1)
         );
         return new Finding(
             RuleNames.GroupStuck,
@@ -127,7 +132,11 @@ internal static class LagRules
             [
                 new Remedy(
                     "Read the log of that member: it may hang, or fail on one record again and again. This shows the record.",
-                    ShellCommand.Of("consume", place).With("--from", first.Offset).With("--max", 1)
+                    ShellCommand
+                        .Of("consume", first.Partition.Topic)
+                        .With("--partition", first.Partition.Partition)
+                        .With("--from", first.Offset)
+                        .With("--max", 1)
                 ),
                 new Remedy(
                     "A slow member that commits only after many records looks the same. To tell, watch it for longer.",
@@ -143,7 +152,7 @@ internal static class LagRules
         double read = positions.Sum(static each => Math.Max(0, each.Advance)) / group.Seconds,
             written = positions.Sum(each => evidence.Partitions[each.Partition].PerSecond);
         long lag = positions.Sum(static each => each.Lag);
-        double? needed = read > written ? lag / (read - written) : null;
+        double? needed = read > written * CatchingUpFactor ? lag / (read - written) : null;
         string[] members =
         [
             .. positions

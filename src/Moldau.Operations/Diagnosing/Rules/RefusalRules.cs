@@ -147,7 +147,7 @@ internal static class RefusalRules
                 ShellCommand.Of("topic list")
             ),
             _ when error.Error.EndsWith("_AUTHORIZATION_FAILED", StringComparison.Ordinal) => new(
-                "The user lacks a permission. The log of the broker names it.",
+                "The user lacks a permission. The error of the client names the resource, and so does the audit log (moldau.audit.file).",
                 ShellCommand.Of("acl list").With("--user", client.Identity.User)
             ),
             _ => null,
