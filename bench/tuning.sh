@@ -43,6 +43,9 @@ percentiles() { echo "$(figure p50 1 1) | $(figure p99 1 1)"; }
 label() { [ -z "$1" ] && echo none || echo "\`$1\`"; }
 
 start 1 fsync
+# A new node compiles its code in the first seconds.
+bench produce ''
+bench produce ''
 printf '| options of `bench produce` | MB/s | bytes stored for a record |\n|---|---:|---:|\n'
 for options in '' '-X batch.size=16384' '-X batch.size=1024' '-X linger.ms=0' '-X max.in.flight.requests.per.connection=1' \
   '-X enable.idempotence=false' '--record-size 100' '--partitions 1' '--partitions 200' '--payload text' \
@@ -71,10 +74,10 @@ durability() {
     local throughput
     throughput=$(megabytes)
     bench latency "$options"
-    echo "| \`$1\` | $(label "$options") | $throughput | $(percentiles) |"
+    echo "| \`$1\` | $(label "$options") | $throughput | $(figure p50 1 1) |"
   done
 }
 
-printf '\n| `moldau.durability` | options | MB/s | p50 (ms) | p99 (ms) |\n|---|---|---:|---:|---:|\n'
+printf '\n| `moldau.durability` | options | MB/s | p50 (ms) |\n|---|---|---:|---:|\n'
 durability fsync '-r 3 -c min.insync.replicas=2' '-r 3 -c min.insync.replicas=1' '-r 3 -X acks=1' '-r 3 -X acks=0' '-r 1'
 durability pagecache '-r 3 -c min.insync.replicas=2' '-r 1'
