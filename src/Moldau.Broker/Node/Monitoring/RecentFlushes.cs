@@ -10,7 +10,8 @@ internal sealed class RecentFlushes(TimeProvider time)
 
     private static readonly TimeSpan Period = TimeSpan.FromSeconds(30);
 
-    // Each moment counts the same. By their number, a few seconds of fast flushes would outweigh a minute of slow ones.
+    // At most one flush is kept in this time. A fast disk flushes far more often than a slow one, so that if all were kept, a few fast
+    // seconds would outweigh a slow minute.
     private static readonly TimeSpan SampleInterval = TimeSpan.FromMilliseconds(250);
 
     private readonly Lock gate = new();

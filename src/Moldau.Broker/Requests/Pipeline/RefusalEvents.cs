@@ -15,7 +15,7 @@ internal static class RefusalEvents
     public static Occurrence? Of(RequestContext context, ErrorCode error) =>
         error == ErrorCode.SaslAuthenticationFailed ? OfLogin(context) : OfClient(context, error)?.By(context.Access, context.ClientId);
 
-    // There is no user yet.
+    // Before a login, the access of a connection has neither a user nor an address.
     private static Occurrence OfLogin(RequestContext context) =>
         EventCatalog
             .LoginRefused.Of(context.ClientId ?? "")

@@ -29,7 +29,7 @@ internal static class PartitionRules
             );
     }
 
-    // One follower may just be slow. If several lack only what one leader has, the cause is the way to that leader.
+    // One follower may just be slow. If several are behind only in the partitions of one leader, they probably cannot connect to it.
     private static Finding? UnreachedLeader(ClusterView view, PartitionStatus[] partitions)
     {
         int leader = partitions[0].State.LeaderId;

@@ -10,10 +10,10 @@ internal static class RefusalRules
     // A topic that is being created is unknown for a moment.
     private const int UnknownTopicMin = 20;
 
-    // Fewer were a mistyped command.
+    // Fewer failed logins are probably a mistyped password, and only a notice.
     private const int FailedLoginsMin = 3;
 
-    // Clients ask again at least once a second.
+    // A client without a coordinator asks at least once a second. If it has not asked for this long, it has found one.
     private const int CoordinatorSearchesMin = 10,
         CoordinatorSearchMs = 5000;
 
@@ -121,7 +121,7 @@ internal static class RefusalRules
             [last.remedy!]
         );
 
-    // With a broker that is down, the finding about that broker explains it.
+    // Only in a healthy cluster: a broker that is down also leaves clients without a coordinator, and has its own finding.
     private static Remedy? WithoutCoordinator(Evidence evidence, ClientError error) =>
         error is { Api: "FindCoordinator", Error: "COORDINATOR_NOT_AVAILABLE", Count: >= CoordinatorSearchesMin }
         && evidence.Insight.NowMs - error.LastMs <= CoordinatorSearchMs

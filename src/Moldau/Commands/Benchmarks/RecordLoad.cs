@@ -34,7 +34,7 @@ internal sealed class RecordLoad(Session session, BenchTopic topic, int recordBy
     /// <exception cref="KafkaException">Records were not delivered.</exception>
     public async Task<(long Records, TimeSpan Took)> RunAsync(TimeSpan time, long recordsMax, LatencyHistogram? latencies)
     {
-        // This waits for the leaders of the new topic. With acks=0, what they refuse until then would be lost.
+        // Counting waits until the new topic has its leaders. With acks=0, what they refuse until then would be lost.
         if (sent == 0)
             await topic.CountAsync();
         long start = session.Time.GetTimestamp(),
