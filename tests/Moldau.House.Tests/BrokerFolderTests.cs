@@ -21,6 +21,7 @@ public sealed partial class BrokerFolderTests
         "Quotas",
         "Controllers",
         "Partitions",
+        "Tiering",
         "Replication",
         "Coordination",
         "Sharing",

@@ -15,6 +15,7 @@ public sealed class DependencyRuleTests
         "Moldau.Schemas",
         "Moldau.Registry",
         "Moldau.Insight",
+        "Moldau.Tiering",
     ];
 
     private static readonly Dictionary<string, string[]> Allowed = new()
@@ -31,6 +32,8 @@ public sealed class DependencyRuleTests
         ["Moldau.Insight"] = ["Moldau.Protocol"],
         ["Moldau.Coordinators"] = ["Moldau.Protocol", "Moldau.Insight"],
         ["Moldau.Replication"] = ["Moldau.Protocol"],
+        ["Moldau.Tiering"] = ["Moldau.Protocol"],
+        ["Moldau.ObjectStores"] = ["Moldau.Runtime"],
         ["Moldau.Storage"] = ["Moldau.Protocol", "Moldau.Runtime"],
         ["Moldau.Simulation"] = ["Moldau.Protocol", "Moldau.Runtime", "Moldau.Storage"],
         ["Moldau.Client"] = ["Moldau.Protocol", "Moldau.Runtime", "Moldau.Security"],
@@ -52,6 +55,8 @@ public sealed class DependencyRuleTests
             "Moldau.Coordinators",
             "Moldau.Replication",
             "Moldau.Storage",
+            "Moldau.ObjectStores",
+            "Moldau.Tiering",
             "Moldau.Client",
         ],
         ["Moldau.Aspire.Hosting"] = [],

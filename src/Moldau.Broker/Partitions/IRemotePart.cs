@@ -1,0 +1,48 @@
+using Moldau.Protocol;
+using Moldau.Storage;
+using Moldau.Storage.Indexes;
+
+namespace Moldau.Broker.Partitions;
+
+/// <summary>
+/// Represents the records of a partition below the start of its local log. No method blocks, and none throws for a failure of the store.
+/// A cancellation ends only the caller's wait: the download goes on, so that the next call finds its result.
+/// </summary>
+internal interface IRemotePart
+{
+    /// <summary>Gets the last offset that is in the tier: -1 if there is none, null while the metadata of the tier is not known.</summary>
+    long? HighestOffset { get; }
+
+    /// <summary>Reads batches of one segment, from the one that has an offset. Completes at once if they are in the cache.</summary>
+    /// <param name="offset">The first offset, between the start of the log and that of its local part.</param>
+    /// <param name="endOffset">No batch that begins at or after this offset is returned.</param>
+    /// <param name="maxBytes">The size that the result should not exceed.</param>
+    /// <param name="atLeastOneBatch">Whether the first batch is returned even if it is larger.</param>
+    /// <param name="withAborted">Whether the aborted transactions that reach into the batches are wanted.</param>
+    /// <param name="cancellation">Ends the wait.</param>
+    ValueTask<RemoteRead> ReadAsync(
+        long offset,
+        long endOffset,
+        int maxBytes,
+        bool atLeastOneBatch,
+        bool withAborted,
+        CancellationToken cancellation
+    );
+
+    /// <summary>Returns the first record in the tier at or after a timestamp.</summary>
+    Task<RemoteSearch> FindByTimeAsync(long timestampMs, CancellationToken cancellation);
+
+    /// <summary>Returns the first record with the largest timestamp in the tier.</summary>
+    Task<RemoteSearch> FindLargestTimestampAsync(CancellationToken cancellation);
+}
+
+/// <summary>Represents the result of a read from the tier.</summary>
+/// <param name="Error">NONE, OFFSET_OUT_OF_RANGE, or an error after which clients try again. Its cause has been logged.</param>
+/// <param name="Records">A region of the cache, which the caller releases once. It may end within a batch, but not within the first.</param>
+/// <param name="Aborted">The aborted transactions, if they were wanted.</param>
+internal readonly record struct RemoteRead(ErrorCode Error, RecordBytes Records, IReadOnlyList<AbortedTransaction> Aborted);
+
+/// <summary>Represents the result of a search in the tier.</summary>
+/// <param name="Error">NONE, or an error after which clients try again. Its cause has been logged.</param>
+/// <param name="Found">The record; null if there is none.</param>
+internal readonly record struct RemoteSearch(ErrorCode Error, TimestampedOffset? Found);

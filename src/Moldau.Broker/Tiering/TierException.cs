@@ -1,0 +1,4 @@
+namespace Moldau.Broker.Tiering;
+
+/// <summary>The exception for an operation of the tier that failed, because of the store, its content or the metadata topic.</summary>
+internal sealed class TierException(string message, Exception? inner = null) : Exception(message, inner);
