@@ -62,6 +62,33 @@ public sealed record LogConfig
     /// <summary>Gets <c>retention.ms</c>: the age up to which records are kept; -1 for no limit.</summary>
     public long RetentionMs { get; init; } = 7L * 24 * 60 * 60 * 1000;
 
+    /// <summary>
+    /// Gets <c>remote.storage.enable</c>: whether the log may start before its first segment. A log whose topic is not known yet is opened
+    /// as a tiered one if the node has a tier, because a start that was raised by mistake would have the tier's records deleted.
+    /// </summary>
+    public bool IsTiered { get; init; }
+
+    /// <summary>Gets <c>remote.log.copy.disable</c>: whether new segments stay on the disk only, for the whole retention.</summary>
+    public bool IsCopyDisabled { get; init; }
+
+    /// <summary>Gets whether segments are copied to the tier, and removed from the disk only then.</summary>
+    public bool IsCopied => IsTiered && !IsCopyDisabled;
+
+    /// <summary>Gets the effective <c>local.retention.bytes</c>: the size that a copied log keeps on the disk; -1 for no limit.</summary>
+    public long LocalRetentionBytes { get; init; } = -1;
+
+    /// <summary>Gets the effective <c>local.retention.ms</c>: the age up to which a copied log keeps segments; -1 for no limit.</summary>
+    public long LocalRetentionMs { get; init; } = -1;
+
+    /// <summary>Gets the effective <c>remote.copy.lag.ms</c>: the age at which a segment is copied; -1 if age does not count.</summary>
+    public long CopyLagMs { get; init; }
+
+    /// <summary>Gets the effective <c>remote.copy.lag.bytes</c>: the newer bytes after which a segment is copied; -1 if they do not count.</summary>
+    public long CopyLagBytes { get; init; } = -1;
+
+    /// <summary>Gets <c>remote.log.delete.on.disable</c>: whether the tier's segments are deleted when the log is no longer tiered.</summary>
+    public bool DeletesTierOnDisable { get; init; }
+
     /// <summary>Gets <c>max.message.bytes</c>: the maximum size of a batch.</summary>
     public int MaxMessageBytes { get; init; } = 1024 * 1024 + 12;
 

@@ -58,16 +58,24 @@ public sealed class PartitionLog
         get => log.Config;
         set
         {
-            // The lock only keeps a move from copying the previous configuration.
+            // Without the lock a move may copy the previous configuration, and a tier is forgotten only by the next retention.
             bool isHeld = TryHold(out HeldLog held);
+            bool becomesTiered = value.IsTiered && !log.Config.IsTiered;
             log.Config = value;
-            if (isHeld)
-                held.Dispose();
+            if (becomesTiered)
+                log.Directory.LogStartsChanged = true;
+            if (!isHeld)
+                return;
+            using (held)
+                LogRetention.ForgetTierIfOff(held.State);
         }
     }
 
-    /// <summary>Gets the first offset that can be read.</summary>
+    /// <summary>Gets the first offset of the whole log, on the disk or in the tier.</summary>
     public Offset LogStartOffset => (Offset)log.LogStartOffset;
+
+    /// <summary>Gets the first offset on the disk, below which <see cref="Read"/> returns OFFSET_OUT_OF_RANGE.</summary>
+    public Offset LocalStartOffset => (Offset)log.LocalStartOffset;
 
     /// <summary>Gets the offset of the next record.</summary>
     public Offset LogEndOffset => (Offset)log.End.Offset;
@@ -418,8 +426,14 @@ public sealed class PartitionLog
     /// later epoch has begun. Blocks, because the truncation is flushed.
     /// </summary>
     /// <exception cref="LogUnavailableException">The log is closed or its directory is offline.</exception>
-    public ErrorCode TruncateTo(Offset offset, int leaderEpoch = int.MaxValue) =>
-        GuardedTruncation.Run(this, offset, leaderEpoch, LogTruncation.TruncateTo, offset);
+    public ErrorCode TruncateTo(Offset offset, int leaderEpoch = int.MaxValue)
+    {
+        using HeldLog held = HoldSegments();
+        // An empty log at an offset in the tier would lack the epochs and producers before it. From its start it gets them anew.
+        if (held.State.Config.IsTiered && offset < held.State.Segments[0].BaseOffset)
+            return TruncateFullyAndStartAt((Offset)Math.Min(offset, LogStartOffset), leaderEpoch);
+        return GuardedTruncation.Run(this, offset, leaderEpoch, LogTruncation.TruncateTo, offset);
+    }
 
     /// <summary>Removes everything. The log continues at an offset. Blocks and returns errors as <see cref="TruncateTo"/> does.</summary>
     /// <exception cref="LogUnavailableException">The log is closed or its directory is offline.</exception>
@@ -601,6 +615,24 @@ public sealed class PartitionLog
             isConsistent = now.IsConsistent;
         if (!isConsistent || Partition == Directories.WellKnown.ClusterMetadata || !now.Directory.StaysOnlineAfter(broken))
             now.Directory.Fail(broken);
+    }
+
+    /// <summary>Runs work that may block, without the lock, and handles its failure as <see cref="Locked"/> does.</summary>
+    /// <exception cref="LogUnavailableException">The log is closed or its directory is offline, maybe because the work failed.</exception>
+    internal T Unlocked<T>(Func<T> work)
+    {
+        Locked(static _ => true);
+        try
+        {
+            return work();
+        }
+        catch (IOException broken) when (broken is not LogUnavailableException)
+        {
+            // A damaged batch or index concerns this log only.
+            if (broken is not (RecordFormatException or IndexException))
+                HandleFailure(broken);
+            throw new LogUnavailableException(log.Partition, broken);
+        }
     }
 
     /// <summary>Runs a change with the lock held, after an action that may block.</summary>

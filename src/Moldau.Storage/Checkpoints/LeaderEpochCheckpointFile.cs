@@ -12,26 +12,34 @@ internal static class LeaderEpochCheckpointFile
     public const string Name = "leader-epoch-checkpoint";
 
     /// <summary>Replaces the file. Blocking: flushes.</summary>
-    public static void Write(IFileSystem files, string directory, EpochStart[] epochs)
+    public static void Write(IFileSystem files, string directory, EpochStart[] epochs) =>
+        AtomicFile.Write(files, directory, Name, Format(epochs));
+
+    /// <summary>Returns the content of the file.</summary>
+    public static string Format(EpochStart[] epochs)
     {
         var text = new StringBuilder(8 + epochs.Length * 12);
         text.Append(CultureInfo.InvariantCulture, $"0\n{epochs.Length}\n");
         foreach (EpochStart entry in epochs)
             text.Append(CultureInfo.InvariantCulture, $"{entry.Epoch.Value} {entry.StartOffset}\n");
-        AtomicFile.Write(files, directory, Name, text.ToString());
+        return text.ToString();
     }
 
     /// <summary>Reads the file. Returns no epochs if it is absent.</summary>
     /// <exception cref="CheckpointException">The file is damaged.</exception>
-    public static EpochStart[] Read(IFileSystem files, string directory)
+    public static EpochStart[] Read(IFileSystem files, string directory) =>
+        Parse(Path.Join(directory, Name), AtomicFile.Read(files, directory, Name, Limits.CheckpointBytesMax));
+
+    /// <summary>Parses the content of a file.</summary>
+    /// <exception cref="CheckpointException">The content is damaged.</exception>
+    public static EpochStart[] Parse(string path, string? text)
     {
-        string? text = AtomicFile.Read(files, directory, Name, Limits.CheckpointBytesMax);
         if (string.IsNullOrEmpty(text))
             return [];
-        var lines = new CheckpointLines(Path.Join(directory, Name), text);
+        var lines = new CheckpointLines(path, text);
         int count = lines.Header();
         if (count > Limits.LeaderEpochsMax)
-            throw new CheckpointException(Path.Join(directory, Name), $"{count} epochs");
+            throw new CheckpointException(path, $"{count} epochs");
         var epochs = new List<EpochStart>();
         for (int i = 0; i < count; i++)
         {

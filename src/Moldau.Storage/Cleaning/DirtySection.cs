@@ -42,7 +42,7 @@ internal readonly record struct DirtySection(
     {
         int truncations = log.Truncations;
         LogSegment[] segments = log.Segments;
-        long start = log.LogStartOffset;
+        long start = log.LocalStartOffset;
         long dirty = log.CleanedTo < start || log.CleanedTo > log.End.Offset ? start : log.CleanedTo;
         ReadOnlySpan<LogSegment> closed = segments.AsSpan(LogState.Floor(segments, dirty)..^1);
         // Segments that are not durable are excluded, since recovery takes a gap in them for lost records.

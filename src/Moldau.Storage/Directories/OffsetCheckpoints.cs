@@ -44,7 +44,7 @@ internal static class OffsetCheckpoints
         directory.Journal.Turn();
     }
 
-    /// <summary>Writes the start offsets of logs that do not start with their first segment.</summary>
+    /// <summary>Writes the start offsets of tiered logs, and of those that do not start with their first segment.</summary>
     public static void WriteLogStarts(LogDirectory directory, LogStore store) => Write(directory, store, OffsetCheckpointFile.LogStart);
 
     /// <summary>Writes the high watermarks.</summary>
@@ -184,6 +184,7 @@ internal static class OffsetCheckpoints
             // A follower may fetch ahead of its flushes. After a power cut, the records would be missed: see LastRun.
             OffsetCheckpointFile.HighWatermark => log.FlushOnAppend ? Math.Min(log.HighWatermark, log.Durable.Offset) : log.HighWatermark,
             OffsetCheckpointFile.Cleaner => log.CleanedTo >= 0 ? log.CleanedTo : null,
+            _ when log.Config.IsTiered => log.LogStartOffset,
             // While a power cut can still bring back removed segments, the start offset is needed to keep their records deleted.
             _ => log.LogStartOffset > log.Segments[0].BaseOffset || log.Removals != log.RemovalsFlushed ? log.LogStartOffset : null,
         };

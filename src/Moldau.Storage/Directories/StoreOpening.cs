@@ -78,6 +78,9 @@ internal sealed class StoreOpening(LogStore store, IProgress<RecoveryProgress>? 
     // After the moves: a copy that was about to replace its log has the only name under which the records are found.
     private void LeaveTieredLogs()
     {
+        // With a tier every log is opened as a tiered one, which keeps its start.
+        if (store.Options.DefaultConfig.IsTiered)
+            return;
         string? metadata = work.Find(static log => log.Partition == WellKnown.ClusterMetadata).Folder;
         if (metadata is not null)
         {

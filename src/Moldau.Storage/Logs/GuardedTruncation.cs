@@ -39,19 +39,19 @@ internal static class GuardedTruncation
                 log.Locked(static _ => true, beforehand: state.Directory.WriteCleanedOffsets);
             }
 
-            bool isStartLower = false;
+            bool isStartToSave = false;
             ErrorCode error = log.Locked(now =>
             {
                 if (leaderEpoch < state.Fence)
                     return ErrorCode.FencedLeaderEpoch;
                 long start = state.LogStartOffset;
                 cut(state, argument, now);
-                // The log was replaced by an empty one below its first segment.
-                isStartLower = state.LogStartOffset < start;
-                state.Directory.LogStartsChanged |= isStartLower;
+                // The log was replaced by an empty one below its first segment, or it is tiered, and its segments do not tell its start.
+                isStartToSave = state.LogStartOffset < start || (state.Config.IsTiered && state.LogStartOffset != start);
+                state.Directory.LogStartsChanged |= isStartToSave;
                 return ErrorCode.None;
             });
-            if (isStartLower)
+            if (isStartToSave)
                 log.Locked(static _ => true, beforehand: state.Directory.SaveLogStarts);
             // Without the lock, so that nothing else waits for the disk.
             if (error == ErrorCode.None)

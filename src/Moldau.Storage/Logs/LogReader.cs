@@ -45,7 +45,7 @@ internal static class LogReader
         if (from >= to || from >= end.Offset)
             return 0;
         LogSegment[] segments = log.Segments;
-        int first = LogState.Floor(segments, Math.Max(from, log.LogStartOffset));
+        int first = LogState.Floor(segments, Math.Max(from, log.LocalStartOffset));
         int last = LogState.Floor(segments, Math.Min(to, end.Offset) - 1);
         long bytes = Limit(log, segments, last, to, end);
         for (int i = first; i < last; i++)

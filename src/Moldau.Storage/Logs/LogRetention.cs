@@ -6,7 +6,8 @@ namespace Moldau.Storage.Logs;
 
 /// <summary>
 /// Removes segments that are below the log start, exceed <c>retention.bytes</c> or are older than <c>retention.ms</c>: the oldest first,
-/// and none above the high watermark. If all are due, the log is rolled first, so that one segment remains and offsets continue.
+/// and none above the high watermark. If all are due, the log is rolled first, so that one segment remains and offsets continue. A log
+/// that is copied to a tier removes by its local retention, only what the tier has, and keeps its start.
 /// </summary>
 internal static class LogRetention
 {
@@ -16,9 +17,7 @@ internal static class LogRetention
     /// </summary>
     public static void Prepare(LogState log, long nowMs)
     {
-        LogConfig config = log.Config;
-        if (!config.Delete)
-            return;
+        (long retentionBytes, long retentionMs) = LimitsOf(log.Config);
         foreach (LogSegment segment in log.Segments)
         {
             if (!IsTooOld(segment))
@@ -26,36 +25,50 @@ internal static class LogRetention
         }
 
         // Only the active segment decides: the others may be removed for another reason. Size removes it only with retention.bytes=0.
-        if (log.IsFlushDeferred && log.Active.Size > 0 && (config.RetentionBytes == 0 || IsTooOld(log.Active)))
+        if (log.IsFlushDeferred && log.Active.Size > 0 && (retentionBytes == 0 || IsTooOld(log.Active)))
             FirstAppend.Prepare(log);
 
-        bool IsTooOld(LogSegment segment) => config.RetentionMs >= 0 && new TooOld(config.RetentionMs).IsDue(log, segment, null, nowMs);
+        bool IsTooOld(LogSegment segment) => retentionMs >= 0 && new TooOld(retentionMs).IsDue(log, segment, null, nowMs);
     }
 
     /// <summary>Removes the segments that are due. Returns their number. Called with the lock held.</summary>
     public static int Run(LogState log, long nowMs)
     {
         LogConfig config = log.Config;
+        (long retentionBytes, long retentionMs) = LimitsOf(config);
+        ForgetTierIfOff(log);
         int removed = RemoveBelowStart(log, nowMs);
-        if (!config.Delete)
-            return removed;
-        if (config.RetentionBytes >= 0)
+        if (retentionBytes >= 0)
         {
-            long excess = -config.RetentionBytes;
+            long excess = -retentionBytes;
             foreach (LogSegment segment in log.Segments)
                 excess += segment.Size;
-            removed += Remove(log, nowMs, new TooLarge(excess));
+            removed += Remove(log, nowMs, new TooLarge(excess), config.IsCopied);
         }
 
-        if (config.RetentionMs >= 0)
-            removed += Remove(log, nowMs, new TooOld(config.RetentionMs));
+        if (retentionMs >= 0)
+            removed += Remove(log, nowMs, new TooOld(retentionMs), config.IsCopied);
         return removed;
     }
 
-    /// <summary>Removes the segments below the log start. Returns their number. Called with the lock held.</summary>
-    public static int RemoveBelowStart(LogState log, long nowMs) => Remove(log, nowMs, new BelowStart());
+    /// <summary>Makes a log that is not tiered start with its local part. Called with the lock held.</summary>
+    public static void ForgetTierIfOff(LogState log)
+    {
+        if (log.Config.IsTiered)
+            return;
+        log.TieredEnd = 0;
+        RaiseStart(log, log.Segments[0].BaseOffset);
+    }
 
-    private static int Remove<TRule>(LogState log, long nowMs, TRule rule)
+    /// <summary>Removes the segments below the log start. Returns their number. Called with the lock held.</summary>
+    public static int RemoveBelowStart(LogState log, long nowMs) => Remove(log, nowMs, new BelowStart(), isCopied: false);
+
+    private static (long Bytes, long Ms) LimitsOf(LogConfig config) =>
+        config.IsCopied ? (config.LocalRetentionBytes, config.LocalRetentionMs)
+        : config.Delete ? (config.RetentionBytes, config.RetentionMs)
+        : (-1, -1);
+
+    private static int CountDue<TRule>(LogState log, long nowMs, TRule rule, bool isCopied)
         where TRule : struct, IRule
     {
         LogSegment[] segments = log.Segments;
@@ -64,18 +77,27 @@ internal static class LogRetention
         {
             bool last = due == segments.Length - 1;
             long next = last ? log.End.Offset : segments[due + 1].BaseOffset;
-            if (last && segments[due].Size == 0)
+            if (last ? segments[due].Size == 0 : isCopied && log.TieredEnd < next)
                 break;
             if (log.HighWatermark < next || !rule.IsDue(log, segments[due], last ? null : segments[due + 1], nowMs))
                 break;
         }
 
+        return due;
+    }
+
+    private static int Remove<TRule>(LogState log, long nowMs, TRule rule, bool isCopied)
+        where TRule : struct, IRule
+    {
+        int due = CountDue(log, nowMs, rule, isCopied);
+        // The active segment of a copied log is only rolled: it is removed after its copy.
+        if (due == log.Segments.Length && (!TryRoll(log, nowMs, isNeeded: due == 1) || isCopied))
+            due--;
         if (due == 0)
             return 0;
-        if (due == segments.Length && !TryRoll(log, nowMs, isNeeded: due == 1))
-            due--;
-        segments = log.Segments;
-        RaiseStart(log, segments[due].BaseOffset);
+        LogSegment[] segments = log.Segments;
+        if (!isCopied)
+            RaiseStart(log, segments[due].BaseOffset);
         int removed = 0;
         try
         {
@@ -115,6 +137,8 @@ internal static class LogRetention
         if (offset <= log.LogStartOffset)
             return;
         log.LogStartOffset = offset;
+        if (log.Config.IsTiered)
+            log.Directory.LogStartsChanged = true;
         log.Epochs.TruncateFromStart(offset);
         if (log.HighWatermark < offset)
             log.HighWatermark = offset;

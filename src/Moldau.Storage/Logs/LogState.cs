@@ -22,6 +22,7 @@ internal sealed class LogState(LogDirectory directory, TopicPartition partition,
     private long logStartOffset,
         highWatermark,
         lastStableOffset,
+        tieredEnd,
         cleanedTo = -1;
     private int truncations;
 
@@ -114,10 +115,21 @@ internal sealed class LogState(LogDirectory directory, TopicPartition partition,
     /// <summary>Gets or sets whether the log has the mark of the journal.</summary>
     public MarkState Mark { get; set; }
 
+    /// <summary>Gets or sets the start of the whole log. That of a tiered log may lie before its first segment.</summary>
     public long LogStartOffset
     {
         get => Volatile.Read(ref logStartOffset);
         set => Volatile.Write(ref logStartOffset, value);
+    }
+
+    /// <summary>Gets the first offset that can be read from the disk.</summary>
+    public long LocalStartOffset => Math.Max(LogStartOffset, segments[0].BaseOffset);
+
+    /// <summary>Gets or sets the offset below which the tier is known to have the records that are on the disk.</summary>
+    public long TieredEnd
+    {
+        get => Volatile.Read(ref tieredEnd);
+        set => Volatile.Write(ref tieredEnd, value);
     }
 
     public long HighWatermark

@@ -89,7 +89,10 @@ internal static class LogTruncation
     }
 
     /// <summary>Removes everything. The log continues at an offset, which may be above its old end.</summary>
-    public static void TruncateFully(LogState log, long offset, long nowMs)
+    public static void TruncateFully(LogState log, long offset, long nowMs) => TruncateFully(log, offset, offset, nowMs);
+
+    /// <summary>Removes everything. The log continues at an offset, and the tier has its records from its start up to there.</summary>
+    public static void TruncateFully(LogState log, long start, long offset, long nowMs)
     {
         log.Truncations++;
         log.IsCut = true;
@@ -105,8 +108,9 @@ internal static class LogTruncation
         log.End = new LogMark(offset, offset, 0);
         log.Truncations++;
         log.Flushed = new LogMark(Math.Min(log.Flushed.Offset, offset), offset, 0);
-        log.LogStartOffset = offset;
+        log.LogStartOffset = start;
         log.HighWatermark = offset;
+        log.TieredEnd = 0;
         log.Epochs.Clear();
         log.Producers.Clear(offset);
         log.UpdateLastStableOffset();
@@ -122,6 +126,7 @@ internal static class LogTruncation
         log.Touched = true;
         log.LogStartOffset = Math.Min(log.LogStartOffset, log.End.Offset);
         log.HighWatermark = Math.Min(log.HighWatermark, log.End.Offset);
+        log.TieredEnd = Math.Min(log.TieredEnd, log.End.Offset);
         if (log.Flushed.Offset > log.End.Offset)
             log.Flushed = log.End;
     }

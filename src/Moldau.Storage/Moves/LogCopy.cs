@@ -191,6 +191,9 @@ internal sealed class LogCopy
         string snapshot = Path.Join(source.Folder, SegmentNames.File(offset, SegmentNames.Snapshot));
         foreach (ProducerState producer in FromSource(() => ProducerSnapshotFile.Read(source.Files, snapshot)) ?? [])
             State.Producers.Load(producer);
+        // The segments do not tell the transactions that began in the tier.
+        if (source.Config.IsTiered)
+            LogRoll.Snapshot(State);
     }
 
     // Reads complete batches, or a single one if it exceeds the maximum.

@@ -91,7 +91,8 @@ internal static class LogSwap
         target.FlushOnAppend = source.FlushOnAppend;
         target.Producers = source.Producers;
         target.Epochs = new Epochs.EpochTable(source.Epochs.Entries, dirty: true);
-        target.LogStartOffset = Math.Max(source.LogStartOffset, target.Segments[0].BaseOffset);
+        target.LogStartOffset = source.LogStartOffset;
+        LogRetention.ForgetTierIfOff(target);
         target.HighWatermark = source.HighWatermark;
         target.UpdateLastStableOffset();
         target.Producers.EndOffset = target.End.Offset;

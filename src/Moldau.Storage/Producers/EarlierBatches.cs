@@ -51,7 +51,7 @@ internal static class EarlierBatches
         (int first, int last) = (batch.BaseSequence, batch.LastSequence);
         // Numbers wrap: the batch is older if the way forward to the remembered ones is the shorter one.
         bool isOlder = ((oldest.FirstSequence - last) & int.MaxValue) is > 0 and < int.MaxValue / 2;
-        if (!isOlder || producer.MissingSequence == first || epochStart <= log.LogStartOffset)
+        if (!isOlder || producer.MissingSequence == first || epochStart <= log.LocalStartOffset)
             return null;
         List<ProducedBatch>? earlier = Search(log, producer, oldest.FirstOffset, found => found.Exists(IsSame), out unindexed);
         if (unindexed is not null)

@@ -49,6 +49,12 @@ internal static class ProducerSnapshotFile
             bytes = AtomicFile.ReadAll(file, path, Limits.SnapshotBytesMax);
         }
 
+        return Decode(bytes);
+    }
+
+    /// <summary>Returns the producers in the content of a snapshot file; null if it is damaged.</summary>
+    public static List<ProducerState>? Decode(byte[] bytes)
+    {
         if (bytes.Length < EntriesAt || BinaryPrimitives.ReadInt16BigEndian(bytes) != Version)
             return null;
         if (BinaryPrimitives.ReadUInt32BigEndian(bytes.AsSpan(CrcAt)) != Crc32C.Compute(bytes.AsSpan(EntriesAt)))

@@ -48,14 +48,15 @@ internal static class LogLoader
         bool complete = OpenSegments(log, LeftoverFiles.Clear(log, nowMs), nowMs);
         if (log.Segments.Length == 0)
             Begin(log, checkpoints.LogStartOffset, nowMs);
-        log.LogStartOffset = Math.Max(checkpoints.LogStartOffset, log.Segments[0].BaseOffset);
+        if (!config.IsTiered)
+            log.LogStartOffset = log.LocalStartOffset;
         bool isRecovered = FindEnd(log, checkpoints, complete, nowMs);
         if (log.End.Offset < log.LogStartOffset)
             StartOver(log, nowMs);
         // An epoch that starts at the log end has no record yet, but is valid.
         log.Epochs.TruncateFromEnd(log.End.Offset + 1);
         log.Epochs.TruncateFromStart(log.LogStartOffset);
-        log.SetHighWatermark(checkpoints.HighWatermark);
+        log.SetHighWatermark(Math.Max(checkpoints.HighWatermark, log.LocalStartOffset));
         log.Verify();
         if (isRecovered)
             MarkUnflushed(log, checkpoints);

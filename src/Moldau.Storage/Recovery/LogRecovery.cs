@@ -21,7 +21,8 @@ internal static class LogRecovery
         // The segment of the last durable batch. If it ends at the recovery point it was still active then, and its indexes may not be
         // durable.
         int first = LogState.Floor(segments, recoveryPoint - 1);
-        DropSnapshotsAfter(log, recoveryPoint);
+        // The snapshot at the first segment has the transactions that began in the tier, and was durable before their records left.
+        DropSnapshotsAfter(log, log.Config.IsTiered ? Math.Max(recoveryPoint, segments[0].BaseOffset) : recoveryPoint);
         RecoveryStart start = RecoveryStart.Find(log, segments[first], recoveryPoint);
         long replayed = ProducerReplay.LoadSnapshot(log, Math.Max(recoveryPoint, start.Offset), nowMs);
         PrepareIndexes(log, segments[first], start);

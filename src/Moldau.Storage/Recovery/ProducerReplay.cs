@@ -26,18 +26,19 @@ internal static class ProducerReplay
     }
 
     /// <summary>
-    /// Loads the latest snapshot at or below an offset and above the log start. Damaged snapshots are deleted. Returns the offset from
+    /// Loads the latest snapshot at or below an offset, above the log start and not before its local part. Damaged snapshots are deleted. Returns the offset from
     /// which batches have to be applied.
     /// </summary>
     public static long LoadSnapshot(LogState log, long atMost, long nowMs) => LoadSnapshot(log, log.Producers, atMost, nowMs);
 
-    private static long LoadSnapshot(LogState log, ProducerStateTable into, long atMost, long nowMs)
+    /// <summary>Loads a snapshot as the other overload does, into a producer state.</summary>
+    public static long LoadSnapshot(LogState log, ProducerStateTable into, long atMost, long nowMs)
     {
-        into.Clear(log.LogStartOffset);
+        into.Clear(log.LocalStartOffset);
         for (int i = log.Snapshots.Count - 1; i >= 0; i--)
         {
             long offset = log.Snapshots[i];
-            if (offset > atMost || offset <= log.LogStartOffset)
+            if (offset > atMost || offset <= log.LogStartOffset || offset < log.LocalStartOffset)
                 continue;
             string path = Path.Join(log.Folder, SegmentNames.File(offset, SegmentNames.Snapshot));
             if (ProducerSnapshotFile.Read(log.Files, path) is not { } producers)
@@ -58,7 +59,7 @@ internal static class ProducerReplay
             return offset;
         }
 
-        return log.LogStartOffset;
+        return log.LocalStartOffset;
     }
 
     /// <summary>Applies the batches of a range of offsets.</summary>

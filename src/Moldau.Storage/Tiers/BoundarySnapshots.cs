@@ -1,0 +1,39 @@
+using Moldau.Storage.Logs;
+using Moldau.Storage.Producers;
+using Moldau.Storage.Recovery;
+using Moldau.Storage.Segments;
+
+namespace Moldau.Storage.Tiers;
+
+/// <summary>
+/// Provides the producer snapshot at the start of a segment. A roll writes it, but recovery removes those above the recovery point, and
+/// logs of old versions of Kafka have only their latest ones.
+/// </summary>
+internal static class BoundarySnapshots
+{
+    /// <summary>
+    /// Returns the snapshot at the base offset of a segment. One that is missing or damaged is made from the batches, and is durable after
+    /// the next flush. Blocking. Called with <see cref="LogState.SwapGate"/> held, and without the lock, so that appends go on.
+    /// </summary>
+    public static byte[] Read(LogState log, long offset)
+    {
+        var producers = new ProducerStateTable();
+        long known;
+        lock (log.Gate)
+            known = ProducerReplay.LoadSnapshot(log, producers, offset, log.Directory.NowMs);
+        ProducerReplay.ReplayTo(log, producers, known, offset);
+        byte[] content = ProducerSnapshotFile.Encode(producers.Ordered());
+        lock (log.Gate)
+        {
+            int at = log.Snapshots.BinarySearch(offset);
+            if (at >= 0)
+                return content;
+            ProducerSnapshotFile.Write(log.Files, Path.Join(log.Folder, SegmentNames.File(offset, SegmentNames.Snapshot)), content);
+            log.Snapshots.Insert(~at, offset);
+            log.UnflushedSnapshots.Add(offset);
+            log.NamesUnflushed = true;
+        }
+
+        return content;
+    }
+}
