@@ -1,0 +1,191 @@
+using System.Runtime.CompilerServices;
+using Moldau.Protocol.Transport;
+
+namespace Moldau.ObjectStores;
+
+/// <summary>
+/// Provides what all real stores share: it checks keys and adds the prefix, bounds the time of each call and the memory of uploads, and
+/// turns failures into <see cref="ObjectStoreException"/>. A derived class makes the requests, with names: keys after their prefix.
+/// </summary>
+/// <param name="address">The URL with the prefix, without secrets.</param>
+/// <param name="prefix">The text that precedes every key. No slash is added.</param>
+/// <param name="callTime">How long a call may take, with its retries.</param>
+/// <param name="scheduler">The scheduler.</param>
+public abstract class BoundedObjectStore(string address, string prefix, TimeSpan callTime, IScheduler scheduler) : IObjectStore
+{
+    /// <summary>The time of a call unless another is set. A part of 8 MiB then needs 140 KB/s.</summary>
+    public static readonly TimeSpan DefaultCallTime = TimeSpan.FromSeconds(60);
+
+    /// <inheritdoc/>
+    public string Address => address;
+
+    /// <summary>Gets the scheduler.</summary>
+    protected internal IScheduler Scheduler => scheduler;
+
+    /// <summary>Gets the size of the parts of an upload.</summary>
+    protected abstract int PartBytes { get; }
+
+    /// <summary>Gets how many objects one call deletes.</summary>
+    protected abstract int DeleteBatch { get; }
+
+    /// <inheritdoc/>
+    public async Task PutAsync(string key, ReadOnlyMemory<byte> content, CancellationToken cancellation) =>
+        await CallAsync("write", key, limit => WriteAsync(NameOf(key), content, replaces: true, limit), cancellation);
+
+    /// <inheritdoc/>
+    public Task<bool> PutIfAbsentAsync(string key, ReadOnlyMemory<byte> content, CancellationToken cancellation) =>
+        CallAsync("write", key, limit => WriteAsync(NameOf(key), content, replaces: false, limit), cancellation);
+
+    /// <inheritdoc/>
+    public IObjectUpload BeginUpload(string key) => new PartedUpload(this, key, PartBytes, CreateParts(NameOf(key)));
+
+    /// <inheritdoc/>
+    public Task<int> ReadAsync(string key, long position, Memory<byte> target, CancellationToken cancellation)
+    {
+        ArgumentOutOfRangeException.ThrowIfNegative(position);
+        // HTTP has no empty range.
+        return target.IsEmpty
+            ? Task.FromResult(0)
+            : CallAsync("read", key, limit => ReadRangeAsync(NameOf(key), position, target, limit), cancellation);
+    }
+
+    /// <inheritdoc/>
+    public async Task<byte[]?> GetAsync(string key, int maxBytes, CancellationToken cancellation)
+    {
+        try
+        {
+            return await CallAsync("read", key, limit => ReadWholeAsync(NameOf(key), maxBytes, limit), cancellation);
+        }
+        catch (ObjectStoreException failure) when (failure.Failure == ObjectStoreFailure.NoSuchObject)
+        {
+            return null;
+        }
+    }
+
+    /// <inheritdoc/>
+    public async IAsyncEnumerable<ObjectInfo> ListAsync(string prefix, [EnumeratorCancellation] CancellationToken cancellation)
+    {
+        ObjectKeys.CheckPrefix(prefix, address);
+        ListPage next = ListNames(Prefix + prefix);
+        while (await CallAsync("list", prefix + "*", limit => next(limit), cancellation) is { } page)
+        {
+            // A name that is no key, such as the marker of a folder, could be neither read nor deleted.
+            foreach (ObjectInfo found in page.Select(named => named with { Key = named.Key[Prefix.Length..] }))
+            {
+                if (ObjectKeys.FindProblem(found.Key) is null)
+                    yield return found;
+            }
+        }
+    }
+
+    /// <inheritdoc/>
+    public async Task DeleteAsync(IReadOnlyList<string> keys, CancellationToken cancellation)
+    {
+        string[] names = [.. keys.Select(NameOf)];
+        foreach (string[] batch in names.Chunk(DeleteBatch))
+        {
+            string subject = batch[0][Prefix.Length..] + (batch.Length > 1 ? $" and {batch.Length - 1} more" : "");
+            await CallAsync("delete", subject, limit => RemoveAsync(batch, limit), cancellation);
+        }
+    }
+
+    /// <inheritdoc/>
+    public Task AbortUploadsAsync(string key, CancellationToken cancellation) =>
+        CallAsync("discard the uploads of", key, limit => RemoveUploadsAsync(NameOf(key), limit), cancellation);
+
+    /// <inheritdoc/>
+    public void Dispose()
+    {
+        Close();
+        GC.SuppressFinalize(this);
+    }
+
+    /// <summary>Returns the next page of a listing, which may be empty, or null after the last.</summary>
+    protected delegate Task<IReadOnlyList<ObjectInfo>?> ListPage(CancellationToken cancellation);
+
+    private string Prefix => prefix;
+
+    /// <summary>Throws if an object is larger than its reader allows.</summary>
+    protected static void CheckSize(long sizeBytes, int maxBytes)
+    {
+        if (sizeBytes > maxBytes)
+            throw new StoreRefusal(ObjectStoreFailure.Invalid, $"it has {sizeBytes} bytes, and at most {maxBytes} are expected");
+    }
+
+    /// <summary>Writes an object. Returns false if it exists and may not be replaced.</summary>
+    protected abstract Task<bool> WriteAsync(string name, ReadOnlyMemory<byte> content, bool replaces, CancellationToken cancellation);
+
+    /// <summary>Prepares an upload without a request.</summary>
+    protected abstract IUploadParts CreateParts(string name);
+
+    /// <summary>Reads a range that is not empty. Must not touch the target after it has returned or thrown.</summary>
+    protected abstract Task<int> ReadRangeAsync(string name, long position, Memory<byte> target, CancellationToken cancellation);
+
+    /// <summary>Reads an object. A missing one is a failure.</summary>
+    protected abstract Task<byte[]> ReadWholeAsync(string name, int maxBytes, CancellationToken cancellation);
+
+    /// <summary>Prepares a listing of the names that begin with a text, without a request.</summary>
+    protected abstract ListPage ListNames(string start);
+
+    /// <summary>Deletes at most <see cref="DeleteBatch"/> objects.</summary>
+    protected abstract Task RemoveAsync(string[] names, CancellationToken cancellation);
+
+    /// <summary>Removes the unfinished uploads of a name.</summary>
+    protected abstract Task RemoveUploadsAsync(string name, CancellationToken cancellation);
+
+    /// <summary>Returns what an exception of a request means, or null if it is a bug.</summary>
+    protected abstract StoreRefusal? Explain(Exception failure);
+
+    /// <summary>Closes the connections.</summary>
+    protected virtual void Close() { }
+
+    internal async Task CallAsync(string action, string subject, Func<CancellationToken, Task> call, CancellationToken cancellation) =>
+        await CallAsync(
+            action,
+            subject,
+            async limit =>
+            {
+                await call(limit);
+                return true;
+            },
+            cancellation
+        );
+
+    private async Task<T> CallAsync<T>(string action, string subject, Func<CancellationToken, Task<T>> call, CancellationToken cancellation)
+    {
+        cancellation.ThrowIfCancellationRequested();
+        using var timeout = new CancellationTokenSource(callTime, scheduler.Time);
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation, timeout.Token);
+        try
+        {
+            return await call(limit.Token);
+        }
+        catch (Exception failure) when (failure is not ObjectStoreException)
+        {
+            cancellation.ThrowIfCancellationRequested();
+            StoreRefusal? refusal =
+                timeout.IsCancellationRequested || failure is OperationCanceledException or TimeoutException
+                    ? new StoreRefusal(ObjectStoreFailure.Unavailable, "no answer in time. Check the store and the network to it")
+                    : failure as StoreRefusal ?? Explain(failure);
+            if (refusal is null)
+                throw;
+            // Without the inner exception: those of SDKs quote responses, which can echo signatures and tokens.
+            throw new ObjectStoreException(refusal.Failure, $"cannot {action} {subject} in the store {address}: {refusal.Message}");
+        }
+    }
+
+    private string NameOf(string key)
+    {
+        ObjectKeys.Check(key, address);
+        return prefix + key;
+    }
+}
+
+/// <summary>The exception with which a store tells <see cref="BoundedObjectStore"/> why a request failed, and what to do.</summary>
+#pragma warning disable CA1710 // It never reaches callers, and is mostly returned as a value.
+public sealed class StoreRefusal(ObjectStoreFailure failure, string reason) : Exception(reason)
+#pragma warning restore CA1710
+{
+    /// <summary>Gets the kind of failure.</summary>
+    public ObjectStoreFailure Failure { get; } = failure;
+}
