@@ -1,5 +1,6 @@
 using System.Net;
 using Microsoft.Extensions.Logging;
+using Moldau.Tiering;
 
 namespace Moldau.Broker;
 
@@ -171,10 +172,37 @@ internal static partial class LogMessages
     [LoggerMessage(
         38,
         LogLevel.Error,
-        "Topic {Topic} has remote.storage.enable=true. Tiered storage is not supported yet: this node serves no partition of the topic, and leaves its logs as they are. "
-            + "Assign its partitions to Apache Kafka brokers, or start Apache Kafka on this directory again"
+        "Topic {Topic} has remote.storage.enable=true. This node has no store, so it serves no partition of the topic, and leaves its logs as they are. "
+            + "Start it with the store of the cluster (--store, or remote.log.storage.system.enable and the keys of the store)"
     )]
     public static partial void TieredTopic(this ILogger logger, string topic);
+
+    [LoggerMessage(4600, LogLevel.Warning, "{What} failed for {Partition}, and is tried again: {Reason} ({Times} failures of the tier since the last message)")]
+    public static partial void TierFailed(this ILogger logger, string what, string partition, string reason, int times);
+
+    [LoggerMessage(4601, LogLevel.Debug, "Copied the offsets {First} to {Last} of {Partition} to the tier, {Bytes} bytes")]
+    public static partial void SegmentCopied(this ILogger logger, RemotePartition partition, long first, long last, int bytes);
+
+    [LoggerMessage(4602, LogLevel.Information, "Retention has moved the start of the tiered partition {Partition} to offset {Start}")]
+    public static partial void TierRetained(this ILogger logger, RemotePartition partition, long start);
+
+    [LoggerMessage(
+        4603,
+        LogLevel.Warning,
+        "{Partition} now starts at offset {Available}, not at {Start}: neither the disk nor the tier has the records in between. "
+            + "That is expected if an earlier leader has just deleted them"
+    )]
+    public static partial void TierLacksStart(this ILogger logger, RemotePartition partition, long start, long available);
+
+    [LoggerMessage(4604, LogLevel.Information, "Deleted the {Segments} segments that {Partition} of a deleted topic had in the tier")]
+    public static partial void TierOfDeletedTopicRemoved(this ILogger logger, RemotePartition partition, int segments);
+
+    [LoggerMessage(
+        4605,
+        LogLevel.Information,
+        "The replica of {Partition} has taken epochs and producers from the tier, and copies the log of broker {Leader} from offset {Offset} on"
+    )]
+    public static partial void StartedFromTier(this ILogger logger, RemotePartition partition, int leader, long offset);
 
     [LoggerMessage(24, LogLevel.Information, "The controller refused the log directory assignments of this node: {Error}; retrying")]
     public static partial void AssignmentRefused(this ILogger logger, string error);

@@ -30,6 +30,24 @@ public sealed class RemoteLog
     /// <summary>Returns the segment with an id; null if there is none.</summary>
     public RemoteSegment? Find(Uuid id) => byId.GetValueOrDefault(id);
 
+    /// <summary>Returns the segments whose last offset is at or after an offset, in their order.</summary>
+    public IEnumerable<RemoteSegment> EndingAtOrAfter(long offset)
+    {
+        int low = 0,
+            high = Segments.Count;
+        while (low < high)
+        {
+            int middle = (low + high) >>> 1;
+            if (Segments[middle].EndOffset < offset)
+                low = middle + 1;
+            else
+                high = middle;
+        }
+
+        for (; low < Segments.Count; low++)
+            yield return Segments[low];
+    }
+
     /// <summary>Returns the log with a segment added, replaced, or removed if its deletion has finished.</summary>
     public RemoteLog With(RemoteSegment segment)
     {

@@ -17,6 +17,7 @@ internal static class DeletionKeys
                 TopicKeys.MaxCompactionLagMs,
                 TopicKeys.MinCleanableDirtyRatio,
                 TopicKeys.MinCompactionLagMs,
+                TopicKeys.RemoteStorageEnable,
                 TopicKeys.RetentionBytes,
                 TopicKeys.RetentionMs,
             ]

@@ -7,7 +7,7 @@ namespace Moldau.Broker.Configuration;
 internal static class StorageOptions
 {
     /// <summary>Returns the options with which the log store is opened.</summary>
-    public static LogStoreOptions AtStart(NodeOptions node)
+    public static LogStoreOptions AtStart(NodeOptions node, bool hasTier = false)
     {
         ConfigValues values = node.Values;
         IReadOnlyList<string> forPartitions = NodeRoles.OrBoth(values).IsBroker ? node.LogDirs : [];
@@ -19,7 +19,7 @@ internal static class StorageOptions
             FlushPolicy = node.Durability,
             JournalBytes = values.Get(MoldauKeys.JournalBytes),
             JournalIntervalMs = values.Get(MoldauKeys.JournalIntervalMs),
-            DefaultConfig = TopicSettings.OfNode(node.FileValues()),
+            DefaultConfig = TopicSettings.OfNode(node.FileValues()) with { IsTiered = hasTier },
             ThreadsPerDirectory = ThreadsPerDirectory(values),
             InitialTaskDelayMs = values.Get(LogKeys.LogInitialTaskDelayMs),
             RetentionCheckIntervalMs = values.Get(RetentionKeys.LogRetentionCheckIntervalMs),

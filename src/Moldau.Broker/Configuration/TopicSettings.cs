@@ -27,7 +27,7 @@ internal sealed class TopicSettings(DynamicConfig config)
         return (own.Count > 0 ? last = Resolve(last, layers, own) : defaults = Resolve(defaults, layers, Nothing)).Settings;
     }
 
-    /// <summary>Returns whether a topic has tiered storage, which only Apache Kafka's controllers enable.</summary>
+    /// <summary>Returns whether a topic has tiered storage.</summary>
     public static bool IsTiered(MetadataImage image, string topic) =>
         image.Configs.Of(ConfigResource.Topic(topic)).TryGetValue(TopicKeys.RemoteStorageEnable.Name, out string? text)
         && TopicKeys.RemoteStorageEnable.Takes(text)
@@ -41,9 +41,12 @@ internal sealed class TopicSettings(DynamicConfig config)
 
     private static (LogConfig Log, int MinInSyncReplicas) Read(ConfigValues values)
     {
-        LogConfig log = ToLog(values);
+        LogConfig log = WithTier(ToLog(values), values);
         if (values.Unreadable.Any(static value => DeletionKeys.Contains(value.Name)))
             log = log with { Delete = false, MinCompactionLagMs = long.MaxValue, MaxCompactionLagMs = long.MaxValue };
+        // A topic that was meant to be tiered must keep its start.
+        if (values.Unreadable.Any(static value => value.Name == TopicKeys.RemoteStorageEnable.Name))
+            log = log with { IsTiered = true, IsCopyDisabled = true };
         return (log, values.Get(TopicKeys.MinInsyncReplicas));
     }
 
@@ -78,6 +81,26 @@ internal sealed class TopicSettings(DynamicConfig config)
             LogAppendTime = values.Get(TopicKeys.MessageTimestampType) == "LogAppendTime",
             TimestampBeforeMaxMs = values.Get(TopicKeys.MessageTimestampBeforeMaxMs),
             TimestampAfterMaxMs = values.Get(TopicKeys.MessageTimestampAfterMaxMs),
+        };
+    }
+
+    private static LogConfig WithTier(LogConfig log, ConfigValues values)
+    {
+        const long AsWhole = -2,
+            AsLocal = -1;
+        long Or(ConfigKey<long> key, long marker, long other) => values.Get(key) is var own && own == marker ? other : own;
+        long localMs = Or(TopicKeys.LocalRetentionMs, AsWhole, log.RetentionMs),
+            localBytes = Or(TopicKeys.LocalRetentionBytes, AsWhole, log.RetentionBytes);
+        return log with
+        {
+            IsTiered = values.Get(TopicKeys.RemoteStorageEnable),
+            // A cleaner would change segments after their copy.
+            IsCopyDisabled = values.Get(TopicKeys.RemoteLogCopyDisable) || log.Compact,
+            DeletesTierOnDisable = values.Get(TopicKeys.RemoteLogDeleteOnDisable),
+            LocalRetentionMs = localMs,
+            LocalRetentionBytes = localBytes,
+            CopyLagMs = Or(TopicKeys.RemoteCopyLagMs, AsLocal, localMs),
+            CopyLagBytes = Or(TopicKeys.RemoteCopyLagBytes, AsLocal, localBytes),
         };
     }
 

@@ -1,6 +1,7 @@
 using Moldau.Protocol;
 using Moldau.Protocol.Batches;
 using Moldau.Storage;
+using Moldau.Storage.Tiers;
 
 namespace Moldau.Broker.Partitions;
 
@@ -37,6 +38,10 @@ internal static class FollowerLog
         partition.Follows(leaderEpoch)
             ? Complete(partition, partition.Log.TruncateFullyAndStartAt(start, leaderEpoch), leaderEpoch)
             : ErrorCode.FencedLeaderEpoch;
+
+    /// <summary>Removes all records and continues after a segment in the tier. Errors and exceptions as <see cref="TruncateAsFollower"/>.</summary>
+    public static ErrorCode RestartAsFollower(this HostedPartition partition, TieredStart start, LeaderEpoch leaderEpoch) =>
+        partition.Follows(leaderEpoch) ? Complete(partition, start.Apply(partition.Log, leaderEpoch), leaderEpoch) : ErrorCode.FencedLeaderEpoch;
 
     private static ErrorCode Complete(HostedPartition partition, ErrorCode error, LeaderEpoch leaderEpoch) =>
         error == ErrorCode.None ? partition.Truncated(leaderEpoch) : error;

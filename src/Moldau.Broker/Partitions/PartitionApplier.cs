@@ -39,6 +39,9 @@ internal sealed class PartitionApplier(
     private readonly Dictionary<string, Uuid> tiered = new(StringComparer.Ordinal);
     private bool isStarted;
 
+    /// <summary>Gets whether the node has an object store. Without one it serves no partition of a tiered topic.</summary>
+    public bool HasTier { get; init; }
+
     /// <inheritdoc/>
     public bool HasPostponed => postponed.Count > 0;
 
@@ -62,7 +65,8 @@ internal sealed class PartitionApplier(
 
         foreach (PartitionChange change in changes.Deletes)
             Delete(change);
-        FindTieredTopics(delta, next);
+        if (!HasTier)
+            FindTieredTopics(delta, next);
         // A higher min.insync.replicas applies before the leaders and ISRs, and a lower one after them: with the lower one and the previous
         // leader or ISR, records could be committed that the eligible replicas do not have (KIP-966).
         ConfigResource[] configs = [.. delta.ChangedConfigs()];
@@ -174,8 +178,8 @@ internal sealed class PartitionApplier(
         }
     }
 
-    // Without the segments in the tier, the log would begin with its first local one. Apache Kafka would take that for the start of the
-    // log, and delete the others.
+    // Without the segments in the tier, the log would begin with its first local one. A node with a store would take that for the start of
+    // the log, and delete the others.
     private void LeaveTiered(PartitionChange change, MetadataImage image)
     {
         var name = new TopicPartition(change.Topic, change.Partition);
@@ -189,8 +193,8 @@ internal sealed class PartitionApplier(
             removed.Add(hosted);
         store.LeaveUntouched(name);
         PartitionRegistration registration = change.After!;
-        bool canKafkaLead = registration.Isr.Any(replica => image.Cluster.Broker(replica) is { IsMoldau: false });
-        if (canKafkaLead && registration.DirectoryOf(options.NodeId) != Uuid.LostDirectory)
+        bool canOtherLead = registration.Isr.Any(replica => replica != options.NodeId);
+        if (canOtherLead && registration.DirectoryOf(options.NodeId) != Uuid.LostDirectory)
             assignments.Assign((change.TopicId, change.Partition), Uuid.LostDirectory);
     }
 
@@ -210,7 +214,7 @@ internal sealed class PartitionApplier(
 
     private void Host(PartitionChange change, MetadataImage image)
     {
-        if (TopicSettings.IsTiered(image, change.Topic))
+        if (!HasTier && TopicSettings.IsTiered(image, change.Topic))
         {
             LeaveTiered(change, image);
             return;

@@ -26,6 +26,9 @@ internal enum FetchOutcome
 
     /// <summary>The fetch offset is not in the leader's log, or the epochs of the records do not fit that of the leader.</summary>
     OutOfRange,
+
+    /// <summary>The leader has the fetch offset only in the tier.</summary>
+    MovedToTier,
 }
 
 /// <summary>Applies what leaders have sent to the logs of this node. An error concerns one partition.</summary>
@@ -45,6 +48,8 @@ internal sealed class FetchedDataApplier(IScheduler scheduler, ILogger logger)
     /// <summary>Appends the records of a response, or truncates the log if it differs from the leader's.</summary>
     public async ValueTask<FetchOutcome> ApplyAsync(FollowedPartition followed, FetchResponse.PartitionData data)
     {
+        if (followed.IsStartingFromTier)
+            return FetchOutcome.RetrySoon;
         if (data.ErrorCode != 0)
             return OutcomeOf((ErrorCode)data.ErrorCode);
         try
@@ -107,9 +112,11 @@ internal sealed class FetchedDataApplier(IScheduler scheduler, ILogger logger)
         }
     }
 
-    private static FetchOutcome OutcomeOf(ErrorCode error) =>
+    /// <summary>Returns how a partition continues after an error of its leader.</summary>
+    public static FetchOutcome OutcomeOf(ErrorCode error) =>
         error switch
         {
+            ErrorCode.OffsetMovedToTieredStorage => FetchOutcome.MovedToTier,
             ErrorCode.OffsetOutOfRange => FetchOutcome.OutOfRange,
             ErrorCode.UnknownLeaderEpoch
             or ErrorCode.NotLeaderOrFollower

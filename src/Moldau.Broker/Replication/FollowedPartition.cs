@@ -15,6 +15,7 @@ internal sealed class FollowedPartition(HostedPartition partition, BrokerId lead
     private const long Unknown = -1;
 
     private volatile bool isSavingStart,
+        isStartingFromTier,
         isRemoved;
     private int isUnflushed;
     private long lag = Unknown;
@@ -70,6 +71,13 @@ internal sealed class FollowedPartition(HostedPartition partition, BrokerId lead
     {
         get => isSavingStart;
         set => isSavingStart = value;
+    }
+
+    /// <summary>Gets or sets whether the log is being replaced by the state in the tier. Responses are dropped meanwhile.</summary>
+    public bool IsStartingFromTier
+    {
+        get => isStartingFromTier;
+        set => isStartingFromTier = value;
     }
 
     /// <summary>Gets or sets whether the fetcher no longer follows the partition. It may still be applying a response.</summary>

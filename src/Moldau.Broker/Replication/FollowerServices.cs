@@ -13,6 +13,9 @@ internal sealed record FollowerServices(
     ILogger Logger
 )
 {
+    /// <summary>Gets what lets a replica begin where the leader's local log does; null if the node has no tier.</summary>
+    public TierStarts? TierStarts { get; init; }
+
     /// <summary>Gets the monotonic time in milliseconds.</summary>
     public long NowMs => Scheduler.Time.MonotonicMs;
 }

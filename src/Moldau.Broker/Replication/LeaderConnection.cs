@@ -26,7 +26,8 @@ internal sealed class LeaderConnection(
 {
     private const short FirstVersionWithReplicaState = 15;
     private const long LatestOffset = -1,
-        EarliestOffset = -2;
+        EarliestOffset = -2,
+        EarliestLocalOffset = -4;
 
     private readonly PeerConnection peer = new(transport, scheduler, () => new ClientOptions
         {
@@ -69,6 +70,26 @@ internal sealed class LeaderConnection(
     /// <summary>Returns the start of the leader's log, or the error of the leader.</summary>
     /// <exception cref="KafkaException">The leader cannot be reached, or the connection was lost.</exception>
     public Task<(ErrorCode Error, Offset Offset)> FindStartAsync(FollowedPartition partition) => FindOffsetAsync(partition, EarliestOffset);
+
+    /// <summary>Returns the start of the part of the leader's log that is on its disk, or the error of the leader.</summary>
+    /// <exception cref="KafkaException">The leader cannot be reached, or the connection was lost.</exception>
+    public Task<(ErrorCode Error, Offset Offset)> FindLocalStartAsync(FollowedPartition partition) =>
+        FindOffsetAsync(partition, EarliestLocalOffset);
+
+    /// <summary>Returns where an epoch ends in the leader's log; -1 if the log has no such epoch, or the leader refuses.</summary>
+    /// <exception cref="KafkaException">The leader cannot be reached, or the connection was lost.</exception>
+    public async Task<long> FindEndOfEpochAsync(FollowedPartition partition, int epoch)
+    {
+        var request = new OffsetForLeaderEpochRequest { ReplicaId = options.NodeId };
+        OffsetForLeaderEpochRequest.OffsetForLeaderTopic topic = request.Topics.Add();
+        topic.Topic = partition.Partition.Name.Topic;
+        OffsetForLeaderEpochRequest.OffsetForLeaderPartition asked = topic.Partitions.Add();
+        asked.Partition = partition.Key.Partition;
+        asked.CurrentLeaderEpoch = partition.Epoch;
+        asked.LeaderEpoch = epoch;
+        OffsetForLeaderEpochResponse response = await AskAsync(request, short.MaxValue);
+        return response.Topics is [{ Partitions: [{ ErrorCode: 0 } found] }] && found.LeaderEpoch == epoch ? found.EndOffset : -1;
+    }
 
     /// <summary>Sends a request as a client, in the newest version up to a highest one that the leader knows.</summary>
     /// <exception cref="KafkaException">The leader cannot be reached, or the connection was lost.</exception>

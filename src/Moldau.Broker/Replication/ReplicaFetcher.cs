@@ -192,6 +192,8 @@ internal sealed class ReplicaFetcher(LeaderConnection leader, FollowerServices s
                 FetchOutcome outcome = await services.Logs.ApplyAsync(followed, data);
                 if (outcome == FetchOutcome.OutOfRange)
                     outcome = await services.Logs.ResetAsync(followed, data, leader);
+                if (outcome == FetchOutcome.MovedToTier && services.TierStarts is { } starts)
+                    outcome = await starts.BeginAsync(followed, leader);
                 partitions.AwaitFlush(followed, isRequested: outcome == FetchOutcome.Continue && data.Records.Length > 0);
                 if (followed.IsUnflushed)
                     followed.Received(data.Records.Length);

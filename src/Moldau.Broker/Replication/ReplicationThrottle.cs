@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Moldau.Broker.Quotas;
 using Moldau.Metadata;
 using Moldau.Metadata.Configuration;
 using Moldau.Metadata.Image;

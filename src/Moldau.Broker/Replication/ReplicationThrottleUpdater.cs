@@ -1,4 +1,5 @@
 using Moldau.Broker.Publishing;
+using Moldau.Broker.Quotas;
 using Moldau.Metadata;
 using Moldau.Metadata.Configuration;
 using Moldau.Metadata.Image;

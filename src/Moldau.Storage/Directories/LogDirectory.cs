@@ -15,6 +15,9 @@ namespace Moldau.Storage;
 /// </summary>
 public sealed class LogDirectory
 {
+    /// <summary>The folder for what is fetched from a tier. It has Kafka's name, the only other folder that Kafka accepts here.</summary>
+    public const string TierCacheFolder = "remote-log-index-cache";
+
     private readonly LogStore store;
     private readonly Lock namesGate = new();
     private readonly string readThreads;

@@ -280,7 +280,7 @@ internal sealed class StoreOpening(LogStore store, IProgress<RecoveryProgress>? 
                         )
                     )
                 );
-            else
+            else if (name != LogDirectory.TierCacheFolder)
                 LogMessages.ForeignFolder(store.Logger, folder);
         }
 

@@ -12,6 +12,9 @@ public readonly struct LocalPart(PartitionLog log)
     /// <summary>Gets the offset below which local retention may remove segments.</summary>
     public long TieredEnd => log.State.TieredEnd;
 
+    /// <summary>Returns the base offset of the segment with an offset; that of the first segment for an earlier offset.</summary>
+    public long BaseOffsetOf(long offset) => SegmentOf(log.State, offset).BaseOffset;
+
     /// <summary>Returns the segments that end after an offset. The last one is active.</summary>
     public List<SegmentExtent> SegmentsFrom(long offset)
     {
@@ -29,11 +32,7 @@ public readonly struct LocalPart(PartitionLog log)
 
     /// <summary>Returns the time from which the age of the segment with an offset counts; null if it cannot be read. Blocking.</summary>
     public long? LargestTimestampMs(long offset) =>
-        GuardedReads.Run<long?>(
-            log,
-            state => state.Segments is var all ? SegmentAge.LargestTimestampMs(state, all[LogState.Floor(all, offset)]) : null,
-            null
-        );
+        GuardedReads.Run<long?>(log, state => SegmentAge.LargestTimestampMs(state, SegmentOf(state, offset)), null);
 
     /// <summary>
     /// Returns the transactions that are aborted at or after an offset on the disk, and began before another. Blocking. Returns
@@ -68,6 +67,12 @@ public readonly struct LocalPart(PartitionLog log)
             if (state.Config.IsTiered && ReferenceEquals(epochs, state.Epochs.Entries))
                 state.TieredEnd = confirmed;
         }
+    }
+
+    private static LogSegment SegmentOf(LogState log, long offset)
+    {
+        LogSegment[] segments = log.Segments;
+        return segments[LogState.Floor(segments, offset)];
     }
 
     private static bool Save(LogState log, LogSegment[] firstOnes)

@@ -1,3 +1,4 @@
+using Moldau.Broker.Quotas;
 using Moldau.Broker.Replication;
 using Moldau.Broker.Tests.Scheduling;
 using Moldau.Metadata.Configuration;

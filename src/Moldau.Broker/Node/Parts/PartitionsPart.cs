@@ -108,7 +108,10 @@ internal sealed class PartitionsPart(
             node.Scheduler,
             node.Logger,
             new ReplicationServices(new PublishedBrokers(node.Metadata), isrChanges.Request, node.Scheduler.Time, lagMs)
-        );
+        )
+        {
+            HasTier = node.Store is not null,
+        };
         return Task.CompletedTask;
     }
 

@@ -87,7 +87,8 @@ internal sealed class StoragePart(NodeContext node, IProgress<RecoveryProgress>?
     {
         try
         {
-            return await LogStore.OpenAsync(StorageOptions.AtStart(node.Options), node.Files, node.Scheduler, node.Logger, progress);
+            LogStoreOptions options = StorageOptions.AtStart(node.Options, hasTier: node.Store is not null);
+            return await LogStore.OpenAsync(options, node.Files, node.Scheduler, node.Logger, progress);
         }
         catch (DuplicateLogException duplicate)
         {

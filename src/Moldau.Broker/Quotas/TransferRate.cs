@@ -1,4 +1,4 @@
-namespace Moldau.Broker.Replication;
+namespace Moldau.Broker.Quotas;
 
 /// <summary>
 /// Measures bytes per second over the last windows, as Kafka does for its replication quotas (<c>replication.quota.window.num</c>,

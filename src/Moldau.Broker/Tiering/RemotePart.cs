@@ -1,0 +1,203 @@
+using Moldau.Broker.Partitions;
+using Moldau.Protocol;
+using Moldau.Storage;
+using Moldau.Storage.Indexes;
+using Moldau.Storage.Tiers;
+using Moldau.Tiering;
+
+namespace Moldau.Broker.Tiering;
+
+/// <summary>Reads and searches the records of a partition that are only in the tier. Thread-safe.</summary>
+internal sealed class RemotePart(TieredPartition partition) : IRemotePart
+{
+    private readonly ColdReads reads = partition.Services.Reads;
+
+    /// <inheritdoc/>
+    public long? HighestOffset => partition.View?.Chain.End is { } end ? Math.Min(end, partition.Log.LogEndOffset) - 1 : null;
+
+    /// <inheritdoc/>
+    public async ValueTask<RemoteRead> ReadAsync(
+        long offset,
+        long endOffset,
+        int maxBytes,
+        bool atLeastOneBatch,
+        bool withAborted,
+        CancellationToken cancellation
+    )
+    {
+        ColdBatches batches = new(RecordBytes.Empty, offset);
+        bool isHandedOver = false;
+        try
+        {
+            RemoteChain chain = await ChainAsync(cancellation);
+            if (offset < chain.FirstAvailable(partition.Log.LogStartOffset, partition.Log.LocalStartOffset))
+                return new RemoteRead(ErrorCode.OffsetOutOfRange, RecordBytes.Empty, []);
+            batches = await ReadAsync(chain, offset, endOffset, maxBytes, atLeastOneBatch, cancellation);
+            IReadOnlyList<AbortedTransaction> aborted =
+                withAborted && batches.Records.Length > 0 ? await AbortedAsync(offset, batches.NextOffset, cancellation) : [];
+            partition.Counts.Fetches.Succeeded(batches.Records.Length);
+            isHandedOver = true;
+            return new RemoteRead(ErrorCode.None, batches.Records, aborted);
+        }
+        catch (TierException failure)
+        {
+            // Retention may have deleted the segment meanwhile.
+            return new RemoteRead(offset < partition.Log.LogStartOffset ? ErrorCode.OffsetOutOfRange : Failed(failure), RecordBytes.Empty, []);
+        }
+        finally
+        {
+            if (!isHandedOver)
+                batches.Records.Region?.File.Release();
+        }
+    }
+
+    /// <inheritdoc/>
+    public Task<RemoteSearch> FindByTimeAsync(long timestampMs, CancellationToken cancellation) =>
+        SearchAsync(
+            async (spans, start) =>
+            {
+                foreach (RemoteSpan span in spans.Where(span => span.Segment.MaxTimestampMs >= timestampMs))
+                {
+                    TimestampedOffset? found = await reads.FindByTimeAsync(span.Segment, timestampMs, Math.Max(start, span.From), cancellation);
+                    if (found?.Offset < span.To)
+                        return found;
+                }
+
+                return null;
+            },
+            cancellation
+        );
+
+    /// <inheritdoc/>
+    public Task<RemoteSearch> FindLargestTimestampAsync(CancellationToken cancellation) =>
+        SearchAsync(
+            async (spans, start) =>
+            {
+                TimestampedOffset? largest = null;
+                // The largest timestamp of a segment may belong to a record outside of its span, so that the next one has to be asked too.
+                foreach (RemoteSpan span in spans.OrderByDescending(static span => span.Segment.MaxTimestampMs))
+                {
+                    if (largest is { } best && (best.TimestampMs, -best.Offset.Value).CompareTo((span.Segment.MaxTimestampMs, -span.From)) >= 0)
+                        break;
+                    TimestampedOffset? found = await reads.FindLargestTimestampAsync(span.Segment, Math.Max(start, span.From), cancellation);
+                    if (found is { } record && record.Offset < span.To && (largest is not { } known || IsBefore(known, record)))
+                        largest = record;
+                }
+
+                return largest;
+            },
+            cancellation
+        );
+
+    private static bool IsBefore(in TimestampedOffset known, in TimestampedOffset next) =>
+        next.TimestampMs > known.TimestampMs || (next.TimestampMs == known.TimestampMs && next.Offset < known.Offset);
+
+    private async ValueTask<RemoteChain> ChainAsync(CancellationToken cancellation) =>
+        (partition.View ?? await partition.ReadLatestAsync(cancellation)).Chain;
+
+    // A log that was compacted before it was tiered has offsets without records, also at the end of a segment.
+    private async ValueTask<ColdBatches> ReadAsync(
+        RemoteChain chain,
+        long offset,
+        long endOffset,
+        int maxBytes,
+        bool atLeastOneBatch,
+        CancellationToken cancellation
+    )
+    {
+        for (int i = chain.IndexAfter(offset); i < chain.Spans.Length && chain.Spans[i].From <= offset && offset < endOffset; i++)
+        {
+            RemoteSpan span = chain.Spans[i];
+            RemoteSegment? next = i + 1 < chain.Spans.Length && span.To < partition.Log.LocalStartOffset ? chain.Spans[i + 1].Segment : null;
+            long end = Math.Min(endOffset, span.To);
+            ColdBatches batches = await reads.ReadAsync(span.Segment, offset, end, maxBytes, atLeastOneBatch, next, cancellation);
+            if (batches.Records.Length > 0 || !atLeastOneBatch)
+                return batches with { NextOffset = Math.Min(batches.NextOffset, end) };
+            offset = span.To;
+        }
+
+        if (offset >= endOffset)
+            return new ColdBatches(RecordBytes.Empty, offset);
+        LogReadResult local = await partition.OnDiskAsync(() => partition.Log.Read((Offset)offset, maxBytes, (Offset)endOffset, true));
+        return local.Error == ErrorCode.None ? new ColdBatches(local.Records, endOffset) : throw Missing(offset);
+    }
+
+    // A transaction is aborted in the segment of its marker, which may be many segments later, also on the disk (KAFKA-17801).
+    private async ValueTask<IReadOnlyList<AbortedTransaction>> AbortedAsync(long from, long before, CancellationToken cancellation)
+    {
+        List<AbortedTransaction> aborted = [];
+        while (true)
+        {
+            long localStart = partition.Log.LocalStartOffset;
+            foreach (RemoteSpan span in (await ChainAsync(cancellation)).After(from))
+            {
+                if (from >= localStart || span.From > from)
+                    break;
+                long to = Math.Min(span.To, localStart);
+                if (Collect(await reads.AbortedAsync(span.Segment, cancellation), from, to, before, aborted))
+                    return aborted;
+                from = to;
+            }
+
+            if (from < localStart)
+                throw Missing(from);
+            ErrorCode error = ErrorCode.None;
+            IReadOnlyList<AbortedTransaction> local = await partition.OnDiskAsync(() =>
+                new LocalPart(partition.Log).AbortedFrom(from, before, out error)
+            );
+            if (error == ErrorCode.None)
+                return [.. aborted, .. local];
+            // Otherwise local retention has moved more segments to the tier meanwhile.
+            if (error != ErrorCode.OffsetOutOfRange)
+                throw new TierException($"the aborted transactions on the disk cannot be read: {error}");
+        }
+    }
+
+    // Returns whether the list is complete: transactions that are aborted later began at or after the stable offset of this one.
+    private static bool Collect(IReadOnlyList<AbortedTransaction> index, long from, long to, long before, List<AbortedTransaction> aborted)
+    {
+        foreach (AbortedTransaction transaction in index.Where(each => each.LastOffset >= from && each.LastOffset < to))
+        {
+            if (transaction.FirstOffset < before)
+                aborted.Add(transaction);
+            if (transaction.LastStableOffset >= before)
+                return true;
+        }
+
+        return false;
+    }
+
+    // Only what the disk lacks is searched, so that a search for recent records does not depend on the store.
+    private async Task<RemoteSearch> SearchAsync(
+        Func<IEnumerable<RemoteSpan>, long, Task<TimestampedOffset?>> search,
+        CancellationToken cancellation
+    )
+    {
+        try
+        {
+            while (true)
+            {
+                (long start, long localStart) = (partition.Log.LogStartOffset, partition.Log.LocalStartOffset);
+                if (start >= localStart)
+                    return new RemoteSearch(ErrorCode.None, null);
+                TimestampedOffset? found = await search((await ChainAsync(cancellation)).After(start).TakeWhile(span => span.From < localStart), start);
+                if (found is not null || partition.Log.LocalStartOffset == localStart)
+                    return new RemoteSearch(ErrorCode.None, found);
+            }
+        }
+        catch (TierException failure)
+        {
+            return new RemoteSearch(Failed(failure), null);
+        }
+    }
+
+    private ErrorCode Failed(TierException failure)
+    {
+        partition.Counts.Fetches.Failed(failure);
+        partition.Services.Failed("Reading from the tier", partition.Name, failure);
+        return ErrorCode.KafkaStorageError;
+    }
+
+    private static TierException Missing(long offset) =>
+        new($"neither the disk nor the tier has offset {offset}. If its segment is lost, delete the records up to the next one");
+}

@@ -1,0 +1,76 @@
+using Moldau.Protocol;
+using Moldau.Storage;
+using Moldau.Storage.Tiers;
+using Moldau.Tiering;
+
+namespace Moldau.Broker.Tiering;
+
+/// <summary>Applies the whole retention to a leader's log, and deletes what the tier no longer needs. Used by the turns of its partition.</summary>
+internal sealed class SegmentExpiry(TieredPartition partition)
+{
+    // So that a partition with many expired segments goes on copying, and lets others have the slot.
+    private const int DeletionsPerTurn = 32;
+
+    private readonly TierServices services = partition.Services;
+
+    /// <summary>Returns the segments that a leader has to delete.</summary>
+    public static IEnumerable<RemoteSegment> Garbage(TierView view, PartitionLog log, LeaderEpoch epoch) =>
+        log.Config.IsTiered ? TierRetention.Garbage(view.Remote, view.Lineage, log.LogStartOffset, log.HighWatermark, epoch)
+        : log.Config.DeletesTierOnDisable ? view.Remote.Segments
+        : [];
+
+    /// <summary>Moves the start of the log and deletes some segments. Wakes the partition if it has deleted any.</summary>
+    /// <exception cref="TierException">The store, the metadata topic or the disk has failed.</exception>
+    public async Task RunAsync(LeaderEpoch epoch, CancellationToken cancellation)
+    {
+        // A broker without a session may have been replaced as the leader.
+        if (services.Session.HasEnded || partition.View is not { } view)
+            return;
+        PartitionLog log = partition.Log;
+        bool hasMoved = log.Config.IsTiered && MoveStart(view, epoch);
+        RemoteSegment[] garbage = [.. Garbage(partition.View ?? view, log, epoch).Take(DeletionsPerTurn)];
+        if (!hasMoved && garbage.Length == 0)
+            return;
+        await services.Deletions.RunAsync(() => DeleteAsync(garbage, epoch, cancellation), cancellation);
+        partition.Wake();
+    }
+
+    private bool MoveStart(TierView view, LeaderEpoch epoch)
+    {
+        PartitionLog log = partition.Log;
+        LogConfig config = log.Config;
+        (long localStart, long start) = (log.LocalStartOffset, log.LogStartOffset);
+        // The leader before has deleted segments, and ended before its followers learned of the new start.
+        long available = view.Chain.FirstAvailable(Math.Min(start, localStart), localStart),
+            next = available;
+        if (config.Delete)
+        {
+            long end = view.Chain.End,
+                localOnlyBytes = new LocalPart(log).SegmentsFrom(end).Where(each => each.BaseOffset >= end).Sum(static each => (long)each.SizeBytes),
+                expiredBeforeMs = config.RetentionMs < 0 ? long.MinValue : services.NowMs - config.RetentionMs;
+            next = TierRetention.NextStart(view.Chain, available, localOnlyBytes, config.RetentionBytes, expiredBeforeMs);
+        }
+
+        next = Math.Min(next, log.HighWatermark);
+        if (next <= start || partition.Hosted.CheckLeader(epoch) != ErrorCode.None || log.DeleteRecords((Offset)next) != ErrorCode.None)
+            return false;
+        if (available > start)
+            services.Logger.TierLacksStart(partition.Name, start, available);
+        if (next > available)
+            services.Logger.TierRetained(partition.Name, next);
+        return true;
+    }
+
+    private async Task DeleteAsync(RemoteSegment[] garbage, LeaderEpoch epoch, CancellationToken cancellation)
+    {
+        if (await partition.OnDiskAsync(partition.Log.PersistLogStart) is not ErrorCode.None and var error)
+            throw new TierException($"the start of the log could not be saved: {error}");
+        foreach (RemoteSegment segment in garbage)
+        {
+            if (partition.Hosted.CheckLeader(epoch) != ErrorCode.None)
+                return;
+            await services.DeleteAsync(segment, epoch, cancellation);
+            partition.Counts.Deletions.Succeeded(segment.SizeBytes);
+        }
+    }
+}

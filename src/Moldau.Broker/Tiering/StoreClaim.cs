@@ -1,0 +1,68 @@
+using System.Text;
+using Moldau.ObjectStores;
+using Moldau.Protocol.Transport;
+
+namespace Moldau.Broker.Tiering;
+
+/// <summary>
+/// Keeps two clusters from writing below one prefix of a store: the first one puts its id into a marker, and a node writes and deletes only
+/// while the marker has the id of its cluster. Thread-safe.
+/// </summary>
+/// <param name="store">The store.</param>
+/// <param name="clusterId">Returns the id of the cluster. Called only after the node has joined it.</param>
+/// <param name="time">The clock.</param>
+internal sealed class StoreClaim(IObjectStore store, Func<string> clusterId, TimeProvider time)
+{
+    /// <summary>The key of the marker.</summary>
+    public const string Key = "moldau/owner";
+
+    /// <summary>How long a node trusts the marker, and therefore goes on writing after another cluster has taken the store over.</summary>
+    public static readonly TimeSpan Trust = TimeSpan.FromSeconds(30);
+
+    private const int MarkerBytesMax = 1024;
+
+    private long trustedUntilMs = long.MinValue;
+
+    /// <summary>Returns when the node may write and delete.</summary>
+    /// <exception cref="TierException">Another cluster owns the store, or the store has failed.</exception>
+    public async Task EnsureAsync(CancellationToken cancellation)
+    {
+        if (time.MonotonicMs < Volatile.Read(ref trustedUntilMs))
+            return;
+        if (await FindObjectionAsync(cancellation) is { } objection)
+            throw new TierException(objection);
+    }
+
+    /// <summary>Claims the store if it has no owner. Returns why this cluster may not use it; null if it may.</summary>
+    /// <exception cref="TierException">The store has failed.</exception>
+    public async Task<string?> FindObjectionAsync(CancellationToken cancellation)
+    {
+        long askedMs = time.MonotonicMs;
+        string own = clusterId(),
+            owner = await ReadOrClaimAsync(own, cancellation);
+        if (owner != own)
+        {
+            return $"the store {store.Address} belongs to the cluster {owner}, and this is the cluster {own}. Give each cluster a prefix "
+                + $"of its own. If the other cluster is gone and its data is not needed, delete the object {Key}";
+        }
+
+        Volatile.Write(ref trustedUntilMs, askedMs + (long)Trust.TotalMilliseconds);
+        return null;
+    }
+
+    private async Task<string> ReadOrClaimAsync(string own, CancellationToken cancellation)
+    {
+        try
+        {
+            byte[]? marker = await store.GetAsync(Key, MarkerBytesMax, cancellation);
+            if (marker is null && await store.PutIfAbsentAsync(Key, Encoding.UTF8.GetBytes(own + "\n"), cancellation))
+                return own;
+            marker ??= await store.GetAsync(Key, MarkerBytesMax, cancellation);
+            return marker is null ? throw new TierException($"the object {Key} was deleted just now") : Encoding.UTF8.GetString(marker).Trim();
+        }
+        catch (ObjectStoreException failure)
+        {
+            throw new TierException(failure.Message, failure);
+        }
+    }
+}

@@ -1,0 +1,46 @@
+namespace Moldau.Broker.Tiering;
+
+/// <summary>Counts what one partition has done with the tier.</summary>
+internal sealed class TierCounts
+{
+    public OperationCounts Copies { get; } = new();
+
+    public OperationCounts Fetches { get; } = new();
+
+    public OperationCounts Deletions { get; } = new();
+
+    /// <summary>Gets the times that the replica has taken epochs and producers from the tier.</summary>
+    public OperationCounts Starts { get; } = new();
+}
+
+/// <summary>Counts the operations of one kind. Thread-safe.</summary>
+internal sealed class OperationCounts
+{
+    private long requests,
+        errors,
+        bytes;
+
+    /// <summary>Gets the number of operations, failed ones included.</summary>
+    public long Requests => Volatile.Read(ref requests);
+
+    public long Errors => Volatile.Read(ref errors);
+
+    public long Bytes => Volatile.Read(ref bytes);
+
+    /// <summary>Gets why the last operation failed; null if it has succeeded.</summary>
+    public string? Failure { get; private set; }
+
+    public void Succeeded(long size = 0)
+    {
+        Interlocked.Increment(ref requests);
+        Interlocked.Add(ref bytes, size);
+        Failure = null;
+    }
+
+    public void Failed(Exception failure)
+    {
+        Interlocked.Increment(ref requests);
+        Interlocked.Increment(ref errors);
+        Failure = failure.Message;
+    }
+}

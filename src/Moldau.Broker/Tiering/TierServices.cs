@@ -1,0 +1,88 @@
+using Microsoft.Extensions.Logging;
+using Moldau.Broker.Configuration;
+using Moldau.Broker.Controllers;
+using Moldau.Client.Waiting;
+using Moldau.Metadata.Configuration;
+using Moldau.Protocol.Transport;
+using Moldau.Tiering;
+
+namespace Moldau.Broker.Tiering;
+
+/// <summary>Represents what the tiered partitions of a node share.</summary>
+internal sealed class TierServices(DynamicConfig config, IScheduler scheduler, ILogger logger)
+{
+    private readonly WarningLimiter warnings = new(scheduler.Time, Limits.RepeatedWarning, burst: 5);
+
+    public required IRemoteLogMetadata Metadata { get; init; }
+
+    public required SegmentObjects Objects { get; init; }
+
+    public required ColdReads Reads { get; init; }
+
+    public required StoreClaim Claim { get; init; }
+
+    public required BrokerSession Session { get; init; }
+
+    public IScheduler Scheduler => scheduler;
+
+    public ILogger Logger => logger;
+
+    /// <summary>Gets the configuration in effect.</summary>
+    public ConfigValues Settings => config.Current.Values;
+
+    public int NodeId => config.Current.NodeId;
+
+    public long NowMs => scheduler.Time.GetUtcNow().ToUnixTimeMilliseconds();
+
+    public Slots Copies { get; } = SlotsOf(config, RemoteStorageKeys.RemoteLogManagerCopierThreadPoolSize);
+
+    public Slots Deletions { get; } = SlotsOf(config, RemoteStorageKeys.RemoteLogManagerExpirationThreadPoolSize);
+
+    /// <summary>Gets the slots for the work on the disk that lets local retention remove what the tier has.</summary>
+    public Slots Confirmations { get; } = SlotsOf(config, RemoteStorageKeys.RemoteLogManagerFollowerThreadPoolSize);
+
+    public required TransferQuota CopyQuota { get; init; }
+
+    /// <summary>Gets the pauses after failures.</summary>
+    public Backoff Retries { get; } =
+        new(
+            scheduler,
+            Milliseconds(config.Current.Values.Get(RemoteStorageKeys.RemoteLogManagerTaskRetryBackoffMs)),
+            Milliseconds(config.Current.Values.Get(RemoteStorageKeys.RemoteLogManagerTaskRetryBackoffMaxMs))
+        );
+
+    /// <summary>Returns a time that a timer can wait.</summary>
+    public static TimeSpan Milliseconds(long ms) => TimeSpan.FromMilliseconds(Math.Min(ms, int.MaxValue / 2));
+
+    /// <summary>Logs a failure. Those of all partitions are limited together, since a dead store fails them all.</summary>
+    public void Failed(string what, RemotePartition partition, Exception failure)
+    {
+        int times;
+        lock (warnings)
+        {
+            if (!warnings.ShouldLog(out times))
+                return;
+        }
+
+        logger.TierFailed(what, partition.ToString(), failure.Message, times);
+    }
+
+    /// <summary>Deletes a segment: first for readers, then its objects, then its metadata. Can be repeated after a failure.</summary>
+    /// <exception cref="TierException">The store or the metadata topic has failed.</exception>
+    public async Task DeleteAsync(RemoteSegment segment, int leaderEpoch, CancellationToken cancellation)
+    {
+        await Claim.EnsureAsync(cancellation);
+        if (segment.State != RemoteSegmentState.DeleteStarted)
+            await RecordAsync(segment, RemoteSegmentState.DeleteStarted, leaderEpoch, cancellation);
+        await Objects.DeleteAsync(segment, cancellation);
+        await RecordAsync(segment, RemoteSegmentState.DeleteFinished, leaderEpoch, cancellation);
+        Reads.Forget(segment);
+    }
+
+    /// <summary>Records the new state of a segment.</summary>
+    /// <exception cref="TierException">The record may or may not have been written.</exception>
+    public Task RecordAsync(RemoteSegment segment, RemoteSegmentState state, int leaderEpoch, CancellationToken cancellation) =>
+        Metadata.WriteAsync(segment with { State = state, BrokerId = NodeId, EventTimeMs = NowMs }, leaderEpoch, cancellation);
+
+    private static Slots SlotsOf(DynamicConfig config, ConfigKey<int> key) => new(() => config.Current.Values.Get(key));
+}

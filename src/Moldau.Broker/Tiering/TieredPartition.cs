@@ -1,0 +1,199 @@
+using Moldau.Broker.Partitions;
+using Moldau.Protocol;
+using Moldau.Storage;
+using Moldau.Storage.Tiers;
+using Moldau.Tiering;
+
+namespace Moldau.Broker.Tiering;
+
+/// <summary>
+/// Represents a replica of a tiered partition, and does its work in turns, one at a time. Every replica lets local retention remove what
+/// the tier has. The leader also applies retention, copies a segment and deletes some. A turn is cancelled when its term ends: the leader
+/// epoch, or copying being on or off.
+/// </summary>
+internal sealed class TieredPartition
+{
+    private readonly Lock gate = new();
+    private readonly IDisposable following;
+    private readonly SegmentCopier copier;
+    private readonly SegmentExpiry expiry;
+    private CancellationTokenSource term = new();
+    private (LeaderEpoch Epoch, bool IsCopied) role;
+    private Task running = Task.CompletedTask,
+        beside = Task.CompletedTask;
+    private TierView? view;
+    private LeaderEpoch readInEpoch = LeaderEpoch.None;
+    private bool isRunning,
+        isWoken,
+        isStopped;
+
+    public TieredPartition(HostedPartition hosted, TierServices services)
+    {
+        (Hosted, Services) = (hosted, services);
+        Name = new RemotePartition(hosted.TopicId, hosted.Name.Topic, hosted.Name.Partition);
+        following = services.Metadata.Follow(Name);
+        copier = new SegmentCopier(this);
+        expiry = new SegmentExpiry(this);
+    }
+
+    public HostedPartition Hosted { get; }
+
+    public PartitionLog Log => Hosted.Log;
+
+    public RemotePartition Name { get; }
+
+    public TierServices Services { get; }
+
+    public TierCounts Counts { get; } = new();
+
+    public bool IsLeader => Hosted.Leadership.Leader == Services.NodeId;
+
+    /// <summary>Gets the tier as this replica sees it now; null until its metadata has been read.</summary>
+    public TierView? View => Services.Metadata.Find(Name) is { } remote ? view = TierView.Of(remote, Log, view) : null;
+
+    /// <summary>Returns the tier with every change that was committed before the call.</summary>
+    /// <exception cref="TierException">The metadata could not be read in time.</exception>
+    public async Task<TierView> ReadLatestAsync(CancellationToken cancellation) =>
+        view = TierView.Of(await Services.Metadata.ReadLatestAsync(Name, cancellation), Log, view);
+
+    /// <summary>Runs work that may wait for the disk of the log.</summary>
+    public async Task<T> OnDiskAsync<T>(Func<T> work)
+    {
+        T result = default!;
+        await Services.Scheduler.RunBlockingOn(Log.Directory.Path, () => result = work());
+        return result;
+    }
+
+    /// <summary>Begins a turn, or another after the current one.</summary>
+    public void Wake()
+    {
+        lock (gate)
+        {
+            isWoken = true;
+            if (isRunning || isStopped)
+                return;
+            isRunning = true;
+            running = Services.Scheduler.Start("tiered partition", RunAsync);
+        }
+    }
+
+    /// <summary>Starts work beside the turns, which is cancelled when the term ends.</summary>
+    public void RunBeside(Func<CancellationToken, Task> work)
+    {
+        lock (gate)
+        {
+            CancellationToken cancellation = isStopped ? new CancellationToken(canceled: true) : term.Token;
+            Task started = Services.Scheduler.Start("beside a tiered partition", () => work(cancellation));
+            beside = beside.IsCompleted ? started : Task.WhenAll(beside, started);
+        }
+    }
+
+    /// <summary>Called when the leader or the configuration may have changed.</summary>
+    public void Changed()
+    {
+        (LeaderEpoch, bool) now = (Hosted.Leadership.Epoch, Log.Config.IsCopied);
+        if (now != role)
+            EndTerm();
+        role = now;
+        Wake();
+    }
+
+    /// <summary>Ends the work for good.</summary>
+    public async Task StopAsync()
+    {
+        Task last;
+        lock (gate)
+            (isStopped, last) = (true, Task.WhenAll(running, beside));
+        EndTerm();
+        await last;
+        following.Dispose();
+    }
+
+    private void EndTerm() => Interlocked.Exchange(ref term, new CancellationTokenSource()).Cancel();
+
+    private async Task RunAsync()
+    {
+        int failures = 0;
+        while (NextTurn() is { } cancellation)
+        {
+            try
+            {
+                if (await TryTurnAsync(cancellation))
+                    failures = 0;
+                else
+                {
+                    await Services.Scheduler.Delay(Services.Retries.After(failures++), cancellation);
+                    Wake();
+                }
+            }
+            catch (OperationCanceledException) when (cancellation.IsCancellationRequested)
+            {
+                // The next term has its own turn.
+            }
+        }
+    }
+
+    private CancellationToken? NextTurn()
+    {
+        lock (gate)
+        {
+            (isRunning, isWoken) = (isWoken && !isStopped, false);
+            return isRunning ? Volatile.Read(ref term).Token : null;
+        }
+    }
+
+    // Copying and deleting do not wait for each other's success: a store that is full refuses only one of them.
+    private async Task<bool> TryTurnAsync(CancellationToken cancellation)
+    {
+        if (Log.Directory.IsOffline)
+            return true;
+        (BrokerId leader, LeaderEpoch epoch) = Hosted.Leadership;
+        bool leads = leader == Services.NodeId;
+        if (leads && readInEpoch != epoch && !await TryAsync("Reading the tier's metadata", null, () => CatchUpAsync(epoch, cancellation)))
+            return false;
+        bool isConfirmed = await TryAsync("Releasing copied segments", null, () => ConfirmAsync(cancellation));
+        if (!leads)
+            return isConfirmed;
+        bool isExpired = await TryAsync("Deleting from the tier", Counts.Deletions, () => expiry.RunAsync(epoch, cancellation));
+        bool isCopied = await TryAsync("Copying to the tier", Counts.Copies, () => copier.RunAsync(epoch, cancellation));
+        return isConfirmed && isExpired && isCopied;
+    }
+
+    private async Task<bool> TryAsync(string what, OperationCounts? counts, Func<Task> work)
+    {
+        try
+        {
+            await work();
+            return true;
+        }
+        catch (Exception failure) when (failure is TierException or IOException)
+        {
+            if (Hosted.IsGone)
+                return true;
+            counts?.Failed(failure);
+            Services.Failed(what, Name, failure);
+            return false;
+        }
+    }
+
+    // A leader that missed the copies of the one before it would take their offsets for lost.
+    private async Task CatchUpAsync(LeaderEpoch epoch, CancellationToken cancellation)
+    {
+        await ReadLatestAsync(cancellation);
+        readInEpoch = epoch;
+    }
+
+    private async Task ConfirmAsync(CancellationToken cancellation)
+    {
+        if (!Log.Config.IsTiered || View is not { } now)
+            return;
+        var local = new LocalPart(Log);
+        long end = now.CopiedEnd(Log);
+        if (local.BaseOffsetOf(end) == Math.Max(local.TieredEnd, local.BaseOffsetOf(0)))
+            return;
+        await Services.Confirmations.RunAsync(
+            () => Services.Scheduler.RunBlockingOn(Log.Directory.Path, () => local.ConfirmTiered(end, now.Epochs)),
+            cancellation
+        );
+    }
+}
