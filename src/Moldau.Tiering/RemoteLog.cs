@@ -31,11 +31,27 @@ public sealed class RemoteLog
     public RemoteSegment? Find(Uuid id) => byId.GetValueOrDefault(id);
 
     /// <summary>Returns the log with a segment added, replaced, or removed if its deletion has finished.</summary>
-    public RemoteLog With(RemoteSegment segment)
+    public RemoteLog With(RemoteSegment segment) => With([segment]);
+
+    /// <summary>Returns the log with several segments added, replaced or removed, in their order.</summary>
+    public RemoteLog With(IEnumerable<RemoteSegment> segments)
     {
-        ImmutableSortedSet<RemoteSegment> others = Find(segment.Id) is { } known ? Segments.Remove(known) : Segments;
-        return segment.State == RemoteSegmentState.DeleteFinished
-            ? new RemoteLog(others, byId.Remove(segment.Id))
-            : new RemoteLog(others.Add(segment), byId.SetItem(segment.Id, segment));
+        ImmutableSortedSet<RemoteSegment>.Builder ordered = Segments.ToBuilder();
+        ImmutableDictionary<Uuid, RemoteSegment>.Builder ids = byId.ToBuilder();
+        foreach (RemoteSegment segment in segments)
+        {
+            if (ids.TryGetValue(segment.Id, out RemoteSegment? known))
+                ordered.Remove(known);
+            if (segment.State == RemoteSegmentState.DeleteFinished)
+            {
+                ids.Remove(segment.Id);
+                continue;
+            }
+
+            ordered.Add(segment);
+            ids[segment.Id] = segment;
+        }
+
+        return new RemoteLog(ordered.ToImmutable(), ids.ToImmutable());
     }
 }
