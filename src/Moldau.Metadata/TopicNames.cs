@@ -15,6 +15,9 @@ public static class TopicNames
     /// <summary>The topic of the state of share partitions.</summary>
     public const string ShareGroupState = "__share_group_state";
 
+    /// <summary>The topic of the segments in tiered storage. As in Kafka it is not internal, because brokers write it as clients.</summary>
+    public const string RemoteLogMetadata = "__remote_log_metadata";
+
     /// <summary>
     /// Returns whether a topic is internal: clients may not produce to it, and consumers exclude it from pattern subscriptions.
     /// </summary>

@@ -19,7 +19,7 @@ internal sealed class RegistrationRequestFactory(
 {
     private static IEnumerable<KeyValuePair<string, LevelRange>> Features =>
         FeatureCatalog.Supported.Append(
-            KeyValuePair.Create(FeatureCatalog.MoldauVersion, new LevelRange(0, FeatureCatalog.MoldauWithTransactions))
+            KeyValuePair.Create(FeatureCatalog.MoldauVersion, new LevelRange(0, FeatureCatalog.MoldauWithTiering))
         );
 
     /// <summary>Returns the registration as a broker, with the log directories that are online.</summary>

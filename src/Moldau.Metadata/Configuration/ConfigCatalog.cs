@@ -43,6 +43,9 @@ public sealed class ConfigCatalog
     /// <summary>Gets the keys of the authorizer, which are set in the file of a node.</summary>
     public static ConfigCatalog Authorizer { get; } = new("authorizer", AuthorizerKeys.Section);
 
+    /// <summary>Gets the keys of <c>__remote_log_metadata</c>, which are set in the file of a node with a prefix.</summary>
+    public static ConfigCatalog RemoteLogTopic { get; } = new("remote log metadata", RemoteLogTopicKeys.Section);
+
     /// <summary>Gets the keys of a topic.</summary>
     public static ConfigCatalog Topic { get; } = new("topic", TopicKeys.Section);
 

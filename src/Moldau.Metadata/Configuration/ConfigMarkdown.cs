@@ -47,21 +47,35 @@ public static class ConfigMarkdown
 
         """;
 
+    private const string RemoteLogTopicNote =
+        "These keys are set in the file of a node with the prefix `rlmm.config.`. Other keys with that prefix, such as those of Kafka's "
+        + "inner clients, have no effect: the node reads and writes `__remote_log_metadata` with its connections between brokers.";
+
     /// <summary>Returns the page.</summary>
     public static string Write()
     {
         var page = new StringBuilder(Introduction);
         Catalog(page, ConfigCatalog.Broker, "Node", "changes", Changes);
         Catalog(page, ConfigCatalog.Authorizer, "Authorizer", "changes", Changes);
+        Catalog(page, ConfigCatalog.RemoteLogTopic, "Metadata of tiered segments", "changes", Changes, RemoteLogTopicNote);
         Catalog(page, ConfigCatalog.Topic, "Topic", "falls back to", Fallback);
         Catalog(page, ConfigCatalog.Group, "Group", "falls back to", Fallback);
         Catalog(page, ConfigCatalog.ClientMetrics, "Client metrics subscription", "falls back to", Fallback);
         return page.ToString().ReplaceLineEndings("\n");
     }
 
-    private static void Catalog(StringBuilder page, ConfigCatalog catalog, string title, string column, Func<ConfigKey, string> cell)
+    private static void Catalog(
+        StringBuilder page,
+        ConfigCatalog catalog,
+        string title,
+        string column,
+        Func<ConfigKey, string> cell,
+        string? note = null
+    )
     {
         page.AppendLine().AppendLine($"## {title}");
+        if (note is not null)
+            page.AppendLine().AppendLine(note);
         foreach ((string subject, IReadOnlyList<ConfigKey> keys) in catalog.Sections)
         {
             page.AppendLine();

@@ -1,5 +1,7 @@
 using System.Collections.Immutable;
 using Moldau.Metadata.Configuration;
+using Moldau.Metadata.Configuration.Rules;
+using Moldau.Metadata.Features;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
 
@@ -152,11 +154,36 @@ internal sealed class ConfigControl(ControllerOptions options, ControllerState s
         }
 
         ApiError invalid = options.ConfigRules.Validate(resource, proposed, current);
+        if (!invalid.IsFailure && resource.Type == ConfigResourceType.Topic)
+            invalid = CheckTiering(resource.Name, proposed, current);
         if (!invalid.IsFailure && !isNew)
             invalid = CheckExists(resource);
         if (!invalid.IsFailure)
             records.AddRange(changed);
         return invalid;
+    }
+
+    private ApiError CheckTiering(
+        string topic,
+        ImmutableSortedDictionary<string, string> proposed,
+        ImmutableSortedDictionary<string, string> current
+    )
+    {
+        if (!TierRules.IsTiered(proposed) && !TierRules.IsTiered(current))
+            return ApiError.None;
+        ApiError error = options.ConfigRules.ValidateTiering(proposed, current, state.Image.Configs.Of(ConfigResource.ClusterDefault));
+        if (error.IsFailure || TierRules.IsTiered(current))
+            return error;
+        // Kafka accepts the key for these topics, and ignores it.
+        if (TopicNames.IsInternal(topic) || topic == TopicNames.RemoteLogMetadata)
+            return new ApiError(ErrorCode.InvalidConfig, $"The internal topic {topic} cannot have remote log storage.");
+        return state.Cluster.FindBelowMoldauLevel(FeatureCatalog.MoldauWithTiering) is { } older
+            ? new ApiError(
+                ErrorCode.InvalidConfig,
+                $"Broker {older.Id} runs a version of Moldau that does not serve topics with remote log storage. "
+                    + "Upgrade it, or unregister it if it is gone for good."
+            )
+            : ApiError.None;
     }
 
     // Apache Kafka's controller cannot parse min.insync.replicas with whitespace around it, and fails when it elects a leader. Its brokers

@@ -19,6 +19,16 @@ public interface IConfigRules
     /// <param name="current">All values before the change.</param>
     ApiError Validate(ConfigResource resource, IReadOnlyDictionary<string, string> proposed, IReadOnlyDictionary<string, string> current);
 
+    /// <summary>Validates the keys of tiered storage of a topic that has passed <see cref="Validate"/>.</summary>
+    /// <param name="proposed">All values after the change.</param>
+    /// <param name="current">All values before the change.</param>
+    /// <param name="cluster">The dynamic values for all brokers, from which the topic may have its retention and cleanup policy.</param>
+    ApiError ValidateTiering(
+        IReadOnlyDictionary<string, string> proposed,
+        IReadOnlyDictionary<string, string> current,
+        IReadOnlyDictionary<string, string> cluster
+    ) => ApiError.None;
+
     /// <summary>Returns whether a key is a list, whose elements can be appended and subtracted.</summary>
     bool IsList(ConfigResourceType type, string name);
 

@@ -11,7 +11,7 @@ internal sealed class PartitionCreation(ControllerState state, PartitionAssignme
 {
     /// <summary>Handles CreatePartitions (key 37), which adds partitions to topics. Each topic succeeds or fails on its own.</summary>
     /// <remarks>
-    /// Errors by topic: UNKNOWN_TOPIC_OR_PARTITION, INVALID_PARTITIONS (no increase), INVALID_REPLICA_ASSIGNMENT,
+    /// Errors by topic: UNKNOWN_TOPIC_OR_PARTITION, INVALID_PARTITIONS (no increase, or __remote_log_metadata), INVALID_REPLICA_ASSIGNMENT,
     /// INVALID_REPLICATION_FACTOR, INVALID_REQUEST (duplicate topic), POLICY_VIOLATION (too many partitions in one request),
     /// THROTTLING_QUOTA_EXCEEDED, TOPIC_AUTHORIZATION_FAILED.
     /// </remarks>
@@ -64,6 +64,12 @@ internal sealed class PartitionCreation(ControllerState state, PartitionAssignme
             );
         }
 
+        // The number of partitions decides where the records of a tiered partition are.
+        if (topic.Name == TopicNames.RemoteLogMetadata)
+            return new ApiError(
+                ErrorCode.InvalidPartitions,
+                $"With more partitions of {topic.Name}, tiered segments would no longer be found."
+            );
         int additional = request.Count - current;
         PartitionRegistration first = topic.Partitions.Values.First();
 

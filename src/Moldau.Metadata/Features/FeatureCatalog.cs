@@ -66,6 +66,9 @@ public static class FeatureCatalog
     /// </summary>
     public const short MoldauWithTransactions = 2;
 
+    /// <summary>The level of <see cref="MoldauVersion"/> with tiered storage. Earlier nodes leave the logs of tiered topics closed.</summary>
+    public const short MoldauWithTiering = 3;
+
     /// <summary>All features except metadata.version, ordered by name.</summary>
     public static readonly ImmutableArray<Feature> All =
     [

@@ -43,15 +43,14 @@ public sealed class StoredConfigReportTests
         Show(
             report,
             (ConfigResource.ClusterDefault, "num.io.threads", "4"),
-            (ConfigResource.ClusterDefault, "log.local.retention.ms", "5"),
+            (ConfigResource.ClusterDefault, "socket.connection.setup.timeout.ms", "5"),
             (ConfigResource.Broker(2), "num.network.threads", "5"),
-            (ConfigResource.Topic("t"), "remote.log.copy.disable", "true"),
             (ConfigResource.Topic("t"), "message.format.version", "2.7")
         );
         Assert.Equal(
             [
-                "Dynamic configuration is accepted, without effect here: message.format.version, num.io.threads, remote.log.copy.disable",
-                "Dynamic configuration is accepted, without effect yet: log.local.retention.ms",
+                "Dynamic configuration is accepted, without effect here: message.format.version, num.io.threads",
+                "Dynamic configuration is accepted, without effect yet: socket.connection.setup.timeout.ms",
             ],
             stored.Lines
         );

@@ -23,13 +23,6 @@ public sealed class CatalogConfigRulesTests
         ErrorCode.InvalidConfig,
         "Invalid value -2 for configuration retention.ms: Value must be at least -1"
     )]
-    [InlineData(
-        "t",
-        "remote.storage.enable",
-        "true",
-        ErrorCode.InvalidConfig,
-        "Tiered storage is not supported: remote.storage.enable cannot be set"
-    )]
     [InlineData("", "retention.ms", "1", ErrorCode.InvalidRequest, "Default topic resources are not allowed.")]
     [InlineData(
         "a b",
@@ -55,6 +48,22 @@ public sealed class CatalogConfigRulesTests
                 .IsFailure
         );
     }
+
+    [Fact]
+    public void A_topic_key_of_a_later_Moldau_does_not_block_other_changes()
+    {
+        var current = new Dictionary<string, string> { ["moldau.later"] = "true" };
+        Assert.Equal(
+            ApiError.None,
+            rules.Validate(ConfigResource.Topic("t"), new Dictionary<string, string>(current) { ["retention.ms"] = "5" }, current)
+        );
+    }
+
+    [Fact]
+    public void Topic_keys_that_only_Moldau_has_are_described_only_where_they_are_set() =>
+        Assert.DoesNotContain(rules.EffectiveTopicConfigs(Nothing, Nothing, Nothing), static config =>
+            config.Name.StartsWith("moldau.", StringComparison.Ordinal)
+        );
 
     [Fact]
     public void The_minimum_compaction_lag_of_a_topic_must_not_exceed_the_maximum()

@@ -7,13 +7,12 @@ namespace Moldau.Metadata.Tests.Configuration;
 /// <summary>Checks the declared effect of keys: a key with an effect must be read somewhere in the source, and others must not.</summary>
 public sealed class KeyEffectTests
 {
-    // The controller reads the first by name. The next two are read only to refuse them. The others are true without being read: the
+    // The controller reads the first by name. The rules of the configuration read the second. The others are true without being read: the
     // content of a file shows its type.
     private static readonly string[] Exceptions =
     [
         "unclean.leader.election.enable",
         "remote.log.storage.system.enable",
-        "remote.storage.enable",
         "ssl.keystore.type",
         "ssl.truststore.type",
     ];
@@ -58,6 +57,7 @@ public sealed class KeyEffectTests
         Assert.Equal(
             ConfigCatalog.Broker.Keys.Count
                 + ConfigCatalog.Authorizer.Keys.Count
+                + ConfigCatalog.RemoteLogTopic.Keys.Count
                 + ConfigCatalog.Topic.Keys.Count
                 + ConfigCatalog.Group.Keys.Count
                 + ConfigCatalog.ClientMetrics.Keys.Count,

@@ -151,7 +151,10 @@ public static class RemoteStorageKeys
         "remote.log.metadata.manager.class.name",
         "org.apache.kafka.server.log.remote.metadata.storage.TopicBasedRemoteLogMetadataManager",
         ConfigRule.NonEmpty,
-        Medium(ReadOnly, "Java class that keeps the metadata of tiered segments.").NoEffect()
+        Medium(
+            ReadOnly,
+            "Java class that keeps the metadata of tiered segments in Kafka. A node with a store accepts only the default, whose topic `__remote_log_metadata` it uses."
+        )
     );
 
     public static readonly ConfigKey<string?> RemoteLogMetadataManagerClassPath = Section.String(
@@ -165,14 +168,15 @@ public static class RemoteStorageKeys
         "remote.log.metadata.manager.impl.prefix",
         "rlmm.config.",
         ConfigRule.NonEmpty,
-        Medium(ReadOnly, "Prefix of the keys that are passed to `remote.log.metadata.manager.class.name`.").NoEffect()
+        Medium(ReadOnly, "Prefix of the [keys of `__remote_log_metadata`](#metadata-of-tiered-segments).")
     );
 
     public static readonly ConfigKey<string?> RemoteLogMetadataManagerListenerName = Section.String(
         "remote.log.metadata.manager.listener.name",
         null,
         ConfigRule.NonEmpty,
-        Medium(ReadOnly, "Listener to which `remote.log.metadata.manager.class.name` connects.").NoEffect()
+        Medium(ReadOnly, "Listener at which Kafka reads and writes `__remote_log_metadata`. Moldau uses the listener between brokers.")
+            .NoEffect()
     );
 
     public static readonly ConfigKey<int> RemoteLogReaderMaxPendingTasks = Section.Int(
@@ -215,10 +219,9 @@ public static class RemoteStorageKeys
         -1,
         ConfigRule.AtLeast(-1),
         Medium(
-                ClusterWide,
-                "For topics without `remote.copy.lag.bytes` of their own. Minimum distance between a segment and the end of the log before the segment is copied to tiered storage, in bytes; -1: no minimum."
-            )
-            .NoEffect()
+            ClusterWide,
+            "For topics without `remote.copy.lag.bytes` of their own. Bytes of newer records after which a closed segment is copied to tiered storage, unless `remote.copy.lag.ms` is reached first; 0: at once; -1: as the local retention by size."
+        )
     );
 
     public static readonly ConfigKey<long> LogRemoteCopyLagMs = Section.Long(
@@ -226,9 +229,8 @@ public static class RemoteStorageKeys
         0,
         ConfigRule.AtLeast(-1),
         Medium(
-                ClusterWide,
-                "For topics without `remote.copy.lag.ms` of their own. Minimum age of a segment before it is copied to tiered storage, in milliseconds; -1: no minimum."
-            )
-            .NoEffect()
+            ClusterWide,
+            "For topics without `remote.copy.lag.ms` of their own. Age of its latest record at which a closed segment is copied to tiered storage, in milliseconds, unless `remote.copy.lag.bytes` is reached first; 0: at once; -1: as the local retention by time."
+        )
     );
 }

@@ -62,10 +62,9 @@ public static class RetentionKeys
         -2,
         ConfigRule.AtLeast(-2),
         Medium(
-                ClusterWide,
-                "For topics without `local.retention.bytes` of their own. Bytes kept on local disk per partition where tiered storage is on; -2: as `retention.bytes`."
-            )
-            .NotYet()
+            ClusterWide,
+            "For topics without `local.retention.bytes` of their own. Bytes kept on local disk per partition where tiered storage is on; -2: as `retention.bytes`."
+        )
     );
 
     public static readonly ConfigKey<long> LogLocalRetentionMs = Section.Long(
@@ -73,10 +72,9 @@ public static class RetentionKeys
         -2,
         ConfigRule.AtLeast(-2),
         Medium(
-                ClusterWide,
-                "For topics without `local.retention.ms` of their own. Time kept on local disk where tiered storage is on, in milliseconds; -2: as `retention.ms`."
-            )
-            .NotYet()
+            ClusterWide,
+            "For topics without `local.retention.ms` of their own. Time kept on local disk where tiered storage is on, in milliseconds; -2: as `retention.ms`."
+        )
     );
 
     public static readonly ConfigKey<bool> LogCleanerEnable = Section.Bool(

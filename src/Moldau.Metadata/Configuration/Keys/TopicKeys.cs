@@ -130,7 +130,6 @@ public static class TopicKeys
         -2,
         ConfigRule.AtLeast(-2),
         Topic("Bytes kept on local disk per partition where tiered storage is on; -2: as `retention.bytes`.", "log.local.retention.bytes")
-            .NoEffect()
     );
 
     public static readonly ConfigKey<long> LocalRetentionMs = Section.Long(
@@ -138,7 +137,6 @@ public static class TopicKeys
         -2,
         ConfigRule.AtLeast(-2),
         Topic("Time kept on local disk where tiered storage is on, in milliseconds; -2: as `retention.ms`.", "log.local.retention.ms")
-            .NoEffect()
     );
 
     public static readonly ConfigKey<long> MaxCompactionLagMs = Section.Long(
@@ -230,39 +228,41 @@ public static class TopicKeys
         -1,
         ConfigRule.AtLeast(-1),
         Topic(
-                "Minimum distance between a segment and the end of the log before the segment is copied to tiered storage, in bytes; -1: no minimum.",
-                "log.remote.copy.lag.bytes"
-            )
-            .NoEffect()
+            "Bytes of newer records after which a closed segment is copied to tiered storage, unless `remote.copy.lag.ms` is reached first; 0: at once; -1: as the local retention by size.",
+            "log.remote.copy.lag.bytes"
+        )
     );
 
     public static readonly ConfigKey<long> RemoteCopyLagMs = Section.Long(
         "remote.copy.lag.ms",
         0,
         ConfigRule.AtLeast(-1),
-        Topic("Minimum age of a segment before it is copied to tiered storage, in milliseconds; -1: no minimum.", "log.remote.copy.lag.ms")
-            .NoEffect()
+        Topic(
+            "Age of its latest record at which a closed segment is copied to tiered storage, in milliseconds, unless `remote.copy.lag.bytes` is reached first; 0: at once; -1: as the local retention by time.",
+            "log.remote.copy.lag.ms"
+        )
     );
 
     public static readonly ConfigKey<bool> RemoteLogCopyDisable = Section.Bool(
         "remote.log.copy.disable",
         false,
-        Topic("Whether no more segments are copied to tiered storage.").NoEffect()
+        Topic(
+            "Whether no more segments are copied to tiered storage. Those that are there stay readable. Local retention must then equal the whole retention."
+        )
     );
 
     public static readonly ConfigKey<bool> RemoteLogDeleteOnDisable = Section.Bool(
         "remote.log.delete.on.disable",
         false,
-        Topic("Whether tiered data is deleted when tiered storage is disabled for the topic.").NoEffect()
+        Topic("Whether `remote.storage.enable` may be switched off, which deletes the topic's segments in tiered storage.")
     );
 
     public static readonly ConfigKey<bool> RemoteStorageEnable = Section.Bool(
         "remote.storage.enable",
         false,
         Topic(
-                "Whether the topic's old segments are kept in tiered storage. Setting it is refused. Partitions of a topic that has it from Apache Kafka are not served."
-            )
-            .NotYet()
+            "Whether closed segments are copied to tiered storage, and read from there after the local retention. The nodes need a store, and the topic must not be compacted."
+        )
     );
 
     public static readonly ConfigKey<long> RetentionBytes = Section.Long(

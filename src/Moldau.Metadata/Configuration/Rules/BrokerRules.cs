@@ -45,7 +45,9 @@ internal static class BrokerRules
         if (CrossChecks.Objection(new ConfigLayers(file)) is not null)
             return ApiError.None;
         var layers = new ConfigLayers(file, isPerBroker ? null : proposed, isPerBroker ? proposed : null);
-        return CrossChecks.Objection(layers) is { } reason ? Invalid(reason.Message) : ApiError.None;
+        // Kafka checks the copy lags of a change, but not those of the file.
+        ConfigException? lag = TierRules.LagObjection(new ConfigLayers(file)) is null ? TierRules.LagObjection(layers) : null;
+        return (CrossChecks.Objection(layers) ?? lag) is { } reason ? Invalid(reason.Message) : ApiError.None;
     }
 
     private static string? ListenerObjection(string name, string value, IReadOnlyDictionary<string, string> file)

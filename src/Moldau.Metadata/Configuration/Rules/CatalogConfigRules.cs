@@ -40,6 +40,13 @@ public sealed class CatalogConfigRules(IReadOnlyDictionary<string, string> file)
         };
 
     /// <inheritdoc/>
+    public ApiError ValidateTiering(
+        IReadOnlyDictionary<string, string> proposed,
+        IReadOnlyDictionary<string, string> current,
+        IReadOnlyDictionary<string, string> cluster
+    ) => TierRules.CheckTopic(proposed, current, new ConfigLayers(file, cluster));
+
+    /// <inheritdoc/>
     /// <remarks>
     /// As in Kafka, only lists of topics and brokers can be appended to and subtracted from; those of groups and subscriptions are
     /// replaced.

@@ -28,6 +28,8 @@ public static class CrossChecks
 
         if (TopicObjection(layers) is { } topics)
             yield return topics;
+        if (TierRules.RetentionObjection(layers) is { } tier)
+            yield return tier;
     }
 
     /// <summary>

@@ -30,9 +30,7 @@ internal static class TopicRules
             );
         }
 
-        return values.Get(TopicKeys.RemoteStorageEnable)
-            ? Invalid($"Tiered storage is not supported: {TopicKeys.RemoteStorageEnable.Name} cannot be set")
-            : ApiError.None;
+        return ApiError.None;
     }
 
     private static ApiError Invalid(string reason) => new(ErrorCode.InvalidConfig, reason);
