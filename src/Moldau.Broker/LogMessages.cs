@@ -176,6 +176,47 @@ internal static partial class LogMessages
     )]
     public static partial void TieredTopic(this ILogger logger, string topic);
 
+    [LoggerMessage(
+        4550,
+        LogLevel.Warning,
+        "Tiered storage waits for __remote_log_metadata: {Reason}. Retrying ({Times} failures since the last warning)"
+    )]
+    public static partial void RemoteMetadataWaits(this ILogger logger, string reason, int times);
+
+    [LoggerMessage(
+        4551,
+        LogLevel.Warning,
+        "The records of __remote_log_metadata-{Partition} before offset {Offset} are deleted. A node that starts does not find the tiered "
+            + "segments that they describe. The topic's retention must be longer than that of every tiered topic"
+    )]
+    public static partial void RemoteMetadataStartMoved(this ILogger logger, int partition, long offset);
+
+    [LoggerMessage(4552, LogLevel.Debug, "Offset {Offset} of __remote_log_metadata-{Partition} changes no state: {Detail}")]
+    public static partial void RemoteMetadataRecordIgnored(this ILogger logger, int partition, long offset, string detail);
+
+    [LoggerMessage(
+        4553,
+        LogLevel.Error,
+        "Offset {Offset} of __remote_log_metadata-{Partition} is skipped: {Detail} ({Times} records since the last message). Only brokers may "
+            + "write to this topic"
+    )]
+    public static partial void RemoteMetadataRecordUnreadable(this ILogger logger, int partition, long offset, string detail, int times);
+
+    [LoggerMessage(
+        4554,
+        LogLevel.Error,
+        "The leader of __remote_log_metadata-{Partition} lacks committed records before offset {Offset}, as after an unclean election. The "
+            + "partition is read again; tiered segments that only those records describe can no longer be read"
+    )]
+    public static partial void RemoteMetadataDiverged(this ILogger logger, int partition, long offset);
+
+    [LoggerMessage(
+        4555,
+        LogLevel.Error,
+        "__remote_log_metadata was deleted, or has another number of partitions. The tiered segments that it described can no longer be read"
+    )]
+    public static partial void RemoteMetadataTopicReplaced(this ILogger logger);
+
     [LoggerMessage(24, LogLevel.Information, "The controller refused the log directory assignments of this node: {Error}; retrying")]
     public static partial void AssignmentRefused(this ILogger logger, string error);
 

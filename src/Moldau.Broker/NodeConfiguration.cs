@@ -55,7 +55,14 @@ public sealed record NodeConfiguration(NodeOptions Options, IReadOnlyList<string
         bool hasAuthorizer = given.GetValueOrDefault(SaslKeys.AuthorizerClassName.Name) is { Length: > 0 };
         warnings.AddRange(
             EffectNotes.Each(
-                given.Keys.Select(name => (name, hasAuthorizer && AuthorizerOptions.IsKey(name) ? KeyEffect.InForce : EffectOf(name)))
+                given.Keys.Select(name =>
+                    (
+                        name,
+                        (hasAuthorizer && AuthorizerOptions.IsKey(name)) || RemoteLogTopicOptions.IsKey(name, given)
+                            ? KeyEffect.InForce
+                            : EffectOf(name)
+                    )
+                )
             )
         );
         foreach ((string name, string value) in fileText is null ? DefaultsWithoutFile : [])
@@ -122,7 +129,11 @@ public sealed record NodeConfiguration(NodeOptions Options, IReadOnlyList<string
     private static IEnumerable<string> RemoveUnknownKeys(Dictionary<string, string> given, Complaints complaints)
     {
         List<string> ignored = [];
-        foreach (string name in given.Keys.Where(static name => !IsKnown(name)).Order(StringComparer.Ordinal))
+        foreach (
+            string name in given
+                .Keys.Where(name => !IsKnown(name) && !RemoteLogTopicOptions.IsKey(name, given))
+                .Order(StringComparer.Ordinal)
+        )
         {
             if (ForeignKeys.LikelyMeant(name) is { } meant)
                 complaints.Add(ConfigException.Unknown(name, meant));

@@ -85,10 +85,8 @@ internal static class StartChecks
 
     private static void CheckTieredStorage(ConfigValues values)
     {
-        if (values.Get(RemoteStorageKeys.RemoteLogStorageSystemEnable))
-        {
-            throw new ConfigException(RemoteStorageKeys.RemoteLogStorageSystemEnable.Name, "true", "tiered storage is not supported");
-        }
+        if (TierRules.HasStore(values.Given))
+            RemoteLogTopicOptions.From(values);
     }
 
     // Kafka declares no rule for the key, and does not start either.

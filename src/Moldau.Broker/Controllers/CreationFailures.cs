@@ -60,6 +60,10 @@ internal sealed class CreationFailures(TimeProvider time, ILogger logger)
                 "Share groups",
                 "share.coordinator.state.topic.replication.factor"
             ),
+            (TopicNames.RemoteLogMetadata, ErrorCode.InvalidReplicationFactor) => Wait(
+                "Tiered topics",
+                "rlmm.config.remote.log.metadata.topic.replication.factor"
+            ),
             (_, ErrorCode.InvalidReplicationFactor) =>
                 "Set default.replication.factor to at most the number of brokers and restart, or create the topic yourself",
             _ => "Create the topic yourself, or turn auto.create.topics.enable off",

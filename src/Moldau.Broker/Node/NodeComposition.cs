@@ -37,6 +37,7 @@ internal static class NodeComposition
         {
             Add(replication);
             Add(new SuspensionPart(node, storage, partitions!, replication));
+            Add(new RemoteMetadataPart(node, () => parts.OfType<TopicsPart>().Single()));
         }
 
         Add(new AuthorizationPart(node, quorum));

@@ -3,11 +3,14 @@ using Moldau.Broker.Controllers;
 using Moldau.Broker.Insight;
 using Moldau.Broker.Metrics;
 using Moldau.Broker.Node.Auditing;
+using Moldau.Broker.Peers;
 using Moldau.Broker.Publishing;
 using Moldau.Broker.Quorum.Membership;
 using Moldau.Broker.Quotas;
 using Moldau.Broker.Requests.Pipeline;
 using Moldau.Broker.Scheduling;
+using Moldau.Broker.Tiering;
+using Moldau.Client;
 using Moldau.Metadata.Configuration;
 using Moldau.Protocol;
 using Moldau.Protocol.Transport;
@@ -111,6 +114,9 @@ internal sealed class NodeContext(
     /// </summary>
     public ControllerRoutes Controllers { get; set; } = null!;
 
+    /// <summary>Gets or sets the metadata of tiered segments; null without a store. Set by the start of the part that provides it.</summary>
+    public IRemoteLogMetadata? RemoteMetadata { get; set; }
+
     /// <summary>Gets the random id of this run. The controller uses it to distinguish the runs of a node.</summary>
     public Uuid IncarnationId { get; } = RandomIds.Next(scheduler);
 
@@ -122,6 +128,28 @@ internal sealed class NodeContext(
     {
         get => Volatile.Read(ref brokerEpoch);
         set => Volatile.Write(ref brokerEpoch, value);
+    }
+
+    /// <summary>Returns connections of their own to the brokers, which the caller closes.</summary>
+    /// <param name="name">The end of the client id.</param>
+    /// <param name="wait">How long the requests wait at a broker on purpose, in addition to <c>request.timeout.ms</c>.</param>
+    public BrokerChannel Channel(string name, TimeSpan wait = default)
+    {
+        string listener = NodeSecurity.ListenerOfBrokers(options.Values);
+        var timeout = TimeSpan.FromMilliseconds(options.Values.Get(ListenerKeys.RequestTimeoutMs));
+        var client = new ClientOptions
+        {
+            BootstrapServers = [],
+            ClientId = $"broker-{options.NodeId}-{name}",
+            ConnectTimeout = timeout,
+            RequestTimeout = timeout + wait,
+        };
+        return new BrokerChannel(
+            broker => Metadata.Reach(broker, listener),
+            transport,
+            scheduler,
+            () => client with { Security = PeerSecurity.ToBrokers }
+        );
     }
 
     /// <inheritdoc/>

@@ -8,6 +8,12 @@ namespace Moldau.Broker.Tiering;
 /// </summary>
 internal interface IRemoteLogMetadata
 {
+    /// <summary>
+    /// Occurs when <see cref="Find"/> has a new result for a followed partition, also the first one, unless it had that when the partition
+    /// was followed. Handlers run on the scheduler, perhaps at the same time; they must neither block nor throw.
+    /// </summary>
+    event Action<RemotePartition>? Changed;
+
     /// <summary>Keeps the metadata of a partition up to date until the result is disposed.</summary>
     IDisposable Follow(RemotePartition partition);
 

@@ -52,7 +52,9 @@ internal static class MetadataMerge
         if (topic.ErrorCode == 0 && topic.TopicId != Uuid.Zero && last is not null)
             partitions.AddRange(last.Partitions.Where(known => !partitions.Exists(each => each.Number == known.Number)));
         partitions.Sort(static (left, right) => left.Number.CompareTo(right.Number));
-        return new TopicMetadata(topic.Name ?? "", topic.TopicId, (ErrorCode)topic.ErrorCode, topic.IsInternal, partitions);
+        // Brokers do not mark the metadata of tiered storage, because they write it as clients.
+        bool isInternal = topic.IsInternal || topic.Name == "__remote_log_metadata";
+        return new TopicMetadata(topic.Name ?? "", topic.TopicId, (ErrorCode)topic.ErrorCode, isInternal, partitions);
     }
 
     private static PartitionMetadata Read(MetadataResponse.MetadataResponsePartition partition) =>

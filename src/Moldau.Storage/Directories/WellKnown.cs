@@ -13,6 +13,7 @@ internal static class WellKnown
     /// <summary>Returns how much of the reserve the copy of a partition may use.</summary>
     public static SpaceUse SpaceUseOf(TopicPartition partition) =>
         partition == ClusterMetadata ? SpaceUse.MetadataLog
-        : partition.Topic is "__consumer_offsets" or "__transaction_state" or "__share_group_state" ? SpaceUse.OwnTopics
+        : partition.Topic is "__consumer_offsets" or "__transaction_state" or "__share_group_state" or "__remote_log_metadata"
+            ? SpaceUse.OwnTopics
         : SpaceUse.Records;
 }

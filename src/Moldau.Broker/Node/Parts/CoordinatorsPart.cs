@@ -10,7 +10,6 @@ using Moldau.Broker.Partitions;
 using Moldau.Broker.Peers;
 using Moldau.Broker.Publishing;
 using Moldau.Broker.Requests;
-using Moldau.Client;
 using Moldau.Metadata.Configuration;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
@@ -76,8 +75,8 @@ internal sealed class CoordinatorsPart(NodeContext node, StoragePart storage, To
     public override Task StartAsync(CancellationToken cancellation)
     {
         producerIds = new ProducerIdAllocator(node.Controller, node.Options.NodeId, () => node.BrokerEpoch);
-        channels = new TransactionChannels(Channel("txn-marker-sender"), Channel("txn-verification"));
-        shareCoordinators = Channel("share-state");
+        channels = new TransactionChannels(node.Channel("txn-marker-sender"), node.Channel("txn-verification"));
+        shareCoordinators = node.Channel("share-state");
         Coordinators = new NodeCoordinators(
             node.Options,
             node.DynamicConfig,
@@ -92,7 +91,7 @@ internal sealed class CoordinatorsPart(NodeContext node, StoragePart storage, To
             node.Logger,
             node.Events
         );
-        topics.AutoCreation.InternalTopics = Coordinators.Topics;
+        topics.AutoCreation.InternalTopics = [.. topics.AutoCreation.InternalTopics, .. Coordinators.Topics];
         return Task.CompletedTask;
     }
 
@@ -104,25 +103,5 @@ internal sealed class CoordinatorsPart(NodeContext node, StoragePart storage, To
             await shareCoordinators.CloseAsync();
         if (Coordinators is not null)
             await Coordinators.StopAsync();
-    }
-
-    /// <summary>Returns connections of their own to the other brokers, which the caller closes.</summary>
-    public BrokerChannel Channel(string name)
-    {
-        string listener = NodeSecurity.ListenerOfBrokers(node.Options.Values);
-        var timeout = TimeSpan.FromMilliseconds(node.Options.Values.Get(ListenerKeys.RequestTimeoutMs));
-        var options = new ClientOptions
-        {
-            BootstrapServers = [],
-            ClientId = $"broker-{node.Options.NodeId}-{name}",
-            ConnectTimeout = timeout,
-            RequestTimeout = timeout,
-        };
-        return new BrokerChannel(
-            broker => node.Metadata.Reach(broker, listener),
-            node.Transport,
-            node.Scheduler,
-            () => options with { Security = node.PeerSecurity.ToBrokers }
-        );
     }
 }

@@ -56,7 +56,7 @@ internal sealed class SharingPart(NodeContext node, StoragePart storage, Coordin
     {
         finder = new PartitionFinder(storage.Partitions, node.Metadata, node.Options.NodeId);
         settings = new ShareGroupSettings(node.DynamicConfig, node.Metadata);
-        deadLetters = coordinators.Channel("share-dead-letters");
+        deadLetters = node.Channel("share-dead-letters");
         shares = new SharePartitionTable(
             finder,
             new SharePartitionLoader(coordinators.Coordinators.ShareStates, settings, statistics, node.Scheduler, node.Logger),

@@ -1,0 +1,195 @@
+using Microsoft.Extensions.Logging;
+using Moldau.Broker.Configuration;
+using Moldau.Broker.Controllers;
+using Moldau.Broker.Peers;
+using Moldau.Broker.Publishing;
+using Moldau.Metadata;
+using Moldau.Metadata.Configuration;
+using Moldau.Metadata.Image;
+using Moldau.Protocol.Batches;
+using Moldau.Protocol.Transport;
+using Moldau.Tiering;
+using Moldau.Tiering.Records;
+
+namespace Moldau.Broker.Tiering.Metadata;
+
+/// <summary>
+/// Keeps the metadata of remote segments in <c>__remote_log_metadata</c>, as Kafka's TopicBasedRemoteLogMetadataManager does. The node is a
+/// client of the topic's leaders, itself included. The topic is created when the first partition is followed. Thread-safe.
+/// </summary>
+/// <remarks>
+/// A write is repeated until it is acknowledged, so a record may be there twice, and its second copy may follow later records of the
+/// segment. The states of a segment only advance, so that readers, Kafka's too, ignore that copy.
+/// </remarks>
+internal sealed class RemoteLogTopic : IRemoteLogMetadata, IMetadataObserver, IAsyncDisposable
+{
+    private readonly RemoteLogTopicOptions options;
+    private readonly Func<Task> create;
+    private readonly IScheduler scheduler;
+    private readonly RemoteLogRetries retries;
+    private readonly RemoteLogShardTable shards;
+    private readonly CancellationTokenSource stopping = new();
+    private volatile bool hasMetadata;
+    private int isCreating;
+
+    /// <summary>Initializes the topic of a node. Nothing is read before it has observed the metadata.</summary>
+    /// <param name="nodeId">This node.</param>
+    /// <param name="options">The settings.</param>
+    /// <param name="create">Tries once to create the topic as <see cref="Description"/> says, and logs a refusal.</param>
+    /// <param name="connect">Returns new connections to brokers, which this object closes.</param>
+    /// <param name="scheduler">Runs the loops.</param>
+    /// <param name="logger">The node's logger.</param>
+    public RemoteLogTopic(
+        int nodeId,
+        RemoteLogTopicOptions options,
+        Func<Task> create,
+        Func<BrokerChannel> connect,
+        IScheduler scheduler,
+        ILogger logger
+    )
+    {
+        this.options = options;
+        this.create = create;
+        this.scheduler = scheduler;
+        retries = new RemoteLogRetries(options.FirstRetry, scheduler, logger);
+        shards = new RemoteLogShardTable(nodeId, connect, retries, partition => Changed?.Invoke(partition), scheduler, logger);
+    }
+
+    public event Action<RemotePartition>? Changed;
+
+    /// <summary>Gets how the topic is created.</summary>
+    public InternalTopic Description =>
+        new(TopicNames.RemoteLogMetadata, options.Partitions, options.ReplicationFactor)
+        {
+            Config =
+            [
+                (TopicKeys.CleanupPolicy.Name, "delete"),
+                (TopicKeys.RetentionMs.Name, $"{options.RetentionMs}"),
+                // Kafka leaves this to the default of the brokers, with which the first records of live segments may be deleted.
+                (TopicKeys.RetentionBytes.Name, "-1"),
+                (TopicKeys.RemoteStorageEnable.Name, "false"),
+                (TopicKeys.MinInsyncReplicas.Name, $"{options.MinInSyncReplicas}"),
+            ],
+        };
+
+    public IDisposable Follow(RemotePartition partition)
+    {
+        shards.Count(partition, 1);
+        CreateIfNeeded();
+        return new Following(shards, partition);
+    }
+
+    public RemoteLog? Find(RemotePartition partition) => shards.ShardOf(partition)?.Find(partition);
+
+    public Task<RemoteLog> ReadLatestAsync(RemotePartition partition, CancellationToken cancellation) =>
+        RunAsync(partition, "read", static shard => shard.CatchUpAsync(), cancellation);
+
+    // Kafka's records have no field for the leader epoch.
+    public Task WriteAsync(RemoteSegment segment, int leaderEpoch, CancellationToken cancellation)
+    {
+        using var builder = new RecordBatchBuilder(new RecordBatchOptions());
+        builder.Append(scheduler.Time.GetUtcNow().ToUnixTimeMilliseconds(), NullableBytes.Null, SegmentRecords.Encode(segment));
+        byte[] batch = builder.BuildArray();
+        RemoteLogShard? writtenTo = null;
+        return RunAsync(segment.Partition, "written", AppendAndReadAsync, cancellation);
+
+        async Task AppendAndReadAsync(RemoteLogShard shard)
+        {
+            // A shard is replaced when its partition has lost records, perhaps this one.
+            if (writtenTo != shard)
+                await shard.RequireLeader().Broker.AppendAsync(shard.Number, batch);
+            writtenTo = shard;
+            await shard.CatchUpAsync();
+        }
+    }
+
+    public IReadOnlyList<RemotePartition> Led() =>
+        [
+            .. shards
+                .Led()
+                .SelectMany(static shard => shard.Logs.Keys)
+                .OrderBy(static partition => partition.TopicId)
+                .ThenBy(static partition => partition.Partition),
+        ];
+
+    public void MetadataChanged(MetadataDelta delta, MetadataImage image)
+    {
+        if (stopping.IsCancellationRequested)
+            return;
+        shards.Update(image.Topics.Find(TopicNames.RemoteLogMetadata));
+        hasMetadata = true;
+        CreateIfNeeded();
+    }
+
+    /// <summary>Ends all reads and writes, and closes the connections.</summary>
+    public ValueTask DisposeAsync()
+    {
+        stopping.Cancel();
+        return new ValueTask(shards.CloseAsync());
+    }
+
+    private static TierException Missing() => new("the topic has not been created yet; the node's log says why if that has failed");
+
+    private void CreateIfNeeded()
+    {
+        if (hasMetadata && !stopping.IsCancellationRequested && shards.NeedsTopic && Interlocked.Exchange(ref isCreating, 1) == 0)
+            _ = scheduler.Start("remote log metadata creation", CreateAsync);
+    }
+
+    private async Task CreateAsync()
+    {
+        await retries.RunAsync(TryAsync, stopping.Token);
+        Interlocked.Exchange(ref isCreating, 0);
+        CreateIfNeeded();
+
+        async Task TryAsync()
+        {
+            if (shards.NeedsTopic)
+                await create();
+            if (shards.NeedsTopic)
+                throw Missing();
+        }
+    }
+
+    // The operation runs by itself, because a request on its way cannot be cancelled.
+    private async Task<RemoteLog> RunAsync(
+        RemotePartition partition,
+        string verb,
+        Func<RemoteLogShard, Task> operation,
+        CancellationToken cancellation
+    )
+    {
+        using IDisposable following = Follow(partition);
+        using var over = CancellationTokenSource.CreateLinkedTokenSource(cancellation, stopping.Token);
+        CancellationToken token = over.Token;
+        var result = new TaskCompletionSource<RemoteLog?>(TaskCreationOptions.RunContinuationsAsynchronously);
+        using CancellationTokenRegistration registration = token.Register(() => result.TrySetResult(null));
+        TierException? failure = null;
+        _ = scheduler.Start("remote log metadata request", () => retries.RunAsync(TryAsync, token, e => failure = e));
+        await result.Task.EndsWithinAsync(options.Wait, scheduler);
+        over.Cancel();
+        if (await result.Task is { } log)
+            return log;
+        cancellation.ThrowIfCancellationRequested();
+        string reason = stopping.IsCancellationRequested ? "the node stops" : failure?.Message ?? "its leader has not answered";
+        throw new TierException($"The metadata of {partition} could not be {verb} in {TopicNames.RemoteLogMetadata}: {reason}", failure);
+
+        async Task TryAsync()
+        {
+            RemoteLogShard shard = shards.ShardOf(partition) ?? throw Missing();
+            await operation(shard);
+            result.TrySetResult(shard.Find(partition));
+        }
+    }
+
+    private sealed class Following(RemoteLogShardTable shards, RemotePartition partition) : IDisposable
+    {
+        private int isDisposed;
+
+        public void Dispose()
+        {
+            if (Interlocked.Exchange(ref isDisposed, 1) == 0)
+                shards.Count(partition, -1);
+        }
+    }
+}
