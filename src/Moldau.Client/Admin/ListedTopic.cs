@@ -10,7 +10,7 @@ internal sealed class ListedTopic(MetadataResponse.MetadataResponseTopic topic)
     public string Name { get; } = topic.Name ?? "";
 
     /// <summary>Gets whether the topic holds internal state of Kafka.</summary>
-    public bool IsInternal => topic.IsInternal;
+    public bool IsInternal => MetadataMerge.IsInternal(topic);
 
     /// <summary>Returns the topic with its partitions.</summary>
     public TopicMetadata Describe() => MetadataMerge.Of(topic);

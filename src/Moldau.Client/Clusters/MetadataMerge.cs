@@ -52,10 +52,12 @@ internal static class MetadataMerge
         if (topic.ErrorCode == 0 && topic.TopicId != Uuid.Zero && last is not null)
             partitions.AddRange(last.Partitions.Where(known => !partitions.Exists(each => each.Number == known.Number)));
         partitions.Sort(static (left, right) => left.Number.CompareTo(right.Number));
-        // Brokers do not mark the metadata of tiered storage, because they write it as clients.
-        bool isInternal = topic.IsInternal || topic.Name == "__remote_log_metadata";
-        return new TopicMetadata(topic.Name ?? "", topic.TopicId, (ErrorCode)topic.ErrorCode, isInternal, partitions);
+        return new TopicMetadata(topic.Name ?? "", topic.TopicId, (ErrorCode)topic.ErrorCode, IsInternal(topic), partitions);
     }
+
+    /// <summary>Returns whether a topic is internal. Brokers do not mark that of tiered storage, because they write it as clients.</summary>
+    public static bool IsInternal(MetadataResponse.MetadataResponseTopic topic) =>
+        topic.IsInternal || topic.Name == "__remote_log_metadata";
 
     private static PartitionMetadata Read(MetadataResponse.MetadataResponsePartition partition) =>
         new(
