@@ -12,6 +12,7 @@ using Moldau.Broker.Scheduling;
 using Moldau.Broker.Tiering;
 using Moldau.Client;
 using Moldau.Metadata.Configuration;
+using Moldau.Metadata.Image;
 using Moldau.Protocol;
 using Moldau.Protocol.Transport;
 using Moldau.Security;
@@ -145,7 +146,7 @@ internal sealed class NodeContext(
             RequestTimeout = timeout + wait,
         };
         return new BrokerChannel(
-            broker => Metadata.Reach(broker, listener),
+            broker => broker == options.NodeId ? AtBoundAddress(Metadata.Reach(broker, listener)) : Metadata.Reach(broker, listener),
             transport,
             scheduler,
             () => client with { Security = PeerSecurity.ToBrokers }
@@ -158,6 +159,17 @@ internal sealed class NodeContext(
         Purgatory.Dispose();
         Requests.Dispose();
     }
+
+    // A node in a container may not reach the address that it advertises. Certificates and Kerberos need that name, however.
+    private Endpoint? AtBoundAddress(Endpoint? own) =>
+        options.Listeners.FirstOrDefault(each => each.Name.Equals(own?.Name, StringComparison.OrdinalIgnoreCase))
+            is { SecurityProtocol: "PLAINTEXT", Port: > 0 } bound
+            ? own! with
+            {
+                Host = OwnAddress.IsAnyHost(bound.Host) ? "localhost" : bound.Host,
+                Port = bound.Port,
+            }
+            : own;
 
     private IEnumerable<IAuditTarget> AuditTargets()
     {

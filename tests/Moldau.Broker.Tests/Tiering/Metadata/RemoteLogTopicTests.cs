@@ -1,6 +1,7 @@
 using Moldau.Broker.Controllers;
 using Moldau.Broker.Tests.Node;
 using Moldau.Broker.Tiering;
+using Moldau.Client;
 using Moldau.Metadata;
 using Moldau.Metadata.Image;
 using Moldau.Protocol;
@@ -68,6 +69,38 @@ public sealed class RemoteLogTopicTests
             );
             Assert.Contains("before offset 1 ", Assert.Single(lines.Of(4551)), StringComparison.Ordinal);
         });
+
+    [Theory]
+    [InlineData("node")]
+    [InlineData("0.0.0.0")]
+    public void A_node_need_not_reach_the_address_that_it_advertises(string host) =>
+        NodeWorld.Run(
+            static async world =>
+            {
+                await WriteAsync(world, Segment(0, CopyStarted));
+                Assert.Single(world.Node.Context.RemoteMetadata!.Find(Events)!.Segments);
+            },
+            Store,
+            OnePartition,
+            ("listeners", $"PLAINTEXT://{host}:9092"),
+            ("advertised.listeners", "PLAINTEXT://node:19092")
+        );
+
+    [Fact]
+    public void Tools_count_the_topic_as_internal_although_brokers_do_not() =>
+        NodeWorld.Run(
+            static async world =>
+            {
+                await WriteAsync(world, Segment(0, CopyStarted));
+                Assert.False(
+                    (await (await world.ConnectAsync()).AskAsync(new MetadataRequest { Topics = null }, 12)).Topics.Single().IsInternal
+                );
+                await using var client = new KafkaClient(ClientOptions.For("node:9092"), world.World.Driver.Transport, world.Scheduler);
+                Assert.True((await client.Admin.Topics.ListAsync()).Single().IsInternal);
+            },
+            Store,
+            OnePartition
+        );
 
     [Fact]
     public void A_node_without_a_store_has_no_topic() =>
