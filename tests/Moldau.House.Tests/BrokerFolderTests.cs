@@ -52,6 +52,21 @@ public sealed partial class BrokerFolderTests
         Assert.Empty(broken);
     }
 
+    /// <summary>They use <c>IPartition</c>, behind which the place of records and the choice of threads can change.</summary>
+    [Theory]
+    [InlineData("Handlers")]
+    [InlineData("Sharing")]
+    [InlineData("Coordination")]
+    public void Requests_and_coordinators_reach_neither_a_log_nor_its_directory(string folder)
+    {
+        string[] files = [.. Repository.SourceFiles($"src/Moldau.Broker/{folder}")];
+        Assert.NotEmpty(files);
+        Assert.Empty(from file in files from Match used in BehindPartition().Matches(Repository.Read(file)) select $"{file}: {used.Value}");
+    }
+
+    [GeneratedRegex(@"\b(HostedPartition|PartitionTable|PartitionLog|LogReadResult|LogDirectory|LogStore|IRemotePart|threads\.RunAsync)\b")]
+    private static partial Regex BehindPartition();
+
     private static string? FolderOf(string file) => file.Split('/') is { Length: > 3 } parts ? parts[2] : null;
 
     [GeneratedRegex(@"\bMoldau\.Broker\.(\w+)")]

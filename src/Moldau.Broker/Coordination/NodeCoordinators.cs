@@ -27,7 +27,7 @@ internal sealed class NodeCoordinators
     public NodeCoordinators(
         NodeOptions options,
         DynamicConfig config,
-        PartitionTable partitions,
+        IPartitionTable partitions,
         MetadataCache metadata,
         ProducerIdAllocator producerIds,
         TransactionChannels channels,

@@ -9,7 +9,7 @@ internal static class CommitWait
 {
     /// <summary>Waits until everything below an offset is committed, in the leader epoch of the call. See the other overload.</summary>
     public static ValueTask<ErrorCode> WaitForCommitAsync(
-        this HostedPartition partition,
+        this IPartition partition,
         long offset,
         Purgatory purgatory,
         long deadline,
@@ -29,7 +29,7 @@ internal static class CommitWait
     /// <param name="needsReplicas">Whether the wait ends with NOT_ENOUGH_REPLICAS_AFTER_APPEND while too few replicas are in sync.</param>
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     public static async ValueTask<ErrorCode> WaitForCommitAsync(
-        this HostedPartition partition,
+        this IPartition partition,
         long offset,
         LeaderEpoch epoch,
         Purgatory purgatory,

@@ -9,7 +9,7 @@ namespace Moldau.Broker.Partitions;
 /// file of the directory, which contains the offsets of all logs, so that the others need no further write. The work continues after the
 /// request has timed out.
 /// </summary>
-internal sealed class DirectoryLogStarts(List<HostedPartition> partitions)
+internal sealed class DirectoryLogStarts(List<IPartition> partitions)
 {
     private readonly ErrorCode[] errors = new ErrorCode[partitions.Count];
     private readonly Waiter ended = new();
@@ -19,7 +19,7 @@ internal sealed class DirectoryLogStarts(List<HostedPartition> partitions)
     {
         scheduler.Start("delete-records", async () =>
         {
-            await threads.RunAsync(partitions[0].Log.Directory.Path, PersistAll);
+            await partitions[0].RunBlockingAsync(threads, PersistAll);
             ended.TryEnd(true);
         });
         return purgatory.WaitAsync(ended, deadline, CancellationToken.None);
@@ -31,6 +31,6 @@ internal sealed class DirectoryLogStarts(List<HostedPartition> partitions)
     private void PersistAll()
     {
         for (int i = 0; i < errors.Length; i++)
-            errors[i] = partitions[i].Log.PersistLogStart();
+            errors[i] = partitions[i].PersistLogStart();
     }
 }

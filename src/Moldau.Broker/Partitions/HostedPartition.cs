@@ -5,14 +5,15 @@ using Moldau.Protocol;
 using Moldau.Protocol.Batches;
 using Moldau.Replication;
 using Moldau.Storage;
+using Moldau.Storage.Epochs;
 
 namespace Moldau.Broker.Partitions;
 
 /// <summary>
 /// Represents a replica on this node: the log, the replication state, and the requests that wait for the partition. Thread-safe: a lock
-/// guards the state and is never held during IO; the log has its own lock.
+/// guards the state and is never held during IO; the log has its own lock. Requests see it as an <see cref="IPartition"/>.
 /// </summary>
-internal sealed class HostedPartition
+internal sealed class HostedPartition : IPartition
 {
     private readonly Lock gate = new();
     private readonly PartitionState state;
@@ -52,7 +53,6 @@ internal sealed class HostedPartition
         }
     }
 
-    /// <summary>Gets the topic and partition number.</summary>
     public TopicPartition Name { get; }
 
     /// <summary>Gets the id of the topic.</summary>
@@ -61,14 +61,26 @@ internal sealed class HostedPartition
     /// <summary>Gets the log.</summary>
     public PartitionLog Log { get; }
 
-    /// <summary>Gets the counts of what was written and read.</summary>
     public PartitionTraffic Traffic { get; } = new();
 
     /// <summary>Gets whether the log is a new one, created because the directory of the replica is gone.</summary>
     public bool IsReplacement { get; init; }
 
-    /// <summary>Gets the only transactional id that may produce (<see cref="RegistryTopic"/>); null if all producers may.</summary>
-    public string? OnlyWriter { get; init; }
+    public IWritePolicy? WritePolicy { get; init; }
+
+    public LogConfig Config => Log.Config;
+
+    public bool IsOffline => Log.Directory.IsOffline;
+
+    public bool IsHanging => Log.Directory.IsHanging;
+
+    public bool IsAppendSlow => Log.IsFirstAppendSlow;
+
+    public object Disk => Log.Directory;
+
+    public long LogStartOffset => Log.LogStartOffset;
+
+    public long LogEndOffset => Log.LogEndOffset;
 
     /// <summary>Gets or sets <c>min.insync.replicas</c> of the topic.</summary>
     public int MinInSyncReplicas
@@ -90,31 +102,16 @@ internal sealed class HostedPartition
         }
     }
 
-    /// <summary>
-    /// Gets the requests that wait until the high watermark, the leader or the state of the log changes. They never resume on the stack of
-    /// the caller that wakes them, but through the <see cref="ActionQueue"/> or the scheduler.
-    /// </summary>
     public Watchers Watchers { get; } = new();
 
-    /// <summary>
-    /// Gets the fetches of followers, which wait until the log grows, or the leader or the state of the log changes. A new high watermark
-    /// does not wake them.
-    /// </summary>
     public Watchers FollowerWatchers { get; } = new();
 
-    /// <summary>Gets whether the partition was removed from this node.</summary>
     public bool IsGone => isGone;
 
-    /// <summary>Gets the offset below which records are committed.</summary>
     public long HighWatermark => Volatile.Read(ref highWatermark);
 
-    /// <summary>
-    /// Gets the offset below which a <c>read_committed</c> consumer may read: the high watermark or the start of the first open
-    /// transaction.
-    /// </summary>
     public long LastStableOffset => Math.Min(HighWatermark, Log.LastStableOffset);
 
-    /// <summary>Gets the leader and its epoch.</summary>
     public (BrokerId Leader, LeaderEpoch Epoch) Leadership
     {
         get
@@ -124,17 +121,12 @@ internal sealed class HostedPartition
         }
     }
 
-    /// <inheritdoc cref="PartitionState.CheckLeader"/>
     public ErrorCode CheckLeader(int clientEpoch, bool leaderOnly = true)
     {
         lock (gate)
             return state.CheckLeader(clientEpoch, leaderOnly);
     }
 
-    /// <summary>
-    /// Returns whether a node may fetch as a follower (<see cref="PartitionState.CheckFollower"/>), and the leader epoch for
-    /// <see cref="FollowerFetched"/>.
-    /// </summary>
     public ErrorCode CheckFollower(int follower, int clientEpoch, out LeaderEpoch leaderEpoch)
     {
         lock (gate)
@@ -144,11 +136,6 @@ internal sealed class HostedPartition
         }
     }
 
-    /// <summary>
-    /// Called when a follower's fetch was read and the follower has not diverged: it has all records below the fetch offset. May advance
-    /// the high watermark, and requests that the follower joins the ISR once it has caught up. Returns NOT_LEADER_OR_FOLLOWER if the leader
-    /// epoch has changed since the fetch was checked, or if the follower has restarted since it was sent.
-    /// </summary>
     public ErrorCode FollowerFetched(in FollowerFetch fetch, LeaderEpoch leaderEpoch)
     {
         FollowerFetchResult result;
@@ -213,7 +200,6 @@ internal sealed class HostedPartition
         }
     }
 
-    /// <summary>Returns whether a broker is in the committed ISR.</summary>
     public bool IsInSync(int broker)
     {
         lock (gate)
@@ -233,14 +219,12 @@ internal sealed class HostedPartition
             isFreshCopy |= state.LeaderEpoch == leaderEpoch;
     }
 
-    /// <inheritdoc cref="PartitionState.FollowerInRack"/>
     public BrokerId? FollowerInRack(string rack, string listener, long offset)
     {
         lock (gate)
             return state.FollowerInRack(rack, listener, (Offset)offset);
     }
 
-    /// <inheritdoc cref="PartitionState.HasCommittedEpochStart"/>
     public bool HasCommittedEpochStart
     {
         get
@@ -250,7 +234,6 @@ internal sealed class HostedPartition
         }
     }
 
-    /// <inheritdoc cref="PartitionState.LowestLogStart"/>
     public long LowestLogStart
     {
         get
@@ -260,7 +243,6 @@ internal sealed class HostedPartition
         }
     }
 
-    /// <inheritdoc cref="PartitionState.HasEnoughInSync"/>
     public bool HasEnoughInSync(int minInSyncReplicas)
     {
         lock (gate)
@@ -293,7 +275,6 @@ internal sealed class HostedPartition
         }
     }
 
-    /// <summary>As the other overload, in a given leader epoch: returns <see cref="ErrorCode.NotLeaderOrFollower"/> in any other.</summary>
     public AppendResult Append(Memory<byte> records, in AppendContext context)
     {
         if (context.LeaderEpoch < 0 || Volatile.Read(ref leadingEpoch) != context.LeaderEpoch)
@@ -310,6 +291,37 @@ internal sealed class HostedPartition
         Traffic.Appended(records.Length, result);
         return result;
     }
+
+    public ErrorCode BeginVerification(ProducerId producer, short epoch, int sequence, bool hasOwnEpoch, out VerificationGuard guard) =>
+        Log.BeginVerification(producer, epoch, sequence, hasOwnEpoch, out guard);
+
+    public IReadOnlyList<ProducerInfo> ActiveProducers() => Log.ActiveProducers();
+
+    public ValueTask<PartitionRead> ReadAsync(in ReadRange range, DirectoryThreads threads) => LocalReads.ReadAsync(Log, range, threads);
+
+    public PartitionRead ReadBlocking(in ReadRange range) => LocalReads.ReadBlocking(Log, range);
+
+    public long BytesBetween(long from, long to) => Log.BytesBetween((Offset)from, (Offset)to);
+
+    public Task RunBlockingAsync(DirectoryThreads threads, Action work) => threads.RunAsync(Log.Directory.Path, work);
+
+    public EpochStart? EndOffsetForEpoch(LeaderEpoch epoch) => Log.EndOffsetForEpoch(epoch);
+
+    public ValueTask<FoundOffset> FindOffsetAsync(long timestamp, DirectoryThreads threads) =>
+        OffsetLookups.FindAsync(Log, timestamp, threads);
+
+    public ErrorCode DeleteRecords(long before)
+    {
+        if (CheckLeader(-1) is not ErrorCode.None and var error)
+            return error;
+        if (Config is { Compact: true, Delete: false })
+            return ErrorCode.PolicyViolation;
+        if (before == SpecialOffsets.Latest)
+            before = HighWatermark;
+        return before < 0 ? ErrorCode.OffsetOutOfRange : Log.DeleteRecords((Offset)before);
+    }
+
+    public ErrorCode PersistLogStart() => Log.PersistLogStart();
 
     /// <summary>
     /// Gets from where this node continues to fetch; null if it is not a follower, the partition has no leader, the log directory is
@@ -374,10 +386,6 @@ internal sealed class HostedPartition
             Watchers.Wake();
     }
 
-    /// <summary>
-    /// Returns whether all records below an offset, appended in a leader epoch, are committed: NONE, or the error with which a wait for it
-    /// ends. Null if that is not decided yet.
-    /// </summary>
     public ErrorCode? CommitOf(long offset, LeaderEpoch epoch)
     {
         lock (gate)
@@ -392,16 +400,12 @@ internal sealed class HostedPartition
         }
     }
 
-    /// <inheritdoc cref="PartitionState.HasEnoughAfterAppend"/>
     public bool HasEnoughAfterAppend => hasEnoughAfterAppend;
 
-    /// <inheritdoc cref="PartitionState.HasKafkaReplica"/>
     public bool HasKafkaReplica => state.HasKafkaReplica;
 
-    /// <summary>Gets whether other brokers have replicas.</summary>
     public bool HasOtherReplicas => state.Replicas.Count > 1;
 
-    /// <inheritdoc cref="PartitionState.HighWatermarkAfterFlush"/>
     public long HighWatermarkAfterFlush
     {
         get

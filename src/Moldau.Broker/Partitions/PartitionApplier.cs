@@ -320,7 +320,7 @@ internal sealed class PartitionApplier(
             )
             {
                 MinInSyncReplicas = minInSync,
-                OnlyWriter = RegistryTopic.OnlyWriterOf(name.Topic, options.Values),
+                WritePolicy = RegistryTopic.WritePolicyOf(name.Topic, options.Values),
                 // Also if an earlier attempt or run has created the log, and the controller does not know yet.
                 IsReplacement = log.LogEndOffset == Offset.Zero && IsDirectoryGone(change.After!),
             };

@@ -5,16 +5,17 @@ using Moldau.Protocol;
 namespace Moldau.Broker.Partitions;
 
 /// <summary>Finds the partition of a client's request, or the error to return if this node does not have it.</summary>
-internal sealed class PartitionFinder(PartitionTable partitions, MetadataCache metadata, int nodeId)
+internal sealed class PartitionFinder(IPartitionTable partitions, MetadataCache metadata, int nodeId)
 {
     /// <summary>
     /// Finds a partition by topic name. Returns NONE, UNKNOWN_TOPIC_OR_PARTITION, NOT_LEADER_OR_FOLLOWER if only other brokers have
     /// replicas, or KAFKA_STORAGE_ERROR if the log directory is offline. In the last case <paramref name="hosted"/> is still set if the
     /// partition was open before the failure.
     /// </summary>
-    public ErrorCode Find(string topic, int partition, out HostedPartition? hosted)
+    public ErrorCode Find(string topic, int partition, out IPartition? hosted)
     {
-        if (partitions.TryGet(topic, partition, out hosted))
+        hosted = partitions.Find(topic, partition);
+        if (hosted is not null)
             return Online(hosted);
         return Missing(metadata.Image.Topics.Find(topic)?.Partition(partition));
     }
@@ -23,9 +24,10 @@ internal sealed class PartitionFinder(PartitionTable partitions, MetadataCache m
     /// Finds a partition by topic id. Returns UNKNOWN_TOPIC_ID if there is no such topic, and otherwise the same errors as the search by
     /// name.
     /// </summary>
-    public ErrorCode Find(Uuid topicId, int partition, out HostedPartition? hosted)
+    public ErrorCode Find(Uuid topicId, int partition, out IPartition? hosted)
     {
-        if (partitions.TryGet(topicId, partition, out hosted))
+        hosted = partitions.Find(topicId, partition);
+        if (hosted is not null)
             return Online(hosted);
         if (metadata.Image.Topics.Find(topicId) is not { } topic)
             return ErrorCode.UnknownTopicId;
@@ -40,23 +42,18 @@ internal sealed class PartitionFinder(PartitionTable partitions, MetadataCache m
     /// the metadata; -1 if it is unknown.
     /// </summary>
     public (BrokerId Leader, LeaderEpoch Epoch) LeaderOf(string topic, int partition) =>
-        partitions.TryGet(topic, partition, out HostedPartition? hosted)
-            ? hosted.Leadership
-            : LeaderIn(metadata.Image.Topics.Find(topic), partition);
+        partitions.Find(topic, partition)?.Leadership ?? LeaderIn(metadata.Image.Topics.Find(topic), partition);
 
     /// <inheritdoc cref="LeaderOf(string, int)"/>
     public (BrokerId Leader, LeaderEpoch Epoch) LeaderOf(Uuid topicId, int partition) =>
-        partitions.TryGet(topicId, partition, out HostedPartition? hosted)
-            ? hosted.Leadership
-            : LeaderIn(metadata.Image.Topics.Find(topicId), partition);
+        partitions.Find(topicId, partition)?.Leadership ?? LeaderIn(metadata.Image.Topics.Find(topicId), partition);
 
     private static (BrokerId Leader, LeaderEpoch Epoch) LeaderIn(TopicImage? topic, int partition) =>
         topic?.Partition(partition) is { } known
             ? (new BrokerId(known.Leader), new LeaderEpoch(known.LeaderEpoch))
             : (BrokerId.None, LeaderEpoch.None);
 
-    private static ErrorCode Online(HostedPartition hosted) =>
-        hosted.Log.Directory.IsOffline ? ErrorCode.KafkaStorageError : ErrorCode.None;
+    private static ErrorCode Online(IPartition hosted) => hosted.IsOffline ? ErrorCode.KafkaStorageError : ErrorCode.None;
 
     // If this node should have a replica but none is open, its log directory is offline or the log could not be created.
     private ErrorCode Missing(PartitionRegistration? known) =>

@@ -8,7 +8,7 @@ namespace Moldau.Broker.Partitions;
 /// Represents the partitions on this node, by topic name and by topic id. Requests read it without a lock; only the metadata publisher
 /// changes it.
 /// </summary>
-internal sealed class PartitionTable
+internal sealed class PartitionTable : IPartitionTable
 {
     private readonly ConcurrentDictionary<string, HostedTopic> byName = new(StringComparer.Ordinal);
     private readonly ConcurrentDictionary<Uuid, HostedTopic> byId = new();
@@ -38,6 +38,10 @@ internal sealed class PartitionTable
         found = byId.TryGetValue(topicId, out HostedTopic? hosted) ? hosted.Find(partition) : null;
         return found is not null;
     }
+
+    IPartition? IPartitionTable.Find(string topic, int partition) => TryGet(topic, partition, out HostedPartition? found) ? found : null;
+
+    IPartition? IPartitionTable.Find(Uuid topicId, int partition) => TryGet(topicId, partition, out HostedPartition? found) ? found : null;
 
     /// <summary>Returns the partition with the given name; null if there is none, as for the metadata log.</summary>
     public HostedPartition? Of(TopicPartition name) => TryGet(name.Topic, name.Partition, out HostedPartition? found) ? found : null;

@@ -10,10 +10,10 @@ namespace Moldau.Broker.Partitions;
 /// </summary>
 internal sealed class PendingFlushes
 {
-    private readonly List<(HostedPartition Partition, long End, LeaderEpoch Epoch)> pending = [];
+    private readonly List<(IPartition Partition, long End, LeaderEpoch Epoch)> pending = [];
 
     /// <summary>Adds the records that a partition has now.</summary>
-    public void Add(HostedPartition partition)
+    public void Add(IPartition partition)
     {
         LeaderEpoch epoch = partition.Leadership.Epoch;
         long end = partition.HighWatermarkAfterFlush;
@@ -28,7 +28,7 @@ internal sealed class PendingFlushes
     public async ValueTask<bool> WaitAsync(Purgatory purgatory, long deadline)
     {
         bool isInTime = true;
-        foreach ((HostedPartition partition, long end, LeaderEpoch epoch) in pending)
+        foreach ((IPartition partition, long end, LeaderEpoch epoch) in pending)
             isInTime &=
                 await partition.WaitForCommitAsync(end, epoch, purgatory, deadline, CancellationToken.None) != ErrorCode.RequestTimedOut;
         return isInTime;

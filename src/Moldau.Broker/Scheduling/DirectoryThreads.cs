@@ -19,16 +19,10 @@ internal sealed class DirectoryThreads(IScheduler scheduler)
     private readonly ConcurrentDictionary<string, SemaphoreSlim> turns = new(StringComparer.Ordinal);
 
     /// <summary>Runs work.</summary>
-    /// <param name="directory">The path of the log directory; null for work that uses none.</param>
+    /// <param name="directory">The path of the log directory.</param>
     /// <param name="work">The work.</param>
-    public async Task RunAsync(string? directory, Action work)
+    public async Task RunAsync(string directory, Action work)
     {
-        if (directory is null)
-        {
-            await scheduler.RunBlocking(work);
-            return;
-        }
-
         SemaphoreSlim turn = turns.GetOrAdd(directory, static _ => new SemaphoreSlim(RequestThreadsPerDirectory));
         await turn.WaitAsync();
         try

@@ -2,7 +2,6 @@ using Moldau.Broker.Partitions;
 using Moldau.Protocol;
 using Moldau.Protocol.Batches;
 using Moldau.Protocol.Compression;
-using Moldau.Storage;
 
 namespace Moldau.Broker.Sharing;
 
@@ -25,28 +24,26 @@ internal sealed class DeadLetterOriginals
     /// <summary>Returns the originals of a group that has only the positions of records copied.</summary>
     public static DeadLetterOriginals NotWanted(long last) => new(last, "errors.deadletterqueue.copy.record.enable is false");
 
-    /// <summary>Reads records between two offsets, at least the first one. Blocks on the disk.</summary>
-    public static DeadLetterOriginals Read(HostedPartition partition, long first, long last)
+    /// <summary>Returns what to read of a partition for the records from an offset on.</summary>
+    /// <remarks>The records were committed when they were delivered, but the high watermark of a new leader may still be below them.</remarks>
+    public static ReadRange RangeOf(IPartition partition, long first) => new(first, partition.LogEndOffset, ReadBytes);
+
+    /// <summary>Copies the records between two offsets from a read, at least the first one. Blocks on the disk.</summary>
+    public static DeadLetterOriginals Copy(in PartitionRead read, long first, long last)
     {
         var originals = new DeadLetterOriginals(last, "deleted by retention or compaction");
-        // The records were committed when they were delivered, but the high watermark of a new leader may still be below them.
-        LogReadResult read = partition.Log.Read((Offset)first, ReadBytes, partition.Log.LogEndOffset, atLeastOneBatch: true);
         try
         {
-            if (read.Error == ErrorCode.OffsetOutOfRange && first < read.LogStartOffset)
-                originals.Last = Math.Min(last, read.LogStartOffset - 1);
+            if (read.Error == ErrorCode.OffsetOutOfRange && first < read.LogStart)
+                originals.Last = Math.Min(last, read.LogStart - 1);
             else if (read.Error != ErrorCode.None)
                 originals.Absence = $"unreadable: {read.Error.KafkaName()}";
-            else if (read.SizeInBytes > 0)
+            else if (read.Records.Length > 0)
                 originals.Add(read.Records.ToMemory(), first);
         }
         catch (IOException e)
         {
             originals.Absence = $"unreadable: {e.Message}";
-        }
-        finally
-        {
-            read.Records.Region?.File.Release();
         }
 
         return originals;

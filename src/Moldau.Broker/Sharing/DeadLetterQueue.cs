@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging;
+using Moldau.Broker.Partitions;
 using Moldau.Broker.Peers;
 using Moldau.Broker.Publishing;
 using Moldau.Broker.Scheduling;
@@ -128,14 +129,24 @@ internal sealed class DeadLetterQueue(
                 : "Offset rejected by client.";
         long nowMs = scheduler.Time.GetUtcNow().ToUnixTimeMilliseconds();
         DeadLetterBatch? batch = null;
-        await threads.RunAsync(group.CopiesRecords ? source.Log.Log.Directory.Path : null, () =>
+        if (!group.CopiesRecords)
         {
-            DeadLetterOriginals originals = group.CopiesRecords
-                ? DeadLetterOriginals.Read(source.Log, dead.FirstOffset, dead.LastOffset)
-                : DeadLetterOriginals.NotWanted(dead.LastOffset);
-            batch = DeadLetterBatch.Write(source, dead, cause, originals, extent, nowMs);
-        });
-        return batch!;
+            await scheduler.RunBlocking(() => Write(DeadLetterOriginals.NotWanted(dead.LastOffset)));
+            return batch!;
+        }
+
+        PartitionRead read = await source.Log.ReadAsync(DeadLetterOriginals.RangeOf(source.Log, dead.FirstOffset), threads);
+        try
+        {
+            await source.Log.RunBlockingAsync(threads, () => Write(DeadLetterOriginals.Copy(read, dead.FirstOffset, dead.LastOffset)));
+            return batch!;
+        }
+        finally
+        {
+            read.Release();
+        }
+
+        void Write(DeadLetterOriginals originals) => batch = DeadLetterBatch.Write(source, dead, cause, originals, extent, nowMs);
     }
 
     // Returns the error of the last attempt, and why the records were not written; null if they were.

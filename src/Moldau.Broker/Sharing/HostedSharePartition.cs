@@ -18,7 +18,7 @@ namespace Moldau.Broker.Sharing;
 /// </remarks>
 internal sealed class HostedSharePartition(
     SharePartitionKey key,
-    HostedPartition log,
+    IPartition log,
     SharePartitionLoader loader,
     ShareStateClient states,
     ShareGroupSettings settings,
@@ -47,7 +47,7 @@ internal sealed class HostedSharePartition(
 
     public SharePartitionKey Key => key;
 
-    public HostedPartition Log => log;
+    public IPartition Log => log;
 
     /// <summary>Gets the number of records whose lock has expired.</summary>
     public long ExpiredLocks { get; private set; }
@@ -92,7 +92,7 @@ internal sealed class HostedSharePartition(
             {
                 (partition, lease) = (loaded.Partition, new ShareStateLease(loaded.State));
                 lease.Renew(lease.Saved, askedMs, NowMs);
-                deleted = partition!.LogStartMoved(log.Log.LogStartOffset);
+                deleted = partition!.LogStartMoved(log.LogStartOffset);
                 dead = partition.TakeDeadLetters();
             }
         }
@@ -115,8 +115,8 @@ internal sealed class HostedSharePartition(
     /// <summary>Reads records and locks them for a member. Finds none while the state is not confirmed.</summary>
     /// <param name="demand">What the member wants.</param>
     /// <param name="maxBytes">The size from which on no further batch is read.</param>
-    /// <param name="mayBlock">Whether the read may wait for the disk.</param>
-    public ShareRead Read(ShareFetchDemand demand, int maxBytes, bool mayBlock)
+    /// <param name="threads">The share of the API in the threads that wait for disks.</param>
+    public async ValueTask<ShareRead> ReadAsync(ShareFetchDemand demand, int maxBytes, DirectoryThreads threads)
     {
         ShareSettings group = settings.Of(key.GroupId);
         var reader = new ShareLogReader(log, group);
@@ -138,7 +138,7 @@ internal sealed class HostedSharePartition(
         ShareRead read = ShareRead.Nothing;
         try
         {
-            read = reader.Read(window, maxBytes, mayBlock, LogStartMoved, batches => Acquire(demand, window, batches, group));
+            read = await reader.ReadAsync(window, maxBytes, threads, LogStartMoved, batches => Acquire(demand, window, batches, group));
             return read.Acquired.Any(each => each.Deliveries >= group.Limits.DeliveryLimit) ? read with { HasLastDelivery = true } : read;
         }
         finally
@@ -256,7 +256,7 @@ internal sealed class HostedSharePartition(
         lock (gate)
         {
             isReading = false;
-            wakes = isContended || (read is { Acquired.Count: 0, NeedsDisk: false } && partition!.StartOffset > window.First);
+            wakes = isContended || (read.Acquired.Count == 0 && partition!.StartOffset > window.First);
             isContended = false;
         }
 

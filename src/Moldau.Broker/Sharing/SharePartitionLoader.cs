@@ -20,7 +20,7 @@ internal sealed class SharePartitionLoader(
     private readonly WarningLimiter warnings = new(scheduler.Time, Limits.RepeatedWarning);
 
     /// <summary>Loads the state of a share partition, and decides where a new one begins. The task never fails.</summary>
-    public async Task<LoadedSharePartition> LoadAsync(SharePartitionKey key, HostedPartition log, LeaderEpoch leaderEpoch)
+    public async Task<LoadedSharePartition> LoadAsync(SharePartitionKey key, IPartition log, LeaderEpoch leaderEpoch)
     {
         long begun = scheduler.Time.GetTimestamp();
         try
@@ -42,7 +42,7 @@ internal sealed class SharePartitionLoader(
     /// Asks the coordinator whether it still has a state that was loaded. Returns NONE with its summary, NOT_LEADER_OR_FOLLOWER if the state
     /// was replaced or deleted, or what <see cref="ErrorOf"/> does.
     /// </summary>
-    public async Task<ShareStateAnswer> ConfirmAsync(SharePartitionKey key, HostedPartition log, Func<ShareState, bool> isSame)
+    public async Task<ShareStateAnswer> ConfirmAsync(SharePartitionKey key, IPartition log, Func<ShareState, bool> isSame)
     {
         ShareStateAnswer answer = await states.AskAsync(new SummarizeShareState(key));
         if (answer.Error == ErrorCode.None)
@@ -75,7 +75,7 @@ internal sealed class SharePartitionLoader(
             _ => ErrorCode.UnknownServerError,
         };
 
-    private async Task<LoadedSharePartition> TryLoadAsync(SharePartitionKey key, HostedPartition log, LeaderEpoch leaderEpoch)
+    private async Task<LoadedSharePartition> TryLoadAsync(SharePartitionKey key, IPartition log, LeaderEpoch leaderEpoch)
     {
         ShareStateAnswer answer = await states.AskAsync(new ReadShareState(key, leaderEpoch));
         // The group has no state for the partition.

@@ -34,7 +34,7 @@ internal sealed class SharePartitionTable(
     public ErrorCode Open(SharePartitionKey key, out HostedSharePartition? share)
     {
         share = null;
-        ErrorCode error = partitions.Find(key.TopicId, key.Partition, out HostedPartition? hosted);
+        ErrorCode error = partitions.Find(key.TopicId, key.Partition, out IPartition? hosted);
         if (error == ErrorCode.None)
             error = isStopped ? ErrorCode.NotLeaderOrFollower : hosted!.CheckLeader(-1);
         if (error != ErrorCode.None)

@@ -59,7 +59,7 @@ public sealed class HangingDirectoryTests
     // Larger than what the network threads decompress themselves.
     private static ProduceRequest Produce(int partition)
     {
-        byte[] noise = new byte[2 * ProduceHandler.InlineCompressedBytes];
+        byte[] noise = new byte[2 * AppendThreads.InlineCompressedBytes];
         new Random(1).NextBytes(noise);
         return Batches.Produce(
             "t",

@@ -185,14 +185,11 @@ public sealed class LeaderTests
         var reader = new FetchReader(new PartitionFinder(led.Partitions, led.Metadata, 1));
         var target = new FetchTarget { Topic = "t" };
         target.Update(offset, currentEpoch, lastEpoch, 0, 1000);
-        reader.Read(
-            target,
-            byId: false,
-            1000,
-            atLeastOneBatch: true,
-            new FetchOrigin(follower, FetchIsolation.LogEnd, IsRepeated: isRepeated),
-            mayBlock: true
-        );
+        var origin = new FetchOrigin(follower, FetchIsolation.LogEnd, IsRepeated: isRepeated);
+        Task read = reader
+            .ReadAsync(target, byId: false, 1000, atLeastOneBatch: true, origin, new DirectoryThreads(led.Scheduler))
+            .AsTask();
+        Assert.True(read.IsCompletedSuccessfully);
         error = target.Result.Error;
         target.DropRecords();
         return target;

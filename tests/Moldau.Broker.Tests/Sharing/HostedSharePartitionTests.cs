@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Logging.Abstractions;
 using Moldau.Broker.Coordination.Sharing;
 using Moldau.Broker.Partitions;
+using Moldau.Broker.Scheduling;
 using Moldau.Broker.Sharing;
 using Moldau.Broker.Tests.Node;
 using Moldau.Coordinators.Sharing;
@@ -15,28 +16,32 @@ public sealed class HostedSharePartitionTests
 
     [Fact]
     public void A_share_partition_that_ends_during_its_load_stays_so() =>
-        Run(async share =>
-        {
-            Task loading = share.LoadAsync();
-            share.End();
-            await loading;
-            Assert.True(share.HasEnded);
-            Assert.Empty(share.Read(Demand, 1000, mayBlock: true).Acquired);
-        });
+        Run(
+            async (share, threads) =>
+            {
+                Task loading = share.LoadAsync();
+                share.End();
+                await loading;
+                Assert.True(share.HasEnded);
+                Assert.Empty((await share.ReadAsync(Demand, 1000, threads)).Acquired);
+            }
+        );
 
     [Fact]
     public void A_share_partition_that_has_ended_gives_out_no_record() =>
-        Run(async share =>
-        {
-            await share.LoadAsync();
-            ShareRead read = share.Read(Demand with { Records = 1, IsExact = true }, 1000, mayBlock: true);
-            Assert.Equal(0, Assert.Single(read.Acquired).Last);
-            read.Records.Region?.File.Release();
-            share.End();
-            Assert.Empty(share.Read(Demand, 1000, mayBlock: true).Acquired);
-        });
+        Run(
+            async (share, threads) =>
+            {
+                await share.LoadAsync();
+                ShareRead read = await share.ReadAsync(Demand with { Records = 1, IsExact = true }, 1000, threads);
+                Assert.Equal(0, Assert.Single(read.Acquired).Last);
+                read.Records.Region?.File.Release();
+                share.End();
+                Assert.Empty((await share.ReadAsync(Demand, 1000, threads)).Acquired);
+            }
+        );
 
-    private static void Run(Func<HostedSharePartition, Task> scenario) =>
+    private static void Run(Func<HostedSharePartition, DirectoryThreads, Task> scenario) =>
         ShareWorld.Run(
             async (world, topic) =>
             {
@@ -54,7 +59,7 @@ public sealed class HostedSharePartitionTests
                 );
                 // There are no dead letters.
                 var share = new HostedSharePartition(new SharePartitionKey("g", topic, 0), log, loader, states, settings, null!, scheduler);
-                await scheduler.Start("test", () => scenario(share));
+                await scheduler.Start("test", () => scenario(share, new DirectoryThreads(scheduler)));
             }
         );
 }

@@ -7,7 +7,7 @@ using Moldau.Protocol;
 namespace Moldau.Broker.Coordination.Runtime;
 
 /// <summary>Loads and unloads the shards of a coordinator as this node becomes leader of partitions of its topic, or loses them.</summary>
-internal sealed class CoordinatorLeadership(ICoordinatorRuntime coordinator, PartitionTable partitions, Purgatory purgatory, int nodeId)
+internal sealed class CoordinatorLeadership(ICoordinatorRuntime coordinator, IPartitionTable partitions, Purgatory purgatory, int nodeId)
     : IMetadataObserver
 {
     private Uuid topicId;
@@ -45,10 +45,7 @@ internal sealed class CoordinatorLeadership(ICoordinatorRuntime coordinator, Par
     private void BecomeLeader(PartitionChange change)
     {
         // A partition whose log could not be opened is not in the table.
-        if (
-            change.Topic != coordinator.Options.Topic.Name
-            || !partitions.TryGet(change.TopicId, change.Partition, out HostedPartition? hosted)
-        )
+        if (change.Topic != coordinator.Options.Topic.Name || partitions.Find(change.TopicId, change.Partition) is not { } hosted)
             return;
         coordinator.BecomeLeader(
             change.Partition,

@@ -8,20 +8,20 @@ using Moldau.Storage.Files;
 namespace Moldau.Broker.Coordination.Runtime;
 
 /// <summary>Implements a coordinator's log with a partition that this node leads from an epoch on, until another node does.</summary>
-internal sealed class PartitionCoordinatorLog(HostedPartition partition, int firstEpoch, Purgatory purgatory) : ICoordinatorLog
+internal sealed class PartitionCoordinatorLog(IPartition partition, int firstEpoch, Purgatory purgatory) : ICoordinatorLog
 {
     private const short ProduceVersion = 13;
 
     private readonly LeaderEpoch since = new(firstEpoch);
 
     // No record is below 0, so that only the leadership decides.
-    public bool IsLed => !partition.Log.Directory.IsOffline && partition.CommitOf(0, since) == ErrorCode.None;
+    public bool IsLed => !partition.IsOffline && partition.CommitOf(0, since) == ErrorCode.None;
 
     public bool HasEnoughReplicas => partition.HasEnoughAfterAppend;
 
-    public int BatchBytesMax => partition.Log.Config.MaxMessageBytes;
+    public int BatchBytesMax => partition.Config.MaxMessageBytes;
 
-    public long EndOffset => partition.Log.LogEndOffset;
+    public long EndOffset => partition.LogEndOffset;
 
     public long HighWatermark
     {
@@ -61,35 +61,34 @@ internal sealed class PartitionCoordinatorLog(HostedPartition partition, int fir
 
     public CoordinatorRead Read(long from, int bytesMax)
     {
-        PartitionLog log = partition.Log;
-        Offset start = from < log.LogStartOffset ? log.LogStartOffset : (Offset)from;
+        long start = Math.Max(from, partition.LogStartOffset);
         try
         {
-            CoordinatorRead read = Read(log, start, bytesMax);
+            CoordinatorRead read = Copy(start, bytesMax);
 
             // Meanwhile the log may have been truncated, and continue with records of another leader.
             return IsLed ? read : new CoordinatorRead(ErrorCode.NotLeaderOrFollower, default, read.StartOffset);
         }
         catch (IOException) when (!IsLed)
         {
-            return new CoordinatorRead(ErrorCode.NotLeaderOrFollower, default, log.LogStartOffset);
+            return new CoordinatorRead(ErrorCode.NotLeaderOrFollower, default, partition.LogStartOffset);
         }
     }
 
-    private static CoordinatorRead Read(PartitionLog log, Offset start, int bytesMax)
+    private CoordinatorRead Copy(long start, int bytesMax)
     {
-        LogReadResult read = log.Read(start, bytesMax, log.LogEndOffset, atLeastOneBatch: true);
+        PartitionRead read = partition.ReadBlocking(new ReadRange(start, partition.LogEndOffset, bytesMax));
         try
         {
-            return new CoordinatorRead(read.Error, read.Error == ErrorCode.None ? read.Records.ToMemory() : default, read.LogStartOffset);
+            return new CoordinatorRead(read.Error, read.Error == ErrorCode.None ? read.Records.ToMemory() : default, read.LogStart);
         }
         catch (DiskException shortage) when (shortage.Failure is DiskFailure.Exhausted or DiskFailure.InUse)
         {
-            return new CoordinatorRead(ErrorCode.KafkaStorageError, default, read.LogStartOffset);
+            return new CoordinatorRead(ErrorCode.KafkaStorageError, default, read.LogStart);
         }
         finally
         {
-            read.Records.Region?.File.Release();
+            read.Release();
         }
     }
 }

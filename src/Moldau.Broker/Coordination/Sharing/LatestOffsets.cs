@@ -34,7 +34,7 @@ internal sealed class LatestOffsets(PartitionFinder partitions, BrokerChannel br
     {
         foreach ((Uuid topicId, int partition) in wanted)
         {
-            if (partitions.Find(topicId, partition, out HostedPartition? hosted) != ErrorCode.None)
+            if (partitions.Find(topicId, partition, out IPartition? hosted) != ErrorCode.None)
                 continue;
             lock (found)
                 found[(topicId, partition)] = hosted!.HighWatermark;

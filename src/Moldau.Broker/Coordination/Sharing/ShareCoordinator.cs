@@ -10,7 +10,7 @@ namespace Moldau.Broker.Coordination.Sharing;
 /// <summary>Represents the share coordinator of a node. Thread-safe.</summary>
 internal sealed class ShareCoordinator(
     ShareCoordinatorOptions options,
-    PartitionTable partitions,
+    IPartitionTable partitions,
     IScheduler scheduler,
     Purgatory purgatory,
     ILogger logger

@@ -10,18 +10,18 @@ using Moldau.Protocol.Transport;
 namespace Moldau.Broker.Coordination.Sharing;
 
 /// <summary>Deletes the records that the share coordinator does not need any more. Followers delete them too. Thread-safe.</summary>
-internal sealed class StateLogPruning(PartitionTable partitions, IScheduler scheduler) : IShardQuestions
+internal sealed class StateLogPruning(IPartitionTable partitions, IScheduler scheduler) : IShardQuestions
 {
     private readonly DirectoryThreads threads = new(scheduler);
 
     public async Task<Outcome<TAnswer>> AskAsync<TAnswer>(ShardQuestion<TAnswer> question)
     {
         var prune = (PruneStateLog)(object)question;
-        if (!partitions.TryGet(TopicNames.ShareGroupState, prune.Partition, out HostedPartition? hosted))
+        if (partitions.Find(TopicNames.ShareGroupState, prune.Partition) is not { } hosted)
             return new Outcome<TAnswer>(ErrorCode.NotLeaderOrFollower, default);
         ErrorCode error = hosted.DeleteRecords(prune.BeforeOffset);
         if (error == ErrorCode.None)
-            await threads.RunAsync(hosted.Log.Directory.Path, () => error = hosted.Log.PersistLogStart());
+            error = await hosted.PersistLogStartAsync(threads);
         return new Outcome<TAnswer>(error, default);
     }
 }

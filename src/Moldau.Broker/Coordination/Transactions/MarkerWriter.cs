@@ -28,16 +28,12 @@ internal sealed class MarkerWriter(
     {
         if (partition.Topic == TopicNames.ConsumerOffsets)
             return FromGroups(await groups.Shards.EndTransactionAsync(partition.Partition, end));
-        ErrorCode error = partitions.Find(partition.Topic, partition.Partition, out HostedPartition? hosted);
+        ErrorCode error = partitions.Find(partition.Topic, partition.Partition, out IPartition? hosted);
         if (error != ErrorCode.None)
             return error;
         if (!hosted!.HasEnoughInSync(hosted.MinInSyncReplicas))
             return ErrorCode.NotEnoughReplicas;
-        AppendResult appended = default;
-        if (hosted.Log.IsFirstAppendSlow)
-            await threads.RunAsync(hosted.Log.Directory.Path, () => appended = Append(hosted, end));
-        else
-            appended = Append(hosted, end);
+        AppendResult appended = await hosted.AppendAsync(MarkerOf(end), AppendOrigin.Coordinator, ProduceVersion, end.Version, threads);
         if (appended.Error != ErrorCode.None)
             return appended.Error;
         return await hosted.WaitForCommitAsync(
@@ -50,9 +46,8 @@ internal sealed class MarkerWriter(
         );
     }
 
-    private AppendResult Append(HostedPartition hosted, in TransactionEnd end)
-    {
-        byte[] marker = ControlBatch.EndTxnMarker(
+    private byte[] MarkerOf(in TransactionEnd end) =>
+        ControlBatch.EndTxnMarker(
             end.Producer,
             end.Epoch,
             end.IsCommitted,
@@ -61,8 +56,6 @@ internal sealed class MarkerWriter(
             Offset.Zero,
             LeaderEpoch.None
         );
-        return hosted.Append(marker, AppendOrigin.Coordinator, ProduceVersion, transactionVersion: end.Version);
-    }
 
     // Apache Kafka's transaction coordinator does not expect the errors of other coordinators, and stops sending markers.
     private static ErrorCode FromGroups(ErrorCode error) =>

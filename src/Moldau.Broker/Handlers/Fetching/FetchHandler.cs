@@ -168,52 +168,23 @@ internal sealed class FetchHandler(
             maxBytes = Math.Min(maxBytes, quota.LargestFetch(context));
         int minBytes = Math.Min(context.Request.MinBytes, maxBytes);
         bool byId = context.Version >= 13;
-        bool isReady = ReadAll(plan, byId, maxBytes, minBytes, origin) ?? await ReadFromDiskAsync(plan, byId, maxBytes, minBytes, origin);
+        bool isReady = await ReadAllAsync(plan, byId, maxBytes, minBytes, origin);
         if (isReady || context.Request.MaxWaitMs <= 0 || plan.IsEmpty)
             return;
         DropRecords(plan);
         origin = origin with { IsRepeated = true };
         await wait.WaitAsync(plan, origin, minBytes, TimeSpan.FromMilliseconds(context.Request.MaxWaitMs), context.Cancellation);
-        if (ReadAll(plan, byId, maxBytes, minBytes, origin) is null)
-            await ReadFromDiskAsync(plan, byId, maxBytes, minBytes, origin);
+        await ReadAllAsync(plan, byId, maxBytes, minBytes, origin);
     }
 
-    // Reads the partitions that need the disk on the threads of their log directories.
-    private async Task<bool> ReadFromDiskAsync(FetchPlan plan, bool byId, int maxBytes, int minBytes, FetchOrigin origin)
-    {
-        DropRecords(plan);
-        long bytes = 0;
-        bool mustAnswer = false;
-        for (FetchTarget? target = plan.First; target is not null; target = target.Next)
-        {
-            int left = Left(maxBytes, bytes);
-            bool isFirst = bytes == 0;
-            reader.Read(target, byId, left, isFirst, origin, mayBlock: false);
-            if (target.Result.NeedsDisk)
-            {
-                FetchTarget slow = target;
-                await threads.RunAsync(target.Result.Source!.Log.Directory.Path, () =>
-                    reader.Read(slow, byId, left, isFirst, origin, mayBlock: true)
-                );
-            }
-
-            mustAnswer |= Count(target, ref bytes);
-        }
-
-        return mustAnswer || bytes >= minBytes;
-    }
-
-    // Returns whether the response can be sent now: there are enough bytes, or a partition has an error or a preferred replica. Null means
-    // that the read must be repeated on a thread that may block.
-    private bool? ReadAll(FetchPlan plan, bool byId, int maxBytes, int minBytes, FetchOrigin origin)
+    // Returns whether the response can be sent now: there are enough bytes, or a partition has an error or a preferred replica.
+    private async ValueTask<bool> ReadAllAsync(FetchPlan plan, bool byId, int maxBytes, int minBytes, FetchOrigin origin)
     {
         long bytes = 0;
         bool mustAnswer = false;
         for (FetchTarget? target = plan.First; target is not null; target = target.Next)
         {
-            reader.Read(target, byId, Left(maxBytes, bytes), atLeastOneBatch: bytes == 0, origin, mayBlock: false);
-            if (target.Result.NeedsDisk)
-                return null;
+            await reader.ReadAsync(target, byId, Left(maxBytes, bytes), atLeastOneBatch: bytes == 0, origin, threads);
             mustAnswer |= Count(target, ref bytes);
         }
 

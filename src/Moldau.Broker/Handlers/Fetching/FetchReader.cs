@@ -1,10 +1,10 @@
 using Moldau.Broker.Controllers;
 using Moldau.Broker.Partitions;
 using Moldau.Broker.Replication;
+using Moldau.Broker.Scheduling;
 using Moldau.Protocol;
 using Moldau.Replication;
 using Moldau.Security;
-using Moldau.Storage;
 
 namespace Moldau.Broker.Handlers;
 
@@ -65,89 +65,124 @@ internal sealed class FetchReader(PartitionFinder partitions, ReplicationThrottl
     /// <param name="atLeastOneBatch">Whether to return the first batch even if it is larger than <paramref name="maxBytes"/>, so that the
     /// client can always make progress.</param>
     /// <param name="origin">The sender of the request.</param>
-    /// <param name="mayBlock">Whether the read may wait for the disk. If not, <see cref="FetchResult.NeedsDisk"/> is set instead.</param>
-    public void Read(FetchTarget target, bool byId, int maxBytes, bool atLeastOneBatch, FetchOrigin origin, bool mayBlock)
+    /// <param name="threads">The share of fetches in the threads that wait for disks.</param>
+    public ValueTask ReadAsync(
+        FetchTarget target,
+        bool byId,
+        int maxBytes,
+        bool atLeastOneBatch,
+        in FetchOrigin origin,
+        DirectoryThreads threads
+    )
     {
-        ErrorCode error = byId
-            ? partitions.Find(target.TopicId, target.Partition, out HostedPartition? partition)
-            : partitions.Find(target.Topic!, target.Partition, out partition);
-        if (origin.Access is not null && Check(origin.Access, target, byId, partition) is not ErrorCode.None and var refusal)
-            (error, partition) = (refusal, null);
-        LeaderEpoch epoch = LeaderEpoch.None;
-        if (error == ErrorCode.None)
-            error = origin.IsFollower
-                ? partition!.CheckFollower(origin.ReplicaId, target.CurrentLeaderEpoch, out epoch)
-                : partition!.CheckLeader(target.CurrentLeaderEpoch, origin.LeaderOnly);
-        if (partition is null || error != ErrorCode.None)
-        {
-            target.Result = FetchResult.Failed(error);
-            if (error is ErrorCode.NotLeaderOrFollower or ErrorCode.FencedLeaderEpoch)
-                AddLeader(target, byId);
-            return;
-        }
-
+        if (Admit(target, byId, origin, out LeaderEpoch epoch) is not { } partition)
+            return ValueTask.CompletedTask;
         long readableEnd = ReadableEnd(partition, origin.Isolation);
         if (origin.Rack is { } rack && partition.FollowerInRack(rack, origin.Listener, target.FetchOffset) is { } near)
         {
             target.Result = Succeeded(partition, readableEnd);
             target.Result.PreferredReplica = near;
-            return;
+            return ValueTask.CompletedTask;
         }
 
         if (target.LastFetchedEpoch >= 0 && HasDiverged(target, partition, readableEnd))
-            return;
+            return ValueTask.CompletedTask;
         int bytes = Math.Min(maxBytes, target.MaxBytes);
-        LogReadResult read = partition.Log.Read(
-            (Offset)target.FetchOffset,
-            Math.Max(0, bytes),
-            (Offset)readableEnd,
-            atLeastOneBatch && bytes >= 0,
-            mayBlock
-        );
-        error = read.Error == ErrorCode.None && bytes < 0 && target.FetchOffset < readableEnd ? ErrorCode.UnknownServerError : read.Error;
-        // A leader that is cut off may lack the records that the consumer has read from its successor. The consumer would begin again at
-        // the start of the log, and commit that.
-        if (
-            error == ErrorCode.OffsetOutOfRange
-            && !origin.IsFollower
-            && target.FetchOffset > partition.Log.LogEndOffset
-            && session?.MayHaveEnded == true
-        )
-            error = ErrorCode.NotLeaderOrFollower;
-        if (
-            error == ErrorCode.None
-            && origin is { IsFollower: false, IsRepeated: true }
-            && target.FetchOffset >= readableEnd
-            && MayHaveSuccessor(partition)
-        )
-            error = ErrorCode.NotLeaderOrFollower;
-        target.Result = error == ErrorCode.None ? Succeeded(partition, readableEnd) : FetchResult.Failed(error);
-        target.Result.Source = partition;
-        if (error != ErrorCode.None)
+        AbortedLookup aborted = origin.Isolation == FetchIsolation.LastStable ? AbortedLookup.All : AbortedLookup.None;
+        var range = new ReadRange(target.FetchOffset, readableEnd, Math.Max(0, bytes), atLeastOneBatch && bytes >= 0, aborted);
+        var begun = new BegunRead(partition, epoch, readableEnd, HasNegativeSize: bytes < 0);
+        ValueTask<PartitionRead> reading = partition.ReadAsync(range, threads);
+        if (!reading.IsCompletedSuccessfully)
+            return CompleteAsync(target, byId, origin, begun, reading);
+        Complete(target, origin, begun, reading.Result);
+        return ValueTask.CompletedTask;
+    }
+
+    // Returns null, and sets the result, if the sender may not read the partition here.
+    private IPartition? Admit(FetchTarget target, bool byId, in FetchOrigin origin, out LeaderEpoch epoch)
+    {
+        ErrorCode error = byId
+            ? partitions.Find(target.TopicId, target.Partition, out IPartition? partition)
+            : partitions.Find(target.Topic!, target.Partition, out partition);
+        if (origin.Access is not null && Check(origin.Access, target, byId, partition) is not ErrorCode.None and var refusal)
+            error = refusal;
+        epoch = LeaderEpoch.None;
+        if (error == ErrorCode.None)
+            error = origin.IsFollower
+                ? partition!.CheckFollower(origin.ReplicaId, target.CurrentLeaderEpoch, out epoch)
+                : partition!.CheckLeader(target.CurrentLeaderEpoch, origin.LeaderOnly);
+        if (error == ErrorCode.None)
+            return partition;
+        target.Result = FetchResult.Failed(error);
+        if (error is ErrorCode.NotLeaderOrFollower or ErrorCode.FencedLeaderEpoch)
+            AddLeader(target, byId);
+        return null;
+    }
+
+    private async ValueTask CompleteAsync(
+        FetchTarget target,
+        bool byId,
+        FetchOrigin origin,
+        BegunRead begun,
+        ValueTask<PartitionRead> reading
+    )
+    {
+        PartitionRead read = await reading;
+        // While the read waited for the disk, another leader may have replaced the records.
+        if (Admit(target, byId, origin, out _) is null)
+            read.Release();
+        else
+            Complete(target, origin, begun, read);
+    }
+
+    private void Complete(FetchTarget target, in FetchOrigin origin, in BegunRead begun, in PartitionRead read)
+    {
+        IPartition partition = begun.Partition;
+        if (ErrorOf(target, origin, begun, read.Error) is not ErrorCode.None and var error)
+        {
+            read.Release();
+            target.Result = FetchResult.Failed(error);
+            target.Result.Source = partition;
             return;
-        target.Result.NeedsDisk = read.NeedsDisk;
+        }
+
+        target.Result = Succeeded(partition, begun.End);
         target.Result.Records = read.Records;
+        target.Result.Aborted = read.Aborted;
         // If the first batch did not fit, Available does not include it. With this value FetchWait counts it, so that the fetch does not
         // wait for more, as in Kafka.
-        if (read.SizeInBytes == 0)
+        if (read.Records.Length == 0)
             target.Result.CountedTo = target.FetchOffset;
-        if (origin.Isolation == FetchIsolation.LastStable)
-            AddAborted(target, partition, read, mayBlock);
-        if (!origin.IsFollower || read.NeedsDisk)
+        if (!origin.IsFollower)
             return;
         if (!origin.IsRepeated)
-            RecordProgress(target, partition, origin, epoch, readableEnd);
+            RecordProgress(target, partition, origin, begun.Epoch, begun.End);
         if (target.Result.Records.Length > 0 && MustWait(partition, origin.ReplicaId))
             Withhold(target);
     }
 
+    private ErrorCode ErrorOf(FetchTarget target, in FetchOrigin origin, in BegunRead begun, ErrorCode error) =>
+        error switch
+        {
+            ErrorCode.None when begun.HasNegativeSize && target.FetchOffset < begun.End => ErrorCode.UnknownServerError,
+            ErrorCode.None
+                when origin is { IsFollower: false, IsRepeated: true }
+                    && target.FetchOffset >= begun.End
+                    && MayHaveSuccessor(begun.Partition) => ErrorCode.NotLeaderOrFollower,
+            // A leader that is cut off may lack the records that the consumer has read from its successor. The consumer would begin again
+            // at the start of the log, and commit that.
+            ErrorCode.OffsetOutOfRange
+                when !origin.IsFollower && target.FetchOffset > begun.Partition.LogEndOffset && session?.MayHaveEnded == true =>
+                ErrorCode.NotLeaderOrFollower,
+            _ => error,
+        };
+
     // A node that is cut off, or whose metadata log hangs with the disk, does not learn of new leaders. A consumer that has waited for
     // records in vain may find some at another node. Without a successor it comes back, and continues.
-    private bool MayHaveSuccessor(HostedPartition partition) =>
-        partition.HasOtherReplicas && (partition.Log.Directory.IsHanging || session?.HasEnded == true);
+    private bool MayHaveSuccessor(IPartition partition) => partition.HasOtherReplicas && (partition.IsHanging || session?.HasEnded == true);
 
     // An id without a topic is answered as such.
-    private ErrorCode Check(Access access, FetchTarget target, bool byId, HostedPartition? partition)
+    private ErrorCode Check(Access access, FetchTarget target, bool byId, IPartition? partition)
     {
         string? name =
             partition is not null ? partition.Name.Topic
@@ -157,7 +192,7 @@ internal sealed class FetchReader(PartitionFinder partitions, ReplicationThrottl
     }
 
     // A follower that is in sync is never delayed, or the throttle would remove it from the ISR (KIP-73).
-    private bool MustWait(HostedPartition partition, int follower) =>
+    private bool MustWait(IPartition partition, int follower) =>
         throttle is not null && throttle.Includes(partition.Name) && throttle.Delay > TimeSpan.Zero && !partition.IsInSync(follower);
 
     // The rest of the result is sent, so that the follower learns the high watermark.
@@ -168,7 +203,7 @@ internal sealed class FetchReader(PartitionFinder partitions, ReplicationThrottl
     }
 
     // After the read: a follower that has diverged or is out of range does not have the records below its fetch offset.
-    private static void RecordProgress(FetchTarget target, HostedPartition partition, FetchOrigin origin, LeaderEpoch epoch, long leaderEnd)
+    private static void RecordProgress(FetchTarget target, IPartition partition, FetchOrigin origin, LeaderEpoch epoch, long leaderEnd)
     {
         var fetch = new FollowerFetch(
             new BrokerId(origin.ReplicaId),
@@ -190,39 +225,21 @@ internal sealed class FetchReader(PartitionFinder partitions, ReplicationThrottl
         target.Result.Source = partition;
     }
 
-    // If the aborted transactions cannot be read, the fetch fails: without the list, the consumer would return aborted records as
-    // committed.
-    private static void AddAborted(FetchTarget target, HostedPartition partition, in LogReadResult read, bool mayBlock)
-    {
-        target.Result.Aborted = partition.Log.AbortedTransactions((Offset)target.FetchOffset, read, mayBlock, out ErrorCode error);
-        if (error == ErrorCode.None && target.Result.Aborted is not null)
-            return;
-        target.DropRecords();
-        if (error == ErrorCode.None)
-        {
-            target.Result.NeedsDisk = true;
-            return;
-        }
-
-        target.Result = FetchResult.Failed(error);
-        target.Result.Source = partition;
-    }
-
     /// <summary>Returns the current end of the readable records.</summary>
-    public static long ReadableEnd(HostedPartition partition, FetchIsolation isolation) =>
+    public static long ReadableEnd(IPartition partition, FetchIsolation isolation) =>
         isolation switch
         {
             FetchIsolation.HighWatermark => partition.HighWatermark,
             FetchIsolation.LastStable => partition.LastStableOffset,
-            _ => partition.Log.LogEndOffset,
+            _ => partition.LogEndOffset,
         };
 
     // If the client sends the epoch of its last record, the response tells where its log diverges from this one (KIP-320, KIP-595).
-    private static bool HasDiverged(FetchTarget target, HostedPartition partition, long readableEnd)
+    private static bool HasDiverged(FetchTarget target, IPartition partition, long readableEnd)
     {
         if (
-            partition.Log.EndOffsetForEpoch((LeaderEpoch)target.LastFetchedEpoch) is not { } end
-            || target.FetchOffset < partition.Log.LogStartOffset
+            partition.EndOffsetForEpoch((LeaderEpoch)target.LastFetchedEpoch) is not { } end
+            || target.FetchOffset < partition.LogStartOffset
         )
         {
             target.Result = FetchResult.Failed(ErrorCode.OffsetOutOfRange);
@@ -237,13 +254,13 @@ internal sealed class FetchReader(PartitionFinder partitions, ReplicationThrottl
         return true;
     }
 
-    private static FetchResult Succeeded(HostedPartition partition, long readableEnd) =>
+    private static FetchResult Succeeded(IPartition partition, long readableEnd) =>
         new()
         {
             Source = partition,
             HighWatermark = partition.HighWatermark,
             LastStableOffset = partition.LastStableOffset,
-            LogStart = partition.Log.LogStartOffset,
+            LogStart = partition.LogStartOffset,
             CountedTo = readableEnd,
             Records = RecordBytes.Empty,
             DivergingEpoch = -1,
@@ -262,4 +279,7 @@ internal sealed class FetchReader(PartitionFinder partitions, ReplicationThrottl
         target.Result.LeaderId = leader;
         target.Result.LeaderEpoch = epoch;
     }
+
+    // What was known when a read began: the leader epoch for a follower, and the end of the readable records.
+    private readonly record struct BegunRead(IPartition Partition, LeaderEpoch Epoch, long End, bool HasNegativeSize);
 }

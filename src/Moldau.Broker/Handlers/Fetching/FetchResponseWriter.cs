@@ -72,7 +72,7 @@ internal sealed class FetchResponseWriter(MetadataCache metadata, ReplicationThr
         return bytes;
     }
 
-    private void Count(HostedPartition partition, in FetchResult result, bool isFollower, ConnectionUsage? usage)
+    private void Count(IPartition partition, in FetchResult result, bool isFollower, ConnectionUsage? usage)
     {
         usage?.Fetched(partition.Name.Topic, result.Records.Length);
         partition.Traffic.Fetched(result.Records.Length, isFollower, result.Error);

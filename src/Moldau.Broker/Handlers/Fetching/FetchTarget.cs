@@ -92,16 +92,13 @@ internal sealed class FetchTarget
 internal struct FetchResult
 {
     /// <summary>The partition; null if it was not found.</summary>
-    public HostedPartition? Source;
+    public IPartition? Source;
     public ErrorCode Error;
 
     /// <summary>
     /// Whether the records are withheld from a follower by the throttle for reassignments. The fetch does not wait for their size.
     /// </summary>
     public bool IsThrottled;
-
-    /// <summary>Whether nothing was read, because that must be done on a thread that may wait for the disk.</summary>
-    public bool NeedsDisk;
     public long HighWatermark;
     public long LastStableOffset;
     public long LogStart;

@@ -25,7 +25,7 @@ internal sealed class FetchWait(Purgatory purgatory)
             var waiter = new Waiter { Operation = DelayedOperation.Fetch };
             for (FetchTarget? target = plan.First; target is not null; target = target.Next)
             {
-                HostedPartition? partition = target.Result.Source;
+                IPartition? partition = target.Result.Source;
                 (origin.Isolation == FetchIsolation.LogEnd ? partition?.FollowerWatchers : partition?.Watchers)?.Add(waiter);
             }
 
@@ -46,7 +46,7 @@ internal sealed class FetchWait(Purgatory purgatory)
             if (
                 partition.IsGone
                 || partition.CheckLeader(target.CurrentLeaderEpoch, origin.LeaderOnly) != ErrorCode.None
-                || partition.Log.Directory.IsOffline
+                || partition.IsOffline
             )
                 return true;
             if (target.Result.IsThrottled)
@@ -55,7 +55,7 @@ internal sealed class FetchWait(Purgatory purgatory)
             if (end != target.Result.CountedTo)
             {
                 target.Result.CountedTo = end;
-                target.Result.Available = Math.Min(target.MaxBytes, partition.Log.BytesBetween((Offset)target.FetchOffset, (Offset)end));
+                target.Result.Available = Math.Min(target.MaxBytes, partition.BytesBetween(target.FetchOffset, end));
             }
 
             bytes += target.Result.Available;

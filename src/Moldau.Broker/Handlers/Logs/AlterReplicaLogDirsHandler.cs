@@ -1,10 +1,7 @@
 using Moldau.Broker.Partitions;
 using Moldau.Broker.Requests;
-using Moldau.Broker.Scheduling;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
-using Moldau.Protocol.Transport;
-using Moldau.Storage;
 
 namespace Moldau.Broker.Handlers;
 
@@ -16,17 +13,14 @@ namespace Moldau.Broker.Handlers;
 /// INVALID_REPLICA_ASSIGNMENT (the directory is cordoned), INVALID_TOPIC_EXCEPTION (the topic name is too long for the folder name of the
 /// copy).
 /// </remarks>
-internal sealed class AlterReplicaLogDirsHandler(LogStore store, PartitionFinder finder, ReplicaMover mover, IScheduler scheduler)
+internal sealed class AlterReplicaLogDirsHandler(DirectoryPlacement placement)
     : ApiHandler<AlterReplicaLogDirsRequest, AlterReplicaLogDirsResponse>(ApiKey.AlterReplicaLogDirs, 1, 2)
 {
-    private readonly DirectoryThreads threads = new(scheduler);
-
     protected internal override async ValueTask HandleAsync(RequestContext<AlterReplicaLogDirsRequest, AlterReplicaLogDirsResponse> context)
     {
         var answers = new Dictionary<string, AlterReplicaLogDirsResponse.AlterReplicaLogDirTopicResult>(StringComparer.Ordinal);
         foreach (AlterReplicaLogDirsRequest.AlterReplicaLogDir asked in context.Request.Dirs)
         {
-            LogDirectory? directory = store.Directories.FirstOrDefault(each => Path.GetFullPath(each.Path) == asked.Path);
             foreach (AlterReplicaLogDirsRequest.AlterReplicaLogDirTopic topic in asked.Topics)
             {
                 if (!answers.TryGetValue(topic.Name, out var answer))
@@ -34,10 +28,7 @@ internal sealed class AlterReplicaLogDirsHandler(LogStore store, PartitionFinder
                 answer.TopicName = topic.Name;
                 foreach (int number in topic.Partitions)
                 {
-                    var name = new TopicPartition(topic.Name, number);
-                    ErrorCode error = LogStore.CanMove(name) ? ErrorCode.LogDirNotFound : ErrorCode.InvalidTopicException;
-                    if (directory is not null)
-                        await threads.RunAsync(directory.Path, () => error = Alter(name, directory));
+                    ErrorCode error = await placement.PlaceAsync(new TopicPartition(topic.Name, number), asked.Path);
                     AlterReplicaLogDirsResponse.AlterReplicaLogDirPartitionResult partition = answer.Partitions.Add();
                     partition.PartitionIndex = number;
                     partition.ErrorCode = (short)error;
@@ -64,36 +55,5 @@ internal sealed class AlterReplicaLogDirsHandler(LogStore store, PartitionFinder
                 (partition.PartitionIndex, partition.ErrorCode) = (number, (short)error);
             }
         }
-    }
-
-    private ErrorCode Alter(TopicPartition name, LogDirectory directory)
-    {
-        if (!LogStore.CanMove(name))
-            return ErrorCode.InvalidTopicException;
-        if (directory.IsOffline)
-            return ErrorCode.KafkaStorageError;
-        if (directory.IsCordoned)
-            return ErrorCode.InvalidReplicaAssignment;
-        ErrorCode error = finder.Find(name.Topic, name.Partition, out HostedPartition? hosted);
-        if (hosted is null)
-        {
-            if (error != ErrorCode.KafkaStorageError)
-                store.Prefer(name, directory);
-            return error == ErrorCode.NotLeaderOrFollower ? ErrorCode.ReplicaNotAvailable : error;
-        }
-
-        if (error != ErrorCode.None)
-            return error;
-        LogMove? current = store.FindMove(name);
-        if (current?.Target == directory)
-            return ErrorCode.None;
-        current?.Cancel();
-        if (hosted.Log.Directory == directory)
-            return ErrorCode.None;
-        // As in Kafka, because the offline directory may contain a copy of this log.
-        if (store.Directories.Any(static each => each.IsOffline))
-            return ErrorCode.KafkaStorageError;
-        mover.Begin(hosted, directory);
-        return ErrorCode.None;
     }
 }

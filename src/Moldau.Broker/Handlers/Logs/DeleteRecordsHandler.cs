@@ -37,7 +37,7 @@ internal sealed class DeleteRecordsHandler(PartitionFinder partitions, Purgatory
         // In parallel, so that a disk that hangs only delays its own partitions.
         await Task.WhenAll(
             Find(context)
-                .GroupBy(static deletion => deletion.Partition.Log.Directory)
+                .GroupBy(static deletion => deletion.Partition.Disk)
                 .Select(directory => DeleteAsync([.. directory], diskDeadline, deadline))
         );
     }
@@ -56,7 +56,7 @@ internal sealed class DeleteRecordsHandler(PartitionFinder partitions, Purgatory
             {
                 DeleteRecordsResponse.DeleteRecordsPartitionResult partition = answer.Partitions.Add();
                 partition.PartitionIndex = asked.PartitionIndex;
-                HostedPartition? hosted = null;
+                IPartition? hosted = null;
                 ErrorCode error =
                     refusal != ErrorCode.None ? refusal
                     : TopicNames.IsInternal(topic.Name) ? ErrorCode.InvalidTopicException
@@ -90,17 +90,17 @@ internal sealed class DeleteRecordsHandler(PartitionFinder partitions, Purgatory
         for (int i = 0; i < deletions.Count; i++)
         {
             // Sequential waits take no longer than the slowest partition.
-            HostedPartition partition = deletions[i].Partition;
+            IPartition partition = deletions[i].Partition;
             ErrorCode error = logStarts.ErrorOf(i);
             if (error == ErrorCode.None)
-                error = await partition.WaitForLogStartAsync(partition.Log.LogStartOffset, purgatory, deadline);
+                error = await partition.WaitForLogStartAsync(partition.LogStartOffset, purgatory, deadline);
             Answer(deletions[i].Answer, error, partition.LowestLogStart);
         }
     }
 
     private static bool TryAdvanceLogStart(Deletion deletion, bool isFlushed)
     {
-        long before = deletion.Partition.Log.LogStartOffset;
+        long before = deletion.Partition.LogStartOffset;
         ErrorCode error = deletion.Partition.DeleteRecords(deletion.Offset);
         // The offset is valid but not committed yet, because the flush took too long.
         if (
@@ -120,9 +120,5 @@ internal sealed class DeleteRecordsHandler(PartitionFinder partitions, Purgatory
         answer.LowWatermark = error is ErrorCode.None or ErrorCode.RequestTimedOut ? lowWatermark : NoLowWatermark;
     }
 
-    private readonly record struct Deletion(
-        HostedPartition Partition,
-        long Offset,
-        DeleteRecordsResponse.DeleteRecordsPartitionResult Answer
-    );
+    private readonly record struct Deletion(IPartition Partition, long Offset, DeleteRecordsResponse.DeleteRecordsPartitionResult Answer);
 }

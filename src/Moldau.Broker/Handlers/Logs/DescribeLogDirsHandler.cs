@@ -1,10 +1,7 @@
 using Moldau.Broker.Partitions;
 using Moldau.Broker.Requests;
-using Moldau.Broker.Scheduling;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
-using Moldau.Protocol.Transport;
-using Moldau.Storage;
 
 namespace Moldau.Broker.Handlers;
 
@@ -14,13 +11,9 @@ namespace Moldau.Broker.Handlers;
 /// v5 whether the directory is cordoned (KIP-1066).
 /// Error per directory: KAFKA_STORAGE_ERROR if it is offline.
 /// </remarks>
-internal sealed class DescribeLogDirsHandler(LogStore store, PartitionTable partitions, IScheduler scheduler)
+internal sealed class DescribeLogDirsHandler(DirectoryUsage directories)
     : ApiHandler<DescribeLogDirsRequest, DescribeLogDirsResponse>(ApiKey.DescribeLogDirs, 1, 5)
 {
-    private const long UnknownLag = -1;
-
-    private readonly DirectoryThreads threads = new(scheduler);
-
     protected internal override async ValueTask HandleAsync(RequestContext<DescribeLogDirsRequest, DescribeLogDirsResponse> context)
     {
         HashSet<TopicPartition>? asked = context.Request.Topics is { } topics
@@ -32,94 +25,36 @@ internal sealed class DescribeLogDirsHandler(LogStore store, PartitionTable part
                 ),
             ]
             : null;
-        PartitionLog[] logs =
-        [
-            .. store.LogsWhere(log =>
-                log.Partition.Topic != Metadata.TopicNames.ClusterMetadata && asked?.Contains(log.Partition) != false
-            ),
-        ];
-        foreach (LogDirectory directory in store.Directories)
+        foreach (DescribedDirectory directory in await directories.DescribeAsync(asked))
         {
             DescribeLogDirsResponse.DescribeLogDirsResult answer = context.Response.Results.Add();
-            answer.LogDir = Path.GetFullPath(directory.Path);
+            answer.LogDir = directory.Path;
             answer.IsCordoned = directory.IsCordoned;
-            if (!directory.IsOffline)
-                (answer.TotalBytes, answer.UsableBytes) = await MeasureAsync(directory);
-            if (directory.IsOffline)
+            (answer.TotalBytes, answer.UsableBytes) = (directory.TotalBytes, directory.UsableBytes);
+            if (directory.Logs is null)
                 answer.ErrorCode = (short)ErrorCode.KafkaStorageError;
             else
-                AddLogs(answer, logs, directory);
-            if (!directory.IsOffline)
-                AddMoves(answer, asked, directory);
+                AddLogs(answer, directory.Logs);
         }
     }
 
     // Before v3 the response has no error, and no directories either.
     internal override void Refuse(RequestContext context, ErrorCode error) => context.TryFail(error);
 
-    // A disk that hangs does not answer. The unknown size of its volume does not affect the logs in the directory.
-    private async Task<(long Total, long Usable)> MeasureAsync(LogDirectory directory)
+    private static void AddLogs(DescribeLogDirsResponse.DescribeLogDirsResult answer, IReadOnlyList<DescribedLog> logs)
     {
-        (long, long) hangs = (-1, 0),
-            size = hangs;
-        if (directory.IsBlocked)
-            return hangs;
-        Task measured = threads.RunAsync(directory.Path, () => size = Measure(directory));
-        return await measured.EndsWithinAsync(Limits.DirectoryReadTime, scheduler) ? size : hangs;
-    }
-
-    private static (long Total, long Usable) Measure(LogDirectory directory)
-    {
-        try
+        foreach (IGrouping<string, DescribedLog> ofTopic in logs.GroupBy(static log => log.Partition.Topic))
         {
-            // No space can be used while records are refused, also if a quota is the reason.
-            return (directory.TotalBytes, directory.CanStoreRecords ? directory.FreeBytes : 0);
-        }
-        catch (IOException)
-        {
-            return (-1, -1);
-        }
-    }
-
-    private void AddLogs(DescribeLogDirsResponse.DescribeLogDirsResult answer, PartitionLog[] logs, LogDirectory directory)
-    {
-        DescribeLogDirsResponse.DescribeLogDirsTopic? topic = null;
-        foreach (PartitionLog log in logs)
-        {
-            if (log.Directory != directory)
-                continue;
-            if (topic is null || topic.Name != log.Partition.Topic)
+            DescribeLogDirsResponse.DescribeLogDirsTopic topic = answer.Topics.Add();
+            topic.Name = ofTopic.Key;
+            foreach (DescribedLog log in ofTopic)
             {
-                topic = answer.Topics.Add();
-                topic.Name = log.Partition.Topic;
+                DescribeLogDirsResponse.DescribeLogDirsPartition partition = topic.Partitions.Add();
+                partition.PartitionIndex = log.Partition.Partition;
+                partition.PartitionSize = log.Bytes;
+                partition.OffsetLag = log.OffsetLag;
+                partition.IsFutureKey = log.IsFuture;
             }
-
-            DescribeLogDirsResponse.DescribeLogDirsPartition partition = topic.Partitions.Add();
-            partition.PartitionIndex = log.Partition.Partition;
-            partition.PartitionSize = log.SizeInBytes;
-            partition.OffsetLag = partitions.Of(log.Partition) is { } hosted
-                ? Math.Max(0, hosted.HighWatermark - log.LogEndOffset)
-                : UnknownLag;
-        }
-    }
-
-    private void AddMoves(DescribeLogDirsResponse.DescribeLogDirsResult answer, HashSet<TopicPartition>? asked, LogDirectory directory)
-    {
-        Dictionary<string, DescribeLogDirsResponse.DescribeLogDirsTopic> topics = answer
-            .Topics.DistinctBy(static topic => topic.Name)
-            .ToDictionary(static topic => topic.Name);
-        foreach (LogMove move in store.Moves)
-        {
-            if (move.Target != directory || asked?.Contains(move.Log.Partition) == false)
-                continue;
-            string name = move.Log.Partition.Topic;
-            if (!topics.TryGetValue(name, out DescribeLogDirsResponse.DescribeLogDirsTopic? topic))
-                (topics[name] = topic = answer.Topics.Add()).Name = name;
-            DescribeLogDirsResponse.DescribeLogDirsPartition partition = topic.Partitions.Add();
-            partition.PartitionIndex = move.Log.Partition.Partition;
-            partition.PartitionSize = move.SizeInBytes;
-            partition.OffsetLag = move.OffsetLag;
-            partition.IsFutureKey = true;
         }
     }
 }

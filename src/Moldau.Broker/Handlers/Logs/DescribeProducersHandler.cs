@@ -44,11 +44,11 @@ internal sealed class DescribeProducersHandler(PartitionFinder partitions)
 
     private void Describe(string topic, DescribeProducersResponse.PartitionResponse answer)
     {
-        ErrorCode error = partitions.Find(topic, answer.PartitionIndex, out HostedPartition? hosted);
+        ErrorCode error = partitions.Find(topic, answer.PartitionIndex, out IPartition? hosted);
         answer.ErrorCode = (short)error;
         if (error != ErrorCode.None)
             return;
-        foreach (ProducerInfo producer in hosted!.Log.ActiveProducers())
+        foreach (ProducerInfo producer in hosted!.ActiveProducers())
         {
             DescribeProducersResponse.ProducerState state = answer.ActiveProducers.Add();
             state.ProducerId = producer.ProducerId;

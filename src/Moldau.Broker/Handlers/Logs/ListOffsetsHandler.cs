@@ -6,6 +6,7 @@ using Moldau.Protocol.Messages;
 using Moldau.Protocol.Transport;
 using Moldau.Security;
 using Moldau.Storage;
+using static Moldau.Broker.Partitions.SpecialOffsets;
 
 namespace Moldau.Broker.Handlers;
 
@@ -24,12 +25,6 @@ namespace Moldau.Broker.Handlers;
 internal sealed class ListOffsetsHandler(PartitionFinder partitions, Purgatory purgatory, IScheduler scheduler)
     : ApiHandler<ListOffsetsRequest, ListOffsetsResponse>(ApiKey.ListOffsets, 1, 11)
 {
-    private const long Latest = -1,
-        Earliest = -2,
-        MaxTimestamp = -3,
-        EarliestLocal = -4,
-        LatestTiered = -5,
-        EarliestPendingUpload = -6;
     private const int Consumer = -1,
         DebuggingReplica = -2;
     private const short FirstVersionWithEpoch = 4,
@@ -42,43 +37,6 @@ internal sealed class ListOffsetsHandler(PartitionFinder partitions, Purgatory p
     protected internal override async ValueTask HandleAsync(RequestContext<ListOffsetsRequest, ListOffsetsResponse> context)
     {
         await WaitForFlushesAsync(context);
-        if (NeedsSearch(context.Request))
-            await SearchAsync(context);
-        else
-            AnswerAll(context);
-    }
-
-    private static bool NeedsSearch(ListOffsetsRequest request)
-    {
-        foreach (ListOffsetsRequest.ListOffsetsTopic topic in request.Topics)
-        {
-            foreach (ListOffsetsRequest.ListOffsetsPartition asked in topic.Partitions)
-            {
-                if (asked.Timestamp is >= 0 or MaxTimestamp)
-                    return true;
-            }
-        }
-
-        return false;
-    }
-
-    private async Task SearchAsync(RequestContext<ListOffsetsRequest, ListOffsetsResponse> context)
-    {
-        List<Search> searches = [];
-        AnswerAll(context, searches);
-        foreach (IGrouping<string, Search> directory in searches.GroupBy(static search => search.Directory))
-        {
-            await threads.RunAsync(directory.Key, () =>
-            {
-                foreach (Search search in directory)
-                    search.Answer.ErrorCode = (short)List(context, search.Topic, search.Asked, search.Answer);
-            });
-        }
-    }
-
-    // Adds the partitions that this node has to the list instead, if there is one.
-    private void AnswerAll(RequestContext<ListOffsetsRequest, ListOffsetsResponse> context, List<Search>? searches = null)
-    {
         HashSet<TopicPartition>? duplicates = FindDuplicates(context.Request);
         bool isLevelKnown = context.Request.IsolationLevel is ReadUncommitted or ReadCommitted;
         foreach (ListOffsetsRequest.ListOffsetsTopic topic in context.Request.Topics)
@@ -90,25 +48,16 @@ internal sealed class ListOffsetsHandler(PartitionFinder partitions, Purgatory p
             {
                 ListOffsetsResponse.ListOffsetsPartitionResponse partition = answer.Partitions.Add();
                 partition.PartitionIndex = asked.PartitionIndex;
-                if (refusal != ErrorCode.None)
-                {
-                    partition.ErrorCode = (short)refusal;
-                    continue;
-                }
-
                 bool isDuplicate = duplicates is not null && duplicates.Contains(new TopicPartition(topic.Name, asked.PartitionIndex));
+                IPartition? hosted = null;
                 ErrorCode error =
-                    !isLevelKnown ? ErrorCode.UnknownServerError
+                    refusal != ErrorCode.None ? refusal
+                    : !isLevelKnown ? ErrorCode.UnknownServerError
                     : isDuplicate ? ErrorCode.InvalidRequest
-                    : ErrorCode.None;
-                if (
-                    error == ErrorCode.None
-                    && searches is not null
-                    && partitions.Find(topic.Name, asked.PartitionIndex, out HostedPartition? hosted) == ErrorCode.None
-                )
-                    searches.Add(new Search(hosted!.Log.Directory.Path, topic.Name, asked, partition));
-                else
-                    partition.ErrorCode = (short)(error == ErrorCode.None ? List(context, topic.Name, asked, partition) : error);
+                    : Check(context, topic.Name, asked, out hosted);
+                partition.ErrorCode = (short)error;
+                if (error == ErrorCode.None)
+                    await ListAsync(context, hosted!, asked.Timestamp, partition);
             }
         }
     }
@@ -128,7 +77,7 @@ internal sealed class ListOffsetsHandler(PartitionFinder partitions, Purgatory p
             {
                 if (
                     asked.Timestamp is Earliest or EarliestLocal
-                    || partitions.Find(topic.Name, asked.PartitionIndex, out HostedPartition? hosted) != ErrorCode.None
+                    || partitions.Find(topic.Name, asked.PartitionIndex, out IPartition? hosted) != ErrorCode.None
                 )
                     continue;
                 flushes.Add(hosted!);
@@ -138,58 +87,49 @@ internal sealed class ListOffsetsHandler(PartitionFinder partitions, Purgatory p
         await flushes.WaitAsync(purgatory, purgatory.DeadlineAfter(Limits.OwnFlushWait));
     }
 
-    private ErrorCode List(
+    private ErrorCode Check(
         RequestContext<ListOffsetsRequest, ListOffsetsResponse> context,
         string topic,
         ListOffsetsRequest.ListOffsetsPartition asked,
+        out IPartition? hosted
+    )
+    {
+        hosted = null;
+        if (asked.Timestamp < 0 && context.Version < FirstVersionOf(asked.Timestamp))
+            return ErrorCode.UnsupportedVersion;
+        ErrorCode error = partitions.Find(topic, asked.PartitionIndex, out hosted);
+        // As in Kafka, followers answer the debugging replica, which shows how far they are.
+        return error != ErrorCode.None
+            ? error
+            : hosted!.CheckLeader(asked.CurrentLeaderEpoch, leaderOnly: context.Request.ReplicaId != DebuggingReplica);
+    }
+
+    private async ValueTask ListAsync(
+        RequestContext<ListOffsetsRequest, ListOffsetsResponse> context,
+        IPartition hosted,
+        long timestamp,
         ListOffsetsResponse.ListOffsetsPartitionResponse answer
     )
     {
-        if (asked.Timestamp < 0 && context.Version < FirstVersionOf(asked.Timestamp))
-            return ErrorCode.UnsupportedVersion;
-        ErrorCode error = partitions.Find(topic, asked.PartitionIndex, out HostedPartition? hosted);
-        // As in Kafka, followers answer the debugging replica, which shows how far they are.
-        if (error == ErrorCode.None)
-            error = hosted!.CheckLeader(asked.CurrentLeaderEpoch, leaderOnly: context.Request.ReplicaId != DebuggingReplica);
-        if (error != ErrorCode.None)
-            return error;
-        if (hosted!.Log.Directory.IsOffline)
-            return ErrorCode.KafkaStorageError;
         // Read before the end, which may pass the start of the epoch meanwhile.
-        bool isEndKnown =
-            context.Request.ReplicaId != Consumer || asked.Timestamp is Earliest or EarliestLocal || hosted.HasCommittedEpochStart;
-        TimestampedOffset? result = Find(hosted, asked.Timestamp, EndFor(hosted, context.Request), out error);
-        if (error == ErrorCode.None && !isEndKnown && (result is null || asked.Timestamp == Latest))
-            return context.Version >= FirstVersionWithOffsetNotAvailable ? ErrorCode.OffsetNotAvailable : ErrorCode.LeaderNotAvailable;
-        if (result is not { } found)
-            return error;
+        bool isEndKnown = context.Request.ReplicaId != Consumer || hosted.HasCommittedEpochStart;
+        long end = EndFor(hosted, context.Request);
+        (ErrorCode error, TimestampedOffset? result) = await hosted.FindOffsetAsync(timestamp, threads);
+        bool dependsOnEnd =
+            timestamp is not (Earliest or EarliestLocal) && (timestamp == Latest || result is null || result.Value.Offset >= end);
+        if (error == ErrorCode.None && dependsOnEnd && !isEndKnown)
+            error = context.Version >= FirstVersionWithOffsetNotAvailable ? ErrorCode.OffsetNotAvailable : ErrorCode.LeaderNotAvailable;
+        answer.ErrorCode = (short)error;
+        if (error != ErrorCode.None || result is not { } found || (dependsOnEnd && timestamp != Latest))
+            return;
         answer.Timestamp = found.TimestampMs;
-        answer.Offset = found.Offset;
+        answer.Offset = timestamp == Latest ? end : found.Offset;
         if (context.Version >= FirstVersionWithEpoch)
             answer.LeaderEpoch = found.LeaderEpoch;
-        return ErrorCode.None;
     }
 
-    private static TimestampedOffset? Find(HostedPartition hosted, long timestamp, long end, out ErrorCode error)
-    {
-        error = ErrorCode.None;
-        switch (timestamp)
-        {
-            case Latest:
-                return new TimestampedOffset(-1, (Offset)end, hosted.Log.LatestEpoch);
-            case Earliest or EarliestLocal:
-                return hosted.Log.EarliestOffset;
-            case LatestTiered or EarliestPendingUpload:
-                return null;
-        }
-
-        TimestampedOffset? found =
-            timestamp == MaxTimestamp ? hosted.Log.OffsetOfMaxTimestamp(out error) : hosted.Log.OffsetForTimestamp(timestamp, out error);
-        return found is { } record && record.Offset < end ? found : null;
-    }
-
-    private static long EndFor(HostedPartition hosted, ListOffsetsRequest request) =>
-        request.ReplicaId != Consumer ? hosted.Log.LogEndOffset
+    private static long EndFor(IPartition hosted, ListOffsetsRequest request) =>
+        request.ReplicaId != Consumer ? hosted.LogEndOffset
         : request.IsolationLevel == ReadCommitted ? hosted.LastStableOffset
         : hosted.HighWatermark;
 
@@ -223,11 +163,4 @@ internal sealed class ListOffsetsHandler(PartitionFinder partitions, Purgatory p
 
         return duplicates;
     }
-
-    private readonly record struct Search(
-        string Directory,
-        string Topic,
-        ListOffsetsRequest.ListOffsetsPartition Asked,
-        ListOffsetsResponse.ListOffsetsPartitionResponse Answer
-    );
 }

@@ -27,14 +27,14 @@ internal sealed class OffsetForLeaderEpochHandler(PartitionFinder partitions)
             {
                 OffsetForLeaderEpochResponse.EpochEndOffset partition = answer.Partitions.Add();
                 partition.Partition = asked.Partition;
-                HostedPartition? hosted = null;
+                IPartition? hosted = null;
                 ErrorCode error = refusal != ErrorCode.None ? refusal : partitions.Find(topic.Topic, asked.Partition, out hosted);
                 if (error == ErrorCode.None)
                     error = hosted!.CheckLeader(asked.CurrentLeaderEpoch);
                 partition.ErrorCode = (short)error;
                 if (error != ErrorCode.None)
                     continue;
-                if (hosted!.Log.EndOffsetForEpoch((LeaderEpoch)asked.LeaderEpoch) is not { } end)
+                if (hosted!.EndOffsetForEpoch((LeaderEpoch)asked.LeaderEpoch) is not { } end)
                     continue;
                 partition.LeaderEpoch = end.Epoch;
                 partition.EndOffset = end.StartOffset;

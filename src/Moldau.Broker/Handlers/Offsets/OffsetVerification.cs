@@ -37,12 +37,12 @@ internal sealed class OffsetVerification(
             return (ErrorCode.None, new TransactionalWrite(claim.Producer, claim.Epoch, null));
         var offsets = new TopicPartition(TopicNames.ConsumerOffsets, groups.Shards.PartitionOf(request.GroupId));
         bool isLed =
-            partitions.Find(offsets.Topic, offsets.Partition, out HostedPartition? hosted) == ErrorCode.None
+            partitions.Find(offsets.Topic, offsets.Partition, out IPartition? hosted) == ErrorCode.None
             && hosted!.CheckLeader(LeaderEpoch.None) == ErrorCode.None;
         if (!isLed)
             return (ErrorCode.NotCoordinator, default);
         // Coordinators write without sequence numbers.
-        ErrorCode error = hosted!.Log.BeginVerification(claim.Producer, claim.Epoch, sequence: -1, adds, out VerificationGuard guard);
+        ErrorCode error = hosted!.BeginVerification(claim.Producer, claim.Epoch, sequence: -1, adds, out VerificationGuard guard);
         if (error == ErrorCode.None && guard != VerificationGuard.None)
             error = ToClient((await verifier.VerifyAsync(claim, [offsets], adds))[0], version);
         return (error, new TransactionalWrite(claim.Producer, claim.Epoch, guard));

@@ -22,8 +22,8 @@ namespace Moldau.Broker.Handlers;
 /// response when the high watermark has passed the records, which with a single replica means that they are flushed (docs/adr/0001).
 /// v0 is advertised although v0-2 are not supported, because librdkafka 2.0 would stop compressing. v8 has record errors (KIP-467), v10 the
 /// current leader (KIP-951), v13 topic ids (KIP-516).
-/// Errors: those of <see cref="PartitionLog.AppendAsLeader"/>, INVALID_REQUIRED_ACKS, UNKNOWN_TOPIC_OR_PARTITION, UNKNOWN_TOPIC_ID,
-/// INVALID_TOPIC_EXCEPTION, INVALID_RECORD (also for <see cref="RegistryTopic"/>), NOT_LEADER_OR_FOLLOWER,
+/// Errors: those of an append to an <see cref="IPartition"/>, INVALID_REQUIRED_ACKS, UNKNOWN_TOPIC_OR_PARTITION, UNKNOWN_TOPIC_ID,
+/// INVALID_TOPIC_EXCEPTION, INVALID_RECORD (also from an <see cref="IWritePolicy"/>), NOT_LEADER_OR_FOLLOWER,
 /// NOT_ENOUGH_REPLICAS, NOT_ENOUGH_REPLICAS_AFTER_APPEND, REQUEST_TIMED_OUT, TOPIC_AUTHORIZATION_FAILED, and for transactions those of
 /// <see cref="ProduceVerification"/>.
 /// </remarks>
@@ -42,19 +42,11 @@ internal sealed class ProduceHandler(
     RequestOutcomes? outcomes = null
 ) : ApiHandler<ProduceRequest, ProduceResponse>(ApiKey.Produce, 3, 13)
 {
-    /// <summary>
-    /// Maximum number of compressed bytes in a Produce request that the network thread validates itself. Larger requests go to a blocking
-    /// thread. Decompressing 64 KiB takes up to 0.5 ms, as long as validating 1 MiB of uncompressed records; the change of threads costs
-    /// 0.1 ms.
-    /// </summary>
-    internal const int InlineCompressedBytes = 64 * 1024;
-
     private const string AdminClientId = "__admin_client";
     private const short FirstVersionWithLeader = 10,
         FirstVersionWithTopicIds = 13;
 
-    private readonly WritePressure pressure = new(scheduler.Time);
-    private readonly DirectoryThreads threads = new(scheduler);
+    private readonly AppendThreads threads = new(partitions, scheduler);
 
     public override short AdvertisedMinVersion => 0;
 
@@ -70,21 +62,17 @@ internal sealed class ProduceHandler(
             context.Connection.Usage?.Uses(transactionalId);
         if (context.Request.TransactionalId is not null && verification is not null)
             pending.Verified = await verification.VerifyAsync(context);
-        if (IsSlowToValidate(context.Request, context.Version))
+        if (threads.DelayOf(context.Request, context.Version >= FirstVersionWithTopicIds) is not AppendDelay.None and var delay)
         {
-            await AppendOnBlockingThreadsAsync(context, pending, AppendsOf(context, pending), isMeasured: false);
-        }
-        else if (pressure.IsHigh)
-        {
-            await AppendOnBlockingThreadsAsync(context, pending, AppendsOf(context, pending), isMeasured: true);
+            await AppendDelayedAsync(context, pending, AppendsOf(context, pending), delay);
         }
         else
         {
             AppendAll(context, pending);
             // The turn includes the append. Connections yield after 1 ms, between requests, so a much longer turn is due to the append.
-            pressure.Record(context.Connection.TurnTime);
+            threads.AppendedInline(context.Connection.TurnTime);
             if (pending.FirstOfLogs is { Count: > 0 } first)
-                await AppendFirstAsync(context, pending, first);
+                await AppendDelayedAsync(context, pending, first, AppendDelay.FirstOfLog);
         }
 
         // The order of appends is settled, and the frame is free. The connection reads its next request while this one waits for the flush,
@@ -120,70 +108,19 @@ internal sealed class ProduceHandler(
         return appends;
     }
 
-    private async Task AppendFirstAsync(
-        RequestContext<ProduceRequest, ProduceResponse> context,
-        PendingAppends pending,
-        List<PostponedAppend> appends
-    )
-    {
-        if (appends.Count > 1)
-            await FirstAppends.PrepareAsync(scheduler, appends.Select(static append => append.Log).OfType<PartitionLog>());
-        await AppendOnBlockingThreadsAsync(context, pending, appends, isMeasured: false);
-    }
-
-    // Only the append itself is measured: if the time in the queue or for decompression counted, busy threads would look like a slow disk,
-    // and appends would never return to the network threads.
-    private async Task AppendOnBlockingThreadsAsync(
+    // Separate method, so that the inline path allocates no closure.
+    private Task AppendDelayedAsync(
         RequestContext<ProduceRequest, ProduceResponse> context,
         PendingAppends pending,
         List<PostponedAppend> appends,
-        bool isMeasured
-    )
-    {
-        foreach (IGrouping<string?, PostponedAppend> directory in appends.GroupBy(static append => append.Log?.Directory.Path))
-        {
-            await threads.RunAsync(directory.Key, () =>
-            {
-                long start = scheduler.Time.GetTimestamp();
-                foreach (PostponedAppend append in directory)
-                    Append(context, append.Topic, append.Data, append.Answer, pending, mayBlock: true);
-                if (isMeasured)
-                    pressure.Record(scheduler.Time.GetElapsedTime(start));
-            });
-        }
-    }
-
-    // Compressed batches are decompressed for validation, and others are compressed if the topic has a codec of its own. If they are large,
-    // that takes too long for a network thread.
-    private bool IsSlowToValidate(ProduceRequest request, short version)
-    {
-        long all = 0,
-            slow = 0;
-        foreach (ProduceRequest.TopicProduceData topic in request.TopicData)
-        {
-            foreach (ProduceRequest.PartitionProduceData partition in topic.PartitionData)
-                all += partition.Records.Length;
-        }
-
-        if (all <= InlineCompressedBytes)
-            return false;
-        foreach (ProduceRequest.TopicProduceData topic in request.TopicData)
-        {
-            foreach (ProduceRequest.PartitionProduceData partition in topic.PartitionData)
-            {
-                if (UnvalidatedBatch.IsCompressed(partition.Records.Memory.Span) || IsCompressedHere(version, topic, partition.Index))
-                    slow += partition.Records.Length;
-            }
-        }
-
-        return slow > InlineCompressedBytes;
-    }
-
-    private bool IsCompressedHere(short version, ProduceRequest.TopicProduceData topic, int partition)
-    {
-        Find(version, topic, partition, out _, out HostedPartition? hosted);
-        return hosted is not null && hosted.Log.Config.CompressionType is not ("producer" or "uncompressed");
-    }
+        AppendDelay delay
+    ) =>
+        threads.RunDelayedAsync(
+            delay,
+            appends,
+            static append => append.Partition,
+            append => Append(context, append.Topic, append.Data, append.Answer, pending, mayBlock: true)
+        );
 
     // Instead of appending to the partitions, adds them to a list if there is one.
     private void AppendAll(
@@ -208,7 +145,7 @@ internal sealed class ProduceHandler(
                 if (postponed is null)
                     Append(context, topic, data, partition, pending);
                 else
-                    postponed.Add(new PostponedAppend(LogOf(context.Version, topic, data.Index), topic, data, partition));
+                    postponed.Add(new PostponedAppend(PartitionOf(context.Version, topic, data.Index), topic, data, partition));
             }
         }
     }
@@ -224,7 +161,7 @@ internal sealed class ProduceHandler(
     {
         if (!TryAppendRecords(context, topic, data, answer, pending, mayBlock))
         {
-            (pending.FirstOfLogs ??= []).Add(new PostponedAppend(LogOf(context.Version, topic, data.Index), topic, data, answer));
+            (pending.FirstOfLogs ??= []).Add(new PostponedAppend(PartitionOf(context.Version, topic, data.Index), topic, data, answer));
             return;
         }
 
@@ -244,14 +181,14 @@ internal sealed class ProduceHandler(
         bool mayBlock
     )
     {
-        ErrorCode error = Check(context, topic, data, pending.Verified, out HostedPartition? hosted);
+        ErrorCode error = Check(context, topic, data, pending.Verified, out IPartition? hosted);
         if (error != ErrorCode.None)
         {
             Refuse(context, topic, data, answer, error, hosted, pending.Verified);
             return true;
         }
 
-        if (!mayBlock && hosted!.Log.IsFirstAppendSlow)
+        if (!mayBlock && hosted!.IsAppendSlow)
             return false;
         // Before the append, which may compress the batch with the codec of the topic.
         CompressionType codec = UnvalidatedBatch.CodecOf(data.Records.Memory.Span);
@@ -291,7 +228,7 @@ internal sealed class ProduceHandler(
         ProduceRequest.PartitionProduceData data,
         ProduceResponse.PartitionProduceResponse answer,
         ErrorCode error,
-        HostedPartition? hosted,
+        IPartition? hosted,
         VerifiedPartitions? verified
     )
     {
@@ -303,7 +240,7 @@ internal sealed class ProduceHandler(
         answer.ErrorMessage = error switch
         {
             ErrorCode.InvalidRecord when data.Records.IsNull => "the request has no records for this partition",
-            ErrorCode.InvalidRecord when hosted?.OnlyWriter is not null => RegistryTopic.Refusal,
+            ErrorCode.InvalidRecord => hosted?.WritePolicy?.Objection(context.Request.TransactionalId, data.Records.Memory.Span),
             ErrorCode.InvalidTxnState => "the partition was not added to the transaction",
             _ when isUnconfirmed => "the transaction coordinator did not confirm that the partition is part of the transaction",
             _ => null,
@@ -322,7 +259,7 @@ internal sealed class ProduceHandler(
         var error = (ErrorCode)answer.ErrorCode;
         if (outcomes is null || RefusedBatch.IsRoutine(error))
             return;
-        Find(context.Version, topic, data.Index, out string? name, out HostedPartition? hosted);
+        Find(context.Version, topic, data.Index, out string? name, out IPartition? hosted);
         string? reason = answer.RecordErrors.Count > 0 ? answer.RecordErrors[0].BatchIndexErrorMessage : answer.ErrorMessage;
         outcomes.Refused(
             context,
@@ -350,7 +287,7 @@ internal sealed class ProduceHandler(
         ProduceRequest.TopicProduceData topic,
         ProduceRequest.PartitionProduceData data,
         VerifiedPartitions? verified,
-        out HostedPartition? hosted
+        out IPartition? hosted
     )
     {
         hosted = null;
@@ -366,10 +303,9 @@ internal sealed class ProduceHandler(
             return error;
         if (data.Records.IsNull)
             return ErrorCode.InvalidRecord;
-        bool isTransactional = UnvalidatedBatch.IsTransactional(data.Records.Memory.Span);
-        if (hosted!.OnlyWriter is { } writer && !(isTransactional && context.Request.TransactionalId == writer))
+        if (hosted!.WritePolicy?.Objection(context.Request.TransactionalId, data.Records.Memory.Span) is not null)
             return ErrorCode.InvalidRecord;
-        if (isTransactional)
+        if (UnvalidatedBatch.IsTransactional(data.Records.Memory.Span))
         {
             if (context.Request.TransactionalId is not { } transactionalId)
                 return ErrorCode.TransactionalIdAuthorizationFailed;
@@ -384,20 +320,14 @@ internal sealed class ProduceHandler(
     }
 
     // Null if this node does not have the partition.
-    private PartitionLog? LogOf(short version, ProduceRequest.TopicProduceData topic, int partition)
+    private IPartition? PartitionOf(short version, ProduceRequest.TopicProduceData topic, int partition)
     {
-        Find(version, topic, partition, out _, out HostedPartition? hosted);
-        return hosted?.Log;
+        Find(version, topic, partition, out _, out IPartition? hosted);
+        return hosted;
     }
 
     // An id without a topic has no name, and is answered as such to everybody.
-    private ErrorCode Find(
-        short version,
-        ProduceRequest.TopicProduceData topic,
-        int partition,
-        out string? name,
-        out HostedPartition? hosted
-    )
+    private ErrorCode Find(short version, ProduceRequest.TopicProduceData topic, int partition, out string? name, out IPartition? hosted)
     {
         bool byId = version >= FirstVersionWithTopicIds;
         ErrorCode error = byId ? partitions.Find(topic.TopicId, partition, out hosted) : partitions.Find(topic.Name, partition, out hosted);
@@ -468,7 +398,7 @@ internal sealed class ProduceHandler(
         long? diskDeadline = null;
         for (int i = 0; i < pending.Count; i++)
         {
-            (HostedPartition partition, ProduceResponse.PartitionProduceResponse answer, long end, LeaderEpoch epoch) = pending[i];
+            (IPartition partition, ProduceResponse.PartitionProduceResponse answer, long end, LeaderEpoch epoch) = pending[i];
             ErrorCode error = await partition.WaitForCommitAsync(end, epoch, purgatory, deadline, CancellationToken.None);
             // The timeout bounds the wait for followers. Here only the flush of this node is missing.
             if (error == ErrorCode.RequestTimedOut && timeout < Limits.OwnFlushWait && partition.HighWatermarkAfterFlush >= end)
@@ -492,7 +422,7 @@ internal sealed class ProduceHandler(
     }
 
     private readonly record struct PostponedAppend(
-        PartitionLog? Log,
+        IPartition? Partition,
         ProduceRequest.TopicProduceData Topic,
         ProduceRequest.PartitionProduceData Data,
         ProduceResponse.PartitionProduceResponse Answer
@@ -505,7 +435,7 @@ internal sealed class ProduceHandler(
     private sealed class PendingAppends
     {
         private readonly List<(
-            HostedPartition Partition,
+            IPartition Partition,
             ProduceResponse.PartitionProduceResponse Answer,
             long End,
             LeaderEpoch Epoch
@@ -520,16 +450,16 @@ internal sealed class ProduceHandler(
         public List<PostponedAppend>? FirstOfLogs { get; set; }
 
         /// <summary>
-        /// Gets whether one of the partitions has a replica on an Apache Kafka broker (<see cref="HostedPartition.HasKafkaReplica"/>).
+        /// Gets whether one of the partitions has a replica on an Apache Kafka broker (<see cref="IPartition.HasKafkaReplica"/>).
         /// </summary>
         public bool HasKafkaReplica { get; private set; }
 
         public int Count => appends.Count;
 
-        public (HostedPartition Partition, ProduceResponse.PartitionProduceResponse Answer, long End, LeaderEpoch Epoch) this[int index] =>
+        public (IPartition Partition, ProduceResponse.PartitionProduceResponse Answer, long End, LeaderEpoch Epoch) this[int index] =>
             appends[index];
 
-        public void Add(HostedPartition partition, ProduceResponse.PartitionProduceResponse answer, long end, LeaderEpoch epoch)
+        public void Add(IPartition partition, ProduceResponse.PartitionProduceResponse answer, long end, LeaderEpoch epoch)
         {
             appends.Add((partition, answer, end, epoch));
             HasKafkaReplica |= partition.HasKafkaReplica;

@@ -34,7 +34,7 @@ internal sealed class ProduceVerification(PartitionFinder partitions, Transactio
             return verified;
         List<TopicPartition> unknown = [];
         TransactionalBatch? first = null;
-        foreach ((TopicPartition partition, HostedPartition hosted, TransactionalBatch batch) in TransactionalBatches(context))
+        foreach ((TopicPartition partition, IPartition hosted, TransactionalBatch batch) in TransactionalBatches(context))
         {
             first ??= batch;
             verified.Examined(partition);
@@ -57,7 +57,7 @@ internal sealed class ProduceVerification(PartitionFinder partitions, Transactio
         return verified;
     }
 
-    private IEnumerable<(TopicPartition Partition, HostedPartition Hosted, TransactionalBatch Batch)> TransactionalBatches(
+    private IEnumerable<(TopicPartition Partition, IPartition Hosted, TransactionalBatch Batch)> TransactionalBatches(
         RequestContext<ProduceRequest, ProduceResponse> context
     )
     {
@@ -69,7 +69,7 @@ internal sealed class ProduceVerification(PartitionFinder partitions, Transactio
                     continue;
                 ErrorCode error =
                     topic.TopicId == Uuid.Zero
-                        ? partitions.Find(topic.Name, data.Index, out HostedPartition? hosted)
+                        ? partitions.Find(topic.Name, data.Index, out IPartition? hosted)
                         : partitions.Find(topic.TopicId, data.Index, out hosted);
                 bool isAccepted =
                     error == ErrorCode.None
@@ -84,14 +84,14 @@ internal sealed class ProduceVerification(PartitionFinder partitions, Transactio
 
     // Returns whether the coordinator has to be asked.
     private static bool Begin(
-        HostedPartition hosted,
+        IPartition hosted,
         in TransactionalBatch batch,
         bool adds,
         VerifiedPartitions verified,
         TopicPartition partition
     )
     {
-        ErrorCode error = hosted.Log.BeginVerification(batch.Producer, batch.Epoch, batch.Sequence, adds, out VerificationGuard guard);
+        ErrorCode error = hosted.BeginVerification(batch.Producer, batch.Epoch, batch.Sequence, adds, out VerificationGuard guard);
         if (error != ErrorCode.None)
             verified.Refuse(partition, error);
         else if (guard != VerificationGuard.None)

@@ -30,7 +30,7 @@ internal static class RefusedBatch
     /// <param name="batch">The bytes in the request.</param>
     /// <param name="error">The error.</param>
     /// <param name="reason">The message of the error, or that of the first record.</param>
-    public static RecordRefusal Of(string topic, HostedPartition? partition, ReadOnlySpan<byte> batch, ErrorCode error, string? reason)
+    public static RecordRefusal Of(string topic, IPartition? partition, ReadOnlySpan<byte> batch, ErrorCode error, string? reason)
     {
         (string Name, string Value)? setting = partition is null ? null : SettingOf(partition, batch.Length, error, reason);
         return new RecordRefusal(topic, error.KafkaName(), UnvalidatedBatch.CountOf(batch), LastMs: 0)
@@ -42,9 +42,9 @@ internal static class RefusedBatch
         };
     }
 
-    private static (string, string)? SettingOf(HostedPartition partition, int bytes, ErrorCode error, string? reason)
+    private static (string, string)? SettingOf(IPartition partition, int bytes, ErrorCode error, string? reason)
     {
-        LogConfig config = partition.Log.Config;
+        LogConfig config = partition.Config;
         return error switch
         {
             // Otherwise the batch is too large when it is decompressed, or compressed with the codec of the topic.

@@ -32,7 +32,7 @@ internal sealed class ShareAcknowledgements(SharePartitionTable shares, Partitio
             return ErrorCode.InvalidRequest;
         ErrorCode error = context.Check(ResourceType.Topic, topic);
         if (error == ErrorCode.None)
-            error = partitions.Find(key.TopicId, key.Partition, out HostedPartition? hosted) is not ErrorCode.None and var missing
+            error = partitions.Find(key.TopicId, key.Partition, out IPartition? hosted) is not ErrorCode.None and var missing
                 ? missing
                 : hosted!.CheckLeader(-1);
         if (error != ErrorCode.None || acknowledgements.Count == 0)

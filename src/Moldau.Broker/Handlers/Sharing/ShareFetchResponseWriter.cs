@@ -38,7 +38,7 @@ internal sealed class ShareFetchResponseWriter(PartitionFinder partitions, Metad
     /// <summary>Counts the records of a response for their partition and client.</summary>
     public void Count(Uuid topicId, int partition, in ShareRead read, ConnectionUsage? usage)
     {
-        if (read.Records.Length == 0 || partitions.Find(topicId, partition, out HostedPartition? hosted) != ErrorCode.None)
+        if (read.Records.Length == 0 || partitions.Find(topicId, partition, out IPartition? hosted) != ErrorCode.None)
             return;
         hosted!.Traffic.Fetched(read.Records.Length, isFollower: false, read.Error);
         usage?.Fetched(hosted.Name.Topic, read.Records.Length);

@@ -118,9 +118,7 @@ internal sealed class ShareFetchRound(SharePartitionTable shares, PartitionFinde
     {
         try
         {
-            ShareRead read = share.Read(demand, maxBytes, mayBlock: false);
-            if (read.NeedsDisk)
-                await threads.RunAsync(share.Log.Log.Directory.Path, () => read = share.Read(demand, maxBytes, mayBlock: true));
+            ShareRead read = await share.ReadAsync(demand, maxBytes, threads);
             // The read may have passed over markers, aborted and deleted records, which no acknowledgement follows.
             if (read.Acquired.Count == 0)
                 share.Save();

@@ -66,8 +66,8 @@ internal sealed class PartitionsPart(
                 new DeleteRecordsHandler(finder, node.Purgatory, node.Scheduler),
                 new OffsetForLeaderEpochHandler(finder),
                 new DescribeProducersHandler(finder),
-                new AlterReplicaLogDirsHandler(storage.Store, finder, mover!, node.Scheduler),
-                new DescribeLogDirsHandler(storage.Store, storage.Partitions, node.Scheduler),
+                new AlterReplicaLogDirsHandler(new DirectoryPlacement(storage.Store, finder, mover!, node.Scheduler)),
+                new DescribeLogDirsHandler(new DirectoryUsage(storage.Store, storage.Partitions, node.Scheduler)),
             ];
         }
     }

@@ -1,0 +1,105 @@
+using Moldau.Broker.Scheduling;
+using Moldau.Protocol.Messages;
+using Moldau.Protocol.Transport;
+
+namespace Moldau.Broker.Partitions;
+
+/// <summary>Specifies why the appends of a request leave its socket thread.</summary>
+internal enum AppendDelay
+{
+    /// <summary>They do not.</summary>
+    None,
+
+    /// <summary>Too many bytes have to be decompressed or compressed.</summary>
+    Compression,
+
+    /// <summary>Recent writes have waited for the disk (<see cref="WritePressure"/>).</summary>
+    Pressure,
+
+    /// <summary>They are the first ones of their logs (<see cref="IPartition.IsAppendSlow"/>).</summary>
+    FirstOfLog,
+}
+
+/// <summary>Chooses the threads on which the batches of Produce requests are appended. Thread-safe.</summary>
+internal sealed class AppendThreads(PartitionFinder partitions, IScheduler scheduler)
+{
+    /// <summary>
+    /// Maximum number of compressed bytes in a Produce request that the network thread validates itself. Larger requests go to a blocking
+    /// thread. Decompressing 64 KiB takes up to 0.5 ms, as long as validating 1 MiB of uncompressed records; the change of threads costs
+    /// 0.1 ms.
+    /// </summary>
+    internal const int InlineCompressedBytes = 64 * 1024;
+
+    private readonly WritePressure pressure = new(scheduler.Time);
+    private readonly DirectoryThreads threads = new(scheduler);
+
+    /// <summary>Returns why a whole request cannot be appended on its socket thread.</summary>
+    public AppendDelay DelayOf(ProduceRequest request, bool byId) =>
+        IsSlowToValidate(request, byId) ? AppendDelay.Compression
+        : pressure.IsHigh ? AppendDelay.Pressure
+        : AppendDelay.None;
+
+    /// <summary>Records how long the appends of a request took on its socket thread.</summary>
+    public void AppendedInline(TimeSpan duration) => pressure.Record(duration);
+
+    /// <summary>Runs appends on blocking threads, one at a time, with one change of threads for each disk.</summary>
+    /// <param name="delay">Why they are delayed.</param>
+    /// <param name="appends">The appends.</param>
+    /// <param name="partitionOf">Returns the partition of an append; null if this node does not have it.</param>
+    /// <param name="append">Runs an append.</param>
+    public async Task RunDelayedAsync<T>(AppendDelay delay, List<T> appends, Func<T, IPartition?> partitionOf, Action<T> append)
+    {
+        if (delay == AppendDelay.FirstOfLog && appends.Count > 1)
+            await FirstAppends.PrepareAsync(
+                scheduler,
+                appends.Select(partitionOf).OfType<HostedPartition>().Select(static each => each.Log)
+            );
+        foreach (IGrouping<object?, T> disk in appends.GroupBy(each => partitionOf(each)?.Disk))
+        {
+            await (partitionOf(disk.First())?.RunBlockingAsync(threads, AppendAll) ?? scheduler.RunBlocking(AppendAll));
+
+            // Only the append itself is measured: if the time in the queue or for decompression counted, busy threads would look like a
+            // slow disk, and appends would never return to the network threads.
+            void AppendAll()
+            {
+                long start = scheduler.Time.GetTimestamp();
+                foreach (T each in disk)
+                    append(each);
+                if (delay == AppendDelay.Pressure)
+                    pressure.Record(scheduler.Time.GetElapsedTime(start));
+            }
+        }
+    }
+
+    // Compressed batches are decompressed for validation, and others are compressed if the topic has a codec of its own. If they are large,
+    // that takes too long for a network thread.
+    private bool IsSlowToValidate(ProduceRequest request, bool byId)
+    {
+        long all = 0,
+            slow = 0;
+        foreach (ProduceRequest.TopicProduceData topic in request.TopicData)
+        {
+            foreach (ProduceRequest.PartitionProduceData partition in topic.PartitionData)
+                all += partition.Records.Length;
+        }
+
+        if (all <= InlineCompressedBytes)
+            return false;
+        foreach (ProduceRequest.TopicProduceData topic in request.TopicData)
+        {
+            foreach (ProduceRequest.PartitionProduceData partition in topic.PartitionData)
+            {
+                if (UnvalidatedBatch.IsCompressed(partition.Records.Memory.Span) || IsCompressedHere(topic, partition.Index, byId))
+                    slow += partition.Records.Length;
+            }
+        }
+
+        return slow > InlineCompressedBytes;
+    }
+
+    private bool IsCompressedHere(ProduceRequest.TopicProduceData topic, int partition, bool byId)
+    {
+        _ = byId ? partitions.Find(topic.TopicId, partition, out IPartition? hosted) : partitions.Find(topic.Name, partition, out hosted);
+        return hosted is not null && hosted.Config.CompressionType is not ("producer" or "uncompressed");
+    }
+}

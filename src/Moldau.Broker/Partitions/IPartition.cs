@@ -1,0 +1,186 @@
+using Moldau.Broker.Scheduling;
+using Moldau.Protocol;
+using Moldau.Protocol.Batches;
+using Moldau.Replication;
+using Moldau.Storage;
+using Moldau.Storage.Epochs;
+
+namespace Moldau.Broker.Partitions;
+
+/// <summary>
+/// Represents a partition as handlers, share groups and coordinators see it: without its log, and without the place of its records.
+/// Thread-safe. No member waits for the disk on the caller's thread unless it says so.
+/// </summary>
+/// <remarks>
+/// A method that returns a <see cref="ValueTask"/> completes at once and allocates nothing if the page cache has what it needs. Otherwise
+/// the partition continues on the threads of its disk, of which the caller's <see cref="DirectoryThreads"/> are its API's share.
+/// </remarks>
+internal interface IPartition
+{
+    /// <summary>Gets the topic and partition number.</summary>
+    TopicPartition Name { get; }
+
+    /// <summary>Gets the configuration of the topic.</summary>
+    LogConfig Config { get; }
+
+    /// <summary>Gets the counts of what was written and read.</summary>
+    PartitionTraffic Traffic { get; }
+
+    // Availability
+
+    /// <summary>Gets whether the partition was removed from this node.</summary>
+    bool IsGone { get; }
+
+    /// <summary>Gets whether the disk has failed.</summary>
+    bool IsOffline { get; }
+
+    /// <summary>Gets whether the disk has stopped answering.</summary>
+    bool IsHanging { get; }
+
+    /// <summary>Gets the leader and its epoch.</summary>
+    (BrokerId Leader, LeaderEpoch Epoch) Leadership { get; }
+
+    /// <inheritdoc cref="PartitionState.CheckLeader"/>
+    ErrorCode CheckLeader(int clientEpoch, bool leaderOnly = true);
+
+    /// <summary>
+    /// Gets the requests that wait until the high watermark, the leader or the state of the log changes. They never resume on the stack of
+    /// the caller that wakes them, but through the <see cref="ActionQueue"/> or the scheduler.
+    /// </summary>
+    Watchers Watchers { get; }
+
+    // Appending
+
+    /// <summary>Gets the rule for who may produce; null if all producers may.</summary>
+    IWritePolicy? WritePolicy { get; }
+
+    /// <summary>Gets whether the next append waits for the disk, as the first one to a log does.</summary>
+    bool IsAppendSlow { get; }
+
+    /// <summary>
+    /// Appends a batch as the leader, on the caller's thread (see <see cref="AppendThreads"/>). Returns NOT_LEADER_OR_FOLLOWER if this node
+    /// is not the leader, and otherwise the errors of <see cref="PartitionLog.AppendAsLeader"/>.
+    /// </summary>
+    AppendResult Append(
+        Memory<byte> records,
+        AppendOrigin origin,
+        short produceVersion,
+        VerificationGuard? guard = null,
+        short transactionVersion = 0
+    );
+
+    /// <summary>As the other overload, in a given leader epoch: returns NOT_LEADER_OR_FOLLOWER in any other.</summary>
+    AppendResult Append(Memory<byte> records, in AppendContext context);
+
+    /// <summary>
+    /// Returns whether all records below an offset, appended in a leader epoch, are committed: NONE, or the error with which a wait for it
+    /// ends. Null if that is not decided yet.
+    /// </summary>
+    ErrorCode? CommitOf(long offset, LeaderEpoch epoch);
+
+    /// <inheritdoc cref="PartitionLog.BeginVerification"/>
+    ErrorCode BeginVerification(ProducerId producer, short epoch, int sequence, bool hasOwnEpoch, out VerificationGuard guard);
+
+    /// <inheritdoc cref="PartitionLog.ActiveProducers"/>
+    IReadOnlyList<ProducerInfo> ActiveProducers();
+
+    // Reading
+
+    /// <summary>Reads batches. Errors: OFFSET_OUT_OF_RANGE, KAFKA_STORAGE_ERROR, CORRUPT_MESSAGE, NOT_LEADER_OR_FOLLOWER.</summary>
+    ValueTask<PartitionRead> ReadAsync(in ReadRange range, DirectoryThreads threads);
+
+    /// <summary>Reads as <see cref="ReadAsync"/> does, for a caller whose thread may wait for the disk.</summary>
+    PartitionRead ReadBlocking(in ReadRange range);
+
+    /// <summary>Returns the bytes of batches between two offsets, for fetches with a minimum size.</summary>
+    long BytesBetween(long from, long to);
+
+    /// <summary>Gets a value that is equal for partitions whose blocking work runs on the same threads.</summary>
+    object Disk { get; }
+
+    /// <summary>Runs work that waits for the disk of the partition, such as copying the records of a read.</summary>
+    Task RunBlockingAsync(DirectoryThreads threads, Action work);
+
+    // Offsets
+
+    /// <summary>Gets the first offset that can be read.</summary>
+    long LogStartOffset { get; }
+
+    /// <summary>Gets the offset of the next record.</summary>
+    long LogEndOffset { get; }
+
+    /// <summary>Gets the offset below which records are committed.</summary>
+    long HighWatermark { get; }
+
+    /// <inheritdoc cref="PartitionState.HighWatermarkAfterFlush"/>
+    long HighWatermarkAfterFlush { get; }
+
+    /// <summary>
+    /// Gets the offset below which a <c>read_committed</c> consumer may read: the high watermark or the start of the first open
+    /// transaction.
+    /// </summary>
+    long LastStableOffset { get; }
+
+    /// <inheritdoc cref="PartitionState.HasCommittedEpochStart"/>
+    bool HasCommittedEpochStart { get; }
+
+    /// <inheritdoc cref="PartitionLog.EndOffsetForEpoch"/>
+    EpochStart? EndOffsetForEpoch(LeaderEpoch epoch);
+
+    /// <summary>Finds the first record at or after a timestamp, or one of the <see cref="SpecialOffsets"/>, committed or not.</summary>
+    ValueTask<FoundOffset> FindOffsetAsync(long timestamp, DirectoryThreads threads);
+
+    /// <summary>
+    /// Advances the log start offset to <paramref name="before"/>, which may be at most the high watermark; -1 stands for it. The new
+    /// offset is durable after <see cref="PersistLogStart"/>.
+    /// </summary>
+    ErrorCode DeleteRecords(long before);
+
+    /// <inheritdoc cref="PartitionLog.PersistLogStart"/>
+    ErrorCode PersistLogStart();
+
+    // Replicas
+
+    /// <summary>Gets <c>min.insync.replicas</c> of the topic.</summary>
+    int MinInSyncReplicas { get; }
+
+    /// <summary>Gets whether other brokers have replicas.</summary>
+    bool HasOtherReplicas { get; }
+
+    /// <inheritdoc cref="PartitionState.HasKafkaReplica"/>
+    bool HasKafkaReplica { get; }
+
+    /// <inheritdoc cref="PartitionState.HasEnoughAfterAppend"/>
+    bool HasEnoughAfterAppend { get; }
+
+    /// <inheritdoc cref="PartitionState.HasEnoughInSync"/>
+    bool HasEnoughInSync(int minInSyncReplicas);
+
+    /// <summary>Returns whether a broker is in the committed ISR.</summary>
+    bool IsInSync(int broker);
+
+    /// <inheritdoc cref="PartitionState.LowestLogStart"/>
+    long LowestLogStart { get; }
+
+    /// <inheritdoc cref="PartitionState.FollowerInRack"/>
+    BrokerId? FollowerInRack(string rack, string listener, long offset);
+
+    /// <summary>
+    /// Returns whether a node may fetch as a follower (<see cref="PartitionState.CheckFollower"/>), and the leader epoch for
+    /// <see cref="FollowerFetched"/>.
+    /// </summary>
+    ErrorCode CheckFollower(int follower, int clientEpoch, out LeaderEpoch leaderEpoch);
+
+    /// <summary>
+    /// Called when a follower's fetch was read and the follower has not diverged: it has all records below the fetch offset. May advance
+    /// the high watermark, and requests that the follower joins the ISR once it has caught up. Returns NOT_LEADER_OR_FOLLOWER if the leader
+    /// epoch has changed since the fetch was checked, or if the follower has restarted since it was sent.
+    /// </summary>
+    ErrorCode FollowerFetched(in FollowerFetch fetch, LeaderEpoch leaderEpoch);
+
+    /// <summary>
+    /// Gets the fetches of followers, which wait until the log grows, or the leader or the state of the log changes. A new high watermark
+    /// does not wake them.
+    /// </summary>
+    Watchers FollowerWatchers { get; }
+}

@@ -1,0 +1,70 @@
+using Moldau.Broker.Scheduling;
+using Moldau.Protocol;
+using Moldau.Storage;
+using Moldau.Storage.Indexes;
+
+namespace Moldau.Broker.Partitions;
+
+/// <summary>Reads a log: on the caller's thread as long as the page cache has the indexes, and otherwise on those of its directory.</summary>
+internal static class LocalReads
+{
+    /// <inheritdoc cref="IPartition.ReadAsync"/>
+    public static ValueTask<PartitionRead> ReadAsync(PartitionLog log, in ReadRange range, DirectoryThreads threads) =>
+        TryRead(log, range, mayBlock: false, out PartitionRead read) ? new(read) : new(ReadFromDiskAsync(log, range, threads));
+
+    /// <inheritdoc cref="IPartition.ReadBlocking"/>
+    public static PartitionRead ReadBlocking(PartitionLog log, in ReadRange range)
+    {
+        Invariant.That(TryRead(log, range, mayBlock: true, out PartitionRead read));
+        return read;
+    }
+
+    private static async Task<PartitionRead> ReadFromDiskAsync(PartitionLog log, ReadRange range, DirectoryThreads threads)
+    {
+        PartitionRead read = default;
+        await threads.RunAsync(log.Directory.Path, () => read = ReadBlocking(log, range));
+        return read;
+    }
+
+    // Returns false if the read has to wait for the disk and may not.
+    private static bool TryRead(PartitionLog log, in ReadRange range, bool mayBlock, out PartitionRead read)
+    {
+        LogReadResult found = log.Read((Offset)range.From, range.MaxBytes, (Offset)range.End, range.AtLeastOneBatch, mayBlock);
+        read = new PartitionRead(found.Error, found.Records, found.LogStartOffset);
+        if (found.NeedsDisk || found.Error != ErrorCode.None || range.Aborted == AbortedLookup.None)
+            return !found.NeedsDisk;
+        if (range.Aborted == AbortedLookup.OnDemand)
+        {
+            read = read with { FindAborted = SearchIn(log, found) };
+            return true;
+        }
+
+        if (FindAborted(log, found, range.From, long.MaxValue, mayBlock, out ErrorCode error) is { } aborted)
+        {
+            read = read with { Aborted = aborted };
+            return true;
+        }
+
+        // Without the list, a consumer would return aborted records as committed.
+        read.Release();
+        read = PartitionRead.Failed(error, found.LogStartOffset);
+        return error != ErrorCode.None;
+    }
+
+    // Separate method, so that other reads allocate no closure.
+    private static AbortedSearch SearchIn(PartitionLog log, LogReadResult found) =>
+        (long from, long before, bool mayBlock, out ErrorCode error) => FindAborted(log, found, from, before, mayBlock, out error);
+
+    private static IReadOnlyList<AbortedTransaction>? FindAborted(
+        PartitionLog log,
+        in LogReadResult found,
+        long from,
+        long before,
+        bool mayBlock,
+        out ErrorCode error
+    )
+    {
+        IReadOnlyList<AbortedTransaction>? aborted = log.AbortedTransactions((Offset)from, (Offset)before, found, mayBlock, out error);
+        return error == ErrorCode.None ? aborted : null;
+    }
+}
