@@ -20,6 +20,7 @@ internal sealed class HostedPartition : IPartition
     private readonly ReplicationServices replication;
     private readonly BrokerId self;
     private long highWatermark;
+    private volatile IRemotePart? remote;
 
     // The epoch in which this node leads; -1 if it does not.
     private int leadingEpoch = -1;
@@ -60,6 +61,13 @@ internal sealed class HostedPartition : IPartition
 
     /// <summary>Gets the log.</summary>
     public PartitionLog Log { get; }
+
+    /// <summary>Gets or sets the records in the tier; null if the topic has none, or this node has no store.</summary>
+    public IRemotePart? Remote
+    {
+        get => remote;
+        set => remote = value;
+    }
 
     public PartitionTraffic Traffic { get; } = new();
 
@@ -301,14 +309,18 @@ internal sealed class HostedPartition : IPartition
 
     public PartitionRead ReadBlocking(in ReadRange range) => LocalReads.ReadBlocking(Log, range);
 
-    public long BytesBetween(long from, long to) => Log.BytesBetween((Offset)from, (Offset)to);
+    public ValueTask<PartitionRead> ReadTierAsync(ReadRange range, CancellationToken cancellation) =>
+        RemoteReads.ReadAsync(Log, remote, range, cancellation);
+
+    public long BytesBetween(long from, long to) =>
+        from < to && Log.IsOnlyInTier(from) ? int.MaxValue : Log.BytesBetween((Offset)from, (Offset)to);
 
     public Task RunBlockingAsync(DirectoryThreads threads, Action work) => threads.RunAsync(Log.Directory.Path, work);
 
     public EpochStart? EndOffsetForEpoch(LeaderEpoch epoch) => Log.EndOffsetForEpoch(epoch);
 
-    public ValueTask<FoundOffset> FindOffsetAsync(long timestamp, DirectoryThreads threads) =>
-        OffsetLookups.FindAsync(Log, timestamp, threads);
+    public ValueTask<FoundOffset> FindOffsetAsync(long timestamp, DirectoryThreads threads, CancellationToken cancellation) =>
+        OffsetLookups.FindAsync(Log, remote, timestamp, threads, cancellation);
 
     public ErrorCode DeleteRecords(long before)
     {

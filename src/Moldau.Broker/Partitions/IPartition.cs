@@ -86,13 +86,23 @@ internal interface IPartition
 
     // Reading
 
-    /// <summary>Reads batches. Errors: OFFSET_OUT_OF_RANGE, KAFKA_STORAGE_ERROR, CORRUPT_MESSAGE, NOT_LEADER_OR_FOLLOWER.</summary>
+    /// <summary>
+    /// Reads batches that are on this node. Errors: OFFSET_MOVED_TO_TIERED_STORAGE (<see cref="ReadTierAsync"/> has them),
+    /// OFFSET_OUT_OF_RANGE, KAFKA_STORAGE_ERROR, CORRUPT_MESSAGE, NOT_LEADER_OR_FOLLOWER.
+    /// </summary>
     ValueTask<PartitionRead> ReadAsync(in ReadRange range, DirectoryThreads threads);
+
+    /// <summary>
+    /// Reads batches that only the tier has, which may take as long as the store does (see <see cref="TierRead"/>). Errors:
+    /// OFFSET_OUT_OF_RANGE if the log start has passed them, REQUEST_TIMED_OUT after a cancellation, and others after which clients try
+    /// again.
+    /// </summary>
+    ValueTask<PartitionRead> ReadTierAsync(ReadRange range, CancellationToken cancellation);
 
     /// <summary>Reads as <see cref="ReadAsync"/> does, for a caller whose thread may wait for the disk.</summary>
     PartitionRead ReadBlocking(in ReadRange range);
 
-    /// <summary>Returns the bytes of batches between two offsets, for fetches with a minimum size.</summary>
+    /// <summary>Returns the bytes of batches between two offsets, for fetches with a minimum size. Those in the tier reach any minimum.</summary>
     long BytesBetween(long from, long to);
 
     /// <summary>Gets a value that is equal for partitions whose blocking work runs on the same threads.</summary>
@@ -103,7 +113,7 @@ internal interface IPartition
 
     // Offsets
 
-    /// <summary>Gets the first offset that can be read.</summary>
+    /// <summary>Gets the first offset that can be read, from this node or from the tier.</summary>
     long LogStartOffset { get; }
 
     /// <summary>Gets the offset of the next record.</summary>
@@ -128,7 +138,8 @@ internal interface IPartition
     EpochStart? EndOffsetForEpoch(LeaderEpoch epoch);
 
     /// <summary>Finds the first record at or after a timestamp, or one of the <see cref="SpecialOffsets"/>, committed or not.</summary>
-    ValueTask<FoundOffset> FindOffsetAsync(long timestamp, DirectoryThreads threads);
+    /// <remarks>The cancellation ends the wait for the tier, with REQUEST_TIMED_OUT.</remarks>
+    ValueTask<FoundOffset> FindOffsetAsync(long timestamp, DirectoryThreads threads, CancellationToken cancellation);
 
     /// <summary>
     /// Advances the log start offset to <paramref name="before"/>, which may be at most the high watermark; -1 stands for it. The new

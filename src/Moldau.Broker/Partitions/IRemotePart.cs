@@ -6,7 +6,8 @@ namespace Moldau.Broker.Partitions;
 
 /// <summary>
 /// Represents the records of a partition below the start of its local log. No method blocks, and none throws for a failure of the store.
-/// A cancellation ends only the caller's wait: the download goes on, so that the next call finds its result.
+/// A cancellation ends only the caller's wait: the download goes on, so that the next call finds its result. The call then
+/// throws <see cref="OperationCanceledException"/>. Searches leave out the records below the start of the log.
 /// </summary>
 internal interface IRemotePart
 {
@@ -18,7 +19,7 @@ internal interface IRemotePart
     /// <param name="endOffset">No batch that begins at or after this offset is returned.</param>
     /// <param name="maxBytes">The size that the result should not exceed.</param>
     /// <param name="atLeastOneBatch">Whether the first batch is returned even if it is larger.</param>
-    /// <param name="withAborted">Whether the aborted transactions that reach into the batches are wanted.</param>
+    /// <param name="withAborted">Whether the aborted transactions that reach into the batches are wanted, also those with a local marker.</param>
     /// <param name="cancellation">Ends the wait.</param>
     ValueTask<RemoteRead> ReadAsync(
         long offset,

@@ -30,7 +30,11 @@ internal static class LocalReads
     private static bool TryRead(PartitionLog log, in ReadRange range, bool mayBlock, out PartitionRead read)
     {
         LogReadResult found = log.Read((Offset)range.From, range.MaxBytes, (Offset)range.End, range.AtLeastOneBatch, mayBlock);
-        read = new PartitionRead(found.Error, found.Records, found.LogStartOffset);
+        // Checked after the read, which local retention may have overtaken.
+        bool hasMoved = found.Error == ErrorCode.OffsetOutOfRange && log.IsOnlyInTier(range.From);
+        read = hasMoved
+            ? PartitionRead.Failed(ErrorCode.OffsetMovedToTieredStorage, found.LogStartOffset)
+            : new PartitionRead(found.Error, found.Records, found.LogStartOffset);
         if (found.NeedsDisk || found.Error != ErrorCode.None || range.Aborted == AbortedLookup.None)
             return !found.NeedsDisk;
         if (range.Aborted == AbortedLookup.OnDemand)
@@ -65,6 +69,9 @@ internal static class LocalReads
     )
     {
         IReadOnlyList<AbortedTransaction>? aborted = log.AbortedTransactions((Offset)from, (Offset)before, found, mayBlock, out error);
+        // The records are still open, but the index of their transactions may have been removed.
+        if (log.IsOnlyInTier(from))
+            error = ErrorCode.OffsetMovedToTieredStorage;
         return error == ErrorCode.None ? aborted : null;
     }
 }

@@ -12,6 +12,9 @@ internal enum DelayedOperation
     /// <summary>A fetch waits for records.</summary>
     Fetch,
 
+    /// <summary>A fetch waits for records from the tier.</summary>
+    RemoteFetch,
+
     /// <summary>A fetch of a member of a share group waits for records.</summary>
     ShareFetch,
 

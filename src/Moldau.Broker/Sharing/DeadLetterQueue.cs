@@ -31,6 +31,9 @@ internal sealed class DeadLetterQueue(
 
     private static readonly TimeSpan FirstPause = TimeSpan.FromSeconds(1);
 
+    /// <summary>How long the tier may take for records. After that their dead letters say that key and value were unreadable.</summary>
+    private static readonly TimeSpan TierTime = TimeSpan.FromSeconds(30);
+
     private readonly DirectoryThreads threads = new(scheduler);
 
     // Each line names other records.
@@ -87,7 +90,7 @@ internal sealed class DeadLetterQueue(
         DeadLetterExtent extent = DeadLetterExtent.Full;
         while (dead.FirstOffset <= dead.LastOffset)
         {
-            DeadLetterBatch batch = await ReadAsync(source, dead, group, extent);
+            DeadLetterBatch batch = await ReadAsync(source, dead, group, extent, cancellation);
             DeadLetterCounts? counts = statistics.DeadLettersOf(source.Key.GroupId);
             (ErrorCode error, string? reason) = await WriteAsync(source.Key.Partition, batch.Records, group, counts, cancellation);
             if (error is ErrorCode.MessageTooLarge or ErrorCode.RecordListTooLarge && extent.After(batch) is { } smaller)
@@ -120,7 +123,8 @@ internal sealed class DeadLetterQueue(
         HostedSharePartition source,
         DeliveryBatch dead,
         ShareSettings group,
-        DeadLetterExtent extent
+        DeadLetterExtent extent,
+        CancellationToken cancellation
     )
     {
         string cause =
@@ -135,7 +139,7 @@ internal sealed class DeadLetterQueue(
             return batch!;
         }
 
-        PartitionRead read = await source.Log.ReadAsync(DeadLetterOriginals.RangeOf(source.Log, dead.FirstOffset), threads);
+        PartitionRead read = await ReadOriginalsAsync(source.Log, dead.FirstOffset, cancellation);
         try
         {
             await source.Log.RunBlockingAsync(threads, () => Write(DeadLetterOriginals.Copy(read, dead.FirstOffset, dead.LastOffset)));
@@ -147,6 +151,20 @@ internal sealed class DeadLetterQueue(
         }
 
         void Write(DeadLetterOriginals originals) => batch = DeadLetterBatch.Write(source, dead, cause, originals, extent, nowMs);
+    }
+
+    private async Task<PartitionRead> ReadOriginalsAsync(IPartition partition, long first, CancellationToken cancellation)
+    {
+        ReadRange range = DeadLetterOriginals.RangeOf(partition, first);
+        PartitionRead read = await partition.ReadAsync(range, threads);
+        if (read.Error != ErrorCode.OffsetMovedToTieredStorage)
+            return read;
+        using var timeout = new CancellationTokenSource(TierTime, scheduler.Time);
+        using var over = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellation);
+        read = await partition.ReadTierAsync(range, over.Token);
+        if (read.Error != ErrorCode.None)
+            cancellation.ThrowIfCancellationRequested();
+        return read;
     }
 
     // Returns the error of the last attempt, and why the records were not written; null if they were.

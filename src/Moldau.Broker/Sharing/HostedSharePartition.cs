@@ -35,6 +35,7 @@ internal sealed class HostedSharePartition(
     private readonly CancellationTokenSource ended = new();
     private readonly WorkCounter work = new();
     private readonly long created = scheduler.Time.GetTimestamp();
+    private readonly ShareTierReads tier = new(log);
     private SharePartition? partition;
     private ShareStateLease? lease;
     private (Task<ErrorCode> Outcome, long AskedMs)? confirmation;
@@ -52,8 +53,8 @@ internal sealed class HostedSharePartition(
     /// <summary>Gets the number of records whose lock has expired.</summary>
     public long ExpiredLocks { get; private set; }
 
-    /// <summary>Gets the fetches that wait until records become free, or for the end of the load.</summary>
-    public Watchers Watchers { get; } = new();
+    /// <summary>Gets the fetches that wait until records become free or arrive from the tier, or for the end of the load.</summary>
+    public Watchers Watchers => tier.Watchers;
 
     /// <summary>Gets the error of the load that a fetch has to be told.</summary>
     public ErrorCode LoadError { get; private set; }
@@ -138,7 +139,9 @@ internal sealed class HostedSharePartition(
         ShareRead read = ShareRead.Nothing;
         try
         {
-            read = await reader.ReadAsync(window, maxBytes, threads, LogStartMoved, batches => Acquire(demand, window, batches, group));
+            read = await reader.ReadAsync(window, maxBytes, threads, tier, LogStartMoved, batches =>
+                Acquire(demand, window, batches, group)
+            );
             return read.Acquired.Any(each => each.Deliveries >= group.Limits.DeliveryLimit) ? read with { HasLastDelivery = true } : read;
         }
         finally
@@ -226,6 +229,7 @@ internal sealed class HostedSharePartition(
         }
 
         ended.Cancel();
+        tier.Close();
         foreach (TaskCompletionSource<ErrorCode> each in waiting)
             each.TrySetResult(ErrorCode.NotLeaderOrFollower);
         Watchers.Wake();

@@ -19,6 +19,9 @@ internal sealed class ShareGroupSettings(DynamicConfig config, MetadataCache met
     // Most groups have no values of their own.
     private volatile Known? known;
 
+    /// <summary>Gets how long groups wait for the tier.</summary>
+    public TierTimeouts Tier { get; } = TierTimeouts.Of(config);
+
     /// <summary>Returns the configuration of a group.</summary>
     public ShareSettings Of(string groupId)
     {

@@ -87,7 +87,10 @@ internal sealed class SharePartitionLoader(
         long start = state.StartOffset;
         if (start == ShareState.NotBegun)
         {
-            (ErrorCode error, start) = await new ShareLogReader(log, settings.Of(key.GroupId)).FindStartAsync(scheduler);
+            (ErrorCode error, start) = await new ShareLogReader(log, settings.Of(key.GroupId)).FindStartAsync(
+                scheduler,
+                settings.Tier.Search
+            );
             if (error != ErrorCode.None)
                 return LoadedSharePartition.Failed(error);
             // Written at once: the next leader would otherwise begin somewhere else, and pass over records.

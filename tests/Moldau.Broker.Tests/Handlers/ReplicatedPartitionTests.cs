@@ -232,6 +232,57 @@ public sealed class ReplicatedPartitionTests
         Assert.Equal((error, records), ((ErrorCode)partition.ErrorCode, Batches.Values(partition.Records).Count));
     }
 
+    [Theory]
+    [InlineData(11)]
+    [InlineData(12)]
+    public async Task A_follower_that_asks_for_cold_records_learns_that_they_have_moved(short version)
+    {
+        await using LedPartition led = await LedPartition.CreateAsync(1);
+        led.Append("a");
+        led.Append("b", "c");
+        FakeTier tier = FakeTier.Take(led.Partition, led.Scheduler);
+        Assert.Equal(ErrorCode.None, led.Partition.DeleteRecords(1));
+        FetchResponse response = await FetchAsync(led, version, static request =>
+        {
+            request.ReplicaId = 2;
+            Batches.Add(request, "t", 0, 1);
+        });
+        FetchResponse.PartitionData answer = response.Responses[0].Partitions[0];
+        Assert.Equal(
+            (ErrorCode.OffsetMovedToTieredStorage, 3, -1, 1, 0),
+            ((ErrorCode)answer.ErrorCode, answer.HighWatermark, answer.LastStableOffset, answer.LogStartOffset, tier.Reads)
+        );
+    }
+
+    [Fact]
+    public async Task A_consumer_reads_cold_records_from_a_follower()
+    {
+        await using LedPartition led = await LedPartition.CreateAsync(1);
+        led.Append("a");
+        FakeTier.Take(led.Partition, led.Scheduler);
+        led.Control(2, 1, 1, 2);
+        FetchResponse response = await FetchAsync(led, 12, static request => Batches.Add(request, "t", 0, 0));
+        Assert.Equal(["a"], Batches.Values(response.Responses[0].Partitions[0].Records));
+    }
+
+    [Theory]
+    [InlineData(-2, 0, 0)]
+    [InlineData(-4, 2, 5)]
+    [InlineData(-5, 1, 3)]
+    [InlineData(-6, 2, 5)]
+    public async Task The_starts_of_a_log_and_the_end_of_its_tier_have_their_leader_epochs(long timestamp, long offset, int epoch)
+    {
+        await using LedPartition led = await LedPartition.CreateAsync(1);
+        led.Append("a");
+        led.Control(1, 3, 1);
+        led.Append("b");
+        FakeTier.Take(led.Partition, led.Scheduler);
+        led.Control(1, 5, 1);
+        led.Append("c");
+        ListOffsetsResponse.ListOffsetsPartitionResponse answer = await ListAsync(led, 11, -1, timestamp);
+        Assert.Equal((0, -1, offset, epoch), ((int)answer.ErrorCode, answer.Timestamp, answer.Offset, answer.LeaderEpoch));
+    }
+
     private static async Task<ListOffsetsResponse.ListOffsetsPartitionResponse> ListAsync(
         LedPartition led,
         short version,

@@ -5,6 +5,7 @@ using Moldau.Broker.Metrics;
 using Moldau.Broker.Node.Parts;
 using Moldau.Broker.Tests.Coordination;
 using Moldau.Broker.Tests.Node;
+using Moldau.Broker.Tests.Partitions;
 using Moldau.Http;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
@@ -79,6 +80,32 @@ public sealed class MonitoringTests
                 Assert.Equal(1, metrics["""kafka_server_group_coordinator_metrics_group_count{protocol="classic"}"""]);
                 Assert.Equal(1, metrics["""kafka_server_group_coordinator_metrics_classic_group_count{state="Empty"}"""]);
                 Assert.Equal(0, metrics["""kafka_server_group_coordinator_metrics_streams_group_count{state="NotReady"}"""]);
+            },
+            Listener
+        );
+
+    [Fact]
+    public void The_lag_of_a_group_in_the_tier_is_the_age_of_its_next_record_which_is_read_once() =>
+        NodeWorld.Run(
+            async world =>
+            {
+                await world.CreateTopicAsync("t");
+                RawClient client = await world.ConnectAsync();
+                foreach (int ageMs in (int[])[900_000, 600_000])
+                    await client.AskAsync(Batches.Produce("t", 0, Batches.Of(world.Now() - ageMs, "cold")), 9);
+                FakeTier tier = FakeTier.Take(world);
+                tier.Latency = TimeSpan.FromMilliseconds(100);
+                await client.AskAsync(Batches.Produce("t", 0, Batches.Of(world.Now(), "hot")), 9);
+                GroupApiClient group = await GroupApiClient.ConnectAsync(world);
+                Assert.Equal(ErrorCode.None, await group.CommitErrorAsync(8, 1));
+                for (int i = 0; i < 2; i++)
+                {
+                    await world.Scheduler.Delay(TimeSpan.FromSeconds(20));
+                    ScrapedMetrics metrics = await ScrapeAsync(world);
+                    Assert.InRange(metrics["""kafka_consumergroup_group_lag_seconds{group="g",topic="t",partition="0"}"""], 620, 660);
+                }
+
+                Assert.Equal((1, 0), (tier.Reads, tier.OpenRegions));
             },
             Listener
         );

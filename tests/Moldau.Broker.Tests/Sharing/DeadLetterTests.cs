@@ -1,5 +1,6 @@
 using System.Text;
 using Moldau.Broker.Tests.Node;
+using Moldau.Broker.Tests.Partitions;
 using Moldau.Coordinators.Sharing;
 using Moldau.Protocol;
 using Moldau.Protocol.Batches;
@@ -35,6 +36,20 @@ public sealed class DeadLetterTests
                     ],
                     record.Headers.Select(static header => $"{header.KeyText}={Encoding.UTF8.GetString(header.Value.Memory.Span)}")
                 );
+            }
+        );
+
+    [Fact]
+    public void The_key_and_value_of_a_cold_record_are_copied_from_the_tier() =>
+        Run(
+            async (world, topic) =>
+            {
+                await world.ProduceAsync("a", "b", "c");
+                FakeTier tier = FakeTier.Take(world);
+                tier.Latency = TimeSpan.FromMilliseconds(100);
+                await RejectAsync(world, topic, 3, 1, 1);
+                Assert.Equal("b", Encoding.UTF8.GetString(Assert.Single(await CopiesAsync(world, 1)).Value!));
+                Assert.Equal(0, tier.OpenRegions);
             }
         );
 

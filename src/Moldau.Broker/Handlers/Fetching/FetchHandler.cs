@@ -12,7 +12,8 @@ namespace Moldau.Broker.Handlers;
 /// <remarks>
 /// Steps: <see cref="FetchSessionLookup"/> determines the partitions, <see cref="FetchReader"/> reads them, <see cref="FetchWait"/> waits
 /// if there are too few bytes, and <see cref="FetchResponseWriter"/> fills the response. Records are regions of log files, which the
-/// connection sends with sendfile.
+/// connection sends with sendfile. A consumer gets records that only the tier has through <see cref="ColdTargets"/>, or REPLICA_NOT_AVAILABLE
+/// if it cannot be reached; a follower gets OFFSET_MOVED_TO_TIERED_STORAGE (KIP-405).
 /// v7 has sessions (KIP-227), v9 leader epochs (KIP-320), v11 fetches from followers and the preferred replica (KIP-392), v12 diverging
 /// epochs (KIP-595), v13 topic ids (KIP-516), v16 node endpoints (KIP-951).
 /// Errors per partition: OFFSET_OUT_OF_RANGE, UNKNOWN_TOPIC_OR_PARTITION, UNKNOWN_TOPIC_ID, NOT_LEADER_OR_FOLLOWER, FENCED_LEADER_EPOCH,
@@ -169,36 +170,66 @@ internal sealed class FetchHandler(
         int minBytes = Math.Min(context.Request.MinBytes, maxBytes);
         bool byId = context.Version >= 13;
         bool isReady = await ReadAllAsync(plan, byId, maxBytes, minBytes, origin);
-        if (isReady || context.Request.MaxWaitMs <= 0 || plan.IsEmpty)
-            return;
-        DropRecords(plan);
-        origin = origin with { IsRepeated = true };
-        await wait.WaitAsync(plan, origin, minBytes, TimeSpan.FromMilliseconds(context.Request.MaxWaitMs), context.Cancellation);
-        await ReadAllAsync(plan, byId, maxBytes, minBytes, origin);
+        if (!isReady && !plan.HasCold && context.Request.MaxWaitMs > 0 && !plan.IsEmpty)
+        {
+            DropRecords(plan);
+            origin = origin with { IsRepeated = true };
+            await wait.WaitAsync(plan, origin, minBytes, TimeSpan.FromMilliseconds(context.Request.MaxWaitMs), context.Cancellation);
+            await ReadAllAsync(plan, byId, maxBytes, minBytes, origin);
+        }
+
+        if (plan.HasCold)
+            await ReadColdAsync(plan, byId, maxBytes, minBytes, origin, context.Cancellation);
+    }
+
+    // All partitions are read again after the wait: their leaders and starts may have changed, and the others get the bytes of the reads
+    // that are late.
+    private async Task ReadColdAsync(
+        FetchPlan plan,
+        bool byId,
+        int maxBytes,
+        int minBytes,
+        FetchOrigin origin,
+        CancellationToken cancellation
+    )
+    {
+        var reads = new Watchers();
+        try
+        {
+            ColdTargets.Begin(plan, origin.Isolation, maxBytes, reads);
+            DropRecords(plan);
+            await wait.WaitForTierAsync(plan, origin, minBytes, reads, cancellation);
+            await ReadAllAsync(plan, byId, maxBytes, minBytes, origin);
+        }
+        finally
+        {
+            ColdTargets.End(plan);
+        }
     }
 
     // Returns whether the response can be sent now: there are enough bytes, or a partition has an error or a preferred replica.
     private async ValueTask<bool> ReadAllAsync(FetchPlan plan, bool byId, int maxBytes, int minBytes, FetchOrigin origin)
     {
         long bytes = 0;
-        bool mustAnswer = false;
+        bool isUrgent = false;
+        plan.HasCold = false;
         for (FetchTarget? target = plan.First; target is not null; target = target.Next)
         {
             await reader.ReadAsync(target, byId, Left(maxBytes, bytes), atLeastOneBatch: bytes == 0, origin, threads);
-            mustAnswer |= Count(target, ref bytes);
+            if (target.Result.IsCold)
+            {
+                plan.HasCold = true;
+                ColdTargets.Take(target, Left(maxBytes, bytes), atLeastOneBatch: bytes == 0);
+            }
+
+            bytes += target.Result.Available = target.Result.Records.Length;
+            isUrgent |= target.Result.IsUrgent;
         }
 
-        return mustAnswer || bytes >= minBytes;
+        return isUrgent || bytes >= minBytes;
     }
 
     private static int Left(int maxBytes, long bytes) => maxBytes < 0 ? maxBytes : (int)Math.Max(0, maxBytes - bytes);
-
-    // Adds the bytes of a partition. Returns whether it has something that the client must learn now.
-    private static bool Count(FetchTarget target, ref long bytes)
-    {
-        bytes += target.Result.Available = target.Result.Records.Length;
-        return target.Result.Error != ErrorCode.None || target.Result.DivergingEndOffset >= 0 || target.Result.PreferredReplica >= 0;
-    }
 
     private static void DropRecords(FetchPlan plan)
     {

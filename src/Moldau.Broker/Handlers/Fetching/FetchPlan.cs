@@ -20,6 +20,9 @@ internal sealed class FetchPlan
     /// <summary>Gets whether the response contains only partitions that have changed since the last response (KIP-227).</summary>
     public bool IsIncremental { get; private set; }
 
+    /// <summary>Gets or sets whether the last read has found a partition that is <see cref="FetchResult.IsCold"/>.</summary>
+    public bool HasCold { get; set; }
+
     /// <summary>Gets whether there are no partitions to read.</summary>
     public bool IsEmpty => First is null;
 

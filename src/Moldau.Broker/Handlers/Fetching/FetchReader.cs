@@ -88,7 +88,7 @@ internal sealed class FetchReader(PartitionFinder partitions, ReplicationThrottl
         if (target.LastFetchedEpoch >= 0 && HasDiverged(target, partition, readableEnd))
             return ValueTask.CompletedTask;
         int bytes = Math.Min(maxBytes, target.MaxBytes);
-        AbortedLookup aborted = origin.Isolation == FetchIsolation.LastStable ? AbortedLookup.All : AbortedLookup.None;
+        AbortedLookup aborted = AbortedLookupOf(origin.Isolation);
         var range = new ReadRange(target.FetchOffset, readableEnd, Math.Max(0, bytes), atLeastOneBatch && bytes >= 0, aborted);
         var begun = new BegunRead(partition, epoch, readableEnd, HasNegativeSize: bytes < 0);
         ValueTask<PartitionRead> reading = partition.ReadAsync(range, threads);
@@ -138,15 +138,20 @@ internal sealed class FetchReader(PartitionFinder partitions, ReplicationThrottl
     private void Complete(FetchTarget target, in FetchOrigin origin, in BegunRead begun, in PartitionRead read)
     {
         IPartition partition = begun.Partition;
-        if (ErrorOf(target, origin, begun, read.Error) is not ErrorCode.None and var error)
+        bool isCold = read.Error == ErrorCode.OffsetMovedToTieredStorage && !origin.IsFollower;
+        if (ErrorOf(target, origin, begun, isCold ? ErrorCode.None : read.Error) is not ErrorCode.None and var error)
         {
             read.Release();
             target.Result = FetchResult.Failed(error);
             target.Result.Source = partition;
+            // The follower rebuilds its log from the tier, from this start on (KIP-405). Kafka sends the error in every version.
+            if (error == ErrorCode.OffsetMovedToTieredStorage)
+                (target.Result.HighWatermark, target.Result.LogStart) = (partition.HighWatermark, read.LogStart);
             return;
         }
 
         target.Result = Succeeded(partition, begun.End);
+        target.Result.IsCold = isCold && target.FetchOffset < begun.End;
         target.Result.Records = read.Records;
         target.Result.Aborted = read.Aborted;
         // If the first batch did not fit, Available does not include it. With this value FetchWait counts it, so that the fetch does not
@@ -224,6 +229,10 @@ internal sealed class FetchReader(PartitionFinder partitions, ReplicationThrottl
         target.Result = FetchResult.Failed(error);
         target.Result.Source = partition;
     }
+
+    /// <summary>Returns whether a fetch needs the aborted transactions.</summary>
+    public static AbortedLookup AbortedLookupOf(FetchIsolation isolation) =>
+        isolation == FetchIsolation.LastStable ? AbortedLookup.All : AbortedLookup.None;
 
     /// <summary>Returns the current end of the readable records.</summary>
     public static long ReadableEnd(IPartition partition, FetchIsolation isolation) =>

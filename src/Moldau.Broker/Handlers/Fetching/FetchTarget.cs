@@ -43,6 +43,9 @@ internal sealed class FetchTarget
     /// <summary>Result of the last read.</summary>
     public FetchResult Result;
 
+    /// <summary>Gets or sets the read from the tier that the current request has begun; null if there is none.</summary>
+    public TierRead? Cold { get; set; }
+
     /// <summary>Gets or sets the previous partition in reading order. Only used in sessions.</summary>
     internal FetchTarget? Previous { get; set; }
 
@@ -72,12 +75,7 @@ internal sealed class FetchTarget
     /// differ from those in the last response.
     /// </summary>
     public bool HasChanged() =>
-        Result.Records.Length > 0
-        || Result.Error != ErrorCode.None
-        || Result.DivergingEndOffset >= 0
-        || Result.PreferredReplica >= 0
-        || Result.HighWatermark != SentHighWatermark
-        || Result.LogStart != SentLogStart;
+        Result.Records.Length > 0 || Result.IsUrgent || Result.HighWatermark != SentHighWatermark || Result.LogStart != SentLogStart;
 
     /// <summary>Records the offsets that are being sent. After an error, the next response contains the partition again.</summary>
     public void MarkSent()
@@ -99,6 +97,9 @@ internal struct FetchResult
     /// Whether the records are withheld from a follower by the throttle for reassignments. The fetch does not wait for their size.
     /// </summary>
     public bool IsThrottled;
+
+    /// <summary>Whether a consumer asks for records that only the tier has (<see cref="ColdTargets"/>).</summary>
+    public bool IsCold;
     public long HighWatermark;
     public long LastStableOffset;
     public long LogStart;
@@ -122,6 +123,9 @@ internal struct FetchResult
     public int PreferredReplica;
     public int LeaderId;
     public int LeaderEpoch;
+
+    /// <summary>Gets whether there is something besides records that the client must learn now.</summary>
+    public readonly bool IsUrgent => Error != ErrorCode.None || DivergingEndOffset >= 0 || PreferredReplica >= 0;
 
     public static FetchResult Failed(ErrorCode error) =>
         new()

@@ -1,3 +1,4 @@
+using Moldau.Broker.Configuration;
 using Moldau.Broker.Partitions;
 using Moldau.Broker.Scheduling;
 using Moldau.Protocol;
@@ -9,8 +10,14 @@ namespace Moldau.Broker.Handlers;
 /// size of partitions whose readable end has changed.
 /// Reading all partitions after each append would be too expensive for a fetch with many partitions and a large minimum.
 /// </summary>
-internal sealed class FetchWait(Purgatory purgatory)
+internal sealed class FetchWait(Purgatory purgatory, TierTimeouts? timeouts = null)
 {
+    /// <summary>
+    /// How long a response that is ready waits for reads from the tier. It bounds what a slow or dead store costs the other partitions of
+    /// a consumer, and is about the time of a store for its first byte.
+    /// </summary>
+    internal static readonly TimeSpan TierGrace = TimeSpan.FromMilliseconds(25);
+
     /// <summary>
     /// Completes when there are enough bytes, when a partition has an error that the client should get at once (a new leader, a failed log
     /// directory), or at the deadline. The caller has read the plan once and dropped the records, and reads it again afterwards.
@@ -22,13 +29,7 @@ internal sealed class FetchWait(Purgatory purgatory)
         bool isWaiting = true;
         while (isWaiting)
         {
-            var waiter = new Waiter { Operation = DelayedOperation.Fetch };
-            for (FetchTarget? target = plan.First; target is not null; target = target.Next)
-            {
-                IPartition? partition = target.Result.Source;
-                (origin.Isolation == FetchIsolation.LogEnd ? partition?.FollowerWatchers : partition?.Watchers)?.Add(waiter);
-            }
-
+            Waiter waiter = Watch(plan, origin, DelayedOperation.Fetch);
             // Checked after the waiter was added, because an earlier change did not wake it.
             if (IsReady(plan, origin, minBytes))
                 return;
@@ -36,11 +37,57 @@ internal sealed class FetchWait(Purgatory purgatory)
         }
     }
 
-    private static bool IsReady(FetchPlan plan, FetchOrigin origin, int minBytes)
+    /// <summary>
+    /// Waits for the <see cref="ColdTargets"/> of a plan, at most for <c>remote.fetch.max.wait.ms</c> whatever the client's time is, as in
+    /// Kafka. A read that fails or finds nothing does not end the wait, because the client would ask again at once.
+    /// </summary>
+    /// <param name="plan">The plan, whose records the caller has dropped. It reads the plan again afterwards.</param>
+    /// <param name="origin">The sender of the request.</param>
+    /// <param name="minBytes">The size for which the request waits.</param>
+    /// <param name="reads">The watchers that the reads wake.</param>
+    /// <param name="cancellation">Cancelled when the connection is closed.</param>
+    public async Task WaitForTierAsync(FetchPlan plan, FetchOrigin origin, int minBytes, Watchers reads, CancellationToken cancellation)
+    {
+        long deadline = purgatory.DeadlineAfter((timeouts ?? TierTimeouts.Default).Fetch),
+            grace = Math.Min(deadline, purgatory.DeadlineAfter(TierGrace));
+        while (true)
+        {
+            Waiter waiter = Watch(plan, origin, DelayedOperation.RemoteFetch);
+            reads.Add(waiter);
+            (bool isPending, long bytes) = ColdTargets.ProgressOf(plan);
+            bool isReady = (!isPending && bytes > 0) || IsReady(plan, origin, Math.Max(1, minBytes) - bytes);
+            long until = isReady ? grace : deadline;
+            if ((isReady && !isPending) || purgatory.DeadlineAfter(TimeSpan.Zero) >= until)
+            {
+                // A partition without appends keeps a waiter until it has ended.
+                waiter.TryEnd(false);
+                return;
+            }
+
+            if (!await purgatory.WaitAsync(waiter, until, cancellation))
+                return;
+        }
+    }
+
+    private static Waiter Watch(FetchPlan plan, in FetchOrigin origin, DelayedOperation operation)
+    {
+        var waiter = new Waiter { Operation = operation };
+        for (FetchTarget? target = plan.First; target is not null; target = target.Next)
+        {
+            IPartition? partition = target.Result.Source;
+            (origin.Isolation == FetchIsolation.LogEnd ? partition?.FollowerWatchers : partition?.Watchers)?.Add(waiter);
+        }
+
+        return waiter;
+    }
+
+    private static bool IsReady(FetchPlan plan, FetchOrigin origin, long minBytes)
     {
         long bytes = 0;
         for (FetchTarget? target = plan.First; target is not null; target = target.Next)
         {
+            if (target.Result.IsUrgent)
+                return true;
             if (target.Result.Source is not { } partition)
                 continue;
             if (
@@ -49,7 +96,7 @@ internal sealed class FetchWait(Purgatory purgatory)
                 || partition.IsOffline
             )
                 return true;
-            if (target.Result.IsThrottled)
+            if (target.Result.IsThrottled || target.Result.IsCold)
                 continue;
             long end = FetchReader.ReadableEnd(partition, origin.Isolation);
             if (end != target.Result.CountedTo)

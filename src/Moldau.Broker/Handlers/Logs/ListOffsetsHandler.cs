@@ -1,3 +1,4 @@
+using Moldau.Broker.Configuration;
 using Moldau.Broker.Partitions;
 using Moldau.Broker.Requests;
 using Moldau.Broker.Scheduling;
@@ -12,18 +13,23 @@ namespace Moldau.Broker.Handlers;
 
 /// <summary>ListOffsets (key 2, v1-11): returns the first offset at or after a timestamp, or a special offset such as the latest.</summary>
 /// <remarks>
-/// Negative timestamps select special offsets: -1 latest, -2 earliest, -3 with the largest timestamp (v7, KIP-734), -4 earliest on local
-/// disk (v8), -5 latest in tiered storage (v9), -6 earliest not yet uploaded (v11). There is no tiered storage, so all records are on local
-/// disk. Searches by timestamp read files and therefore run on the threads of the log directory. The latest offset is read after the
-/// current flush, so that it includes writes with acks=1 (docs/adr/0001).
+/// Negative timestamps select <see cref="SpecialOffsets"/>: -1 latest, -2 earliest, -3 with the largest timestamp (v7), -4 earliest on local
+/// disk (v8), -5 latest in tiered storage (v9), -6 earliest not yet uploaded (v11). The latest offset is read after the current flush, so
+/// that it includes writes with acks=1 (docs/adr/0001).
+/// REQUEST_TIMED_OUT: the tier was not searched within the timeout of the request (v10, KIP-1075), or else that of the node.
+/// REPLICA_NOT_AVAILABLE: the tier cannot be reached.
 /// OFFSET_NOT_AVAILABLE (LEADER_NOT_AVAILABLE before v5): a new leader does not know the committed end yet, and its answer could be below
 /// an earlier one.
 /// Other errors: UNKNOWN_TOPIC_OR_PARTITION, NOT_LEADER_OR_FOLLOWER, FENCED_LEADER_EPOCH, UNKNOWN_LEADER_EPOCH, KAFKA_STORAGE_ERROR,
 /// UNSUPPORTED_VERSION (a special offset that the version does not have), INVALID_REQUEST (a duplicate partition), UNKNOWN_SERVER_ERROR (an
 /// unknown isolation level, as in Kafka), TOPIC_AUTHORIZATION_FAILED.
 /// </remarks>
-internal sealed class ListOffsetsHandler(PartitionFinder partitions, Purgatory purgatory, IScheduler scheduler)
-    : ApiHandler<ListOffsetsRequest, ListOffsetsResponse>(ApiKey.ListOffsets, 1, 11)
+internal sealed class ListOffsetsHandler(
+    PartitionFinder partitions,
+    Purgatory purgatory,
+    IScheduler scheduler,
+    TierTimeouts? timeouts = null
+) : ApiHandler<ListOffsetsRequest, ListOffsetsResponse>(ApiKey.ListOffsets, 1, 11)
 {
     private const int Consumer = -1,
         DebuggingReplica = -2;
@@ -38,6 +44,7 @@ internal sealed class ListOffsetsHandler(PartitionFinder partitions, Purgatory p
     {
         await WaitForFlushesAsync(context);
         HashSet<TopicPartition>? duplicates = FindDuplicates(context.Request);
+        List<Search>? tiered = null;
         bool isLevelKnown = context.Request.IsolationLevel is ReadUncommitted or ReadCommitted;
         foreach (ListOffsetsRequest.ListOffsetsTopic topic in context.Request.Topics)
         {
@@ -56,10 +63,28 @@ internal sealed class ListOffsetsHandler(PartitionFinder partitions, Purgatory p
                     : isDuplicate ? ErrorCode.InvalidRequest
                     : Check(context, topic.Name, asked, out hosted);
                 partition.ErrorCode = (short)error;
-                if (error == ErrorCode.None)
-                    await ListAsync(context, hosted!, asked.Timestamp, partition);
+                if (error != ErrorCode.None)
+                    continue;
+                var search = new Search(hosted!, asked.Timestamp, partition);
+                if (asked.Timestamp is >= 0 or MaxTimestamp && hosted!.Config.IsTiered)
+                    (tiered ??= []).Add(search);
+                else
+                    await ListAsync(context, search, CancellationToken.None);
             }
         }
+
+        if (tiered is not null)
+            await ListTieredAsync(context, tiered);
+    }
+
+    // All at once, because each may wait for the store.
+    private async Task ListTieredAsync(RequestContext<ListOffsetsRequest, ListOffsetsResponse> context, List<Search> searches)
+    {
+        int askedMs = context.Request.TimeoutMs;
+        TimeSpan time = askedMs > 0 ? TimeSpan.FromMilliseconds(askedMs) : (timeouts ?? TierTimeouts.Default).Search;
+        using var timeout = new CancellationTokenSource(time, scheduler.Time);
+        using var over = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, context.Cancellation);
+        await Task.WhenAll(searches.Select(search => ListAsync(context, search, over.Token).AsTask()));
     }
 
     // All results except the earliest offset depend on the committed end, unless the log end offset was asked for.
@@ -106,15 +131,15 @@ internal sealed class ListOffsetsHandler(PartitionFinder partitions, Purgatory p
 
     private async ValueTask ListAsync(
         RequestContext<ListOffsetsRequest, ListOffsetsResponse> context,
-        IPartition hosted,
-        long timestamp,
-        ListOffsetsResponse.ListOffsetsPartitionResponse answer
+        Search search,
+        CancellationToken cancellation
     )
     {
+        (IPartition hosted, long timestamp, ListOffsetsResponse.ListOffsetsPartitionResponse answer) = search;
         // Read before the end, which may pass the start of the epoch meanwhile.
         bool isEndKnown = context.Request.ReplicaId != Consumer || hosted.HasCommittedEpochStart;
         long end = EndFor(hosted, context.Request);
-        (ErrorCode error, TimestampedOffset? result) = await hosted.FindOffsetAsync(timestamp, threads);
+        (ErrorCode error, TimestampedOffset? result) = await hosted.FindOffsetAsync(timestamp, threads, cancellation);
         bool dependsOnEnd =
             timestamp is not (Earliest or EarliestLocal) && (timestamp == Latest || result is null || result.Value.Offset >= end);
         if (error == ErrorCode.None && dependsOnEnd && !isEndKnown)
@@ -163,4 +188,6 @@ internal sealed class ListOffsetsHandler(PartitionFinder partitions, Purgatory p
 
         return duplicates;
     }
+
+    private readonly record struct Search(IPartition Partition, long Timestamp, ListOffsetsResponse.ListOffsetsPartitionResponse Answer);
 }

@@ -54,7 +54,7 @@ internal sealed class PartitionsPart(
                     sessions,
                     new FetchReader(finder, leaderThrottle, node.Session),
                     new FetchResponseWriter(node.Metadata, leaderThrottle),
-                    new FetchWait(node.Purgatory),
+                    new FetchWait(node.Purgatory, TierTimeouts.Of(node.DynamicConfig)),
                     () => node.Options.Values.Get(ReplicationKeys.FetchMaxBytes),
                     node.Scheduler,
                     QuorumHandlerList.CreateFetch(quorum.Raft),
@@ -62,7 +62,7 @@ internal sealed class PartitionsPart(
                         == ReplicationKeys.RackAwareReplicaSelector,
                     new RequestQuota(node.Quotas, node.Scheduler.Time)
                 ),
-                new ListOffsetsHandler(finder, node.Purgatory, node.Scheduler),
+                new ListOffsetsHandler(finder, node.Purgatory, node.Scheduler, TierTimeouts.Of(node.DynamicConfig)),
                 new DeleteRecordsHandler(finder, node.Purgatory, node.Scheduler),
                 new OffsetForLeaderEpochHandler(finder),
                 new DescribeProducersHandler(finder),

@@ -18,14 +18,14 @@ public static class RemoteStorageKeys
         "remote.fetch.max.wait.ms",
         500,
         ConfigRule.AtLeast(1),
-        Medium(ClusterWide, "How long a fetch waits for tiered storage, in milliseconds.").NoEffect()
+        Medium(ClusterWide, "How long a fetch waits for tiered storage, in milliseconds.")
     );
 
     public static readonly ConfigKey<long> RemoteListOffsetsRequestTimeoutMs = Section.Long(
         "remote.list.offsets.request.timeout.ms",
         30000,
         ConfigRule.AtLeast(1),
-        Medium(ClusterWide, "How long ListOffsets waits for tiered storage, in milliseconds.").NoEffect()
+        Medium(ClusterWide, "How long ListOffsets waits for tiered storage, in milliseconds.")
     );
 
     public static readonly ConfigKey<long> RemoteLogIndexFileCacheTotalSizeBytes = Section.Long(

@@ -31,6 +31,7 @@ internal sealed class GroupLagCalculator(
 
     private readonly Lock gate = new();
     private readonly DirectoryReads reads = new(scheduler);
+    private readonly TierLookups tier = new(scheduler);
     private volatile Result latest = new([], 0);
     private Task running = Task.CompletedTask;
     private long begunAt;
@@ -104,14 +105,18 @@ internal sealed class GroupLagCalculator(
 
     private async Task<Dictionary<Place, Following>> FindHereAsync(IEnumerable<Place> places)
     {
-        IEnumerable<(Place Place, HostedPartition Hosted)> here = places
-            .Select(place => (place, HostedHere(place)!))
-            .Where(static each => each.Item2 is not null);
+        ILookup<bool, (Place Place, HostedPartition Hosted)> byColdness = places
+            .Select(place => (Place: place, Hosted: HostedHere(place)!))
+            .Where(static each => each.Hosted is not null)
+            .ToLookup(static each => each.Hosted.Log.IsOnlyInTier(Math.Max(each.Place.Offset, each.Hosted.LogStartOffset)));
         IReadOnlyList<KeyValuePair<Place, Following>[]> found = await reads.RunAsync(
-            here.GroupBy(static each => each.Hosted.Log.Directory.Path)
+            byColdness[false]
+                .GroupBy(static each => each.Hosted.Log.Directory.Path)
                 .Select(static directory => (directory.Key, ReaderOf([.. directory])))
         );
-        return new Dictionary<Place, Following>(found.SelectMany(static directory => directory));
+        var all = new Dictionary<Place, Following>(found.SelectMany(static directory => directory));
+        await tier.FindAsync([.. byColdness[true]], all);
+        return all;
     }
 
     private static Func<KeyValuePair<Place, Following>[]> ReaderOf((Place Place, HostedPartition Hosted)[] places) =>
