@@ -310,7 +310,7 @@ internal sealed class HostedPartition : IPartition
     public PartitionRead ReadBlocking(in ReadRange range) => LocalReads.ReadBlocking(Log, range);
 
     public ValueTask<PartitionRead> ReadTierAsync(ReadRange range, CancellationToken cancellation) =>
-        RemoteReads.ReadAsync(Log, remote, range, cancellation);
+        TierAccess.ReadAsync(Log, remote, range, cancellation);
 
     public long BytesBetween(long from, long to) =>
         from < to && Log.IsOnlyInTier(from) ? int.MaxValue : Log.BytesBetween((Offset)from, (Offset)to);

@@ -102,7 +102,7 @@ internal interface IPartition
     /// <summary>Reads as <see cref="ReadAsync"/> does, for a caller whose thread may wait for the disk.</summary>
     PartitionRead ReadBlocking(in ReadRange range);
 
-    /// <summary>Returns the bytes of batches between two offsets, for fetches with a minimum size. Those in the tier reach any minimum.</summary>
+    /// <summary>Returns the bytes between two offsets, for fetches with a minimum size. Cold records reach any minimum.</summary>
     long BytesBetween(long from, long to);
 
     /// <summary>Gets a value that is equal for partitions whose blocking work runs on the same threads.</summary>

@@ -19,7 +19,7 @@ internal interface IRemotePart
     /// <param name="endOffset">No batch that begins at or after this offset is returned.</param>
     /// <param name="maxBytes">The size that the result should not exceed.</param>
     /// <param name="atLeastOneBatch">Whether the first batch is returned even if it is larger.</param>
-    /// <param name="withAborted">Whether the aborted transactions that reach into the batches are wanted, also those with a local marker.</param>
+    /// <param name="withAborted">Whether the aborted transactions in the batches are wanted, wherever their markers are.</param>
     /// <param name="cancellation">Ends the wait.</param>
     ValueTask<RemoteRead> ReadAsync(
         long offset,

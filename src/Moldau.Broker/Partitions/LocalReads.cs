@@ -5,7 +5,7 @@ using Moldau.Storage.Indexes;
 
 namespace Moldau.Broker.Partitions;
 
-/// <summary>Reads a log: on the caller's thread as long as the page cache has the indexes, and otherwise on those of its directory.</summary>
+/// <summary>Reads a log: on the caller's thread if the page cache has the indexes, and otherwise on those of its directory.</summary>
 internal static class LocalReads
 {
     /// <inheritdoc cref="IPartition.ReadAsync"/>

@@ -34,7 +34,7 @@ internal readonly record struct FoundOffset(ErrorCode Error, TimestampedOffset? 
 /// <summary>Finds offsets in a log and its tier. Searches by timestamp read files, and run on the threads of the log directory.</summary>
 internal static class OffsetLookups
 {
-    private static readonly FoundOffset Unreachable = new(RemoteReads.Unreachable, null);
+    private static readonly FoundOffset Unreachable = new(TierAccess.Unreachable, null);
 
     /// <inheritdoc cref="IPartition.FindOffsetAsync"/>
     public static ValueTask<FoundOffset> FindAsync(

@@ -8,7 +8,7 @@ namespace Moldau.Broker.Partitions;
 /// <summary>Runs work for one partition on the caller's thread if it can, and otherwise on the threads of the partition's disk.</summary>
 internal static class PartitionWork
 {
-    /// <summary>Appends a small batch as <see cref="IPartition.Append(Memory{byte}, in AppendContext)"/> does, in the current epoch.</summary>
+    /// <summary>Appends a small batch as the leader, on the threads of the disk if it is the first one.</summary>
     public static async ValueTask<AppendResult> AppendAsync(
         this IPartition partition,
         Memory<byte> records,

@@ -25,7 +25,7 @@ internal sealed class DeadLetterOriginals
     public static DeadLetterOriginals NotWanted(long last) => new(last, "errors.deadletterqueue.copy.record.enable is false");
 
     /// <summary>Returns what to read of a partition for the records from an offset on.</summary>
-    /// <remarks>The records were committed when they were delivered, but the high watermark of a new leader may still be below them.</remarks>
+    /// <remarks>They were committed when they were delivered, but the high watermark of a new leader may still be below them.</remarks>
     public static ReadRange RangeOf(IPartition partition, long first) => new(first, partition.LogEndOffset, ReadBytes);
 
     /// <summary>Copies the records between two offsets from a read, at least the first one. Blocks on the disk.</summary>

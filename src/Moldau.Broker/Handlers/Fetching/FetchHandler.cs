@@ -12,8 +12,8 @@ namespace Moldau.Broker.Handlers;
 /// <remarks>
 /// Steps: <see cref="FetchSessionLookup"/> determines the partitions, <see cref="FetchReader"/> reads them, <see cref="FetchWait"/> waits
 /// if there are too few bytes, and <see cref="FetchResponseWriter"/> fills the response. Records are regions of log files, which the
-/// connection sends with sendfile. A consumer gets records that only the tier has through <see cref="ColdTargets"/>, or REPLICA_NOT_AVAILABLE
-/// if it cannot be reached; a follower gets OFFSET_MOVED_TO_TIERED_STORAGE (KIP-405).
+/// connection sends with sendfile. A consumer gets records that only the tier has through <see cref="ColdTargets"/>, or
+/// REPLICA_NOT_AVAILABLE if it cannot be reached; a follower gets OFFSET_MOVED_TO_TIERED_STORAGE (KIP-405).
 /// v7 has sessions (KIP-227), v9 leader epochs (KIP-320), v11 fetches from followers and the preferred replica (KIP-392), v12 diverging
 /// epochs (KIP-595), v13 topic ids (KIP-516), v16 node endpoints (KIP-951).
 /// Errors per partition: OFFSET_OUT_OF_RANGE, UNKNOWN_TOPIC_OR_PARTITION, UNKNOWN_TOPIC_ID, NOT_LEADER_OR_FOLLOWER, FENCED_LEADER_EPOCH,

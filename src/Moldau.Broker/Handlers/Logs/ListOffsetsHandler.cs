@@ -13,7 +13,7 @@ namespace Moldau.Broker.Handlers;
 
 /// <summary>ListOffsets (key 2, v1-11): returns the first offset at or after a timestamp, or a special offset such as the latest.</summary>
 /// <remarks>
-/// Negative timestamps select <see cref="SpecialOffsets"/>: -1 latest, -2 earliest, -3 with the largest timestamp (v7), -4 earliest on local
+/// Negative timestamps select <see cref="SpecialOffsets"/>: -1 latest, -2 earliest, -3 with the largest timestamp (v7), -4 earliest on
 /// disk (v8), -5 latest in tiered storage (v9), -6 earliest not yet uploaded (v11). The latest offset is read after the current flush, so
 /// that it includes writes with acks=1 (docs/adr/0001).
 /// REQUEST_TIMED_OUT: the tier was not searched within the timeout of the request (v10, KIP-1075), or else that of the node.

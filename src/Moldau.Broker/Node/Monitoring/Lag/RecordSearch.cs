@@ -4,8 +4,8 @@ using Moldau.Protocol.Batches;
 namespace Moldau.Broker.Node.Monitoring.Lag;
 
 /// <summary>
-/// Represents the search for the record that a group reads next in a partition of another leader, or in the tier. It is kept from scrape to scrape, and
-/// begins again when the group has moved. Used by one caller at a time.
+/// Represents the search for the record that a group reads next in a partition of another leader, or in the tier. It is kept from
+/// scrape to scrape, and begins again when the group has moved. Used by one caller at a time.
 /// </summary>
 internal sealed class RecordSearch
 {

@@ -5,7 +5,7 @@ using Moldau.Storage.Indexes;
 namespace Moldau.Broker.Partitions;
 
 /// <summary>Reads the part of a log that only the tier has.</summary>
-internal static class RemoteReads
+internal static class TierAccess
 {
     /// <summary>
     /// The error for records that exist but cannot be reached. Clients try again; after OFFSET_OUT_OF_RANGE they would skip the records.
