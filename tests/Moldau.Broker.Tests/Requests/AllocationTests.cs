@@ -133,6 +133,8 @@ public sealed class AllocationTests : IAsyncLifetime
                 PartitionEpoch = 0,
             }
         );
+        // Otherwise the first request changes threads, and the responses behind it may be sent together.
+        hosted.Log.PrepareFirstAppend();
         partitions.Add(hosted);
     }
 
