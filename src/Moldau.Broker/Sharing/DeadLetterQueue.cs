@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging;
+using Moldau.Broker.Partitions;
 using Moldau.Broker.Peers;
 using Moldau.Broker.Publishing;
 using Moldau.Broker.Scheduling;
@@ -29,6 +30,9 @@ internal sealed class DeadLetterQueue(
     private const int Attempts = 6;
 
     private static readonly TimeSpan FirstPause = TimeSpan.FromSeconds(1);
+
+    /// <summary>How long the tier may take for records. After that their dead letters say that key and value were unreadable.</summary>
+    private static readonly TimeSpan TierTime = TimeSpan.FromSeconds(30);
 
     private readonly DirectoryThreads threads = new(scheduler);
 
@@ -86,7 +90,7 @@ internal sealed class DeadLetterQueue(
         DeadLetterExtent extent = DeadLetterExtent.Full;
         while (dead.FirstOffset <= dead.LastOffset)
         {
-            DeadLetterBatch batch = await ReadAsync(source, dead, group, extent);
+            DeadLetterBatch batch = await ReadAsync(source, dead, group, extent, cancellation);
             DeadLetterCounts? counts = statistics.DeadLettersOf(source.Key.GroupId);
             (ErrorCode error, string? reason) = await WriteAsync(source.Key.Partition, batch.Records, group, counts, cancellation);
             if (error is ErrorCode.MessageTooLarge or ErrorCode.RecordListTooLarge && extent.After(batch) is { } smaller)
@@ -119,7 +123,8 @@ internal sealed class DeadLetterQueue(
         HostedSharePartition source,
         DeliveryBatch dead,
         ShareSettings group,
-        DeadLetterExtent extent
+        DeadLetterExtent extent,
+        CancellationToken cancellation
     )
     {
         string cause =
@@ -128,14 +133,38 @@ internal sealed class DeadLetterQueue(
                 : "Offset rejected by client.";
         long nowMs = scheduler.Time.GetUtcNow().ToUnixTimeMilliseconds();
         DeadLetterBatch? batch = null;
-        await threads.RunAsync(group.CopiesRecords ? source.Log.Log.Directory.Path : null, () =>
+        if (!group.CopiesRecords)
         {
-            DeadLetterOriginals originals = group.CopiesRecords
-                ? DeadLetterOriginals.Read(source.Log, dead.FirstOffset, dead.LastOffset)
-                : DeadLetterOriginals.NotWanted(dead.LastOffset);
-            batch = DeadLetterBatch.Write(source, dead, cause, originals, extent, nowMs);
-        });
-        return batch!;
+            await scheduler.RunBlocking(() => Write(DeadLetterOriginals.NotWanted(dead.LastOffset)));
+            return batch!;
+        }
+
+        PartitionRead read = await ReadOriginalsAsync(source.Log, dead.FirstOffset, cancellation);
+        try
+        {
+            await source.Log.RunBlockingAsync(threads, () => Write(DeadLetterOriginals.Copy(read, dead.FirstOffset, dead.LastOffset)));
+            return batch!;
+        }
+        finally
+        {
+            read.Release();
+        }
+
+        void Write(DeadLetterOriginals originals) => batch = DeadLetterBatch.Write(source, dead, cause, originals, extent, nowMs);
+    }
+
+    private async Task<PartitionRead> ReadOriginalsAsync(IPartition partition, long first, CancellationToken cancellation)
+    {
+        ReadRange range = DeadLetterOriginals.RangeOf(partition, first);
+        PartitionRead read = await partition.ReadAsync(range, threads);
+        if (read.Error != ErrorCode.OffsetMovedToTieredStorage)
+            return read;
+        using var timeout = new CancellationTokenSource(TierTime, scheduler.Time);
+        using var over = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellation);
+        read = await partition.ReadTierAsync(range, over.Token);
+        if (read.Error != ErrorCode.None)
+            cancellation.ThrowIfCancellationRequested();
+        return read;
     }
 
     // Returns the error of the last attempt, and why the records were not written; null if they were.
