@@ -1,5 +1,6 @@
 using Moldau.Broker.Partitions;
 using Moldau.Broker.Tiering;
+using Moldau.Broker.Tiering.Objects;
 using Moldau.Metadata.Configuration;
 using Moldau.Protocol;
 using Moldau.Storage.Tiers;

@@ -1,4 +1,5 @@
 using Moldau.Broker.Partitions;
+using Moldau.Broker.Tiering.Cache;
 using Moldau.Protocol;
 using Moldau.Storage;
 using Moldau.Storage.Indexes;

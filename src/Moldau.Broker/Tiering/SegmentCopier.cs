@@ -1,4 +1,5 @@
 using Moldau.Broker.Controllers;
+using Moldau.Broker.Tiering.Objects;
 using Moldau.Metadata.Configuration;
 using Moldau.Protocol;
 using Moldau.Storage;

@@ -1,6 +1,8 @@
 using Microsoft.Extensions.Logging;
 using Moldau.Broker.Configuration;
 using Moldau.Broker.Controllers;
+using Moldau.Broker.Tiering.Cache;
+using Moldau.Broker.Tiering.Objects;
 using Moldau.Client.Waiting;
 using Moldau.Metadata.Configuration;
 using Moldau.Protocol.Transport;

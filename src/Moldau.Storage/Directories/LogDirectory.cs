@@ -81,6 +81,9 @@ public sealed class LogDirectory
     /// </summary>
     public bool IsFull => Housekeeping.IsFull || !Space.HasRoomFor(1);
 
+    /// <summary>Gets whether the volume is far enough from being full that a cache may use it.</summary>
+    public bool HasAmpleRoom => Space.HasAmpleRoom;
+
     /// <summary>Gets whether records can be appended to the logs of the directory at present.</summary>
     public bool CanStoreRecords => !IsOffline && !IsFull && !IsHanging;
 

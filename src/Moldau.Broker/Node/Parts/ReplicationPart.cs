@@ -14,6 +14,9 @@ internal sealed class ReplicationPart(NodeContext node, StoragePart storage) : N
     /// <summary>Gets the throttles for reassignments.</summary>
     public ReplicationThrottleUpdater Throttles { get; } = new(node.Options.NodeId, node.Options.Values, node.Scheduler.Time);
 
+    /// <summary>Gets or sets what starts replicas from the tier; null without one. Set before the start.</summary>
+    public TierStarts? TierStarts { get; set; }
+
     /// <summary>Gets the fetchers. Set by the start.</summary>
     public ReplicaFetcherPool Fetchers => fetchers!;
 
@@ -34,7 +37,10 @@ internal sealed class ReplicationPart(NodeContext node, StoragePart storage) : N
             metrics,
             node.Scheduler,
             node.Logger
-        );
+        )
+        {
+            TierStarts = TierStarts,
+        };
         fetchers = new ReplicaFetcherPool(
             storage.Partitions,
             options.NodeId,

@@ -1,11 +1,97 @@
+using Moldau.Broker.Configuration;
 using Moldau.Broker.Publishing;
 using Moldau.Broker.Tiering;
+using Moldau.Broker.Tiering.Cache;
+using Moldau.Broker.Tiering.Objects;
 using Moldau.Metadata.Configuration;
+using Moldau.ObjectStores;
 using Moldau.Storage;
 
 namespace Moldau.Broker.Node.Parts;
 
-/// <summary>Copies segments to the node's object store, and serves them from there. Only a broker with a store has it.</summary>
-internal sealed class TieringPart(NodeContext node, StoragePart storage) : NodePart
+/// <summary>Copies segments to the object store of a broker, and serves them from there. The properties are set by the start.</summary>
+internal sealed class TieringPart(NodeContext node, IObjectStore store, StoragePart storage) : NodePart
 {
+    private const long CacheBytesMax = 4L << 30;
+    private const int CacheShareOfVolume = 10;
+
+    private string? cacheFolder;
+
+    public Tier Tier { get; private set; } = null!;
+
+    public TierServices Services { get; private set; } = null!;
+
+    public TransferQuota FetchQuota { get; private set; } = null!;
+
+    public override IEnumerable<IMetadataObserver> MetadataObservers => [Tier];
+
+    public override Task StartAsync(CancellationToken cancellation)
+    {
+        FetchQuota = Quota(
+            RemoteStorageKeys.RemoteLogManagerFetchMaxBytesPerSecond,
+            RemoteStorageKeys.RemoteLogManagerFetchQuotaWindowNum,
+            RemoteStorageKeys.RemoteLogManagerFetchQuotaWindowSizeSeconds
+        );
+        var objects = new SegmentObjects(store, SegmentOptions.From(node.Options.Values), node.Scheduler);
+        Services = new TierServices(node.DynamicConfig, node.Scheduler, node.Logger)
+        {
+            Metadata = node.RemoteMetadata!,
+            Objects = objects,
+            Reads = new ColdReads(objects, CacheOptions(), node.Files, node.Scheduler, node.Logger),
+            Claim = new StoreClaim(store, () => storage.Identity.ClusterId, node.Scheduler.Time),
+            Session = node.Session,
+            CopyQuota = Quota(
+                RemoteStorageKeys.RemoteLogManagerCopyMaxBytesPerSecond,
+                RemoteStorageKeys.RemoteLogManagerCopyQuotaWindowNum,
+                RemoteStorageKeys.RemoteLogManagerCopyQuotaWindowSizeSeconds
+            ),
+        };
+        Tier = new Tier(Services, storage.Partitions, node.Metadata, node.IncarnationId);
+        node.RemoteMetadata!.Changed += partition => Tier.Find(partition.TopicId, partition.Partition)?.Wake();
+        return Task.CompletedTask;
+    }
+
+    public override async Task StopAsync(bool clean)
+    {
+        if (Tier is null)
+            return;
+        await Tier.StopAsync();
+        await Services.Reads.DisposeAsync();
+        if (clean)
+            await node.Scheduler.RunBlocking(RemoveCacheFolder);
+    }
+
+    private TransferQuota Quota(ConfigKey<long> limit, ConfigKey<int> windows, ConfigKey<int> windowSeconds) =>
+        new(
+            () => node.DynamicConfig.Current.Values.Get(limit),
+            node.Options.Values.Get(windows),
+            TimeSpan.FromSeconds(node.Options.Values.Get(windowSeconds)),
+            node.Scheduler
+        );
+
+    private ColdReadOptions CacheOptions()
+    {
+        LogDirectory directory = storage.Store.Directories.First(static each => !each.IsOffline);
+        return new ColdReadOptions
+        {
+            Folder = cacheFolder = Path.Join(directory.Path, LogDirectory.TierCacheFolder, "records"),
+            MaxBytes = Math.Min(CacheBytesMax, directory.TotalBytes / CacheShareOfVolume),
+            MaxDownloads = () => node.DynamicConfig.Current.Values.Get(RemoteStorageKeys.RemoteLogReaderThreads),
+            Throttle = FetchQuota.TakeAsync,
+            HasSpace = () => directory.HasAmpleRoom,
+        };
+    }
+
+    // Apache Kafka fails on a name in its cache that it does not know.
+    private void RemoveCacheFolder()
+    {
+        try
+        {
+            node.Files.DeleteDirectory(cacheFolder!);
+        }
+        catch (IOException failure)
+        {
+            node.Logger.TierCacheLeft(cacheFolder!, failure.Message);
+        }
+    }
 }

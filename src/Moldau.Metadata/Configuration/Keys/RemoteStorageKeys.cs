@@ -3,7 +3,7 @@ using static Moldau.Metadata.Configuration.UpdateMode;
 
 namespace Moldau.Metadata.Configuration;
 
-/// <summary>Declares the keys for tiered storage, which is not supported. They are accepted so that files of Kafka can be used.</summary>
+/// <summary>Declares the keys for tiered storage.</summary>
 public static class RemoteStorageKeys
 {
     internal static readonly KeySection Section = new("Tiered storage");
@@ -46,84 +46,84 @@ public static class RemoteStorageKeys
         "remote.log.manager.copier.thread.pool.size",
         10,
         ConfigRule.AtLeast(1),
-        Medium(ClusterWide, "Threads that copy segments to tiered storage.").NoEffect()
+        Medium(ClusterWide, "Segments that a broker copies to tiered storage at once.")
     );
 
     public static readonly ConfigKey<long> RemoteLogManagerCopyMaxBytesPerSecond = Section.Long(
         "remote.log.manager.copy.max.bytes.per.second",
         long.MaxValue,
         ConfigRule.AtLeast(1),
-        Medium(ClusterWide, "Maximum bytes per second that are copied to tiered storage.").NoEffect()
+        Medium(ClusterWide, "Maximum bytes per second that are copied to tiered storage.")
     );
 
     public static readonly ConfigKey<int> RemoteLogManagerCopyQuotaWindowNum = Section.Int(
         "remote.log.manager.copy.quota.window.num",
         11,
         ConfigRule.AtLeast(1),
-        Medium(ReadOnly, "Number of windows over which copying is measured.").NoEffect()
+        Medium(ReadOnly, "Number of windows over which copying is measured.")
     );
 
     public static readonly ConfigKey<int> RemoteLogManagerCopyQuotaWindowSizeSeconds = Section.Int(
         "remote.log.manager.copy.quota.window.size.seconds",
         1,
         ConfigRule.AtLeast(1),
-        Medium(ReadOnly, "Length of each window of `remote.log.manager.copy.quota.window.num`, in seconds.").NoEffect()
+        Medium(ReadOnly, "Length of each window of `remote.log.manager.copy.quota.window.num`, in seconds.")
     );
 
     public static readonly ConfigKey<int> RemoteLogManagerExpirationThreadPoolSize = Section.Int(
         "remote.log.manager.expiration.thread.pool.size",
         10,
         ConfigRule.AtLeast(1),
-        Medium(ClusterWide, "Threads that delete expired segments.").NoEffect()
+        Medium(ClusterWide, "Partitions for which a broker deletes from tiered storage at once.")
     );
 
     public static readonly ConfigKey<long> RemoteLogManagerFetchMaxBytesPerSecond = Section.Long(
         "remote.log.manager.fetch.max.bytes.per.second",
         long.MaxValue,
         ConfigRule.AtLeast(1),
-        Medium(ClusterWide, "Maximum bytes per second that are fetched from tiered storage.").NoEffect()
+        Medium(ClusterWide, "Maximum bytes per second that are fetched from tiered storage.")
     );
 
     public static readonly ConfigKey<int> RemoteLogManagerFetchQuotaWindowNum = Section.Int(
         "remote.log.manager.fetch.quota.window.num",
         11,
         ConfigRule.AtLeast(1),
-        Medium(ReadOnly, "Number of windows over which fetching is measured.").NoEffect()
+        Medium(ReadOnly, "Number of windows over which fetching is measured.")
     );
 
     public static readonly ConfigKey<int> RemoteLogManagerFetchQuotaWindowSizeSeconds = Section.Int(
         "remote.log.manager.fetch.quota.window.size.seconds",
         1,
         ConfigRule.AtLeast(1),
-        Medium(ReadOnly, "Length of each window of `remote.log.manager.fetch.quota.window.num`, in seconds.").NoEffect()
+        Medium(ReadOnly, "Length of each window of `remote.log.manager.fetch.quota.window.num`, in seconds.")
     );
 
     public static readonly ConfigKey<int> RemoteLogManagerFollowerThreadPoolSize = Section.Int(
         "remote.log.manager.follower.thread.pool.size",
         2,
         ConfigRule.AtLeast(1),
-        Medium(ClusterWide, "Threads for partitions of which the node is a follower.").NoEffect()
+        Medium(ClusterWide, "Partitions whose copied segments a broker releases for local retention at once.")
     );
 
     public static readonly ConfigKey<long> RemoteLogManagerTaskIntervalMs = Section.Long(
         "remote.log.manager.task.interval.ms",
         30000,
         ConfigRule.AtLeast(1),
-        Low(ReadOnly, "How often the node checks for segments to copy or delete, in milliseconds.").NoEffect()
+        Low(ReadOnly, "How often the node checks for segments to copy or delete, in milliseconds.")
     );
 
     public static readonly ConfigKey<long> RemoteLogManagerTaskRetryBackoffMaxMs = Section.Long(
         "remote.log.manager.task.retry.backoff.max.ms",
         30000,
         ConfigRule.AtLeast(1),
-        Low(ReadOnly, "Maximum wait before a failed task is retried, in milliseconds.").Internal().NoEffect()
+        Low(ReadOnly, "Maximum wait before a failed task is retried, in milliseconds.").Internal()
     );
 
     public static readonly ConfigKey<long> RemoteLogManagerTaskRetryBackoffMs = Section.Long(
         "remote.log.manager.task.retry.backoff.ms",
         500,
         ConfigRule.AtLeast(1),
-        Low(ReadOnly, "Initial wait before a failed task is retried, in milliseconds.").Internal().NoEffect()
+        Low(ReadOnly, "Initial wait before a failed task is retried, in milliseconds.").Internal()
     );
 
     public static readonly ConfigKey<double> RemoteLogManagerTaskRetryJitter = Section.Double(
@@ -144,7 +144,7 @@ public static class RemoteStorageKeys
         "remote.log.metadata.custom.metadata.max.bytes",
         128,
         ConfigRule.AtLeast(0),
-        Low(ReadOnly, "Largest plugin metadata of a segment, in bytes.").NoEffect()
+        Low(ReadOnly, "Largest plugin metadata of a segment, in bytes.")
     );
 
     public static readonly ConfigKey<string?> RemoteLogMetadataManagerClassName = Section.String(
@@ -190,7 +190,7 @@ public static class RemoteStorageKeys
         "remote.log.reader.threads",
         10,
         ConfigRule.AtLeast(1),
-        Medium(ClusterWide, "Threads that read tiered storage.").NoEffect()
+        Medium(ClusterWide, "Downloads from tiered storage that a broker runs at once.")
     );
 
     public static readonly ConfigKey<string?> RemoteLogStorageManagerClassName = Section.String(

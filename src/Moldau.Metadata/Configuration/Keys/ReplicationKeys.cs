@@ -149,6 +149,6 @@ public static class ReplicationKeys
     public static readonly ConfigKey<bool> FollowerFetchLastTieredOffsetEnable = Section.Bool(
         "follower.fetch.last.tiered.offset.enable",
         false,
-        Medium(ClusterWide, "Whether a new follower starts after the offsets that are in tiered storage.").NoEffect()
+        Medium(ClusterWide, "Whether a new follower starts after the offsets that are in tiered storage.")
     );
 }
