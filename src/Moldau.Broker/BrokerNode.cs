@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Logging;
 using Moldau.Broker.Configuration;
 using Moldau.Broker.Node;
+using Moldau.Broker.Node.Monitoring;
 using Moldau.Broker.Node.Parts;
 using Moldau.Broker.Quorum;
 using Moldau.Broker.Quorum.Membership;
@@ -15,6 +16,7 @@ namespace Moldau.Broker;
 /// Represents a Kafka node: a broker, a controller, or both, alone or as a member of a cluster. The network, disk, clock and scheduler are
 /// injected and there is no static state, so that a process can run many nodes. A node is started once and stopped once. Thread-safe.
 /// </summary>
+/// <remarks>It serves no HTTP: <c>moldau.metrics.listener</c> needs a node of Moldau.Hosting, and causes a warning in others.</remarks>
 public sealed class BrokerNode
 {
     private readonly NodeOptions options;
@@ -57,6 +59,9 @@ public sealed class BrokerNode
 
     /// <summary>Gets the filter that requests pass before they are handled; null: none.</summary>
     internal IRequestFilter? RequestFilter { get; init; }
+
+    /// <summary>Gets what serves <c>moldau.metrics.listener</c>; null if the host of the node does not.</summary>
+    internal ServeMonitor? ServeMonitor { get; init; }
 
     private RunningNode Started => running ?? throw new InvalidOperationException("the node has not been started");
 
@@ -138,6 +143,7 @@ public sealed class BrokerNode
             },
             IsRestarted = isRestarted,
             RequestFilter = RequestFilter,
+            ServeMonitor = ServeMonitor,
         };
         running = new RunningNode(context, NodeComposition.Create(context, NodeRoles.OrBoth(options.Values), progress));
         try

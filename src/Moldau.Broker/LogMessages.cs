@@ -204,6 +204,13 @@ internal static partial class LogMessages
     public static partial void ServingMetrics(this ILogger logger, int nodeId, string address);
 
     [LoggerMessage(
+        86,
+        LogLevel.Warning,
+        "moldau.metrics.listener has no effect on node {NodeId}: a BrokerNode serves no HTTP. Start the node with KafkaServer of Moldau.Hosting, or with 'moldau start'"
+    )]
+    public static partial void MetricsNotServed(this ILogger logger, int nodeId);
+
+    [LoggerMessage(
         84,
         LogLevel.Warning,
         "Listener {Listener} closed {Times} connections since the last warning, the latest from {Remote}: too many clients of the address have not logged in (moldau.login.max.connections.per.ip)"

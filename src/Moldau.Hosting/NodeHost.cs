@@ -40,7 +40,10 @@ internal sealed class NodeHost(TimeProvider time, int nodes, LogLevel minimumLev
             Files ?? new PhysicalFileSystem(),
             scheduler,
             log
-        );
+        )
+        {
+            ServeMonitor = MonitoringServer.Start,
+        };
     }
 
     /// <summary>Creates the sockets of a node with the options that its configuration gives them.</summary>

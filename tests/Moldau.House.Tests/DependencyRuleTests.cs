@@ -47,7 +47,6 @@ public sealed class DependencyRuleTests
             "Moldau.Protocol",
             "Moldau.Schemas",
             "Moldau.Runtime",
-            "Moldau.Http",
             "Moldau.Security",
             "Moldau.Insight",
             "Moldau.Raft",
@@ -60,7 +59,7 @@ public sealed class DependencyRuleTests
             "Moldau.Client",
         ],
         ["Moldau.Aspire.Hosting"] = [],
-        ["Moldau.Hosting"] = ["Moldau.Broker"],
+        ["Moldau.Hosting"] = ["Moldau.Broker", "Moldau.Http"],
         ["Moldau.Web"] = ["Moldau.Broker", "Moldau.Client", "Moldau.Http", "Moldau.Registry", "Moldau.Registry.Hosting"],
         ["Moldau.Web.Console"] = ["Moldau.Broker", "Moldau.Http", "Moldau.Operations", "Moldau.Web"],
         ["Moldau.Testing"] = ["Moldau.Broker", "Moldau.Client", "Moldau.Hosting", "Moldau.Simulation", "Moldau.Web"],
@@ -106,6 +105,18 @@ public sealed class DependencyRuleTests
     [InlineData("Moldau.Testing", "Moldau.Operations")]
     public void A_package_with_nodes_brings_nothing_that_they_do_not_need(string package, string needless) =>
         Assert.DoesNotContain(needless, AllReferences(package));
+
+    [Fact]
+    public void The_broker_neither_serves_nor_sends_HTTP()
+    {
+        Assert.DoesNotContain("Moldau.Http", AllReferences("Moldau.Broker"));
+        // These need no reference.
+        string[] types = ["HttpClient", "HttpRequestMessage", "HttpListener"];
+        Assert.DoesNotContain(
+            Directory.EnumerateFiles(Path.Combine(Repository.Root, "src", "Moldau.Broker"), "*.cs", SearchOption.AllDirectories),
+            file => types.Any(File.ReadAllText(file).Contains)
+        );
+    }
 
     [Fact]
     public void A_pure_core_uses_no_package_and_is_guarded_by_the_banned_symbols()

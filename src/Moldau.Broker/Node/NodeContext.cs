@@ -3,6 +3,7 @@ using Moldau.Broker.Controllers;
 using Moldau.Broker.Insight;
 using Moldau.Broker.Metrics;
 using Moldau.Broker.Node.Auditing;
+using Moldau.Broker.Node.Monitoring;
 using Moldau.Broker.Publishing;
 using Moldau.Broker.Quorum.Membership;
 using Moldau.Broker.Quotas;
@@ -90,6 +91,9 @@ internal sealed class NodeContext(
 
     /// <summary>Gets the filter that requests pass before they are handled; null: none.</summary>
     public IRequestFilter? RequestFilter { get; init; }
+
+    /// <summary>Gets what serves <c>moldau.metrics.listener</c>; null if the host of the node does not.</summary>
+    public ServeMonitor? ServeMonitor { get; init; }
 
     /// <summary>Gets the quotas of clients.</summary>
     public QuotaEnforcer Quotas { get; } = new(options.Values, scheduler.Time);

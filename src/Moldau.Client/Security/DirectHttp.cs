@@ -29,6 +29,24 @@ internal sealed class DirectHttp(TimeSpan? connectTimeout = null, bool keepsConn
     public static HttpClient CreateClient(HttpMessageHandler handler, TimeSpan timeout, long responseBytesMax, bool ownsHandler = true) =>
         new(handler, ownsHandler) { Timeout = timeout, MaxResponseContentBufferSize = responseBytesMax };
 
+    /// <summary>Returns the text at an address. Blocks.</summary>
+    /// <param name="address">The address.</param>
+    /// <param name="login">The login module whose <c>ssl.…</c> options apply; null for the certificates of the system.</param>
+    /// <param name="now">The time at which certificates have to be valid.</param>
+    /// <param name="timeout">How long the request may take.</param>
+    /// <param name="bytesMax">The maximum size of the response.</param>
+    public static string ReadText(Uri address, JaasEntry? login, DateTimeOffset now, TimeSpan timeout, long bytesMax)
+    {
+        using var handler = new DirectHttp();
+        handler.Secure(login, address, now);
+        using HttpClient http = CreateClient(handler, timeout, bytesMax);
+        using var request = new HttpRequestMessage(HttpMethod.Get, address);
+        using HttpResponseMessage response = http.Send(request);
+        response.EnsureSuccessStatusCode();
+        using var reader = new StreamReader(response.Content.ReadAsStream());
+        return reader.ReadToEnd();
+    }
+
     /// <summary>Uses other certificates than those of the system. Must precede the first request, and all must go to one host.</summary>
     public void Secure(TlsClient tls, string host, bool checksHostName, DateTimeOffset now) =>
         ((SocketsHttpHandler)InnerHandler!).SslOptions = tls.OptionsFor(host, checksHostName, now, found => problem = found);

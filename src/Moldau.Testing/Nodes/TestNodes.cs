@@ -188,6 +188,7 @@ internal sealed class TestNodes : IAsyncDisposable
         )
         {
             RequestFilter = faults,
+            ServeMonitor = MonitoringServer.Start,
         };
     }
 

@@ -82,6 +82,7 @@ internal sealed class SimulatedNodes
         )
         {
             RequestFilter = filter,
+            ServeMonitor = MonitoringServer.Start,
         };
         Exception? failure = null;
         await Task.WhenAny(process.Scheduler.Start("start", StartCreatedAsync), process.Ended);

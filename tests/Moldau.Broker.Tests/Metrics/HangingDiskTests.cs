@@ -4,7 +4,7 @@ using Moldau.Broker.Metrics;
 using Moldau.Broker.Node;
 using Moldau.Broker.Node.Monitoring;
 using Moldau.Broker.Tests.Scheduling;
-using Moldau.Http;
+using Moldau.Hosting;
 using Moldau.Protocol.Transport;
 using Moldau.Simulation;
 
@@ -30,19 +30,14 @@ public sealed class HangingDiskTests
                 );
                 var health = new NodeHealth(node, isBroker: false, static () => NodeState.Running, static () => []);
                 IListener listener = world.Driver.Transport.Listen("driver", 0);
-                var server = new HttpServer(
-                    listener,
-                    new MonitoringEndpoint(metrics, health, () => hanging.RunBlocking(static () => { }), hanging).AnswerAsync,
-                    world.Driver.Scheduler,
-                    NullLogger.Instance
-                );
-                server.Start();
+                var monitor = new NodeMonitor(metrics, health, () => hanging.RunBlocking(static () => { }), hanging);
+                IAsyncDisposable server = MonitoringServer.Start(monitor, listener, world.Driver.Scheduler, NullLogger.Instance);
                 var http = new HttpClientOfWorld(world.Driver.Transport, "driver", listener.Local.Port);
                 long start = world.Driver.Scheduler.Time.GetTimestamp();
                 Assert.Equal(1, new ScrapedMetrics((await http.GetAsync("/metrics")).Body)["a"]);
                 Assert.InRange(world.Driver.Scheduler.Time.GetElapsedTime(start).TotalSeconds, 0, 10);
                 Assert.Equal((200, "ready\n"), await http.GetAsync("/health/ready"));
-                await server.StopAsync();
+                await server.DisposeAsync();
                 metrics.Dispose();
             }
         );

@@ -17,6 +17,17 @@ public sealed class MonitoringTests
     private static readonly (string, string) Listener = ("moldau.metrics.listener", "node:9404");
 
     [Fact]
+    public void A_node_without_a_host_says_that_its_listener_is_not_served() =>
+        NodeWorld.Prepare(async world =>
+        {
+            var log = new LoggedLines();
+            (world.Loggers, world.ServeMonitor) = (log, null);
+            await world.StartNodeAsync(Listener);
+            Assert.StartsWith("moldau.metrics.listener has no effect on node 1", Assert.Single(log.Of(86)), StringComparison.Ordinal);
+            await Assert.ThrowsAnyAsync<IOException>(async () => await world.World.Driver.Transport.ConnectAsync("node", 9404, default));
+        });
+
+    [Fact]
     public void A_scrape_contains_the_activity_of_clients() =>
         NodeWorld.Run(
             async world =>

@@ -2,6 +2,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 using Moldau.Broker.Controllers;
 using Moldau.Broker.Node;
 using Moldau.Broker.Quorum.Formatting;
+using Moldau.Hosting;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
 using Moldau.Protocol.Transport;
@@ -165,7 +166,10 @@ internal sealed class ClusterWorld : IDisposable
         }
 
         IScheduler threads = Threads?.Invoke(id, process.Scheduler) ?? process.Scheduler;
-        BrokerNode node = new(NodeOptions.Parse(given), process.Transport, process.Files, threads, NullLoggerFactory.Instance);
+        BrokerNode node = new(NodeOptions.Parse(given), process.Transport, process.Files, threads, NullLoggerFactory.Instance)
+        {
+            ServeMonitor = MonitoringServer.Start,
+        };
         nodes[id - 1] = node;
         await process.Scheduler.Start("start", () => node.StartAsync());
     }

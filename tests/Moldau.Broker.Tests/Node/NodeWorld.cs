@@ -1,7 +1,9 @@
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using Moldau.Broker.Controllers;
+using Moldau.Broker.Node.Monitoring;
 using Moldau.Broker.Partitions;
+using Moldau.Hosting;
 using Moldau.Protocol;
 using Moldau.Protocol.Batches;
 using Moldau.Protocol.Messages;
@@ -33,6 +35,9 @@ internal sealed class NodeWorld : IDisposable
 
     /// <summary>Gets or sets the log of the nodes that are started. By default nothing is logged.</summary>
     public ILoggerFactory Loggers { get; set; } = NullLoggerFactory.Instance;
+
+    /// <summary>Gets or sets what serves the metrics of the nodes that are started.</summary>
+    public ServeMonitor? ServeMonitor { get; set; } = MonitoringServer.Start;
 
     /// <summary>Gets the node that was started last.</summary>
     public BrokerNode Node { get; private set; } = null!;
@@ -77,7 +82,7 @@ internal sealed class NodeWorld : IDisposable
         foreach ((string key, string value) in settings)
             given[key] = value;
         IScheduler threads = Threads?.Invoke(process.Scheduler) ?? process.Scheduler;
-        Node = new BrokerNode(NodeOptions.Parse(given), process.Transport, process.Files, threads, Loggers);
+        Node = new BrokerNode(NodeOptions.Parse(given), process.Transport, process.Files, threads, Loggers) { ServeMonitor = ServeMonitor };
         await process.Scheduler.Start("start", () => Node.StartAsync());
     }
 

@@ -4,20 +4,19 @@ using Moldau.Broker.Node.Monitoring;
 using Moldau.Broker.Node.Monitoring.Lag;
 using Moldau.Broker.Partitions;
 using Moldau.Broker.Publishing;
-using Moldau.Http;
 using Moldau.Metadata.Configuration;
 using Moldau.Protocol.Transport;
 
 namespace Moldau.Broker.Node.Parts;
 
 /// <summary>
-/// Serves metrics and health over HTTP if <c>moldau.metrics.listener</c> is set. The first part to start and the last to stop, so that it
-/// also answers while the node recovers its logs.
+/// Collects the metrics, and offers them and the health to the host's server if <c>moldau.metrics.listener</c> is set. The first part to
+/// start and the last to stop, so that the server also answers while the node recovers its logs.
 /// </summary>
 internal sealed class MonitoringPart(NodeContext node, NodeRoles roles, LifeSigns life, IReadOnlyList<NodePart> parts) : NodePart
 {
     private readonly ControllerMetrics controller = new(node.Metadata, node.Options.NodeId);
-    private HttpServer? server;
+    private IAsyncDisposable? server;
     private NodeHealth? health;
     private LeaderLookups? leaders;
     private volatile VolumeSizeMonitor? volumes;
@@ -26,7 +25,7 @@ internal sealed class MonitoringPart(NodeContext node, NodeRoles roles, LifeSign
     /// <summary>Gets the metrics of the node.</summary>
     public NodeMetrics Metrics { get; } = new();
 
-    /// <summary>Gets the address of the HTTP server with its actual port; null if there is none.</summary>
+    /// <summary>Gets the address of the server with its actual port; null if there is none.</summary>
     public string? Address { get; private set; }
 
     public override Task StartAsync(CancellationToken cancellation)
@@ -35,16 +34,16 @@ internal sealed class MonitoringPart(NodeContext node, NodeRoles roles, LifeSign
         Metrics.Add(ProcessMetrics.Create(node.Options, roles, () => life.State));
         if (HttpAddress.From(node.Options.Values, MoldauKeys.MetricsListener) is not { } address)
             return Task.CompletedTask;
+        if (node.ServeMonitor is not { } serve)
+        {
+            node.Logger.MetricsNotServed(node.Options.NodeId);
+            return Task.CompletedTask;
+        }
+
         IListener listener = Listen(address);
         Address = (address with { Port = listener.Local.Port }).ToString();
         health = new NodeHealth(node, roles.IsBroker, () => life.State, () => Part<StoragePart>()!.Store.Directories);
-        server = new HttpServer(
-            listener,
-            new MonitoringEndpoint(Metrics, health, RefreshAsync, node.Scheduler).AnswerAsync,
-            node.Scheduler,
-            node.Logger
-        );
-        server.Start();
+        server = serve(new NodeMonitor(Metrics, health, RefreshAsync, node.Scheduler), listener, node.Scheduler, node.Logger);
         // Requests are summed up only for a node that is scraped.
         var requests = new RequestStatistics(node.Scheduler.Time);
         node.Requests.Statistics = requests;
@@ -116,7 +115,7 @@ internal sealed class MonitoringPart(NodeContext node, NodeRoles roles, LifeSign
     public override async Task StopAsync(bool clean)
     {
         if (server is not null)
-            await server.StopAsync();
+            await server.DisposeAsync();
         if (leaders is not null)
             await leaders.CloseAsync();
         Metrics.Dispose();

@@ -105,17 +105,8 @@ internal sealed class IssuerKeys(Uri source, TimeProvider time)
         }
     }
 
-    private string Load(SaslTokenOptions options)
-    {
-        if (source.IsFile)
-            return File.ReadAllText(source.LocalPath);
-        using var handler = new DirectHttp();
-        handler.Secure(options.Login, source, time.GetUtcNow());
-        using HttpClient http = DirectHttp.CreateClient(handler, IssuerKeysTime, Limits.IssuerKeysBytes);
-        using var request = new HttpRequestMessage(HttpMethod.Get, source);
-        using HttpResponseMessage response = http.Send(request);
-        response.EnsureSuccessStatusCode();
-        using var reader = new StreamReader(response.Content.ReadAsStream());
-        return reader.ReadToEnd();
-    }
+    private string Load(SaslTokenOptions options) =>
+        source.IsFile
+            ? File.ReadAllText(source.LocalPath)
+            : DirectHttp.ReadText(source, options.Login, time.GetUtcNow(), IssuerKeysTime, Limits.IssuerKeysBytes);
 }
