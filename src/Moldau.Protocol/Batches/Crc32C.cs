@@ -25,9 +25,9 @@ public static class Crc32C
     /// <summary>Continues a checksum. <paramref name="crc"/> is the checksum of the preceding bytes, or 0.</summary>
     public static uint Append(uint crc, ReadOnlySpan<byte> source)
     {
-        uint state = ~crc;
         if (Sse42.X64.IsSupported || ArmCrc32.Arm64.IsSupported)
         {
+            uint state = ~crc;
             while (source.Length >= 3 * LongBlock)
             {
                 state = ThreeLanes(state, source, LongBlock, LongShift);
@@ -43,18 +43,17 @@ public static class Crc32C
             return ~OneLane(state, source);
         }
 
-        return ~Bytewise(state, source);
+        return AppendBytewise(crc, source);
     }
 
     /// <summary>Continues a checksum with one table lookup per byte, for processors without the CRC instruction.</summary>
-    internal static uint AppendBytewise(uint crc, ReadOnlySpan<byte> source) => ~Bytewise(~crc, source);
-
-    private static uint Bytewise(uint state, ReadOnlySpan<byte> source)
+    internal static uint AppendBytewise(uint crc, ReadOnlySpan<byte> source)
     {
+        uint state = ~crc;
         uint[] table = Table;
         foreach (byte value in source)
             state = table[(byte)(state ^ value)] ^ (state >> 8);
-        return state;
+        return ~state;
     }
 
     private static uint OneLane(uint state, ReadOnlySpan<byte> source)

@@ -1,3 +1,4 @@
+using Moldau.Broker.Coordination.Runtime;
 using Moldau.Coordinators.Groups;
 using Moldau.Coordinators.Runtime;
 using Moldau.Protocol;
@@ -188,9 +189,7 @@ public sealed class ShardLoopTests
                 for (int i = 0; i < 20; i++)
                     await world.CommitAsync(i, group: $"group{i}");
                 int written = world.Log.BatchCount;
-                world.Shards.PostToAll(
-                    (shard, now) => shard.OnClusterChanged(now, new ClusterChange([("in", new Uuid(1, 1))], [], false, false))!
-                );
+                world.Shards.ClusterChanged(PublishedCluster.Empty, new ClusterChange([("in", new Uuid(1, 1))], [], false, false));
                 Assert.Equal((-1L, ErrorCode.None), await world.FetchAsync("group19"));
                 Assert.True(world.Log.BatchCount > written + 1, $"{world.Log.BatchCount - written} batches");
             },

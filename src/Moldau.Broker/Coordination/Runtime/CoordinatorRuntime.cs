@@ -170,13 +170,6 @@ internal sealed class CoordinatorRuntime<TShard>(CoordinatorServices<TShard> ser
         return answers;
     }
 
-    /// <summary>Runs an operation without an answer on every shard that is loaded.</summary>
-    public void PostToAll(Func<TShard, long, CoordinatorResult> operation)
-    {
-        foreach ((_, ShardLoop<TShard> shard) in shards.OrderBy(shard => shard.Key))
-            shard.Post(operation);
-    }
-
     private void Load(PartitionLeadership leadership)
     {
         var shard = new ShardLoop<TShard>(leadership, services, cluster, Reload);
