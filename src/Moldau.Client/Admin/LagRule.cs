@@ -1,6 +1,6 @@
 namespace Moldau.Client.Admin;
 
-/// <summary>Decides how far a group is behind in a partition, for the command line, the console and the metrics of brokers.</summary>
+/// <summary>Decides how far a group is behind in a partition, for commands, the console, metrics and Moldau.Testing.</summary>
 internal static class LagRule
 {
     /// <summary>The time of a record that is still to be written: later than any other.</summary>
@@ -19,7 +19,13 @@ internal static class LagRule
     /// </param>
     /// <param name="nowMs">The current time.</param>
     public static (long Records, double? Seconds) Apply(long offset, long end, long? nextRecordMs, long nowMs) =>
-        offset >= end || nextRecordMs == NoRecord
-            ? (0, 0)
-            : (end - offset, nextRecordMs >= 0 ? Math.Max(0, nowMs - nextRecordMs.Value) / 1000.0 : null);
+        Records(offset, end, withoutRecord: nextRecordMs == NoRecord ? end - offset : 0) is > 0 and long records
+            ? (records, nextRecordMs >= 0 ? Math.Max(0, nowMs - nextRecordMs.Value) / 1000.0 : null)
+            : (0, 0);
+
+    /// <summary>Returns the number of offsets from that of the group to the end, apart from those known to have no record.</summary>
+    /// <param name="offset">The committed offset. It lies beyond the end if it was read later.</param>
+    /// <param name="end">The end of the partition.</param>
+    /// <param name="withoutRecord">The number of offsets between them that the caller has read, and found without a record.</param>
+    public static long Records(long offset, long end, long withoutRecord) => Math.Max(0, end - offset - withoutRecord);
 }

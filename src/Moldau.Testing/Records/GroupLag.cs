@@ -4,7 +4,7 @@ using Moldau.Protocol;
 
 namespace Moldau.Testing.Records;
 
-/// <summary>Calculates how many records a group has not consumed yet.</summary>
+/// <summary>Calculates how many records a group has not consumed yet, by <see cref="LagRule"/>.</summary>
 internal static class GroupLag
 {
     /// <summary>
@@ -37,16 +37,16 @@ internal static class GroupLag
         {
             long next = Math.Max(starts[partition], committed.GetValueOrDefault(partition)),
                 end = ends[partition];
-            if (next >= end)
-                continue;
-            // Markers of transactions and aborted records have offsets too, and most consumers commit none after their last record.
-            IReadOnlyList<ActiveProducer> producers = await client.Admin.Partitions.DescribeProducersAsync(partition);
-            bool hasMarkers = producers.Any(static producer => producer.CoordinatorEpoch >= 0);
-            lag += hasMarkers ? await TopicReader.CountAsync(client, partition, next, end, time, poll) : end - next;
+            bool mayHaveGaps = next < end && await HasTransactionsAsync(client, partition);
+            lag += LagRule.Records(next, end, mayHaveGaps ? await TopicReader.CountGapsAsync(client, partition, next, end, time, poll) : 0);
         }
 
         return lag;
     }
+
+    // Their markers and aborted records have offsets too. The partitions of a test are small enough to read all that is left.
+    private static async Task<bool> HasTransactionsAsync(KafkaClient client, TopicPartition partition) =>
+        (await client.Admin.Partitions.DescribeProducersAsync(partition)).Any(static producer => producer.CoordinatorEpoch >= 0);
 
     // The broker counts what is neither accepted, rejected nor given up. It knows no lag before the first fetch from a partition.
     private static async Task<long?> OfShareGroupAsync(KafkaClient client, GroupDescription group)

@@ -56,8 +56,15 @@ internal sealed class TopicReader : IAsyncDisposable
         return exists ? new TopicReader(client, topic, partitions, poll) : null;
     }
 
-    /// <summary>Returns the number of records between two offsets. Offsets that are not read in time count as records.</summary>
-    public static async Task<long> CountAsync(KafkaClient client, TopicPartition partition, long start, long end, TimeSpan time, Poll poll)
+    /// <summary>Returns how many offsets of a range have no record. Those that are not read in time count as records.</summary>
+    public static async Task<long> CountGapsAsync(
+        KafkaClient client,
+        TopicPartition partition,
+        long start,
+        long end,
+        TimeSpan time,
+        Poll poll
+    )
     {
         await using var counting = new Consumer(client, Options);
         counting.Assign([partition]);
@@ -73,7 +80,7 @@ internal sealed class TopicReader : IAsyncDisposable
             position = counting.Position(partition) ?? position;
         }
 
-        return count + Math.Max(0, end - position);
+        return Math.Min(position, end) - start - count;
     }
 
     /// <summary>Returns the next record; null if there is none within a time.</summary>

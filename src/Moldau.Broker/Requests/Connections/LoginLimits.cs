@@ -1,5 +1,6 @@
 using System.Net;
 using Moldau.Broker.Requests.Authentication;
+using Moldau.Client.Waiting;
 using Moldau.Protocol.Transport;
 
 namespace Moldau.Broker.Requests.Connections;
@@ -46,7 +47,7 @@ internal sealed class LoginLimits(ServerParts parts)
     private async Task WatchAsync(ClientConnection connection, (string, IPAddress) source)
     {
         long begun = parts.Scheduler.Time.GetTimestamp();
-        for (TimeSpan pause = FirstLoginCheck; !connection.HasLoggedIn && !connection.IsClosed; pause *= 2)
+        for (int checks = 0; !connection.HasLoggedIn && !connection.IsClosed; checks++)
         {
             TimeSpan left = parts.Options.LoginTime - parts.Scheduler.Time.GetElapsedTime(begun);
             if (left <= TimeSpan.Zero)
@@ -56,7 +57,7 @@ internal sealed class LoginLimits(ServerParts parts)
                 break;
             }
 
-            await parts.Scheduler.PauseAsync(pause < left ? pause : left, connection.Closed);
+            await parts.Scheduler.PauseAsync(Backoff.WithoutJitter(FirstLoginCheck, left, checks), connection.Closed);
         }
 
         lock (gate)
