@@ -24,6 +24,12 @@ internal static class FailureText
             _ => failure.Message,
         };
 
+    /// <summary>
+    /// Returns a colon and why a request for the controller has failed. Empty if the client has only stopped waiting: that message would
+    /// blame the broker that forwards the request.
+    /// </summary>
+    public static string OfForwarded(KafkaException failure) => failure.Code == ErrorCode.BrokerNotAvailable ? "" : $": {failure.Message}";
+
     // Nothing listens at the address, or something else than a broker. Other messages say what to change.
     private static bool IsElsewhere(Exception? failure) =>
         failure is System.Net.Sockets.SocketException or WireFormatException

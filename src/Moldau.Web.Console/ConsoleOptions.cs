@@ -12,7 +12,7 @@ internal sealed record ConsoleOptions
     /// <summary>Gets the colour of the head and the icon: one of <see cref="ConsoleAssets.Colors"/>.</summary>
     public string Color { get; init; } = "gray";
 
-    /// <summary>Gets how long a page waits for a broker; null for as long as the client retries an operation.</summary>
+    /// <summary>Gets how long a silent broker may delay a page; null for the time limit of the client's operations.</summary>
     public TimeSpan? Wait { get; init; }
 
     /// <summary>Gets a function that returns how a visitor reaches the schema registry; null if there is none.</summary>

@@ -104,11 +104,12 @@ internal sealed class WebConsole : IAsyncDisposable
         }
         catch (Exception e) when (!reply.HasBegun && Explain(e) is { } found)
         {
-            await SendPageAsync(FailurePage(request, form, html, found.Message), found.Status, reply);
+            WriteFailure(request, form, html, found.Message);
+            await SendPageAsync(html.Take(), found.Status, reply);
         }
     }
 
-    private static byte[] FailurePage(HttpRequest request, PageRequest? form, Html html, string message)
+    private static void WriteFailure(HttpRequest request, PageRequest? form, Html html, string message)
     {
         html.Take();
         PageFrame.Begin(html, request.Method == "POST" ? "This was not done" : "This page cannot be shown", "");
@@ -116,7 +117,6 @@ internal sealed class WebConsole : IAsyncDisposable
         if (form is not null && ConsolePages.Corrections.TryGetValue(request.Path, out Action<PageRequest, Html>? write))
             write(form, html);
         PageFrame.End(html);
-        return html.Take();
     }
 
     private static Task SendPageAsync(byte[] page, int status, HttpReply reply) => reply.SendAsync(status, PageType, page, PageHeaders);
@@ -126,7 +126,21 @@ internal sealed class WebConsole : IAsyncDisposable
         var page = new PageRequest(request, visitor);
         var silence = new SilenceNotice(page, html);
         visitor.Trends.Use(visitor.PromptCluster);
-        switch (request.Path)
+        try
+        {
+            await WritePageAsync(request.Path, page, reply, html, silence);
+        }
+        catch (Exception e) when (e is KafkaException or PageException && !reply.HasBegun && Explain(e) is { Status: 503 } found)
+        {
+            WriteFailure(request, form: null, html, found.Message);
+            silence.WriteSuspects();
+            await SendPageAsync(html.Take(), found.Status, reply);
+        }
+    }
+
+    private static async Task WritePageAsync(string path, PageRequest page, HttpReply reply, Html html, SilenceNotice silence)
+    {
+        switch (path)
         {
             case "/records":
                 await RecordsPage.WriteAsync(page, html, new PageStream(reply, html, silence, PageType, PageHeaders));
@@ -139,8 +153,8 @@ internal sealed class WebConsole : IAsyncDisposable
                 return;
         }
 
-        if (!ConsolePages.All.TryGetValue(request.Path, out Func<PageRequest, Html, Task>? write))
-            throw new PageException(404, $"There is no page '{request.Path}'.");
+        if (!ConsolePages.All.TryGetValue(path, out Func<PageRequest, Html, Task>? write))
+            throw new PageException(404, $"There is no page '{path}'.");
         await write(page, html);
         silence.Write();
         await SendPageAsync(html.Take(), 200, reply);

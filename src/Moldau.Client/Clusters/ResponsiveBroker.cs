@@ -18,7 +18,10 @@ internal static class ResponsiveBroker
     /// <exception cref="KafkaException">No broker answers.</exception>
     public static async Task<KafkaConnection> ConnectAsync(Cluster cluster, CancellationToken cancellation)
     {
-        Task<KafkaConnection> first = ProbeAsync(cluster.Links.ConnectAnyAsync(cluster.Snapshot, isRepeated: false, cancellation));
+        Task<KafkaConnection> first = ProbeAsync(
+            cluster.Links.ConnectAnyAsync(cluster.Snapshot, isRepeated: false, cancellation),
+            cancellation
+        );
         using var over = new CancellationTokenSource(HeadStart, cluster.Scheduler.Time);
         try
         {
@@ -27,14 +30,19 @@ internal static class ResponsiveBroker
         catch (Exception e) when (e is OperationCanceledException or KafkaException { Code: ErrorCode.BrokerNotAvailable })
         {
             cancellation.ThrowIfCancellationRequested();
-            return await cluster.Links.ConnectAll(cluster.Snapshot, cancellation).Select(ProbeAsync).Aggregate(first, Race.FirstSuccess);
+            return await cluster
+                .Links.ConnectAll(cluster.Snapshot, cancellation)
+                .Select(opening => ProbeAsync(opening, cancellation))
+                .Aggregate(first, Race.FirstSuccess);
         }
+    }
 
-        async Task<KafkaConnection> ProbeAsync(Task<KafkaConnection> opening)
-        {
-            KafkaConnection connection = await opening;
-            await connection.SendAsync(new MetadataRequest { Topics = [] }, cancellation: cancellation);
-            return connection;
-        }
+    /// <summary>Returns a connection when its broker has answered a small request.</summary>
+    /// <exception cref="KafkaException">The broker does not answer.</exception>
+    public static async Task<KafkaConnection> ProbeAsync(Task<KafkaConnection> opening, CancellationToken cancellation)
+    {
+        KafkaConnection connection = await opening;
+        await connection.SendAsync(new MetadataRequest { Topics = [] }, cancellation: cancellation);
+        return connection;
     }
 }

@@ -48,11 +48,11 @@ internal sealed class FirstUnread
         begun = session.Time.GetTimestamp();
     }
 
-    private bool HasTime => session.Time.GetElapsedTime(begun) < Longest;
+    private bool HasTime => session.Time.GetElapsedTime(begun) < (session.Timeout < Longest ? session.Timeout : Longest);
 
     /// <summary>
     /// Returns the lag at each place whose partition has a known end. Its age is unknown, and markers of transactions count, if its record
-    /// is not read within two seconds, if the caller may not read it, or if it is damaged.
+    /// is not read within two seconds or a shorter timeout, if the caller may not read it, or if it is damaged.
     /// </summary>
     /// <param name="session">The cluster.</param>
     /// <param name="places">The offsets of the groups.</param>

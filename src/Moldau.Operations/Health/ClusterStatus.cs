@@ -69,7 +69,7 @@ internal sealed record ClusterStatus(
         List<PartitionStatus> partitions = PartitionStatus.Of(view, minIsr);
         List<string> problems = HealthProblems.Of(view, (await quorum).Found, partitions);
         if ((await quorum).Error is { } error)
-            problems.Insert(0, $"the metadata quorum has no leader, or does not answer: {error.Message}");
+            problems.Insert(0, $"the metadata quorum has no leader, or does not answer{FailureText.OfForwarded(error)}");
         return new ClusterStatus(view, (await quorum).Found, partitions, lags, problems)
         {
             Failures = brokers.Failures,

@@ -50,6 +50,7 @@ internal static class ReassignmentsPage
     // On connections of its own: without a controller the request stays unanswered, and would hold up those of other pages.
     private static async Task<PartitionReassignment[]> ListAsync(IClusterAccess cluster)
     {
+        Task probed = SilenceNotice.ProbeAsync(cluster);
         await using KafkaClient client = cluster.CreateClient();
         try
         {
@@ -62,7 +63,11 @@ internal static class ReassignmentsPage
         }
         catch (KafkaException e) when (!AccessErrors.IsRefusal(e.Code))
         {
-            throw new PageException(503, $"Only the controller knows the reassignments, and no answer has come from it: {e.Message}.");
+            await probed;
+            throw new PageException(
+                503,
+                $"Only the controller knows the reassignments, and no answer has come from it{FailureText.OfForwarded(e)}."
+            );
         }
     }
 

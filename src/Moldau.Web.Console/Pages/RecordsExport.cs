@@ -22,7 +22,7 @@ internal static class RecordsExport
         TopicMetadata topic = await RecordSelection.FindTopicAsync(page.Cluster, page.Required("topic"));
         await using RecordScan scan = await selection.BeginAsync(topic, selection.Options with { Reader = page.PatientCluster });
         if (scan.Unread.Count > 0)
-            throw new PageException(503, $"{RecordScan.Describe(scan.Unread)}: the file would lack records. Choose a partition, or wait.");
+            throw new PageException(503, $"{scan.DescribeUnread()}: the file would lack records. Choose a partition, or wait.");
         var printer = new RecordPrinter("json", [], []);
         string? problem;
         try
@@ -32,7 +32,7 @@ internal static class RecordsExport
                 printer.Print(record);
                 return printer.IsFull ? FlushAsync() : Task.CompletedTask;
             });
-            problem = scan.Unread.Count > 0 ? RecordScan.Describe(scan.Unread) : null;
+            problem = scan.Unread.Count > 0 ? scan.DescribeUnread() : null;
         }
         catch (KafkaException e) when (reply.HasBegun || !AccessErrors.IsRefusal(e.Code))
         {

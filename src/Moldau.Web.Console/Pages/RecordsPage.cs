@@ -116,7 +116,7 @@ internal static class RecordsPage
         IReadOnlyList<int> unread = scan.Unread;
         if (unread.Count > named)
         {
-            string silent = RecordScan.Describe([.. unread.Skip(named)]);
+            string silent = scan.DescribeUnread(named);
             html.Write($"<p class=\"bad\" role=\"alert\">{silent}: records are missing here. The link to further ones tries again.</p>");
         }
 

@@ -1,9 +1,12 @@
+using Moldau.Client;
 using Moldau.Client.Schemas;
 using Moldau.Client.Schemas.Registry;
 using Moldau.Operations.Registries;
+using Moldau.Protocol;
 using Moldau.Schemas;
 using Moldau.Web.Actions;
 using Moldau.Web.Markup;
+using Moldau.Web.Schemas;
 
 namespace Moldau.Web.Pages;
 
@@ -17,8 +20,9 @@ internal static class SchemaEditor
     public static async Task WriteAsync(PageRequest page, Html html)
     {
         string subject = page["subject"];
-        using RegistryApi registry = page.Schemas.OpenToChange(page.Cluster.Timeout);
-        SubjectVersion? shown = subject.Length == 0 ? null : await FindAsync(registry, subject, page.Number("version"));
+        if (!page.Schemas.CanChange)
+            throw new PageException(409, ConsoleSchemas.WhyUnchangeable);
+        SubjectVersion? shown = subject.Length == 0 ? null : await ReadAsync(page, subject);
         PageFrame.Begin(html, shown is null ? "New schema" : $"Next version of {subject}", "schemas");
         if (shown?.Schema is { } schema)
         {
@@ -59,6 +63,20 @@ internal static class SchemaEditor
     /// <summary>Writes the form as it was sent.</summary>
     public static void WriteAgain(PageRequest form, Html html) =>
         WriteForm(html, form["subject"], form["type"], form["schema"], form["references"]);
+
+    // From the topic, like the other pages: a registry would wait for a silent broker, and not tell which it is.
+    private static async Task<SubjectVersion?> ReadAsync(PageRequest page, string subject)
+    {
+        try
+        {
+            using RegistryApi registry = await page.Schemas.OpenAsync();
+            return await FindAsync(registry, subject, page.Number("version"));
+        }
+        catch (KafkaException e) when (e.Code == ErrorCode.UnknownTopicOrPartition)
+        {
+            return null;
+        }
+    }
 
     private static async Task<SubjectVersion?> FindAsync(RegistryApi registry, string subject, int? version)
     {

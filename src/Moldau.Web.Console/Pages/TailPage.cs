@@ -92,9 +92,7 @@ internal static class TailPage
     {
         html.Write($"<div id=\"notices\">");
         if (scan.Unread.Count > 0)
-            html.Write(
-                $"<p class=\"bad\" role=\"alert\">{RecordScan.Describe(scan.Unread)}: records are missing here until that changes.</p>"
-            );
+            html.Write($"<p class=\"bad\" role=\"alert\">{scan.DescribeUnread()}: records are missing here until that changes.</p>");
         if (waiting.Length > 0)
         {
             html.Write(

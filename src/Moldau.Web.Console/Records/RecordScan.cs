@@ -22,6 +22,7 @@ internal sealed class RecordScan : IAsyncDisposable
 
     private readonly IClusterAccess cluster;
     private readonly ConsoleSchemas schemas;
+    private readonly IClusterAccess lookups;
     private readonly SearchPace pace;
     private readonly Consumer consumer;
     private readonly bool isBackwards,
@@ -38,7 +39,7 @@ internal sealed class RecordScan : IAsyncDisposable
 
     private RecordScan(ScanOptions options)
     {
-        (cluster, schemas) = (options.Reader, options.Schemas);
+        (cluster, lookups, schemas) = (options.Reader, options.Cluster, options.Schemas);
         (isBackwards, showsUncommitted) = (options.IsBackwards, options.ShowsUncommitted);
         pace = new SearchPace(cluster);
         transactions = new TransactionLookup(cluster);
@@ -115,9 +116,9 @@ internal sealed class RecordScan : IAsyncDisposable
         return scan;
     }
 
-    /// <summary>Returns the beginning of a sentence that names partitions that do not answer.</summary>
-    public static string Describe(IReadOnlyList<int> partitions) =>
-        partitions is [int one] ? $"Partition {one} does not answer" : $"Partitions {string.Join(", ", partitions.Order())} do not answer";
+    /// <summary>Returns the beginning of a sentence about the partitions of <see cref="Unread"/>, with their brokers.</summary>
+    /// <param name="skipped">The number of partitions that have been named before.</param>
+    public string DescribeUnread(int skipped = 0) => Describe([.. unread.Keys.Skip(skipped)]);
 
     /// <summary>Adds a partition to <see cref="Unread"/>. It is not asked again.</summary>
     public void LeaveOut(TopicPartition partition, ErrorCode reason) => unread[partition] = reason;
@@ -186,11 +187,27 @@ internal sealed class RecordScan : IAsyncDisposable
             return null;
         throw Silent();
 
-        KafkaTimeoutException Silent() => new($"{Describe([partition.Partition])}. Try again later.");
+        KafkaTimeoutException Silent() => new($"{scan.Describe([partition])}. Try again later.");
     }
 
     /// <inheritdoc/>
     public ValueTask DisposeAsync() => consumer.DisposeAsync();
+
+    // Without a leader, a partition waits for its replicas.
+    private string Describe(TopicPartition[] partitions)
+    {
+        int[] brokers =
+        [
+            .. partitions
+                .Select(lookups.Client.Snapshot.Partition)
+                .SelectMany(static each => each is { LeaderId: >= 0 } ? [each.LeaderId] : each?.Replicas ?? [])
+                .Distinct()
+                .Order(),
+        ];
+        string numbers = string.Join(", ", partitions.Select(static each => each.Partition).Order()),
+            where = brokers.Length == 0 ? "" : $" (broker {string.Join(", ", brokers)})";
+        return partitions.Length == 1 ? $"Partition {numbers} does not answer{where}" : $"Partitions {numbers} do not answer{where}";
+    }
 
     private bool IsOpen(TopicPartition partition) => left[partition].From < left[partition].To && !unread.ContainsKey(partition);
 

@@ -129,7 +129,7 @@ internal sealed class ConsoleSchemas
         }
         catch (KafkaException e) when (editable is not null && AccessErrors.IsRefusal(e.Code))
         {
-            return editable with { RequestTimeout = cluster.Timeout };
+            return editable with { RequestTimeout = cluster.Timeout, Retries = 0 };
         }
     }
 

@@ -90,12 +90,13 @@ internal sealed class Visitor : IClusterUser
         await doctorCluster.DisposeAsync();
     }
 
-    // The last quarter of the time is for the look-ups before a request, and for the rest of the page.
+    // The whole page has to be there in that time. A broker gets half of it, an operation with its look-ups and retries a little more, and
+    // the rest is for what the page asks the others before and after.
     private static ClientOptions Prompt(ClientOptions options, TimeSpan wait) =>
         options with
         {
-            OperationTimeout = wait,
-            BrokerWaitMax = wait * 0.75,
+            OperationTimeout = wait * 0.65,
+            BrokerWaitMax = wait * 0.5,
             RequestTimeout = wait > options.RequestTimeout ? wait : options.RequestTimeout,
             ReconnectBackoff = ReconnectPause,
             ReconnectBackoffMax = ReconnectPause,

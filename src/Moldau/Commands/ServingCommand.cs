@@ -43,7 +43,7 @@ internal static class ServingCommand
 
     private static readonly Option<double> Wait = new("--wait")
     {
-        Description = "How long a page waits for a broker before it shows what the others know, in seconds.",
+        Description = "How long a silent broker may delay a page, which then shows what the others know, in seconds.",
         HelpName = "SECONDS",
         DefaultValueFactory = static _ => 2,
     };

@@ -44,11 +44,12 @@ public sealed partial class RecordScanTests
         using var browser = new Browser(console.Url);
 
         string page = await browser.PageAsync($"{Records}&q=order");
-        Assert.Contains("Partition 1 does not answer", page, StringComparison.Ordinal);
+        Assert.Contains("Partition 1 does not answer (broker 2)", page, StringComparison.Ordinal);
         Assert.Equal([(0, 1L), (0, 0L)], ListedIn(page));
         (HttpStatusCode status, string refusal) = await browser.OpenAsync(Export);
         Assert.Equal(HttpStatusCode.ServiceUnavailable, status);
         Assert.Contains("Partition 1 does not answer", refusal, StringComparison.Ordinal);
+        Assert.Contains(">Broker 2</a> does not answer", refusal, StringComparison.Ordinal);
         // A position survives a page on which its partition is missing.
         Assert.EndsWith("&at=1-1", LinkIn(await browser.PageAsync($"{Records}&at=1-1")), StringComparison.Ordinal);
 
@@ -73,7 +74,10 @@ public sealed partial class RecordScanTests
         Task<(HttpStatusCode Status, string Page)> record = browser.OpenAsync($"record?topic={Topic}&partition=0&offset=0");
         using HttpResponseMessage export = await program.GetAsync(Export, HttpCompletionOption.ResponseHeadersRead, Cancellation);
         using var file = new StreamReader(await export.Content.ReadAsStreamAsync(Cancellation));
-        Assert.Equal("""{"error":"This file is incomplete. Partition 0 does not answer"}""", await file.ReadLineAsync(Cancellation));
+        Assert.Equal(
+            """{"error":"This file is incomplete. Partition 0 does not answer (broker 1)"}""",
+            await file.ReadLineAsync(Cancellation)
+        );
         await Assert.ThrowsAnyAsync<IOException>(() => file.ReadToEndAsync(Cancellation));
         Assert.Equal(HttpStatusCode.ServiceUnavailable, (await record).Status);
         string page = await search;

@@ -1,5 +1,7 @@
+using System.Net;
 using Moldau.Client.Admin;
 using Moldau.Client.Producing;
+using Moldau.Client.Schemas;
 using Moldau.Protocol;
 using Moldau.Web;
 
@@ -60,6 +62,35 @@ public sealed class SilentBrokerTests
         await cluster.Browser.UntilAsync("records?topic=orders", static page =>
             !page.Contains("does not answer", StringComparison.Ordinal)
         );
+    }
+
+    [Fact]
+    [Trait("category", "full")]
+    public async Task Pages_that_cannot_be_shown_name_the_silent_broker()
+    {
+        // The registry is never asked.
+        var options = new ConsoleOptions
+        {
+            Wait = TimeSpan.FromSeconds(2),
+            Registry = static _ => new SchemaRegistryOptions { Addresses = [] },
+        };
+        await using ConsoleCluster cluster = await ConsoleCluster.StartAsync(nodes: 3, options);
+        int silent = (await cluster.Kafka.Client.Admin.Quorum.DescribeAsync(Cancellation)).LeaderId % 3 + 1;
+        await cluster.CreateAsync("orders", [silent]);
+        await cluster.CreateAsync("_schemas", [silent]);
+        cluster.Kafka.Pause(silent);
+        cluster.Kafka.FailNext(ApiKey.ListPartitionReassignments, ErrorCode.NotController, times: int.MaxValue);
+
+        foreach (
+            string address in (string[])["reassignments", "edit-schema?subject=a", "schemas", "record?topic=orders&partition=0&offset=0"]
+        )
+        {
+            (HttpStatusCode status, string page) = await cluster.Browser.OpenAsync(address);
+            Assert.Equal(HttpStatusCode.ServiceUnavailable, status);
+            Assert.Contains($">Broker {silent}</a>", page, StringComparison.Ordinal);
+        }
+
+        cluster.Kafka.Resume(silent);
     }
 
     [Fact]

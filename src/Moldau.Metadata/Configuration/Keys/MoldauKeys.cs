@@ -173,7 +173,7 @@ public static class MoldauKeys
         "moldau.console.wait.ms",
         2000,
         ConfigRule.Between(100, 600_000),
-        Low(ReadOnly, "How long a page of the web console waits for a broker, before it shows what the others know.")
+        Low(ReadOnly, "How long a silent broker may delay a page of the web console, which then shows what the others know.")
     );
 
     public static readonly ConfigKey<string?> ConsoleUrl = Section.String(
