@@ -53,13 +53,13 @@ internal sealed class ClientAccount(ClientIdentity identity, bool isNode, long f
     }
 
     /// <summary>Counts a response with an error.</summary>
-    public void Failed(string api, string error, long nowMs)
+    public void Failed(string api, string error, string? subject, long nowMs)
     {
         lock (Gate)
         {
             counts.Errors++;
             ClientError? before = Array.Find(errors, each => each.Api == api && each.Error == error);
-            errors = WithLatest(errors, before, new ClientError(api, error, (before?.Count ?? 0) + 1, nowMs));
+            errors = WithLatest(errors, before, new ClientError(api, error, (before?.Count ?? 0) + 1, nowMs) { Subject = subject });
         }
     }
 

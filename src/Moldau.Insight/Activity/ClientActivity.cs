@@ -105,7 +105,11 @@ public sealed record TopicActivity(string Topic, RecordFlow Records = default, R
 /// <param name="Error">Kafka's name of the error.</param>
 /// <param name="Count">The number of responses.</param>
 /// <param name="LastMs">The time of the last one.</param>
-public sealed record ClientError(string Api, string Error, long Count, long LastMs);
+public sealed record ClientError(string Api, string Error, long Count, long LastMs)
+{
+    /// <summary>Gets or sets what the last request has asked for, such as <c>topic orders</c>; null if that is not known.</summary>
+    public string? Subject { get; set; }
+}
 
 /// <summary>Represents the records of a client that a topic has refused with one error.</summary>
 /// <param name="Topic">The topic.</param>

@@ -16,17 +16,19 @@ internal sealed record Diagnosis(IReadOnlyList<Finding> Findings, IReadOnlyList<
     /// <summary>The number of findings of one rule that people get to see. More would hide those of other rules.</summary>
     private const int ShownPerRule = 5;
 
-    /// <summary>Gets the first findings of each rule.</summary>
-    public IReadOnlyList<Finding> Shown =>
-        [.. Findings.Intersect(Findings.GroupBy(static each => each.Rule).SelectMany(static same => same.Take(ShownPerRule)))];
+    /// <summary>Gets the first findings of each rule, without the remedies that would repeat those of the finding before.</summary>
+    public IReadOnlyList<Finding> Shown => [.. First.Zip(First.Prepend(null), WithoutRepeats)];
 
     /// <summary>Gets a sentence for each rule with findings that are not <see cref="Shown"/>.</summary>
     public IEnumerable<string> Omissions =>
-        from same in Findings.Except(Shown).GroupBy(static each => each.Rule)
+        from same in Findings.Except(First).GroupBy(static each => each.Rule)
         select $"{same.Key}: {same.Count()} more, about {Phrases.List(same.Select(static each => each.Subject.Name).Distinct())}.";
 
     /// <summary>Gets whether there is no finding other than notices.</summary>
     public bool IsHealthy => Findings.All(static finding => finding.Severity == Severity.Notice);
+
+    private IEnumerable<Finding> First =>
+        Findings.Intersect(Findings.GroupBy(static each => each.Rule).SelectMany(static same => same.Take(ShownPerRule)));
 
     /// <summary>Returns the findings about one topic, group, broker, transaction or client.</summary>
     public IEnumerable<Finding> About(Subject subject) => Findings.Where(finding => finding.Subject == subject);
@@ -54,6 +56,21 @@ internal sealed record Diagnosis(IReadOnlyList<Finding> Findings, IReadOnlyList<
             ["findings"] = new JsonArray([.. Findings.Select(ToJson)]),
             ["notExamined"] = new JsonArray([.. Gaps.Select(static gap => new JsonObject { ["what"] = gap.What, ["why"] = gap.Why })]),
         };
+
+    // The first remedy stays if another one is new, because the others are alternatives to it.
+    private static Finding WithoutRepeats(Finding finding, Finding? before)
+    {
+        bool IsNew(Remedy remedy) =>
+            before?.Remedies.Any(each => each.Text == remedy.Text && $"{each.Command}" == $"{remedy.Command}") != true;
+
+        return finding with
+        {
+            Remedies =
+                finding.Remedies.Count == 0 || finding.Remedies.Any(IsNew)
+                    ? [.. finding.Remedies.Where((remedy, index) => index == 0 || IsNew(remedy))]
+                    : [new Remedy("The same helps as for the finding above.")],
+        };
+    }
 
     private static JsonObject ToJson(Finding finding) =>
         new()

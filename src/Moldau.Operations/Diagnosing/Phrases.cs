@@ -18,9 +18,15 @@ internal static class Phrases
         return string.Join(", ", all.Take(NamesMax)) + (all.Length > NamesMax ? $" and {all.Length - NamesMax} more" : "");
     }
 
-    /// <summary>Returns the names of partitions, those of internal topics last.</summary>
+    /// <summary>Returns the names of partitions, sorted, those of internal topics last.</summary>
     public static string Partitions(IEnumerable<TopicPartition> partitions) =>
-        List(partitions.OrderBy(static each => TopicOrder.IsInternal(each.Topic)).Select(static each => $"{each}"));
+        List(
+            partitions
+                .OrderBy(static each => TopicOrder.IsInternal(each.Topic))
+                .ThenBy(static each => each.Topic, StringComparer.Ordinal)
+                .ThenBy(static each => each.Partition)
+                .Select(static each => $"{each}")
+        );
 
     /// <summary>Returns the topics of partitions with their numbers, internal ones last: <c>orders (3 partitions), users-0</c>.</summary>
     public static string Topics(IEnumerable<TopicPartition> partitions) =>

@@ -20,6 +20,27 @@ public sealed class NodeEventTests
     ];
 
     [Fact]
+    public void The_error_of_a_client_names_the_topic_or_group_that_it_waits_for() =>
+        NodeWorld.Run(
+            async world =>
+            {
+                RawClient client = await world.ConnectAsync();
+                var metadata = new MetadataRequest { Topics = [], AllowAutoTopicCreation = false };
+                metadata.Topics.Add().Name = "ordres";
+                await client.AskAsync(metadata, 9, "shop");
+                await client.AskAsync(new FindCoordinatorRequest { Key = "billing" }, 3, "shop");
+                await client.AskAsync(new FindCoordinatorRequest { KeyType = 1, CoordinatorKeys = ["pay-7"] }, 4, "till");
+
+                Assert.Equal(
+                    ["group billing", "topic ordres"],
+                    (await world.ClientAsync("shop")).Errors.Select(static each => each.Subject).Order()
+                );
+                Assert.Equal("transactional id pay-7", Assert.Single((await world.ClientAsync("till")).Errors).Subject);
+            },
+            ("offsets.topic.replication.factor", "3")
+        );
+
+    [Fact]
     public void Refused_records_are_logged_once_and_then_counted() =>
         NodeWorld.Prepare(async world =>
         {

@@ -288,6 +288,20 @@ public sealed class NodeDiagnosisTests
     }
 
     [Fact]
+    [Trait("category", "full")]
+    public async Task Records_that_a_full_volume_refuses_are_explained()
+    {
+        await using TestKafka kafka = await TestKafka.StartAsync();
+        await kafka.ProduceAsync("orders", null, "an order");
+        kafka.SetDiskFull(1);
+        await using var producer = new Producer(kafka.Client);
+        Task retried = producer.ProduceAsync(new ProducerRecord("orders", Noise(10)));
+        await ExpectAsync(kafka.BootstrapServers, RuleNames.RecordsRefused, ["KAFKA_STORAGE_ERROR: ", "is full"]);
+        kafka.SetDiskFull(1, false);
+        await retried;
+    }
+
+    [Fact]
     public async Task An_idle_broker_gets_the_move_that_helps()
     {
         await using Ward ward = await Ward.StartAsync(3);

@@ -15,6 +15,7 @@ public sealed class RuleTests
 {
     private const long NowMs = 1_000_000;
     private static readonly TopicPartition Orders = new("orders", 0);
+    private static readonly ClientIdentity Shop = new("alice", "shop", "10.0.0.1", "librdkafka", "2");
 
     [Fact]
     public void A_volume_warns_below_the_threshold_and_has_other_findings_when_it_is_full_offline_or_hangs()
@@ -143,6 +144,106 @@ public sealed class RuleTests
     [Fact]
     public void A_member_that_leaves_without_a_reason_and_keeps_its_connections_polls_too_rarely() =>
         Assert.Contains("max.poll.interval.ms", Assert.Single(Texts(WithDepartures(1, 3, closedConnections: 1))), StringComparison.Ordinal);
+
+    [Theory]
+    [InlineData(ErrorCode.None, 0, 1, "a disk of broker 1 is full.", "Enlarge the volume")]
+    [InlineData(ErrorCode.KafkaStorageError, 500, 1, "a disk of broker 1 has failed", "Replace the disk")]
+    [InlineData(ErrorCode.None, 500, 3000, "a disk of broker 1 is slow", "Check the disk")]
+    [InlineData(ErrorCode.None, 500, 1, "a disk of broker 1 was full or did not answer for 2 s", "The log of that broker")]
+    public void A_storage_error_is_explained_by_the_disk(ErrorCode state, long free, double flushMs, string reason, string remedy)
+    {
+        var client = new ClientActivity(Shop) { Refusals = [new("orders", "KAFKA_STORAGE_ERROR", 7, NowMs)] };
+        NodeReport[] reports =
+        [
+            new()
+            {
+                Node = 1,
+                NowMs = NowMs,
+                Clients = [client],
+                Gauges = [new(NodeGauge.FlushMs, "", flushMs)],
+            },
+            new()
+            {
+                Node = 2,
+                NowMs = NowMs,
+                Gauges = [new(NodeGauge.FlushMs, "", 3000)],
+            },
+        ];
+        Evidence evidence = Of([], new LogDirDescription("/data", state, 1000, free, [])) with
+        {
+            Insight = new ClusterInsight(reports, []),
+        };
+        Finding finding = Assert.Single(Doctor.Diagnose(evidence).Findings, static each => each.Rule == RuleNames.RecordsRefused);
+        Assert.Contains($"KAFKA_STORAGE_ERROR: {reason}", finding.Text, StringComparison.Ordinal);
+        Assert.StartsWith(remedy, Assert.Single(finding.Remedies).Text, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_client_is_named_with_the_topic_that_it_waits_for()
+    {
+        var client = new ClientActivity(Shop)
+        {
+            Connections = 1,
+            Errors = [new("Metadata", "UNKNOWN_TOPIC_OR_PARTITION", 50, NowMs) { Subject = "topic ordres" }],
+        };
+        var insight = new ClusterInsight(
+            [
+                new NodeReport
+                {
+                    Node = 1,
+                    NowMs = NowMs,
+                    Clients = [client],
+                },
+            ],
+            []
+        );
+        Assert.EndsWith(
+            "It has asked for topic ordres.",
+            Assert.Single(Texts(Of([]) with { Insight = insight })),
+            StringComparison.Ordinal
+        );
+    }
+
+    [Theory]
+    [InlineData(1, "Start more consumers")]
+    [InlineData(3, "End its rebalances first")]
+    public void A_slow_group_gets_no_more_members_while_one_keeps_dropping_out(int departures, string remedy)
+    {
+        Evidence evidence = WithDepartures(1, departures, closedConnections: 1);
+        WatchedGroup group = evidence.Groups[0];
+        WatchedPosition[] positions =
+        [
+            .. ((int[])[10, 2]).Select(number => new WatchedPosition(new("orders", number), 0, group.Latest.Members[0])
+            {
+                IsBehind = true,
+                Advance = 1,
+                Lag = 9000,
+                Seconds = number,
+            }),
+        ];
+        evidence = evidence with
+        {
+            Groups = [group with { Positions = positions }],
+            Partitions = positions.ToDictionary(static each => each.Partition, static _ => new WatchedPartition(0, 9000)),
+        };
+        Finding slow = Assert.Single(Doctor.Diagnose(evidence).Findings, static each => each.Rule == RuleNames.GroupSlow);
+        Assert.Contains("behind on orders-2, orders-10:", slow.Text, StringComparison.Ordinal);
+        Assert.StartsWith(remedy, slow.Remedies[0].Text, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void People_are_not_shown_the_remedies_of_the_finding_before_again()
+    {
+        static Finding About(string topic) =>
+            new("rule", Severity.Warning, Subject.Cluster, "", [new("Look.", ShellCommand.Of("topic describe", topic)), new("Or wait.")]);
+
+        var diagnosis = new Diagnosis([About("a"), About("a"), About("b")], []);
+        Assert.Equal(
+            ["Look. Or wait.", "The same helps as for the finding above.", "Look."],
+            diagnosis.Shown.Select(static finding => string.Join(' ', finding.Remedies.Select(static each => each.Text)))
+        );
+        Assert.Empty(diagnosis.Omissions);
+    }
 
     private static Evidence WithDepartures(int members, int departures, int closedConnections)
     {

@@ -25,7 +25,12 @@ internal sealed class RequestOutcomes(ClientTable clients, EventLog events)
             Throttled(context, throttleMs);
         if (FirstError(context) is not ErrorCode.None and var error)
         {
-            context.Connection.Usage?.Account.Failed(context.Handler.Name, error.KafkaName(), clients.NowMs);
+            context.Connection.Usage?.Account.Failed(
+                context.Handler.Name,
+                error.KafkaName(),
+                ErrorSubject.Of(context, error),
+                clients.NowMs
+            );
             if (RefusalEvents.Of(context, error) is { } refusal)
                 events.Add(refusal);
         }

@@ -31,6 +31,33 @@ internal static class DiskRules
         where broker.Value.Any(static each => each.Error != ErrorCode.None || each.UsableBytes == 0)
         select broker.Key;
 
+    /// <summary>Returns why brokers have answered KAFKA_STORAGE_ERROR, as far as their disks still show it, and what helps.</summary>
+    public static (string Reason, IReadOnlyList<Remedy> Remedies) ExplainRefusal(Evidence evidence, IReadOnlyCollection<int> brokers)
+    {
+        Finding? cause = Apply(evidence)
+            .Where(each => each.Rule != RuleNames.DiskFilling && brokers.Select(Subject.Broker).Contains(each.Subject))
+            .MaxBy(static each => each.Severity);
+        string disk = $"a disk of broker {cause?.Subject.Name ?? string.Join(" or ", brokers)}";
+        return cause?.Rule switch
+        {
+            RuleNames.DiskFull => ($"{disk} is full", [cause.Remedies[0]]),
+            RuleNames.DiskFailed => ($"{disk} has failed or does not answer", [cause.Remedies[0]]),
+            RuleNames.DiskSlow => (
+                $"{disk} is slow, and takes no records while a write or flush lasts for more than 2 s",
+                [cause.Remedies[0]]
+            ),
+            _ => (
+                $"{disk} was full or did not answer for 2 s, or the node lacked file descriptors",
+                [
+                    new Remedy(
+                        "The log of that broker has the cause, which its disks no longer show. Producers try again by themselves.",
+                        ShellCommand.Of("cluster logs")
+                    ),
+                ]
+            ),
+        };
+    }
+
     private static Finding? OfDirectory(ClusterStatus status, int broker, LogDirDescription directory)
     {
         if (directory.Error != ErrorCode.None)

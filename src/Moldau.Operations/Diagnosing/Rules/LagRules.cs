@@ -18,6 +18,9 @@ internal static class LagRules
     // Rates that are closer than this are equal, as far as a short watch can tell.
     private const double CatchingUpFactor = 1.05;
 
+    private static readonly Remedy Faster = new("Or make the application faster for each record."),
+        EndCycle = new("End its rebalances first, as the finding about them says: each one interrupts the reading.");
+
     private enum Cause
     {
         Unread,
@@ -35,7 +38,9 @@ internal static class LagRules
             .ToLookup(static each => each.Subject);
         return evidence
             .Groups.SelectMany(group =>
-                OfLag(evidence, group, departures[group.Id].LastOrDefault()).Concat(OfIdleMembers(group)).Concat(OfNoPartitions(group))
+                OfLag(evidence, group, departures[group.Id].LastOrDefault(), cycling.Contains(Subject.Group(group.Id)))
+                    .Concat(OfIdleMembers(group))
+                    .Concat(OfNoPartitions(group))
             )
             .Where(each => each.Rule != RuleNames.GroupNoMembers || !cycling.Contains(each.Subject));
     }
@@ -47,7 +52,7 @@ internal static class LagRules
             ? evidence.Transactions.FirstOrDefault(each => each.Partitions.Contains(position.Partition))
             : null;
 
-    private static IEnumerable<Finding> OfLag(Evidence evidence, WatchedGroup group, ClusterEvent? lastDeparture)
+    private static IEnumerable<Finding> OfLag(Evidence evidence, WatchedGroup group, ClusterEvent? lastDeparture, bool isCycling)
     {
         // A member that works on one partition lets its others wait. Consumers that assign partitions themselves are no members.
         HashSet<string?> working = [.. group.Behind.Where(static each => each.Advance > 0).Select(static each => each.Owner?.Id)];
@@ -69,7 +74,7 @@ internal static class LagRules
         if (stuck.Length > 0)
             yield return Stuck(group, stuck);
         if (causes.Contains(Cause.Slow))
-            yield return Slow(evidence, group, [.. causes[Cause.Slow]]);
+            yield return Slow(evidence, group, [.. causes[Cause.Slow]], isCycling);
     }
 
     private static Finding Unread(Evidence evidence, WatchedGroup group, WatchedPosition[] positions, ClusterEvent? lastDeparture)
@@ -147,7 +152,7 @@ internal static class LagRules
         );
     }
 
-    private static Finding Slow(Evidence evidence, WatchedGroup group, WatchedPosition[] positions)
+    private static Finding Slow(Evidence evidence, WatchedGroup group, WatchedPosition[] positions, bool isCycling)
     {
         double read = positions.Sum(static each => Math.Max(0, each.Advance)) / group.Seconds,
             written = positions.Sum(each => evidence.Partitions[each.Partition].PerSecond);
@@ -173,7 +178,7 @@ internal static class LagRules
                         : $"{Numbers.Of(lag)} wait."
                 )
                 + (members.Length > 0 ? $" Read by {Phrases.List(members)}." : ""),
-            [MoreMembers(group, positions[0].Partition.Topic), new Remedy("Or make the application faster for each record.")]
+            isCycling ? [EndCycle] : [MoreMembers(group, positions[0].Partition.Topic), Faster]
         );
     }
 

@@ -57,20 +57,36 @@ internal static class RefusalRules
             [new Remedy($"Its name, password or token is wrong. The log of broker {refusal.Node} says which (event 90).")]
         );
 
-    private static Finding Refused(Evidence evidence, ClientIdentity client, RecordRefusal refusal, Severity severity) =>
-        new(
+    private static Finding Refused(Evidence evidence, ClientIdentity client, RecordRefusal refusal, Severity severity)
+    {
+        (string? cause, IReadOnlyList<Remedy> remedies) =
+            refusal.Error == "KAFKA_STORAGE_ERROR"
+                ? DiskRules.ExplainRefusal(evidence, BrokersOf(evidence, refusal))
+                : (null, [RemedyFor(client, refusal)]);
+        return new Finding(
             RuleNames.RecordsRefused,
             severity,
             Subject.Topic(refusal.Topic),
             $"Topic {refusal.Topic} has refused {Numbers.Of(refusal.Records, "record")} of client {Phrases.Client(client)}, retries included, last {evidence.Ago(refusal.LastMs)}: {refusal.Error}"
                 + (
                     refusal.Error == "MESSAGE_TOO_LARGE" ? $" for a batch of {Numbers.Of(refusal.Bytes)} bytes"
-                    : refusal.Reason is { } reason ? $": {reason}"
+                    : (refusal.Reason ?? cause) is { } reason ? $": {reason}"
                     : ""
                 )
                 + (refusal.Setting is { } setting ? $" ({setting}={refusal.Limit})." : "."),
-            [RemedyFor(client, refusal)]
+            remedies
         );
+    }
+
+    private static int[] BrokersOf(Evidence evidence, RecordRefusal refusal) =>
+        [
+            .. from report in evidence.Insight.Reports
+            where
+                report
+                    .Clients.SelectMany(static client => client.Refusals)
+                    .Any(each => (each.Topic, each.Error) == (refusal.Topic, refusal.Error) && evidence.SeverityAt(each.LastMs) is not null)
+            select report.Node,
+        ];
 
     private static Remedy RemedyFor(ClientIdentity client, RecordRefusal refusal) =>
         (refusal.Error, refusal.Setting) switch
@@ -85,7 +101,7 @@ internal static class RefusalRules
                 "If the user shall write there, allow it.",
                 ShellCommand.Of("acl add", client.User, "write", $"topic:{refusal.Topic}")
             ),
-            ("NOT_ENOUGH_REPLICAS" or "NOT_ENOUGH_REPLICAS_AFTER_APPEND" or "KAFKA_STORAGE_ERROR", _) => new(
+            ("NOT_ENOUGH_REPLICAS" or "NOT_ENOUGH_REPLICAS_AFTER_APPEND", _) => new(
                 "Bring back the brokers and disks of the topic. Producers try again by themselves.",
                 ShellCommand.Of("cluster status")
             ),
@@ -117,7 +133,12 @@ internal static class RefusalRules
                 : Severity.Notice,
             Subject.Client(client.Identity.ClientId),
             $"Client {Phrases.Client(client.Identity)} has got {same.Key} for {Numbers.Of(same.Sum(static each => each.error.Count), "request")} "
-                + $"({string.Join(", ", same.Select(static each => each.error.Api))}), last {evidence.Ago(last.error.LastMs)}.",
+                + $"({string.Join(", ", same.Select(static each => each.error.Api))}), last {evidence.Ago(last.error.LastMs)}."
+                + (
+                    same.Select(static each => each.error.Subject).OfType<string>().FirstOrDefault() is { } subject
+                        ? $" It has asked for {subject}."
+                        : ""
+                ),
             [last.remedy!]
         );
 
