@@ -10,7 +10,23 @@ namespace Moldau.Storage.Indexes;
 /// <param name="FirstOffset">The offset of its first record in the partition.</param>
 /// <param name="LastOffset">The offset of its abort marker.</param>
 /// <param name="LastStableOffset">The last stable offset of the partition after the marker.</param>
-public readonly record struct AbortedTransaction(ProducerId ProducerId, long FirstOffset, long LastOffset, long LastStableOffset);
+public readonly record struct AbortedTransaction(ProducerId ProducerId, long FirstOffset, long LastOffset, long LastStableOffset)
+{
+    /// <summary>The size of an entry in a transaction index.</summary>
+    public const int EntryBytes = TransactionIndex.EntryBytes;
+
+    /// <summary>Reads an entry of a transaction index. Returns false if it is damaged or of an unknown version.</summary>
+    public static bool TryRead(ReadOnlySpan<byte> entry, out AbortedTransaction aborted)
+    {
+        aborted = new AbortedTransaction(
+            (ProducerId)BinaryPrimitives.ReadInt64BigEndian(entry[2..]),
+            BinaryPrimitives.ReadInt64BigEndian(entry[10..]),
+            BinaryPrimitives.ReadInt64BigEndian(entry[18..]),
+            BinaryPrimitives.ReadInt64BigEndian(entry[26..])
+        );
+        return BinaryPrimitives.ReadInt16BigEndian(entry) == 0 && aborted.FirstOffset < aborted.LastOffset;
+    }
+}
 
 /// <summary>
 /// Represents a segment's <c>.txnindex</c>: the aborted transactions whose marker is in the segment, ordered by marker. New entries stay
@@ -229,8 +245,7 @@ internal sealed class TransactionIndex(IFileSystem files, string path)
             // A power cut may have kept the length of the file and lost its content.
             if (!entry.ContainsAnyExcept((byte)0))
                 continue;
-            AbortedTransaction next = Decode(entry);
-            bool isNext = valid == i && BinaryPrimitives.ReadInt16BigEndian(entry) == 0 && next.FirstOffset < next.LastOffset;
+            bool isNext = AbortedTransaction.TryRead(entry, out AbortedTransaction next) && valid == i;
             if (!isNext || (valid > 0 && next.LastOffset <= loaded[valid - 1].LastOffset))
                 throw new IndexException(path, $"entry {i} is not an aborted transaction");
             loaded[valid++] = next;
@@ -240,14 +255,6 @@ internal sealed class TransactionIndex(IFileSystem files, string path)
         hasZerosAtEnd = valid < loaded.Length;
         return new Content(loaded, valid);
     }
-
-    private static AbortedTransaction Decode(ReadOnlySpan<byte> entry) =>
-        new(
-            (ProducerId)BinaryPrimitives.ReadInt64BigEndian(entry[2..]),
-            BinaryPrimitives.ReadInt64BigEndian(entry[10..]),
-            BinaryPrimitives.ReadInt64BigEndian(entry[18..]),
-            BinaryPrimitives.ReadInt64BigEndian(entry[26..])
-        );
 
     private void Fill(IFile file, long position, Span<byte> window)
     {

@@ -68,7 +68,9 @@ internal static class LargestTimestamp
         try
         {
             var walk = new BatchWalker(file, place.Position, place.End, stackalloc byte[RecordBatchLayout.HeaderBytes]);
-            return walk.MoveNext() && LargestIn(file, walk, start) is { } found && found.TimestampMs == largest.TimestampMs ? found : null;
+            return walk.MoveNext() && BatchSearch.Largest(file, walk, start) is { } found && found.TimestampMs == largest.TimestampMs
+                ? found
+                : null;
         }
         finally
         {
@@ -95,7 +97,7 @@ internal static class LargestTimestamp
                 // If the log starts within a batch, its records have to be read.
                 bool isCut = walk.Header.BaseOffset < start;
                 if (isCut)
-                    cut = LargestIn(file, walk, start);
+                    cut = BatchSearch.Largest(file, walk, start);
                 else
                     best = walk.Position;
                 largest = isCut ? cut?.TimestampMs ?? -1 : walk.Header.MaxTimestamp;
@@ -104,32 +106,11 @@ internal static class LargestTimestamp
             if (best < 0)
                 return cut;
             walk = new BatchWalker(file, best, segment.Size, window);
-            return walk.MoveNext() ? LargestIn(file, walk, start) : null;
+            return walk.MoveNext() ? BatchSearch.Largest(file, walk, start) : null;
         }
         finally
         {
             file.Release();
-        }
-    }
-
-    private static TimestampedOffset? LargestIn(OpenFile file, in BatchWalker at, long start)
-    {
-        using BatchBytes batch = BatchBytes.Read(file, at.Position, at.Size);
-        TimestampedOffset? largest = null;
-        try
-        {
-            foreach (Record record in RecordReader.Open(batch.Memory))
-            {
-                if (record.Offset >= start && record.TimestampMs > (largest?.TimestampMs ?? -1))
-                    largest = new TimestampedOffset(record.TimestampMs, record.Offset, at.Header.LeaderEpoch);
-            }
-
-            return largest;
-        }
-        catch (RecordFormatException)
-        {
-            // Clients can store records that cannot be decompressed. The header still has an offset and a timestamp.
-            return new TimestampedOffset(at.Header.MaxTimestamp, at.Header.BaseOffset, at.Header.LeaderEpoch);
         }
     }
 }

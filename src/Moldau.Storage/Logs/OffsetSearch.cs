@@ -1,7 +1,4 @@
-using Moldau.Protocol;
-using Moldau.Protocol.Batches;
 using Moldau.Storage.Files;
-using Moldau.Storage.Recovery;
 using Moldau.Storage.Segments;
 
 namespace Moldau.Storage.Logs;
@@ -81,7 +78,7 @@ internal static class OffsetSearch
             {
                 if (walk.Header.MaxTimestamp < targetMs || walk.Header.LastOffset < start)
                     continue;
-                if (InBatch(file, walk, targetMs, start) is { } found)
+                if (BatchSearch.AtOrAfter(file, walk, targetMs, start) is { } found)
                     return found;
             }
 
@@ -91,25 +88,5 @@ internal static class OffsetSearch
         {
             file.Release();
         }
-    }
-
-    private static TimestampedOffset? InBatch(OpenFile file, in BatchWalker at, long targetMs, long start)
-    {
-        using BatchBytes batch = BatchBytes.Read(file, at.Position, at.Size);
-        try
-        {
-            foreach (Record record in RecordReader.Open(batch.Memory))
-            {
-                if (record.TimestampMs >= targetMs && record.Offset >= start)
-                    return new TimestampedOffset(record.TimestampMs, record.Offset, at.Header.LeaderEpoch);
-            }
-        }
-        catch (RecordFormatException)
-        {
-            // Clients can store records that cannot be decompressed. The header still has an offset and a timestamp.
-            return new TimestampedOffset(at.Header.MaxTimestamp, at.Header.BaseOffset, at.Header.LeaderEpoch);
-        }
-
-        return null;
     }
 }

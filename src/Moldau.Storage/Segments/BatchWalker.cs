@@ -5,7 +5,7 @@ using Moldau.Storage.Files;
 namespace Moldau.Storage.Segments;
 
 /// <summary>Reads the batch headers of a log file and skips the rest. Checks that each is a batch, but not its content.</summary>
-internal ref struct BatchWalker
+public ref struct BatchWalker
 {
     private readonly IRegionFile file;
     private readonly int end;
