@@ -495,6 +495,23 @@ internal static partial class LogMessages
         string omitted
     );
 
+    [LoggerMessage(4520, LogLevel.Warning, "A download for cold reads has failed ({Times} since the last warning). {Cause}")]
+    public static partial void ColdDownloadFailed(this ILogger logger, string cause, int times);
+
+    [LoggerMessage(
+        4521,
+        LogLevel.Warning,
+        "A file of the cache of cold reads in {Folder} could not be read or deleted: {Cause} ({Times} times since the last warning)"
+    )]
+    public static partial void ColdCacheFailed(this ILogger logger, string folder, string cause, int times);
+
+    [LoggerMessage(
+        4522,
+        LogLevel.Warning,
+        "{Count} cold reads wait for space in {Folder}, whose {Bytes} bytes are all in use by other readers. Make the cache larger, or free space on its disk"
+    )]
+    public static partial void ColdCacheFull(this ILogger logger, int count, string folder, long bytes);
+
     [LoggerMessage(261, LogLevel.Warning, "{Count} more warnings about dead letters of share groups were not logged")]
     public static partial void DeadLetterWarningsDropped(this ILogger logger, int count);
 

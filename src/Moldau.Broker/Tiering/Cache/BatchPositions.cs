@@ -1,0 +1,88 @@
+using System.Buffers.Binary;
+using Moldau.Tiering;
+
+namespace Moldau.Broker.Tiering.Cache;
+
+/// <summary>
+/// Contains positions in a segment's log at which batches begin: some entries of its offset index, and the ends of downloaded blocks. All
+/// batches before a position have offsets below that of its entry. Thread-safe.
+/// </summary>
+internal sealed class BatchPositions
+{
+    /// <summary>The number of entries that are kept of an index, so that a segment takes little memory whatever its size.</summary>
+    public const int IndexEntriesMax = 2048;
+
+    private const int EntriesMax = 2 * IndexEntriesMax;
+    private const int FileEntryBytes = 8;
+
+    private readonly Lock gate = new();
+    private readonly List<Entry> entries = [new(long.MinValue, 0, IsFromIndex: false)];
+    private readonly int logBytes;
+
+    /// <summary>
+    /// Reads an offset index up to its first entry that cannot be right, such as the zeros of a file that was not trimmed.
+    /// </summary>
+    public BatchPositions(RemoteSegment segment, ReadOnlySpan<byte> index)
+    {
+        logBytes = segment.SizeBytes;
+        for (Entry last = new(long.MinValue, -1, true); index.Length >= FileEntryBytes; index = index[FileEntryBytes..])
+        {
+            long offset = segment.StartOffset + BinaryPrimitives.ReadInt32BigEndian(index);
+            int position = BinaryPrimitives.ReadInt32BigEndian(index[4..]);
+            if (offset <= last.Offset || position <= last.Position || position >= logBytes)
+                break;
+            last = new Entry(offset, position, IsFromIndex: true);
+            if (position - entries[^1].Position > logBytes / IndexEntriesMax)
+                entries.Add(last);
+        }
+
+        entries.TrimExcess();
+        MemoryBytes = 16L * (entries.Count + (logBytes >> 20));
+    }
+
+    /// <summary>Gets an estimate of the memory, with what is learned later.</summary>
+    public long MemoryBytes { get; }
+
+    /// <summary>Returns the position from which the batch with an offset is searched.</summary>
+    public int Find(long offset)
+    {
+        lock (gate)
+            return entries[Sorted.Floor(entries, offset, static entry => entry.Offset)].Position;
+    }
+
+    /// <summary>Returns the nearest known positions at or before, and after a byte. The end of the log is one of them.</summary>
+    public (int Before, int After) Around(int position)
+    {
+        lock (gate)
+        {
+            int i = IndexAt(position);
+            return (entries[i].Position, i + 1 < entries.Count ? entries[i + 1].Position : logBytes);
+        }
+    }
+
+    /// <summary>
+    /// Returns whether the index names an offset for a position that lies before the batch there: readers would skip records.
+    /// </summary>
+    public bool Contradict(int position, long baseOffset)
+    {
+        lock (gate)
+            return entries[IndexAt(position)] is { IsFromIndex: true } entry && entry.Position == position && entry.Offset < baseOffset;
+    }
+
+    /// <summary>Records that the batches before a position end before an offset, so that a reader at it needs none of them.</summary>
+    public void Learn(long offset, int position)
+    {
+        lock (gate)
+        {
+            int i = IndexAt(position);
+            if (entries[i].Position == position)
+                entries[i] = new Entry(offset, position, IsFromIndex: false);
+            else if (entries.Count < EntriesMax)
+                entries.Insert(i + 1, new Entry(offset, position, IsFromIndex: false));
+        }
+    }
+
+    private int IndexAt(int position) => Sorted.Floor(entries, position, static entry => entry.Position);
+
+    private readonly record struct Entry(long Offset, int Position, bool IsFromIndex);
+}

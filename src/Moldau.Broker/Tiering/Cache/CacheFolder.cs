@@ -1,0 +1,114 @@
+using System.Collections.Concurrent;
+using Microsoft.Extensions.Logging;
+using Moldau.Protocol.Transport;
+using Moldau.Storage.Files;
+
+namespace Moldau.Broker.Tiering.Cache;
+
+/// <summary>Represents the open file of a block.</summary>
+internal sealed record BlockFile(string Path, IFile Content, BlockLayout Layout);
+
+/// <summary>
+/// Creates and deletes the files of the cache. They are never flushed, since no later run reads them. Methods that block are called
+/// within <see cref="RunAsync"/>. Thread-safe.
+/// </summary>
+internal sealed class CacheFolder
+{
+    private const string Suffix = ".cold";
+
+    private readonly IFileSystem files;
+    private readonly IScheduler scheduler;
+    private readonly ILogger logger;
+    private readonly ConcurrentQueue<BlockFile> discarded = new();
+    private readonly WarningLimiter warnings;
+    private readonly Lock gate = new();
+    private readonly string run;
+    private long created;
+
+    public CacheFolder(string path, IFileSystem files, IScheduler scheduler, ILogger logger)
+    {
+        (Path, this.files, this.scheduler, this.logger) = (path, files, scheduler, logger);
+        warnings = new WarningLimiter(scheduler.Time, TimeSpan.FromMinutes(1));
+        Span<byte> random = stackalloc byte[6];
+        scheduler.FillRandom(random);
+        run = Convert.ToHexStringLower(random);
+    }
+
+    /// <summary>Gets the path of the folder.</summary>
+    public string Path { get; }
+
+    /// <summary>Runs work on the threads of this folder, so that it delays no log directory.</summary>
+    public Task RunAsync(Action work) => scheduler.RunBlockingOn(Path, work);
+
+    /// <summary>Deletes the files of earlier runs. Blocking.</summary>
+    public void DeleteLeftovers() =>
+        Try(() =>
+        {
+            foreach (string name in files.DirectoryExists(Path) ? files.ListFiles(Path) : [])
+            {
+                if (name.EndsWith(Suffix, StringComparison.Ordinal) && !name.StartsWith(run, StringComparison.Ordinal))
+                    Delete(System.IO.Path.Combine(Path, name));
+            }
+        });
+
+    /// <summary>Writes a file, after deleting those whose space it takes. Blocking.</summary>
+    /// <exception cref="TierException">The disk has failed or is full.</exception>
+    public BlockFile Write(BlockLayout layout, ReadOnlySpan<byte> bytes)
+    {
+        DeleteDiscarded();
+        string path = System.IO.Path.Combine(Path, $"{run}-{Interlocked.Increment(ref created)}{Suffix}");
+        IFile? file = null;
+        try
+        {
+            files.CreateDirectory(Path);
+            file = files.Open(path, FileOpen.CreateEmpty);
+            file.Write(0, bytes[..layout.Length]);
+            return new BlockFile(path, file, layout);
+        }
+        catch (IOException failure)
+        {
+            file?.Dispose();
+            Delete(path);
+            throw new TierException($"Cannot write to the cache of cold reads in {Path}: {failure.Message}", failure);
+        }
+    }
+
+    /// <summary>Queues a file for deletion, which may block and so is not left to the socket thread that has sent it.</summary>
+    public void Discard(BlockFile file) => discarded.Enqueue(file);
+
+    /// <summary>Deletes the discarded files.</summary>
+    public Task DeleteDiscardedAsync() => discarded.IsEmpty ? Task.CompletedTask : RunAsync(DeleteDiscarded);
+
+    /// <summary>Logs a failure of the disk.</summary>
+    public void Report(IOException failure)
+    {
+        lock (gate)
+        {
+            if (warnings.ShouldLog(out int times))
+                logger.ColdCacheFailed(Path, failure.Message, times);
+        }
+    }
+
+    private void DeleteDiscarded()
+    {
+        while (discarded.TryDequeue(out BlockFile? file))
+        {
+            file.Content.Dispose();
+            Delete(file.Path);
+        }
+    }
+
+    private void Delete(string path) => Try(() => files.DeleteFile(path));
+
+    private void Try(Action work)
+    {
+        try
+        {
+            work();
+        }
+        catch (IOException failure)
+        {
+            Report(failure);
+        }
+    }
+}

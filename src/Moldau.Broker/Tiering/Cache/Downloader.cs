@@ -1,0 +1,157 @@
+using Microsoft.Extensions.Logging;
+using Moldau.Protocol.Transport;
+
+namespace Moldau.Broker.Tiering.Cache;
+
+/// <summary>
+/// Runs the downloads of a cache apart from the reads that wait for them: within the quota, a few at a time, and with pauses after
+/// failures. Only <see cref="StopAsync"/> cancels a download. Thread-safe.
+/// </summary>
+internal sealed class Downloader(ColdReadOptions options, IScheduler scheduler, ILogger logger)
+{
+    private readonly Lock gate = new();
+    private readonly CancellationTokenSource stop = new();
+    private readonly SemaphoreSlim turns = new(options.MaxDownloads);
+    private readonly DownloadBackoff backoff = new(scheduler);
+    private readonly WarningLimiter warnings = new(scheduler.Time, TimeSpan.FromSeconds(30), burst: 3);
+    private readonly SharedOutcome stopped = new();
+    private int tasks = 1; // one until the stop
+    private int isStopping;
+    private int pendingReads;
+    private long bytes;
+    private long failures;
+
+    /// <summary>Gets the token that is cancelled at the stop.</summary>
+    public CancellationToken Stopping => stop.Token;
+
+    /// <summary>Gets the number of downloads that are running.</summary>
+    public int Running => options.MaxDownloads - turns.CurrentCount;
+
+    /// <summary>Gets the number of reads that wait for a download.</summary>
+    public int PendingReads => Volatile.Read(ref pendingReads);
+
+    /// <summary>Gets the size of the records and indexes that were downloaded, before compression.</summary>
+    public long Bytes => Interlocked.Read(ref bytes);
+
+    /// <summary>Gets the number of downloads that have failed.</summary>
+    public long Failures => Interlocked.Read(ref failures);
+
+    /// <summary>Returns the failure of a read for which too much is waiting already.</summary>
+    public TierException Overloaded() =>
+        new($"{options.MaxPendingReads} cold reads wait for the store already: it is too slow for them, or their quota is too small");
+
+    /// <summary>Starts work on the scheduler, and passes its failure, or null, to <paramref name="ended"/>.</summary>
+    public void Start(Func<Task> work, Action<TierException?> ended)
+    {
+        Interlocked.Increment(ref tasks);
+        _ = scheduler.Start("cold read", async () =>
+        {
+            try
+            {
+                ended(await TryAsync(work));
+            }
+            finally
+            {
+                Leave();
+            }
+        });
+    }
+
+    /// <summary>Runs a download when it is its turn.</summary>
+    /// <exception cref="TierException">The download has failed, now or a moment ago.</exception>
+    public async Task<T> RunAsync<T>(SegmentPart part, int sizeBytes, Func<CancellationToken, Task<T>> download)
+    {
+        if (sizeBytes > 0)
+            await options.Throttle(sizeBytes, Stopping);
+        // Without a token, with which the wait would continue off the scheduler. At the stop, each download passes its turn on at once.
+        await turns.WaitAsync(CancellationToken.None);
+        try
+        {
+            Stopping.ThrowIfCancellationRequested();
+            T result = await AttemptAsync(part, download);
+            Interlocked.Add(ref bytes, sizeBytes);
+            return result;
+        }
+        finally
+        {
+            turns.Release();
+        }
+    }
+
+    /// <summary>Waits for a download on behalf of a read.</summary>
+    /// <exception cref="TierException">The download has failed, or too many reads wait.</exception>
+    public async ValueTask WaitAsync(SharedOutcome outcome, CancellationToken cancellation)
+    {
+        if (outcome.HasSucceeded)
+            return;
+        try
+        {
+            if (Interlocked.Increment(ref pendingReads) > options.MaxPendingReads)
+                throw Overloaded();
+            await outcome.WaitAsync(cancellation);
+        }
+        finally
+        {
+            Interlocked.Decrement(ref pendingReads);
+        }
+    }
+
+    /// <summary>Cancels all work and waits for its end. Later downloads fail.</summary>
+    public Task StopAsync()
+    {
+        if (Interlocked.Exchange(ref isStopping, 1) == 0)
+        {
+            stop.Cancel();
+            Leave();
+        }
+
+        return stopped.WaitAsync(CancellationToken.None);
+    }
+
+    private static async Task<TierException?> TryAsync(Func<Task> work)
+    {
+        try
+        {
+            await work();
+            return null;
+        }
+        catch (TierException failure)
+        {
+            return failure;
+        }
+        catch (OperationCanceledException cancelled)
+        {
+            return new TierException("The download was cancelled, since the node is stopping", cancelled);
+        }
+    }
+
+    private async Task<T> AttemptAsync<T>(SegmentPart part, Func<CancellationToken, Task<T>> download)
+    {
+        long begunMs = backoff.Begin(part);
+        try
+        {
+            T result = await download(Stopping);
+            backoff.Succeeded(part);
+            return result;
+        }
+        catch (Exception thrown) when (thrown is TierException or OutOfMemoryException)
+        {
+            TierException failure = thrown as TierException ?? new($"No memory for a download of segment {part.Segment}", thrown);
+            backoff.Failed(part, begunMs, failure);
+            Interlocked.Increment(ref failures);
+            lock (gate)
+            {
+                if (warnings.ShouldLog(out int times))
+                    logger.ColdDownloadFailed(failure.Message, times);
+            }
+
+            throw failure;
+        }
+    }
+
+    private void Leave()
+    {
+        if (Interlocked.Decrement(ref tasks) == 0)
+            stopped.End();
+    }
+}
