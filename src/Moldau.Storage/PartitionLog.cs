@@ -481,13 +481,6 @@ public sealed class PartitionLog
         ));
     }
 
-    /// <summary>Returns whether a producer has an open transaction in the partition.</summary>
-    public bool HasOngoingTransaction(ProducerId producer)
-    {
-        using HeldLog held = Hold();
-        return held.State.Producers.Find(producer) is { TransactionStart: >= 0 };
-    }
-
     /// <summary>
     /// Begins to verify a transaction whose first batch in the partition is about to be appended (KIP-890). The caller asks the transaction
     /// coordinator and then appends with the guard, which is none if the transaction has records already.

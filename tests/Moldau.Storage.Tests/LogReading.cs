@@ -31,6 +31,10 @@ internal static class LogReading
         return records;
     }
 
+    /// <summary>Returns whether a producer has an open transaction in the log.</summary>
+    public static bool HasOngoingTransaction(this PartitionLog log, ProducerId id) =>
+        log.ActiveProducers().Any(producer => producer.ProducerId == id && producer.CurrentTransactionStartOffset >= 0);
+
     /// <summary>Returns the bytes of a read and releases its file.</summary>
     public static byte[] Bytes(in LogReadResult read) => read.Records.Region is { } region ? Bytes(region) : [];
 

@@ -128,20 +128,6 @@ internal sealed class BatchAccumulator(Func<long> nowMs, Action appended)
         appended();
     }
 
-    /// <summary>Prepares and appends records. Returns the offset of the last one.</summary>
-    /// <exception cref="NotLeaderException">This node does not lead in that epoch.</exception>
-    /// <exception cref="MetadataBatchTooLargeException">The records do not fit into a batch.</exception>
-    /// <exception cref="QuorumBusyException">Too many batches are pending.</exception>
-    public long Append(int leaderEpoch, IReadOnlyList<MetadataRecord> records, bool isAtomic)
-    {
-        lock (gate)
-        {
-            PreparedAppend prepared = Prepare(leaderEpoch, records, isAtomic);
-            Append(prepared);
-            return prepared.LastOffset;
-        }
-    }
-
     /// <summary>Removes and returns the pending batches, in order.</summary>
     public List<EncodedBatch> Drain()
     {

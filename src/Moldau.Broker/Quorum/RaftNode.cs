@@ -143,21 +143,6 @@ public sealed class RaftNode
         }
     }
 
-    /// <summary>
-    /// Appends records in one batch, as the leader of an epoch. Returns the offset of the last record without waiting: the records are
-    /// committed when listeners receive them.
-    /// </summary>
-    /// <exception cref="NotLeaderException">This node does not lead in that epoch.</exception>
-    /// <exception cref="MetadataBatchTooLargeException">The records do not fit into one batch.</exception>
-    /// <exception cref="QuorumBusyException">Too many batches are pending.</exception>
-    public long Append(int epoch, IReadOnlyList<MetadataRecord> records) => accumulator.Append(epoch, records, isAtomic: true);
-
-    /// <summary>
-    /// Appends records as <see cref="Append(int, IReadOnlyList{MetadataRecord})"/> does, in as many batches as needed. After a failover
-    /// only the first of them may be committed.
-    /// </summary>
-    public long AppendInParts(int epoch, IReadOnlyList<MetadataRecord> records) => accumulator.Append(epoch, records, isAtomic: false);
-
     /// <inheritdoc cref="BatchAccumulator.HasRoom"/>
     internal bool HasRoom => accumulator.HasRoom;
 

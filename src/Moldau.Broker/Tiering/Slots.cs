@@ -7,12 +7,16 @@ internal sealed class Slots(Func<int> limit)
     private readonly LinkedList<TaskCompletionSource> waiting = [];
     private int used;
 
+    /// <summary>Gets the number of operations that run.</summary>
+    public int Used => Volatile.Read(ref used);
+
     /// <summary>Runs an operation when a slot is free.</summary>
     public async Task RunAsync(Func<Task> operation, CancellationToken cancellation)
     {
         await TakeAsync(cancellation);
         try
         {
+            cancellation.ThrowIfCancellationRequested();
             await operation();
         }
         finally

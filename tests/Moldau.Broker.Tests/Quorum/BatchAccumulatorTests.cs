@@ -13,6 +13,8 @@ public sealed class BatchAccumulatorTests
         accumulator.AppendControl(1, [new KRaftVersionChange(1)]);
         accumulator.Close(2);
         accumulator.Open(3, endOffset: 50, controlRecords: 1);
-        Assert.Equal(51, accumulator.Append(3, [RaftNodeTests.Topic("a")], isAtomic: true));
+        PreparedAppend prepared = accumulator.Prepare(3, [RaftNodeTests.Topic("a")], isAtomic: true);
+        accumulator.Append(prepared);
+        Assert.Equal(51, prepared.LastOffset);
     }
 }

@@ -57,7 +57,7 @@ public sealed class RaftNodeTests
                 );
                 MetadataRecord[] many = [.. Enumerable.Repeat(big, 400)];
                 Assert.Throws<MetadataBatchTooLargeException>(() => host.Raft.Append(1, many));
-                Assert.Equal(402, host.Raft.AppendInParts(1, many));
+                host.Raft.Append(host.Raft.Prepare(1, many, isAtomic: false));
                 await host.Listener.CommittedAsync(402);
                 Assert.Equal(400, host.Listener.Records.Count);
                 Assert.True(host.Listener.Batches.Count(batch => batch.Records.Count > 0) > 1);

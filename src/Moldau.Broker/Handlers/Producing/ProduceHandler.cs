@@ -218,7 +218,7 @@ internal sealed class ProduceHandler(
         AddErrorDetails(answer, result);
         if (result.Error == ErrorCode.NotLeaderOrFollower)
             AddLeader(context, topic, answer);
-        Report(context, topic, data, answer);
+        Report(context, topic, data, answer, result.Reason);
         return true;
     }
 
@@ -253,7 +253,8 @@ internal sealed class ProduceHandler(
         RequestContext<ProduceRequest, ProduceResponse> context,
         ProduceRequest.TopicProduceData topic,
         ProduceRequest.PartitionProduceData data,
-        ProduceResponse.PartitionProduceResponse answer
+        ProduceResponse.PartitionProduceResponse answer,
+        string? reasonOfLog = null
     )
     {
         var error = (ErrorCode)answer.ErrorCode;
@@ -261,6 +262,8 @@ internal sealed class ProduceHandler(
             return;
         Find(context.Version, topic, data.Index, out string? name, out IPartition? hosted);
         string? reason = answer.RecordErrors.Count > 0 ? answer.RecordErrors[0].BatchIndexErrorMessage : answer.ErrorMessage;
+        if (error == ErrorCode.KafkaStorageError)
+            reason = reasonOfLog;
         outcomes.Refused(
             context,
             data.Index,

@@ -203,7 +203,7 @@ internal sealed class BlockCache(
 
     private void StartDownloads()
     {
-        while (queue.Count > 0 && loading < options.MaxDownloads && NextDownload() is { } block)
+        while (queue.Count > 0 && loading < options.MaxDownloads() && NextDownload() is { } block)
         {
             queue.Remove(block);
             loading++;
@@ -216,7 +216,7 @@ internal sealed class BlockCache(
         if (queue.Find(IsDemanded) is { } first && (first.ReservedBytes > 0 || table.TryReserve(first, Budget, BlockInterest.Expected)))
             return first;
         // Read-ahead leaves a quarter of the turns to reads that wait.
-        return loading < options.MaxDownloads - (options.MaxDownloads / 4) ? queue.Find(static block => block.ReservedBytes > 0) : null;
+        return loading < options.MaxDownloads() - (options.MaxDownloads() / 4) ? queue.Find(static block => block.ReservedBytes > 0) : null;
     }
 
     private void Start(CachedBlock block)

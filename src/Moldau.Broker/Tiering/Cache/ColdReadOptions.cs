@@ -26,7 +26,7 @@ internal sealed record ColdReadOptions
     public TimeSpan IndexTtl { get; init; } = TimeSpan.FromMinutes(15);
 
     /// <summary>Gets the number of requests to the store at a time. Each has a buffer for one block.</summary>
-    public int MaxDownloads { get; init; } = 8;
+    public Func<int> MaxDownloads { get; init; } = static () => 8;
 
     /// <summary>Gets the number of reads that may wait for the store, and of downloads that may wait for their turn.</summary>
     public int MaxPendingReads { get; init; } = 1024;

@@ -11,7 +11,7 @@ internal sealed class Downloader(ColdReadOptions options, IScheduler scheduler, 
 {
     private readonly Lock gate = new();
     private readonly CancellationTokenSource stop = new();
-    private readonly SemaphoreSlim turns = new(options.MaxDownloads);
+    private readonly Slots turns = new(options.MaxDownloads);
     private readonly DownloadBackoff backoff = new(scheduler);
     private readonly WarningLimiter warnings = new(scheduler.Time, TimeSpan.FromSeconds(30), burst: 3);
     private readonly SharedOutcome stopped = new();
@@ -25,7 +25,7 @@ internal sealed class Downloader(ColdReadOptions options, IScheduler scheduler, 
     public CancellationToken Stopping => stop.Token;
 
     /// <summary>Gets the number of downloads that are running.</summary>
-    public int Running => options.MaxDownloads - turns.CurrentCount;
+    public int Running => turns.Used;
 
     /// <summary>Gets the number of reads that wait for a download.</summary>
     public int PendingReads => Volatile.Read(ref pendingReads);
@@ -63,19 +63,10 @@ internal sealed class Downloader(ColdReadOptions options, IScheduler scheduler, 
     {
         if (sizeBytes > 0)
             await options.Throttle(sizeBytes, Stopping);
-        // Without a token, with which the wait would continue off the scheduler. At the stop, each download passes its turn on at once.
-        await turns.WaitAsync(CancellationToken.None);
-        try
-        {
-            Stopping.ThrowIfCancellationRequested();
-            T result = await AttemptAsync(part, download);
-            Interlocked.Add(ref bytes, sizeBytes);
-            return result;
-        }
-        finally
-        {
-            turns.Release();
-        }
+        T result = default!;
+        await turns.RunAsync(async () => result = await AttemptAsync(part, download), Stopping);
+        Interlocked.Add(ref bytes, sizeBytes);
+        return result;
     }
 
     /// <summary>Waits for a download on behalf of a read.</summary>

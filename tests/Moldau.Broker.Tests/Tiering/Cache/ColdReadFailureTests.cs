@@ -136,7 +136,7 @@ public sealed class ColdReadFailureTests
     public void Searches_that_wait_for_the_store_are_bounded_and_delay_no_cached_read() =>
         ColdWorld.Run(async cold =>
         {
-            cold.Options = cold.Options with { MaxPendingReads = 100, MaxDownloads = 2 };
+            cold.Options = cold.Options with { MaxPendingReads = 100, MaxDownloads = static () => 2 };
             SampleSegment cached = await cold.AddAsync(5),
                 slow = await cold.AddAsync(100, partition: 1);
             await cold.ConsumeAsync([cached]);
@@ -164,7 +164,7 @@ public sealed class ColdReadFailureTests
     public void A_stop_fails_the_reads_that_wait_and_keeps_held_regions() =>
         ColdWorld.Run(async cold =>
         {
-            cold.Options = cold.Options with { MaxDownloads = 1 };
+            cold.Options = cold.Options with { MaxDownloads = static () => 1 };
             SampleSegment sample = await cold.AddAsync(100);
             ColdBatches held = await cold.ReadAsync(sample, 1000);
             cold.Store.Latency = TimeSpan.FromHours(1);

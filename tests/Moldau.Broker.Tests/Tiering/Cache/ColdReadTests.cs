@@ -208,7 +208,7 @@ public sealed class ColdReadTests
             BlockBytes = random.Pick([1024, 8192, 1 << 20]),
             MaxBytes = random.Pick([0, 30_000, 1 << 30]),
             MaxFiles = random.Pick([2, 1024]),
-            MaxDownloads = random.Pick([1, 8]),
+            MaxDownloads = random.Chance(500) ? static () => 1 : static () => 8,
             IndexMaxBytes = random.Pick([0, 1 << 20]),
         };
         var shape = new SampleShape(1 + random.Below(150), random.Pick([10, 300]))
