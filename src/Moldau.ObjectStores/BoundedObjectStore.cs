@@ -13,6 +13,9 @@ namespace Moldau.ObjectStores;
 /// <param name="scheduler">The scheduler.</param>
 public abstract class BoundedObjectStore(string address, string prefix, TimeSpan callTime, IScheduler scheduler) : IObjectStore
 {
+    /// <summary>The size of parts unless another is set. The 10,000 parts of S3 then hold 80 GiB.</summary>
+    protected const int DefaultPartBytes = 8 * 1024 * 1024;
+
     /// <summary>The time of a call unless another is set. A part of 8 MiB then needs 140 KB/s.</summary>
     public static readonly TimeSpan DefaultCallTime = TimeSpan.FromSeconds(60);
 
@@ -106,10 +109,25 @@ public abstract class BoundedObjectStore(string address, string prefix, TimeSpan
     private string Prefix => prefix;
 
     /// <summary>Throws if an object is larger than its reader allows.</summary>
-    protected static void CheckSize(long sizeBytes, int maxBytes)
+    protected internal static void CheckSize(long sizeBytes, int maxBytes)
     {
         if (sizeBytes > maxBytes)
             throw new StoreRefusal(ObjectStoreFailure.Invalid, $"it has {sizeBytes} bytes, and at most {maxBytes} are expected");
+    }
+
+    /// <summary>Awaits the clean-up after a failure, which its own failure must not hide.</summary>
+    protected static async Task IgnoreFailureAsync(Task cleaning) =>
+        await cleaning.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+
+    /// <summary>
+    /// Begins a request of an SDK on a thread for stores: before its first await an SDK hashes the content, and may block while it finds
+    /// credentials. The request must observe the cancellation, since it may begin after this call has ended.
+    /// </summary>
+    protected async Task<T> BeginOffThreadAsync<T>(Func<Task<T>> request, CancellationToken cancellation)
+    {
+        Task<T>? begun = null;
+        await scheduler.RunBlockingOn("object stores", () => begun = request()).WaitAsync(cancellation);
+        return await begun!;
     }
 
     /// <summary>Writes an object. Returns false if it exists and may not be replaced.</summary>

@@ -50,7 +50,7 @@ public sealed class DirectoryObjectStore : BoundedObjectStore
         }
         catch
         {
-            await file.DiscardAfterFailureAsync(cancellation);
+            await IgnoreFailureAsync(file.DiscardAsync(cancellation));
             throw;
         }
     }
@@ -199,9 +199,5 @@ public sealed class DirectoryObjectStore : BoundedObjectStore
         public Task CommitAsync(CancellationToken cancellation) => PublishAsync(replaces: true, cancellation);
 
         public Task DiscardAsync(CancellationToken cancellation) => store.RunAsync(() => store.folder.Delete([temporary]), cancellation);
-
-        public async Task DiscardAfterFailureAsync(CancellationToken cancellation) =>
-            await DiscardAsync(cancellation)
-                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
     }
 }
