@@ -38,6 +38,7 @@ internal static class StartChecks
         if (!complaints.Concern(TopologyKeys))
             CheckTopology(values, warnings, complaints);
         complaints.Check(() => AuthorizerOptions.From(values));
+        complaints.Check(() => StoreOptions.Check(values, warnings));
         complaints.Check(() => CheckTieredStorage(values));
         complaints.Check(() => CheckOffsetsCodec(values));
         complaints.Check(() => NetworkOptions.From(values));

@@ -1,6 +1,7 @@
 using Moldau.Broker.Configuration;
 using Moldau.Broker.Node.Monitoring;
 using Moldau.Broker.Node.Parts;
+using Moldau.Broker.Replication;
 using Moldau.Storage;
 
 namespace Moldau.Broker.Node;
@@ -23,6 +24,8 @@ internal static class NodeComposition
 
         var life = new LifeSigns();
         MonitoringPart monitoring = Add(new MonitoringPart(node, roles, life, parts));
+        if (roles.IsBroker)
+            Add(new StorePart(node));
         StoragePart storage = Add(new StoragePart(node, progress));
         QuorumPart quorum = Add(new QuorumPart(node, storage, roles));
         ControllerPart? controller = roles.IsController ? Add(new ControllerPart(node, roles, storage, quorum)) : null;
@@ -37,7 +40,14 @@ internal static class NodeComposition
         {
             Add(replication);
             Add(new SuspensionPart(node, storage, partitions!, replication));
+        }
+
+        TieringPart? tiering = null;
+        if (node.Store is { } store)
+        {
             Add(new RemoteMetadataPart(node, () => parts.OfType<TopicsPart>().Single()));
+            tiering = Add(new TieringPart(node, store, storage));
+            replication!.TierStarts = new TierStarts((topicId, partition) => tiering.Tier.Find(topicId, partition));
         }
 
         Add(new AuthorizationPart(node, quorum));
@@ -59,6 +69,8 @@ internal static class NodeComposition
 
         Add(new PublisherPart(node, quorum, partitions, parts));
         Add(new RegistrationPart(node, roles, storage, quorum, listeners));
+        if (tiering is not null)
+            Add(new StoreClaimPart(node, tiering));
         Add(new AuditPart(node));
         Add(life);
         return parts;

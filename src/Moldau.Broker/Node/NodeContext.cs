@@ -14,6 +14,7 @@ using Moldau.Broker.Tiering;
 using Moldau.Client;
 using Moldau.Metadata.Configuration;
 using Moldau.Metadata.Image;
+using Moldau.ObjectStores;
 using Moldau.Protocol;
 using Moldau.Protocol.Transport;
 using Moldau.Security;
@@ -98,6 +99,18 @@ internal sealed class NodeContext(
 
     /// <summary>Gets what serves <c>moldau.metrics.listener</c>; null if the host of the node does not.</summary>
     public ServeMonitor? ServeMonitor { get; init; }
+
+    /// <summary>Gets the kinds of stores that the host adds.</summary>
+    public IReadOnlyList<IStoreProvider> StoreProviders { get; init; } = [];
+
+    /// <summary>Gets the store that the host gives instead of a configured one.</summary>
+    public IObjectStore? ReadyStore { get; init; }
+
+    /// <summary>
+    /// Gets or sets the object store of a broker, with keys relative to its prefix; null without one. Set when
+    /// <see cref="Parts.StorePart"/> is created, before the parts that use it.
+    /// </summary>
+    public IObjectStore? Store { get; set; }
 
     /// <summary>Gets the quotas of clients.</summary>
     public QuotaEnforcer Quotas { get; } = new(options.Values, scheduler.Time);

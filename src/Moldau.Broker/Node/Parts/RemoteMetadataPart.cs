@@ -3,7 +3,6 @@ using Moldau.Broker.Publishing;
 using Moldau.Broker.Scheduling;
 using Moldau.Broker.Tiering.Metadata;
 using Moldau.Metadata;
-using Moldau.Metadata.Configuration.Rules;
 
 namespace Moldau.Broker.Node.Parts;
 
@@ -18,8 +17,6 @@ internal sealed class RemoteMetadataPart(NodeContext node, Func<TopicsPart> topi
 
     public override Task StartAsync(CancellationToken cancellation)
     {
-        if (!TierRules.HasStore(node.Options.FileValues()))
-            return Task.CompletedTask;
         node.RemoteMetadata = topic = new RemoteLogTopic(
             node.Options.NodeId,
             RemoteLogTopicOptions.From(node.Options.Values),
