@@ -1,6 +1,7 @@
 using Moldau.Broker.Configuration;
 using Moldau.Broker.Configuration.Providers;
 using Moldau.Broker.Requests.Authentication;
+using Moldau.Broker.Tiering.Objects;
 using Moldau.Metadata.Configuration;
 
 namespace Moldau.Broker;
@@ -57,7 +58,7 @@ public sealed record NodeConfiguration(NodeOptions Options, IReadOnlyList<string
         bool isTiered = StoreOptions.TurnOnForUrl(given);
         // Those who read these keys report the ones without effect.
         bool IsRead(string name) =>
-            (hasAuthorizer && AuthorizerOptions.IsKey(name)) || (isTiered && StoreOptions.HasPluginPrefix(name, given));
+            (hasAuthorizer && AuthorizerOptions.IsKey(name)) || (isTiered && StoreOptions.IsPluginKey(name, given));
         warnings.AddRange(EffectNotes.Each(named.Select(name => (name, IsRead(name) ? KeyEffect.InForce : EffectOf(name)))));
         foreach ((string name, string value) in fileText is null ? DefaultsWithoutFile : [])
             given.TryAdd(name, value);
@@ -69,6 +70,8 @@ public sealed record NodeConfiguration(NodeOptions Options, IReadOnlyList<string
             select note
         );
         StartChecks.Run(values, warnings, complaints);
+        if (isTiered)
+            complaints.Check(() => warnings.AddRange(SegmentObjectOptions.From(values).Warnings));
         complaints.ThrowIfAny();
         return new NodeConfiguration(new NodeOptions(values) { FormatsOnStart = fileText is null }, warnings);
     }
@@ -123,7 +126,7 @@ public sealed record NodeConfiguration(NodeOptions Options, IReadOnlyList<string
     private static IEnumerable<string> RemoveUnknownKeys(Dictionary<string, string> given, Complaints complaints)
     {
         List<string> ignored = [];
-        foreach (string name in given.Keys.Where(name => !IsKnown(name) && !StoreOptions.HasPluginPrefix(name, given)).Order(StringComparer.Ordinal))
+        foreach (string name in given.Keys.Where(name => !IsKnown(name) && !StoreOptions.IsPluginKey(name, given)).Order(StringComparer.Ordinal))
         {
             if (ForeignKeys.LikelyMeant(name) is { } meant)
                 complaints.Add(ConfigException.Unknown(name, meant));

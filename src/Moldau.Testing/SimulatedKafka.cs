@@ -58,6 +58,9 @@ public sealed class SimulatedKafka
     /// <summary>Gets a client of the cluster, for everything that this class has no method for.</summary>
     public KafkaClient Client { get; }
 
+    /// <summary>Gets the object store; null without <see cref="SimulatedKafkaOptions.HasStore"/>.</summary>
+    internal SimulatedObjectStore? ObjectStore => nodes.Store;
+
     /// <summary>Starts a cluster in a simulation, and runs a test on it.</summary>
     /// <param name="seed">The seed. The same one gives the same run.</param>
     /// <param name="test">The test.</param>

@@ -22,10 +22,11 @@ internal static class StoreOptions
             .ToDictionary(pair => pair.Key[prefix.Length..], static pair => pair.Value);
     }
 
-    /// <summary>Returns whether a name has the prefix for the storage or the metadata of tiered segments.</summary>
-    public static bool HasPluginPrefix(string name, IReadOnlyDictionary<string, string> given) =>
-        new[] { PrefixKey, RemoteStorageKeys.RemoteLogMetadataManagerImplPrefix }.Any(key =>
-            (given.GetValueOrDefault(key.Name)?.Trim() ?? key.Default) is { Length: > 0 } prefix
+    /// <summary>Returns whether a name is a key of the store or of the metadata topic, which have prefixes of their own.</summary>
+    public static bool IsPluginKey(string name, IReadOnlyDictionary<string, string> given) =>
+        RemoteLogTopicOptions.IsKey(name, given)
+        || (
+            (given.GetValueOrDefault(PrefixKey.Name)?.Trim() ?? PrefixKey.Default) is { Length: > 0 } prefix
             && name.StartsWith(prefix, StringComparison.Ordinal)
         );
 

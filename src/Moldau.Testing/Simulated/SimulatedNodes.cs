@@ -24,7 +24,6 @@ internal sealed class SimulatedNodes
     private readonly BrokerNode?[] serving;
     private readonly bool[] areFull;
     private readonly LimitedFileSystem?[] disks;
-    private readonly SimulatedObjectStore? store;
     private readonly HashSet<SimulatedProcess> ended = [];
 
     public SimulatedNodes(SimulatedWorld world, Machines machines, SimulatedKafkaOptions options, IRequestFilter filter)
@@ -42,8 +41,11 @@ internal sealed class SimulatedNodes
         disks = new LimitedFileSystem?[options.Nodes];
         areFull = new bool[options.Nodes];
         if (options.HasStore)
-            store = new(world.Driver.Scheduler, world.Seed) { Latency = TimeSpan.FromMilliseconds(10), Jitter = TimeSpan.FromMilliseconds(40) };
+            Store = new(world.Driver.Scheduler, world.Seed) { Latency = TimeSpan.FromMilliseconds(10), Jitter = TimeSpan.FromMilliseconds(40) };
     }
+
+    /// <summary>Gets the object store; null if the cluster has none.</summary>
+    public SimulatedObjectStore? Store { get; }
 
     /// <summary>Gets the number of nodes.</summary>
     public int Count => addresses.Length;
@@ -86,7 +88,7 @@ internal sealed class SimulatedNodes
         {
             RequestFilter = filter,
             ServeMonitor = MonitoringServer.Start,
-            Store = store,
+            Store = Store,
         };
         Exception? failure = null;
         await Task.WhenAny(process.Scheduler.Start("start", StartCreatedAsync), process.Ended);

@@ -1,4 +1,3 @@
-using Moldau.Broker.Configuration;
 using Moldau.Broker.Publishing;
 using Moldau.Broker.Tiering;
 using Moldau.Broker.Tiering.Cache;
@@ -32,7 +31,7 @@ internal sealed class TieringPart(NodeContext node, IObjectStore store, StorageP
             RemoteStorageKeys.RemoteLogManagerFetchQuotaWindowNum,
             RemoteStorageKeys.RemoteLogManagerFetchQuotaWindowSizeSeconds
         );
-        var objects = new SegmentObjects(store, SegmentOptions.From(node.Options.Values), node.Scheduler);
+        var objects = new SegmentObjects(store, SegmentObjectOptions.From(node.Options.Values), node.Scheduler);
         Services = new TierServices(node.DynamicConfig, node.Scheduler, node.Logger)
         {
             Metadata = node.RemoteMetadata!,

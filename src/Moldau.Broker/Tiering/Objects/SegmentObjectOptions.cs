@@ -1,3 +1,6 @@
+using Moldau.Broker.Configuration;
+using Moldau.Metadata.Configuration;
+
 namespace Moldau.Broker.Tiering.Objects;
 
 /// <summary>Contains the settings of Aiven's plugin (<c>rsm.config.*</c>), other than those of the store.</summary>
@@ -45,8 +48,13 @@ internal sealed record SegmentObjectOptions
     public IReadOnlyList<string> Warnings { get; init; } = [];
 
     /// <summary>Reads the keys, which are given without <c>rsm.config.</c>.</summary>
-    /// <exception cref="Moldau.Metadata.Configuration.ConfigException">A value is not valid, or needs what Moldau lacks.</exception>
+    /// <exception cref="ConfigException">A value is not valid, or needs what Moldau lacks.</exception>
     public static SegmentObjectOptions Read(IReadOnlyDictionary<string, string> keys) => new PluginKeys(keys).Read();
+
+    /// <summary>Reads the keys from the configuration of a node.</summary>
+    /// <exception cref="ConfigException">A value is not valid, or needs what Moldau lacks.</exception>
+    public static SegmentObjectOptions From(ConfigValues values) =>
+        Read(StoreOptions.PluginKeys(values).Where(static each => !each.Key.StartsWith("storage.", StringComparison.Ordinal)).ToDictionary());
 }
 
 /// <summary>Specifies the fields of custom metadata.</summary>

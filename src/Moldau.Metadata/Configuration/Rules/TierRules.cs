@@ -6,7 +6,6 @@ namespace Moldau.Metadata.Configuration.Rules;
 /// <summary>Checks the keys of tiered storage against each other, with Kafka's rules and messages (KIP-405, KIP-950).</summary>
 public static class TierRules
 {
-    private const string StoreKey = "moldau.store";
     private const long Unlimited = -1,
         AsRetention = -2;
 
@@ -18,7 +17,7 @@ public static class TierRules
 
     /// <summary>Returns whether the file of a node switches tiered storage on. As in Kafka, that of a controller must do so too.</summary>
     public static bool HasStore(IReadOnlyDictionary<string, string> file) =>
-        IsSet(file, RemoteStorageKeys.RemoteLogStorageSystemEnable) || !string.IsNullOrWhiteSpace(file.GetValueOrDefault(StoreKey));
+        IsSet(file, RemoteStorageKeys.RemoteLogStorageSystemEnable) || !string.IsNullOrWhiteSpace(file.GetValueOrDefault(MoldauKeys.Store.Name));
 
     /// <summary>Returns whether the values that are set on a topic make it tiered.</summary>
     public static bool IsTiered(IReadOnlyDictionary<string, string> topic) => IsSet(topic, TopicKeys.RemoteStorageEnable);
@@ -60,7 +59,7 @@ public static class TierRules
         if (!hasStore)
         {
             return "Tiered Storage functionality is disabled in the broker. Topic cannot be configured with remote log storage. "
-                + $"Start the brokers and the controllers with {StoreKey} or {RemoteStorageKeys.RemoteLogStorageSystemEnable.Name}=true.";
+                + $"Start the brokers and the controllers with {MoldauKeys.Store.Name} or {RemoteStorageKeys.RemoteLogStorageSystemEnable.Name}=true.";
         }
 
         if (topic.Get(TopicKeys.CleanupPolicy)?.Any(static policy => policy != "delete") == true)
