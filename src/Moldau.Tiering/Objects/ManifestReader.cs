@@ -16,8 +16,9 @@ internal static class ManifestReader
             using var document = JsonDocument.Parse(json);
             return Read(document.RootElement);
         }
-        catch (JsonException failure)
+        catch (Exception failure) when (failure is JsonException or InvalidOperationException)
         {
+            // An invalid escape in a name is noticed only when names are compared.
             throw new InvalidDataException($"the manifest is not JSON: {failure.Message}", failure);
         }
     }

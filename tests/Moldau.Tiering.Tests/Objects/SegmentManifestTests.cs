@@ -17,6 +17,7 @@ public sealed class SegmentManifestTests
     [InlineData("\"size\":88", "\"size\":4294967296", "\"size\"")]
     [InlineData("\"transaction\":", "\"other\":", "\"transaction\"")]
     [InlineData("}}", "", "not JSON")]
+    [InlineData("34}", "34},\"\\ud800 and more\":0", "not JSON")]
     public void A_damaged_manifest_is_refused_with_the_cause(string part, string replacement, string cause) =>
         Assert.Contains(cause, Assert.Throws<InvalidDataException>(() => Parse(GoldenManifests.Plain.Replace(part, replacement))).Message);
 

@@ -42,7 +42,7 @@ internal sealed record ColdReadOptions
     /// <summary>Gets the quota of fetches, which is awaited before each download of records or an index, with its size.</summary>
     public Func<int, CancellationToken, Task> Throttle { get; init; } = static (_, _) => Task.CompletedTask;
 
-    /// <summary>Gets whether the disk has space beyond its reserve. Called for each read, so it must not block.</summary>
+    /// <summary>Gets whether the disk has space beyond its reserve. Called for each read, also under a lock: it must not block.</summary>
     public Func<bool> HasSpace { get; init; } = static () => true;
 
     /// <summary>Gets the size of the smallest download of records.</summary>
