@@ -1,10 +1,10 @@
 using Moldau.Broker.Partitions;
 using Moldau.Broker.Tiering;
-using Moldau.Broker.Tiering.Objects;
 using Moldau.Metadata.Configuration;
 using Moldau.Protocol;
 using Moldau.Storage.Tiers;
 using Moldau.Tiering;
+using Moldau.Tiering.Objects;
 
 namespace Moldau.Broker.Replication;
 
@@ -77,8 +77,10 @@ internal sealed class TierStarts(Func<Uuid, int, TieredPartition?> find)
     {
         try
         {
-            byte[] epochs = await ReadAsync(SegmentIndexKind.LeaderEpochs),
-                producers = await ReadAsync(SegmentIndexKind.ProducerSnapshot);
+            byte[] epochs =
+                await partition.Services.Objects.ReadIndexAsync(segment, SegmentIndexKind.LeaderEpochs, cancellation)
+                ?? throw new TierException($"the remote segment at offset {segment.StartOffset} has no leader epochs");
+            byte[]? producers = await partition.Services.Objects.ReadIndexAsync(segment, SegmentIndexKind.ProducerSnapshot, cancellation);
             var start = new TieredStart(logStart, segment.EndOffset + 1, epochs, producers);
             ErrorCode error = await partition.OnDiskAsync(() =>
                 followed.IsRemoved ? ErrorCode.FencedLeaderEpoch : followed.Partition.RestartAsFollower(start, followed.Epoch)
@@ -97,10 +99,6 @@ internal sealed class TierStarts(Func<Uuid, int, TieredPartition?> find)
         {
             followed.IsStartingFromTier = false;
         }
-
-        async Task<byte[]> ReadAsync(SegmentIndexKind kind) =>
-            await partition.Services.Objects.ReadIndexAsync(segment, kind, cancellation)
-            ?? throw new TierException($"the remote segment at offset {segment.StartOffset} lacks its index {kind}");
     }
 
     private static void Fail(TieredPartition partition, Exception failure)

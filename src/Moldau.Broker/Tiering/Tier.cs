@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using Moldau.Broker.Partitions;
 using Moldau.Broker.Publishing;
+using Moldau.Metadata;
 using Moldau.Metadata.Configuration;
 using Moldau.Metadata.Image;
 using Moldau.Protocol;

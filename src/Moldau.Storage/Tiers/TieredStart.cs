@@ -22,12 +22,12 @@ public sealed class TieredStart
     /// <param name="logStart">The start of the whole log.</param>
     /// <param name="localStart">The offset after the segment, above <paramref name="logStart"/>.</param>
     /// <param name="leaderEpochs">The leader epochs of the log up to there, in the format of their file.</param>
-    /// <param name="producerSnapshot">The producers at that offset, in the format of their file.</param>
+    /// <param name="producerSnapshot">The producers at that offset, in the format of their file; null for none.</param>
     /// <exception cref="CheckpointException">An index is damaged.</exception>
-    public TieredStart(long logStart, long localStart, byte[] leaderEpochs, byte[] producerSnapshot)
+    public TieredStart(long logStart, long localStart, byte[] leaderEpochs, byte[]? producerSnapshot)
     {
         Invariant.That(logStart < localStart);
-        (this.logStart, this.localStart, snapshot) = (logStart, localStart, producerSnapshot);
+        (this.logStart, this.localStart, snapshot) = (logStart, localStart, producerSnapshot ?? ProducerSnapshotFile.Encode([]));
         var table = new EpochTable(LeaderEpochCheckpointFile.Parse("the leader epochs", Encoding.UTF8.GetString(leaderEpochs)));
         table.TruncateFromEnd(localStart);
         table.TruncateFromStart(logStart);

@@ -168,6 +168,7 @@ internal sealed class ClusterWorld : IDisposable
         IScheduler threads = Threads?.Invoke(id, process.Scheduler) ?? process.Scheduler;
         BrokerNode node = new(NodeOptions.Parse(given), process.Transport, process.Files, threads, NullLoggerFactory.Instance)
         {
+            Store = NodeWorld.StoreOf(given, process),
             ServeMonitor = MonitoringServer.Start,
         };
         nodes[id - 1] = node;

@@ -82,9 +82,13 @@ internal sealed class NodeWorld : IDisposable
         foreach ((string key, string value) in settings)
             given[key] = value;
         IScheduler threads = Threads?.Invoke(process.Scheduler) ?? process.Scheduler;
-        Node = new BrokerNode(NodeOptions.Parse(given), process.Transport, process.Files, threads, Loggers) { ServeMonitor = ServeMonitor };
+        Node = new BrokerNode(NodeOptions.Parse(given), process.Transport, process.Files, threads, Loggers) { ServeMonitor = ServeMonitor, Store = StoreOf(given, process) };
         await process.Scheduler.Start("start", () => Node.StartAsync());
     }
+
+    /// <summary>Returns an empty store for a node that has tiered storage.</summary>
+    public static MemoryObjectStore? StoreOf(Dictionary<string, string> settings, SimulatedProcess process) =>
+        settings.ContainsKey("remote.log.storage.system.enable") ? new MemoryObjectStore(process.Scheduler.Time) : null;
 
     /// <summary>Stops the node like SIGTERM.</summary>
     public Task StopNodeAsync() => Machine.Process!.Scheduler.Start("stop", Node.StopAsync);

@@ -67,7 +67,7 @@ internal sealed class TieredTopic(SimulatedKafka kafka)
     {
         await using var producer = new Producer(kafka.Client);
         for (int i = 0; i < count; i++, written++)
-            await producer.SendAsync(new ProducerRecord(Name, Value(written)) { Timestamp = TimeOf(written) });
+            await producer.ProduceAsync(new ProducerRecord(Name, Value(written)) { Timestamp = TimeOf(written) });
     }
 
     /// <summary>Writes records, and waits until all but the last segment have left the leader's disk.</summary>

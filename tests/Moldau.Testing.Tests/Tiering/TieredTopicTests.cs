@@ -35,7 +35,7 @@ public sealed class TieredTopicTests
             foreach (int between in (int[])[35, 8])
             {
                 await using Transaction transaction = await producer.BeginTransactionAsync();
-                await transaction.SendAsync(new ProducerRecord(Name, Value(-1)));
+                await transaction.ProduceAsync(new ProducerRecord(Name, Value(-1)));
                 await topic.WriteAsync(between);
                 await transaction.AbortAsync();
                 // The second marker stays on the disk.
@@ -95,7 +95,7 @@ public sealed class TieredTopicTests
             async topic =>
             {
                 await using var producer = new Producer(topic.Kafka.Client);
-                await producer.SendAsync(new ProducerRecord(Name, Value(-1)));
+                await producer.ProduceAsync(new ProducerRecord(Name, Value(-1)));
                 await topic.OffloadAsync(34);
                 await topic.SetAsync(("local.retention.bytes", "-1"), ("retention.bytes", "-1"));
                 await topic.WriteAsync(20);
@@ -118,21 +118,21 @@ public sealed class TieredTopicTests
             async topic =>
             {
                 await topic.OffloadAsync(15);
-                await topic.Kafka.StopNodeAsync(2);
+                await topic.Kafka.StopNodeAsync(5);
                 await topic.OffloadAsync(30);
-                await topic.Kafka.StopNodeAsync(1);
+                await topic.Kafka.StopNodeAsync(4);
                 await topic.SetAsync(("unclean.leader.election.enable", "true"));
-                await topic.Kafka.StartNodeAsync(2);
+                await topic.Kafka.StartNodeAsync(5);
                 await topic.OffloadAsync(20);
                 int[] expected = [.. Enumerable.Range(0, 15), .. Enumerable.Range(45, 20)];
                 Assert.Equal(expected, await topic.ReadAsync());
 
-                await topic.Kafka.StartNodeAsync(1);
-                await topic.MoveAsync(1, 2);
+                await topic.Kafka.StartNodeAsync(4);
+                await topic.MoveAsync(4, 5);
                 Assert.Equal(expected, await topic.ReadAsync());
             },
             nodes: 5,
-            replicas: [1, 2],
+            replicas: [4, 5],
             ("rlmm.config.remote.log.metadata.topic.replication.factor", "5")
         );
 

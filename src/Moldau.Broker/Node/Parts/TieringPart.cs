@@ -75,6 +75,7 @@ internal sealed class TieringPart(NodeContext node, IObjectStore store, StorageP
         {
             Folder = cacheFolder = Path.Join(directory.Path, LogDirectory.TierCacheFolder, "records"),
             MaxBytes = Math.Min(CacheBytesMax, directory.TotalBytes / CacheShareOfVolume),
+            MaxFiles = Math.Clamp((node.Options.CachedLogFilesMax ?? int.MaxValue) / 4, 16, 1024),
             MaxDownloads = () => node.DynamicConfig.Current.Values.Get(RemoteStorageKeys.RemoteLogReaderThreads),
             Throttle = FetchQuota.TakeAsync,
             HasSpace = () => directory.HasAmpleRoom,

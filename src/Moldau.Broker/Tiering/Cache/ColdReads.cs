@@ -34,7 +34,7 @@ internal sealed class ColdReads : IAsyncDisposable
     /// <summary>Initializes an empty cache. The keys of the plugin in the options of <paramref name="objects"/> take precedence.</summary>
     public ColdReads(SegmentObjects objects, ColdReadOptions options, IFileSystem files, IScheduler scheduler, ILogger logger)
     {
-        Invariant.That(options is { MaxDownloads: > 0, MaxPendingReads: > 0, MaxFiles: > 0 });
+        Invariant.That(options is { MaxPendingReads: > 0, MaxFiles: > 0 });
         options = options.With(objects.Options);
         var folder = new CacheFolder(options.Folder, files, scheduler, logger);
         downloader = new Downloader(options, scheduler, logger);
