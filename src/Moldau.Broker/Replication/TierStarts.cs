@@ -95,6 +95,10 @@ internal sealed class TierStarts(Func<Uuid, int, TieredPartition?> find)
         {
             Fail(partition, failure);
         }
+        catch (OperationCanceledException) when (cancellation.IsCancellationRequested)
+        {
+            // The next leader is asked again.
+        }
         finally
         {
             followed.IsStartingFromTier = false;

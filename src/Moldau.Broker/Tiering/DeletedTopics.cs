@@ -55,6 +55,10 @@ internal sealed class DeletedTopics(TierServices services, MetadataCache metadat
             {
                 services.Failed("Deleting the tier of a deleted topic", partition, failure);
             }
+            catch (OperationCanceledException) when (cancellation.IsCancellationRequested)
+            {
+                return;
+            }
         }
     }
 

@@ -110,9 +110,9 @@ internal sealed class Tier(TierServices services, PartitionTable hosted, Metadat
 
     private async Task WakeAllAsync()
     {
-        while (true)
+        while (!stopping.IsCancellationRequested)
         {
-            await services.Scheduler.Delay(Interval, stopping.Token);
+            await services.Scheduler.PauseAsync(Interval, stopping.Token);
             foreach (TieredPartition partition in Partitions)
                 partition.Wake();
         }
