@@ -3,6 +3,7 @@ using Moldau.Load.Compare;
 using Moldau.Load.Compare.Runs;
 using Moldau.Load.Partitions;
 using Moldau.Load.Startup;
+using Moldau.Load.Tier;
 using Moldau.Processes;
 
 // dotnet run -c Release --project bench/Load -- startup --peer ../shared/peers/kafka
@@ -15,6 +16,13 @@ try
             return 0;
         case ["partitions", .. var rest]:
             await PartitionsBench.RunAsync(PartitionsOptions.Parse(rest));
+            return 0;
+        case ["tier", .. var rest]:
+            await TierBench.RunAsync(TierOptions.Parse(rest));
+            return 0;
+        // Started by the benchmark of the tier.
+        case ["read-cold", var bootstrap, var end, var seconds, var bytesPerSecond]:
+            await ColdReader.KeepReadingAsync(bootstrap, (long)Number(end), TimeSpan.FromSeconds(Number(seconds)), Number(bytesPerSecond));
             return 0;
         case ["compare", .. var rest]:
             return await CompareBench.RunAsync(CompareOptions.Parse(rest));
@@ -48,3 +56,5 @@ catch (Exception failure)
     Console.Error.WriteLine(failure.Message);
     return 1;
 }
+
+static double Number(string text) => double.Parse(text, System.Globalization.CultureInfo.InvariantCulture);

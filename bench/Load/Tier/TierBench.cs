@@ -1,0 +1,193 @@
+using System.Diagnostics;
+using System.Globalization;
+using System.Text;
+using Moldau.Client.Producing;
+using Moldau.Processes;
+using Moldau.Protocol;
+using Moldau.Tiering;
+using Moldau.Tiering.Records;
+
+namespace Moldau.Load.Tier;
+
+/// <summary>
+/// Measures tiered storage. Three nodes first tier a partition into a folder, and are then started with that folder as a slow bucket of
+/// S3, so that the reads take the whole way through the SDK.
+/// </summary>
+internal sealed class TierBench(TierOptions options, NodeProgram program, string folder)
+{
+    private const long EarliestLocal = -4,
+        LatestTiered = -5;
+    private const double PacedBytesPerSecond = 50e6;
+
+    private readonly StringBuilder rows = new();
+    private long localStart;
+
+    public static async Task RunAsync(TierOptions options)
+    {
+        // The nodes inherit them, and then ask no cloud for credentials.
+        foreach ((string name, string value) in StoreServer.Variables)
+            Environment.SetEnvironmentVariable(name, value);
+        string folder = Directory.CreateTempSubdirectory("moldau-load-").FullName;
+        var bench = new TierBench(options, new MoldauProgram(options.Executable ?? await PublishedNode.MakeAsync()), folder);
+        try
+        {
+            await bench.MeasureClusterAsync();
+            await bench.MeasureLoadingAsync();
+        }
+        finally
+        {
+            Directory.Delete(folder, recursive: true);
+        }
+
+        string table = $"""
+            ## Tiered storage
+
+            {Machine.Describe()}; commit {Machine.Commit(RepositoryFolder.Root)}.
+            `dotnet run -c Release --project bench/Load -- tier`: three nodes, records of 1 KiB, and S3 on the same machine with 20 ms to the first byte.
+
+            | | result | aim |
+            |---|---:|---:|
+            {bench.rows}
+            """;
+        if (options.Results is { } page)
+            ResultsFile.Write(Path.Combine(RepositoryFolder.Root, page), "tier", table);
+    }
+
+    private void Row(string what, FormattableString result, string aim = "")
+    {
+        string row = $"| {what} | {result.ToString(CultureInfo.InvariantCulture)} | {aim} |";
+        rows.AppendLine(row);
+        Console.WriteLine(row);
+    }
+
+    private async Task MeasureClusterAsync()
+    {
+        string store = Directory.CreateDirectory(Path.Join(folder, "store")).FullName;
+        IReadOnlyList<NodeSetup> setups = NodeSetup.OfCluster(folder, 3);
+        await using (TierCluster filling = await TierCluster.StartAsync(program, setups, store))
+        {
+            await filling.CreateTopicsAsync(options.SegmentBytes);
+            // Half a segment more, which stays local.
+            long inSegment = options.SegmentBytes / (TierCluster.ValueBytes + 10),
+                records = (((options.Bytes / options.SegmentBytes) + 1) * inSegment) + (inSegment / 2);
+            await filling.WriteAsync(records);
+            await TierCluster.UntilAsync(async () => (localStart = await filling.OffsetAsync(EarliestLocal)) > records - inSegment);
+        }
+
+        using var bucket = new SlowBucket(store);
+        await using TierCluster cluster = await TierCluster.StartAsync(program, setups, bucket.Url);
+        await MeasureReadingAsync(cluster, bucket);
+        await MeasureLatencyAsync(cluster);
+        await MeasureNewReplicaAsync(cluster);
+    }
+
+    private async Task MeasureReadingAsync(TierCluster cluster, SlowBucket bucket)
+    {
+        long gets = bucket.Gets;
+        (long Bytes, TimeSpan Time) first = await ColdReader.ReadAsync(cluster.Bootstrap, 0, localStart / 10, TimeSpan.MaxValue);
+        long early = Machine.ResidentBytes(cluster.First.ProcessId);
+        (long Bytes, TimeSpan Time) rest = await ColdReader.ReadAsync(cluster.Bootstrap, localStart / 10, localStart, TimeSpan.MaxValue);
+        double bytes = first.Bytes + rest.Bytes;
+        Row($"One cold partition of {bytes / 1e9:0.0} GB (MB/s)", $"{bytes / 1e6 / (first.Time + rest.Time).TotalSeconds:0}", "≥ 200");
+        Row("GETs for 4 MiB", $"{(bucket.Gets - gets) / (bytes / (4 << 20)):0.00}", "≤ 1");
+        Row("Resident memory after a tenth, and after all (MB)", $"{early / 1e6:0}, {Machine.ResidentBytes(cluster.First.ProcessId) / 1e6:0}", "no growth");
+    }
+
+    // Each kind of load is measured twice, in the order A B C C B A.
+    private async Task MeasureLatencyAsync(TierCluster cluster)
+    {
+        double[] loads = [0, PacedBytesPerSecond, double.PositiveInfinity];
+        Dictionary<double, List<double>> latencies = loads.ToDictionary(static load => load, static _ => new List<double>());
+        await using var producer = new Producer(cluster.Client, new ProducerOptions { Linger = TimeSpan.Zero });
+        await ProduceAsync(producer, []);
+        foreach (double load in (double[])[.. loads, .. loads.Reverse()])
+        {
+            string[] reader = ["read-cold", cluster.Bootstrap, $"{localStart}", Text(options.LatencyTime.TotalSeconds * 1.25), Text(load)];
+            Task reading = load == 0 ? Task.CompletedTask : ChildProcess.RunAsync(Environment.ProcessPath!, reader);
+            await Task.Delay(load == 0 ? TimeSpan.Zero : options.LatencyTime / 4);
+            await ProduceAsync(producer, latencies[load]);
+            await reading;
+        }
+
+        double[] p99 = [.. loads.Select(load => latencies[load].Order().ElementAt(latencies[load].Count * 99 / 100))];
+        Row("Produce p99 at 500 records/s, without cold reads (ms)", $"{p99[0]:0.00}");
+        Row("… beside a cold reader at 50 MB/s", $"{p99[1] / p99[0]:0.00}×", "≤ 1.2×");
+        Row("… beside a cold reader at full speed", $"{p99[2] / p99[0]:0.00}×", "≤ 1.2×");
+
+        static string Text(double number) => number.ToString(CultureInfo.InvariantCulture);
+    }
+
+    // An open loop: records are sent at their times, whether or not the ones before were acknowledged.
+    private async Task ProduceAsync(Producer producer, List<double> latenciesMs)
+    {
+        var record = new ProducerRecord(TierCluster.Hot, new byte[TierCluster.ValueBytes]);
+        List<Task<double>> sent = [];
+        await Task.Factory.StartNew(
+            () =>
+            {
+                for (var watch = Stopwatch.StartNew(); watch.Elapsed < options.LatencyTime; Thread.Sleep(1))
+                {
+                    while (sent.Count * 2 < watch.Elapsed.TotalMilliseconds)
+                        sent.Add(SendAsync());
+                }
+            },
+            CancellationToken.None,
+            TaskCreationOptions.LongRunning,
+            TaskScheduler.Default
+        );
+        latenciesMs.AddRange(await Task.WhenAll(sent));
+
+        async Task<double> SendAsync()
+        {
+            long began = Stopwatch.GetTimestamp();
+            await producer.ProduceAsync(record);
+            return Stopwatch.GetElapsedTime(began).TotalMilliseconds;
+        }
+    }
+
+    private async Task MeasureNewReplicaAsync(TierCluster cluster)
+    {
+        long localBytes = (await cluster.OffsetAsync(-1) - localStart) * TierCluster.ValueBytes;
+        var watch = Stopwatch.StartNew();
+        await cluster.Client.Admin.Replicas.ReassignAsync(new Dictionary<TopicPartition, IReadOnlyList<int>?> { [TierCluster.Partition] = [1, 2] });
+        await TierCluster.UntilAsync(async () => await cluster.Client.Admin.Topics.DescribeAsync([TierCluster.Cold]) is [{ Partitions: [{ Isr.Count: 2 }] }]);
+        Row($"An empty replica in sync, with {localBytes / 1e9:0.0} GB local (s)", $"{watch.Elapsed.TotalSeconds:0.0}", "≤ 10");
+    }
+
+    // The records are written without their objects: the uploads would take an hour, and a start does not look at them.
+    private async Task MeasureLoadingAsync()
+    {
+        NodeSetup[] setup = [new(Path.Join(folder, "loading"), FreePorts.NextPair())];
+        string store = Directory.CreateDirectory(Path.Join(folder, "empty")).FullName;
+        await using (TierCluster writing = await TierCluster.StartAsync(program, setup, store, metadataPartitions: 1))
+        {
+            await writing.CreateTopicsAsync(1 << 30);
+            await writing.WriteAsync(options.Segments);
+            await TierCluster.UntilAsync(async () => (await writing.Client.Admin.Topics.ListAsync()).Any(static each => each.Name == "__remote_log_metadata"));
+            var partition = new RemotePartition((await writing.Client.Admin.Topics.DescribeAsync([TierCluster.Cold]))[0].Id, TierCluster.Cold, 0);
+            await using var producer = new Producer(writing.Client);
+            foreach (RemoteSegment segment in Enumerable.Range(0, options.Segments).SelectMany(offset => CopyOf(partition, offset)))
+                await producer.EnqueueAsync(new ProducerRecord("__remote_log_metadata", SegmentRecords.Encode(segment)));
+            await producer.FlushAsync();
+        }
+
+        await using TierCluster node = await TierCluster.StartAsync(program, setup, store, metadataPartitions: 1);
+        await TierCluster.UntilAsync(async () => await node.OffsetAsync(LatestTiered) == options.Segments - 1);
+        Row($"From the start of a node until it knows {options.Segments:N0} remote segments (s)", $"{node.First.SinceStart.TotalSeconds:0.0}", "≤ 5");
+    }
+
+    private static RemoteSegment[] CopyOf(RemotePartition partition, int offset)
+    {
+        var started = new RemoteSegment
+        {
+            Partition = partition,
+            Id = new Uuid(1, offset),
+            StartOffset = offset,
+            EndOffset = offset,
+            MaxTimestampMs = 1,
+            SizeBytes = TierCluster.ValueBytes,
+            Epochs = [new SegmentEpoch(0, offset)],
+        };
+        return [started, started with { State = RemoteSegmentState.CopyFinished }];
+    }
+}
