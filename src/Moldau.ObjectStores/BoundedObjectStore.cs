@@ -22,11 +22,13 @@ public abstract class BoundedObjectStore(string address, string prefix, TimeSpan
     /// <summary>Gets the scheduler.</summary>
     protected internal IScheduler Scheduler => scheduler;
 
-    /// <summary>Gets the size of the parts of an upload.</summary>
-    protected abstract int PartBytes { get; }
+    /// <summary>Gets the size of the parts of an upload. With the default, the 10,000 parts of S3 hold 78 GiB.</summary>
+    protected virtual int PartBytes => 8 * 1024 * 1024;
 
     /// <summary>Gets how many objects one call deletes.</summary>
     protected abstract int DeleteBatch { get; }
+
+    private string Prefix => prefix;
 
     /// <inheritdoc/>
     public async Task PutAsync(string key, ReadOnlyMemory<byte> content, CancellationToken cancellation) =>
@@ -103,13 +105,26 @@ public abstract class BoundedObjectStore(string address, string prefix, TimeSpan
     /// <summary>Returns the next page of a listing, which may be empty, or null after the last.</summary>
     protected delegate Task<IReadOnlyList<ObjectInfo>?> ListPage(CancellationToken cancellation);
 
-    private string Prefix => prefix;
-
     /// <summary>Throws if an object is larger than its reader allows.</summary>
-    protected static void CheckSize(long sizeBytes, int maxBytes)
+    protected internal static void CheckSize(long sizeBytes, int maxBytes)
     {
         if (sizeBytes > maxBytes)
             throw new StoreRefusal(ObjectStoreFailure.Invalid, $"it has {sizeBytes} bytes, and at most {maxBytes} are expected");
+    }
+
+    /// <summary>Awaits the clean-up after a failure, which its own failure must not hide.</summary>
+    protected static async Task IgnoreFailureAsync(Task cleaning) =>
+        await cleaning.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+
+    /// <summary>
+    /// Begins a request of an SDK on a thread for stores: before its first await an SDK hashes the content, and may block while it finds
+    /// credentials. The request must observe the cancellation, since it may begin after this call has ended.
+    /// </summary>
+    protected async Task<T> BeginOffThreadAsync<T>(Func<Task<T>> request, CancellationToken cancellation)
+    {
+        Task<T>? begun = null;
+        await scheduler.RunBlockingOn("object stores", () => begun = request()).WaitAsync(cancellation);
+        return await begun!;
     }
 
     /// <summary>Writes an object. Returns false if it exists and may not be replaced.</summary>
@@ -163,10 +178,15 @@ public abstract class BoundedObjectStore(string address, string prefix, TimeSpan
         catch (Exception failure) when (failure is not ObjectStoreException)
         {
             cancellation.ThrowIfCancellationRequested();
-            StoreRefusal? refusal =
-                timeout.IsCancellationRequested || failure is OperationCanceledException or TimeoutException
-                    ? new StoreRefusal(ObjectStoreFailure.Unavailable, "no answer in time. Check the store and the network to it")
-                    : failure as StoreRefusal ?? Explain(failure);
+            StoreRefusal? refusal = (timeout.IsCancellationRequested ? new TimeoutException() : failure) switch
+            {
+                OperationCanceledException or TimeoutException => new(
+                    ObjectStoreFailure.Unavailable,
+                    "no answer in time. Check the store and the network to it"
+                ),
+                ObjectDisposedException => new(ObjectStoreFailure.Unavailable, "it has been closed"),
+                _ => failure as StoreRefusal ?? Explain(failure),
+            };
             if (refusal is null)
                 throw;
             // Without the inner exception: those of SDKs quote responses, which can echo signatures and tokens.
@@ -177,7 +197,7 @@ public abstract class BoundedObjectStore(string address, string prefix, TimeSpan
     private string NameOf(string key)
     {
         ObjectKeys.Check(key, address);
-        return prefix + key;
+        return Prefix + key;
     }
 }
 

@@ -33,9 +33,6 @@ public sealed class DirectoryObjectStore : BoundedObjectStore
     }
 
     /// <inheritdoc/>
-    protected override int PartBytes => 1024 * 1024;
-
-    /// <inheritdoc/>
     protected override int DeleteBatch => 100;
 
     /// <inheritdoc/>
@@ -50,7 +47,7 @@ public sealed class DirectoryObjectStore : BoundedObjectStore
         }
         catch
         {
-            await file.DiscardAfterFailureAsync(cancellation);
+            await IgnoreFailureAsync(file.DiscardAsync(cancellation));
             throw;
         }
     }
@@ -90,11 +87,13 @@ public sealed class DirectoryObjectStore : BoundedObjectStore
     protected override ListPage ListNames(string start)
     {
         var walk = new FolderWalk(start);
-        return async cancellation => walk.Next() is { } name ? walk.Take(name, await RunAsync(() => folder.List(name), cancellation)) : null;
+        return async cancellation =>
+            walk.Next() is { } name ? walk.Take(name, await RunAsync(() => folder.List(name), cancellation)) : null;
     }
 
     /// <inheritdoc/>
-    protected override Task RemoveAsync(string[] names, CancellationToken cancellation) => RunAsync(() => folder.Delete(names), cancellation);
+    protected override Task RemoveAsync(string[] names, CancellationToken cancellation) =>
+        RunAsync(() => folder.Delete(names), cancellation);
 
     /// <inheritdoc/>
     protected override Task RemoveUploadsAsync(string name, CancellationToken cancellation) =>
@@ -104,8 +103,12 @@ public sealed class DirectoryObjectStore : BoundedObjectStore
     protected override StoreRefusal? Explain(Exception failure) =>
         failure switch
         {
-            UnauthorizedAccessException or DiskException { Failure: DiskFailure.Denied } or IOException { HResult: ObjectFolder.ReadOnlyVolume } =>
-                new(ObjectStoreFailure.Denied, $"{failure.Message.TrimEnd('.')}. Let the user {Environment.UserName} read and write the folder"),
+            UnauthorizedAccessException
+            or DiskException { Failure: DiskFailure.Denied }
+            or IOException { HResult: ObjectFolder.ReadOnlyVolume } => new(
+                ObjectStoreFailure.Denied,
+                $"{failure.Message.TrimEnd('.')}. Let the user {Environment.UserName} read and write the folder"
+            ),
             PathTooLongException => new(ObjectStoreFailure.Invalid, "the name is too long for the file system"),
             IOException => new(ObjectStoreFailure.Unavailable, $"{failure.Message.TrimEnd('.')}. Check the volume and its free space"),
             _ => null,
@@ -143,20 +146,17 @@ public sealed class DirectoryObjectStore : BoundedObjectStore
     private async Task RunAsync(Action work, CancellationToken cancellation)
     {
         await threads.WaitAsync(cancellation);
-        Task running = Scheduler.RunBlockingOn(
-            $"store {folder.Root}",
-            () =>
+        Task running = Scheduler.RunBlockingOn($"store {folder.Root}", () =>
+        {
+            try
             {
-                try
-                {
-                    work();
-                }
-                finally
-                {
-                    threads.Release();
-                }
+                work();
             }
-        );
+            finally
+            {
+                threads.Release();
+            }
+        });
         await running.WaitAsync(cancellation);
     }
 
@@ -199,9 +199,5 @@ public sealed class DirectoryObjectStore : BoundedObjectStore
         public Task CommitAsync(CancellationToken cancellation) => PublishAsync(replaces: true, cancellation);
 
         public Task DiscardAsync(CancellationToken cancellation) => store.RunAsync(() => store.folder.Delete([temporary]), cancellation);
-
-        public async Task DiscardAfterFailureAsync(CancellationToken cancellation) =>
-            await DiscardAsync(cancellation)
-                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
     }
 }

@@ -201,7 +201,10 @@ internal sealed partial class ObjectFolder(string root)
     private void CheckRoot()
     {
         if (!Directory.Exists(root))
-            throw new StoreRefusal(ObjectStoreFailure.NoSuchStore, $"there is no folder {root}. Correct the path, mount its volume, or create it");
+            throw new StoreRefusal(
+                ObjectStoreFailure.NoSuchStore,
+                $"there is no folder {root}. Correct the path, mount its volume, or create it"
+            );
     }
 
     // On Windows a colon would name a stream of another file.

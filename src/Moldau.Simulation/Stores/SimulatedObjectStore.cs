@@ -103,7 +103,12 @@ public sealed class SimulatedObjectStore(IScheduler scheduler, ulong seed = 0, I
 
     /// <inheritdoc/>
     public Task<byte[]?> GetAsync(string key, int maxBytes, CancellationToken cancellation) =>
-        SendAsync(new(StoreRequestKind.Get, key), () => Inner.GetAsync(key, maxBytes, cancellation), static all => all?.Length ?? 0, cancellation);
+        SendAsync(
+            new(StoreRequestKind.Get, key),
+            () => Inner.GetAsync(key, maxBytes, cancellation),
+            static all => all?.Length ?? 0,
+            cancellation
+        );
 
     /// <inheritdoc/>
     public async IAsyncEnumerable<ObjectInfo> ListAsync(string prefix, [EnumeratorCancellation] CancellationToken cancellation)

@@ -1,0 +1,127 @@
+using System.Runtime.CompilerServices;
+using Moldau.Protocol.Transport;
+
+namespace Moldau.ObjectStores;
+
+/// <summary>Describes the result of a step of <see cref="StoreCheck"/>.</summary>
+/// <param name="Name">What was tried.</param>
+/// <param name="Took">How long it took.</param>
+/// <param name="Failure">Why it failed; null if it works.</param>
+public sealed record CheckedStep(string Name, TimeSpan Took, ObjectStoreException? Failure);
+
+/// <summary>Tries what a node needs of a store.</summary>
+public static class StoreCheck
+{
+    private const string Folder = "moldau-check/";
+
+    // More than one part of an upload, unless parts are configured larger.
+    private const int LargeBytes = 9 * 1024 * 1024;
+
+    /// <summary>Finds a wrong bucket, folder or credential. Writes nothing.</summary>
+    /// <exception cref="ObjectStoreException">The store cannot be used.</exception>
+    public static async Task ProbeAsync(IObjectStore store, CancellationToken cancellation)
+    {
+        await foreach (ObjectInfo _ in store.ListAsync(Folder, cancellation))
+            break;
+        // S3 refuses to read a missing object unless the whole bucket may be listed.
+        await store.GetAsync(Folder + "absent", 0, cancellation);
+    }
+
+    /// <summary>Writes, reads, lists and deletes objects under <c>moldau-check/</c>. Ends early if the store cannot be reached or written.</summary>
+    public static async IAsyncEnumerable<CheckedStep> RunAsync(
+        IObjectStore store,
+        IScheduler scheduler,
+        [EnumeratorCancellation] CancellationToken cancellation
+    )
+    {
+        foreach ((string name, bool isNeeded, Func<Task> run) in new Steps(store, scheduler, cancellation).All())
+        {
+            long begin = scheduler.Time.GetTimestamp();
+            ObjectStoreException? failure = null;
+            try
+            {
+                await run();
+            }
+            catch (ObjectStoreException found)
+            {
+                failure = found;
+            }
+            yield return new CheckedStep(name, scheduler.Time.GetElapsedTime(begin), failure);
+            if (failure is not null && isNeeded)
+                yield break;
+        }
+    }
+
+    private sealed class Steps
+    {
+        private readonly IObjectStore store;
+        private readonly CancellationToken cancellation;
+        private readonly byte[] content = new byte[16];
+        private readonly string folder;
+
+        public Steps(IObjectStore store, IScheduler scheduler, CancellationToken cancellation)
+        {
+            (this.store, this.cancellation) = (store, cancellation);
+            scheduler.FillRandom(content);
+            folder = $"{Folder}{Convert.ToHexStringLower(content, 0, 4)}/";
+        }
+
+        private string Small => folder + "small";
+
+        private string Once => folder + "once";
+
+        private string Large => folder + "large";
+
+        public (string Name, bool IsNeeded, Func<Task> Run)[] All() =>
+            [
+                ("connect and log in", true, () => ProbeAsync(store, cancellation)),
+                ("write", true, () => store.PutAsync(Small, content, cancellation)),
+                ("read", false, ReadAsync),
+                ("list", false, async () => Expect((await ListAsync()).Contains(Small), "does not list an object that was written")),
+                ("write only if absent", false, PutOnceAsync),
+                ("write in parts", false, UploadAsync),
+                ("discard unfinished uploads", false, () => store.AbortUploadsAsync(Large, cancellation)),
+                ("delete", false, DeleteAsync),
+            ];
+
+        private async Task ReadAsync()
+        {
+            byte[] range = new byte[4];
+            byte[]? whole = await store.GetAsync(Small, content.Length, cancellation);
+            await store.ReadAsync(Small, 3, range, cancellation);
+            Expect(content.SequenceEqual(whole ?? []) && range.SequenceEqual(content.AsSpan(3, 4)), "returns other bytes than were written");
+        }
+
+        private async Task PutOnceAsync()
+        {
+            Expect(await store.PutIfAbsentAsync(Once, content, cancellation), "refuses a conditional write of a new object");
+            Expect(!await store.PutIfAbsentAsync(Once, content, cancellation), "ignores the condition, and replaces the object");
+        }
+
+        private async Task UploadAsync()
+        {
+            await using IObjectUpload upload = store.BeginUpload(Large);
+            await upload.WriteAsync(new byte[LargeBytes], cancellation);
+            await upload.WriteAsync(content, cancellation);
+            await upload.CompleteAsync(cancellation);
+            byte[] end = new byte[content.Length];
+            await store.ReadAsync(Large, LargeBytes, end, cancellation);
+            Expect(end.SequenceEqual(content), "returns other bytes than were written");
+        }
+
+        private async Task DeleteAsync()
+        {
+            await store.DeleteAsync([Small, Once, Large], cancellation);
+            Expect((await ListAsync()).Count == 0, $"still lists the deleted objects under {folder}");
+        }
+
+        private ValueTask<List<string>> ListAsync() =>
+            store.ListAsync(folder, cancellation).Select(static found => found.Key).ToListAsync(cancellation);
+
+        private void Expect(bool isMet, string otherwise)
+        {
+            if (!isMet)
+                throw new ObjectStoreException(ObjectStoreFailure.Invalid, $"the store {store.Address} {otherwise}");
+        }
+    }
+}
