@@ -5,6 +5,7 @@ using Moldau.Broker.Node.Parts;
 using Moldau.Broker.Quorum;
 using Moldau.Broker.Quorum.Membership;
 using Moldau.Broker.Requests.Pipeline;
+using Moldau.ObjectStores;
 using Moldau.Protocol.Transport;
 using Moldau.Storage;
 using Moldau.Storage.Files;
@@ -51,6 +52,15 @@ public sealed class BrokerNode
 
     /// <summary>Gets the listeners with their actual ports. Available after the start.</summary>
     public IReadOnlyList<ListenerOptions> Listeners => Part<ListenersPart>().Bound;
+
+    /// <summary>Gets the kinds of object stores that need an SDK, and that the configuration may name.</summary>
+    public IReadOnlyList<IStoreProvider> StoreProviders { get; init; } = [];
+
+    /// <summary>
+    /// Gets a store that replaces the configured one, as a simulated store does. The node neither probes nor disposes it. The
+    /// configuration still needs <c>remote.log.storage.system.enable</c>.
+    /// </summary>
+    public IObjectStore? Store { get; init; }
 
     /// <summary>Gets what the parts of the started node share.</summary>
     internal NodeContext Context => Started.Context;
@@ -138,6 +148,8 @@ public sealed class BrokerNode
             },
             IsRestarted = isRestarted,
             RequestFilter = RequestFilter,
+            StoreProviders = StoreProviders,
+            ReadyStore = Store,
         };
         running = new RunningNode(context, NodeComposition.Create(context, NodeRoles.OrBoth(options.Values), progress));
         try

@@ -203,6 +203,15 @@ internal static partial class LogMessages
     [LoggerMessage(80, LogLevel.Information, "Node {NodeId} serves metrics and health on http://{Address}")]
     public static partial void ServingMetrics(this ILogger logger, int nodeId, string address);
 
+    [LoggerMessage(4580, LogLevel.Information, "Node {NodeId} uses the store {Address}")]
+    public static partial void UsingStore(this ILogger logger, int nodeId, string address);
+
+    [LoggerMessage(4581, LogLevel.Warning, "The node starts although its store cannot be reached, and uses it when it answers: {Reason}")]
+    public static partial void StoreUnreachable(this ILogger logger, string reason);
+
+    [LoggerMessage(4582, LogLevel.Error, "Node {NodeId} does not start with this store: {Reason}")]
+    public static partial void StoreRefused(this ILogger logger, int nodeId, string reason);
+
     [LoggerMessage(
         84,
         LogLevel.Warning,

@@ -53,11 +53,12 @@ public sealed record NodeConfiguration(NodeOptions Options, IReadOnlyList<string
         if (JaasFile.Find(sources, warnings) is { } jaas)
             given.TryAdd(MoldauKeys.JaasConfig.Name, jaas);
         bool hasAuthorizer = given.GetValueOrDefault(SaslKeys.AuthorizerClassName.Name) is { Length: > 0 };
-        warnings.AddRange(
-            EffectNotes.Each(
-                given.Keys.Select(name => (name, hasAuthorizer && AuthorizerOptions.IsKey(name) ? KeyEffect.InForce : EffectOf(name)))
-            )
-        );
+        string[] named = [.. given.Keys];
+        bool isTiered = StoreOptions.TurnOnForUrl(given);
+        // Those who read these keys report the ones without effect.
+        bool IsRead(string name) =>
+            (hasAuthorizer && AuthorizerOptions.IsKey(name)) || (isTiered && StoreOptions.HasPluginPrefix(name, given));
+        warnings.AddRange(EffectNotes.Each(named.Select(name => (name, IsRead(name) ? KeyEffect.InForce : EffectOf(name)))));
         foreach ((string name, string value) in fileText is null ? DefaultsWithoutFile : [])
             given.TryAdd(name, value);
         ConfigValues values = Parse(given, complaints);
@@ -122,7 +123,11 @@ public sealed record NodeConfiguration(NodeOptions Options, IReadOnlyList<string
     private static IEnumerable<string> RemoveUnknownKeys(Dictionary<string, string> given, Complaints complaints)
     {
         List<string> ignored = [];
-        foreach (string name in given.Keys.Where(static name => !IsKnown(name)).Order(StringComparer.Ordinal))
+        foreach (
+            string name in given
+                .Keys.Where(name => !IsKnown(name) && !StoreOptions.HasPluginPrefix(name, given))
+                .Order(StringComparer.Ordinal)
+        )
         {
             if (ForeignKeys.LikelyMeant(name) is { } meant)
                 complaints.Add(ConfigException.Unknown(name, meant));

@@ -41,7 +41,12 @@ public sealed class KafkaServer : IAsyncDisposable
             foreach (string warning in configurations[0].Warnings)
                 logger.ConfigurationWarning(warning);
 #pragma warning disable RS0030 // The composition root chooses the clock.
-            var host = new NodeHost(TimeProvider.System, options.Nodes, LogLevel.Information) { Files = options.Files };
+            var host = new NodeHost(TimeProvider.System, options.Nodes, LogLevel.Information)
+            {
+                Files = options.Files,
+                StoreProviders = options.StoreProviders,
+                Store = options.Store,
+            };
 #pragma warning restore RS0030
             var nodes = new ClusterNodes(options.Nodes, node =>
                 host.Create(

@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
+using Moldau.ObjectStores;
 using Moldau.Storage.Files;
 
 namespace Moldau.Hosting;
@@ -27,6 +28,15 @@ public sealed record KafkaServerOptions
 
     /// <summary>Gets the factory of the loggers of the nodes. Default: no logging.</summary>
     public ILoggerFactory LoggerFactory { get; init; } = NullLoggerFactory.Instance;
+
+    /// <summary>
+    /// Gets the kinds of object stores that <c>moldau.store</c> may name besides folders and HDFS: those of the packages
+    /// Moldau.ObjectStores.S3 and Moldau.ObjectStores.Azure.
+    /// </summary>
+    public IReadOnlyList<IStoreProvider> StoreProviders { get; init; } = [];
+
+    /// <summary>Gets a store that replaces the configured one, for benchmarks.</summary>
+    internal IObjectStore? Store { get; init; }
 
     /// <summary>Gets other disks than those of the machine, for benchmarks.</summary>
     internal IFileSystem? Files { get; init; }

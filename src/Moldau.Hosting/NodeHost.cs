@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Logging;
 using Moldau.Broker;
 using Moldau.Metadata.Configuration;
+using Moldau.ObjectStores;
 using Moldau.Protocol.Transport;
 using Moldau.Storage.Files;
 
@@ -27,6 +28,12 @@ internal sealed class NodeHost(TimeProvider time, int nodes, LogLevel minimumLev
     /// <summary>Gets the disks; null for those of the machine.</summary>
     public IFileSystem? Files { get; init; }
 
+    /// <summary>Gets the kinds of object stores that need an SDK.</summary>
+    public IReadOnlyList<IStoreProvider> StoreProviders { get; init; } = [];
+
+    /// <summary>Gets a store that replaces the configured one.</summary>
+    public IObjectStore? Store { get; init; }
+
     /// <summary>Creates a node.</summary>
     public BrokerNode Create(NodeOptions options, ILoggerFactory log)
     {
@@ -40,7 +47,11 @@ internal sealed class NodeHost(TimeProvider time, int nodes, LogLevel minimumLev
             Files ?? new PhysicalFileSystem(),
             scheduler,
             log
-        );
+        )
+        {
+            StoreProviders = StoreProviders,
+            Store = Store,
+        };
     }
 
     /// <summary>Creates the sockets of a node with the options that its configuration gives them.</summary>

@@ -8,6 +8,9 @@ public sealed record SimulatedKafkaOptions
     /// <summary>Gets the number of nodes, from 1 to 5. Default 3.</summary>
     public int Nodes { get; init; } = 3;
 
+    /// <summary>Gets whether the cluster has an object store for tiered topics, which answers within 50 ms. Default false.</summary>
+    public bool HasStore { get; init; }
+
     /// <summary>
     /// Gets configuration keys of Apache Kafka for all nodes, such as <c>num.partitions</c>. They override everything else.
     /// </summary>

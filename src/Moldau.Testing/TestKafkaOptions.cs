@@ -3,12 +3,16 @@ using System.Text.Json.Serialization.Metadata;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using Moldau.Client.Serialization;
+using Moldau.ObjectStores;
 
 namespace Moldau.Testing;
 
 /// <summary>Represents the options of a <see cref="TestKafka"/>.</summary>
 public sealed record TestKafkaOptions
 {
+    /// <summary>The value of <see cref="Store"/> for a store in memory, which disappears with the test.</summary>
+    public const string MemoryStore = "memory://store";
+
     // The names of properties are written as they are, and read in any case.
     internal static readonly SerdeSet AnyJson = SerdeSet.Default.WithJson(
         new JsonSerializerOptions { PropertyNameCaseInsensitive = true, TypeInfoResolver = new DefaultJsonTypeInfoResolver() }
@@ -24,6 +28,12 @@ public sealed record TestKafkaOptions
     /// Gets the folder for the data, which stays there for the next start. Default: the data is in memory and disappears with the test.
     /// </summary>
     public string? DataDirectory { get; init; }
+
+    /// <summary>Gets the object store for tiered topics: <see cref="MemoryStore"/>, a folder that exists, or a URL. Default: none.</summary>
+    public string? Store { get; init; }
+
+    /// <summary>Gets the providers that a <see cref="Store"/> in S3 or Azure needs.</summary>
+    public IReadOnlyList<IStoreProvider> StoreProviders { get; init; } = [];
 
     /// <summary>
     /// Gets configuration keys of Apache Kafka for all nodes, such as <c>num.partitions</c>. They override everything else.

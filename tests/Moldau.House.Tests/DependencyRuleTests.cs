@@ -33,7 +33,9 @@ public sealed class DependencyRuleTests
         ["Moldau.Coordinators"] = ["Moldau.Protocol", "Moldau.Insight"],
         ["Moldau.Replication"] = ["Moldau.Protocol"],
         ["Moldau.Tiering"] = ["Moldau.Protocol"],
-        ["Moldau.ObjectStores"] = ["Moldau.Runtime", "Moldau.Storage"],
+        ["Moldau.ObjectStores"] = ["Moldau.Runtime", "Moldau.Storage", "Moldau.Client"],
+        ["Moldau.ObjectStores.S3"] = ["Moldau.ObjectStores"],
+        ["Moldau.ObjectStores.Azure"] = ["Moldau.ObjectStores"],
         ["Moldau.Storage"] = ["Moldau.Protocol", "Moldau.Runtime"],
         ["Moldau.Simulation"] = ["Moldau.Protocol", "Moldau.Runtime", "Moldau.Storage", "Moldau.ObjectStores"],
         ["Moldau.Client"] = ["Moldau.Protocol", "Moldau.Runtime", "Moldau.Security"],
@@ -60,7 +62,7 @@ public sealed class DependencyRuleTests
             "Moldau.Client",
         ],
         ["Moldau.Aspire.Hosting"] = [],
-        ["Moldau.Hosting"] = ["Moldau.Broker"],
+        ["Moldau.Hosting"] = ["Moldau.Broker", "Moldau.ObjectStores"],
         ["Moldau.Web"] = ["Moldau.Broker", "Moldau.Client", "Moldau.Http", "Moldau.Registry", "Moldau.Registry.Hosting"],
         ["Moldau.Web.Console"] = ["Moldau.Broker", "Moldau.Http", "Moldau.Operations", "Moldau.Web"],
         ["Moldau.Testing"] = ["Moldau.Broker", "Moldau.Client", "Moldau.Hosting", "Moldau.Simulation", "Moldau.Web"],
@@ -70,6 +72,8 @@ public sealed class DependencyRuleTests
             "Moldau.Client",
             "Moldau.Client.Schemas",
             "Moldau.Hosting",
+            "Moldau.ObjectStores.Azure",
+            "Moldau.ObjectStores.S3",
             "Moldau.Operations",
             "Moldau.Registry",
             "Moldau.Registry.Hosting",
@@ -99,11 +103,13 @@ public sealed class DependencyRuleTests
         Assert.Empty(broken);
     }
 
-    /// <summary>These would bring ASP.NET or Google.Protobuf, whose version can conflict with the user's, or have no package.</summary>
+    /// <summary>These would bring ASP.NET, Google.Protobuf or the SDK of a cloud, whose version can conflict with the user's, or have no package.</summary>
     [Theory]
     [InlineData("Moldau.Hosting", "Moldau.Web")]
     [InlineData("Moldau.Testing", "Moldau.Client.Schemas")]
     [InlineData("Moldau.Testing", "Moldau.Operations")]
+    [InlineData("Moldau.Testing", "Moldau.ObjectStores.S3")]
+    [InlineData("Moldau.Testing", "Moldau.ObjectStores.Azure")]
     public void A_package_with_nodes_brings_nothing_that_they_do_not_need(string package, string needless) =>
         Assert.DoesNotContain(needless, AllReferences(package));
 

@@ -38,7 +38,7 @@ internal static class StartChecks
         if (!complaints.Concern(TopologyKeys))
             CheckTopology(values, warnings, complaints);
         complaints.Check(() => AuthorizerOptions.From(values));
-        complaints.Check(() => CheckTieredStorage(values));
+        complaints.Check(() => StoreOptions.Check(values, warnings));
         complaints.Check(() => CheckOffsetsCodec(values));
         complaints.Check(() => NetworkOptions.From(values));
         complaints.Check(() => HttpAddress.From(values, MoldauKeys.MetricsListener));
@@ -80,14 +80,6 @@ internal static class StartChecks
         if ((values.Get(LogKeys.LogDirs) ?? values.Get(LogKeys.LogDir)) is not { Count: > 0 })
         {
             throw new ConfigException(LogKeys.LogDirs.Name, values.Text(LogKeys.LogDirs), "at least one directory is required");
-        }
-    }
-
-    private static void CheckTieredStorage(ConfigValues values)
-    {
-        if (values.Get(RemoteStorageKeys.RemoteLogStorageSystemEnable))
-        {
-            throw new ConfigException(RemoteStorageKeys.RemoteLogStorageSystemEnable.Name, "true", "tiered storage is not supported");
         }
     }
 

@@ -23,6 +23,8 @@ internal static class NodeComposition
 
         var life = new LifeSigns();
         MonitoringPart monitoring = Add(new MonitoringPart(node, roles, life, parts));
+        if (roles.IsBroker)
+            Add(new StorePart(node));
         StoragePart storage = Add(new StoragePart(node, progress));
         QuorumPart quorum = Add(new QuorumPart(node, storage, roles));
         ControllerPart? controller = roles.IsController ? Add(new ControllerPart(node, roles, storage, quorum)) : null;

@@ -9,6 +9,7 @@ using Moldau.Broker.Quotas;
 using Moldau.Broker.Requests.Pipeline;
 using Moldau.Broker.Scheduling;
 using Moldau.Metadata.Configuration;
+using Moldau.ObjectStores;
 using Moldau.Protocol;
 using Moldau.Protocol.Transport;
 using Moldau.Security;
@@ -90,6 +91,18 @@ internal sealed class NodeContext(
 
     /// <summary>Gets the filter that requests pass before they are handled; null: none.</summary>
     public IRequestFilter? RequestFilter { get; init; }
+
+    /// <summary>Gets the kinds of stores that the host adds.</summary>
+    public IReadOnlyList<IStoreProvider> StoreProviders { get; init; } = [];
+
+    /// <summary>Gets the store that the host gives instead of a configured one.</summary>
+    public IObjectStore? ReadyStore { get; init; }
+
+    /// <summary>
+    /// Gets or sets the object store of a broker, with keys relative to its prefix; null without one. Set when
+    /// <see cref="Parts.StorePart"/> is created, before the parts that use it.
+    /// </summary>
+    public IObjectStore? Store { get; set; }
 
     /// <summary>Gets the quotas of clients.</summary>
     public QuotaEnforcer Quotas { get; } = new(options.Values, scheduler.Time);

@@ -27,6 +27,9 @@ public sealed class ConfigException : Exception
     /// <summary>Returns the exception for a required key that is missing.</summary>
     public static ConfigException Missing(string key, string why) => new(key, $"Missing configuration {key}: {why}");
 
+    /// <summary>Returns the exception for an invalid value that is not shown, because it may hold a secret.</summary>
+    public static ConfigException Secret(string key, string why) => new(key, $"Invalid configuration {key}: {why}");
+
     /// <summary>Returns the exception for an unknown key.</summary>
     /// <param name="key">The name.</param>
     /// <param name="nearest">The key that was probably meant; null if there is no similar one.</param>

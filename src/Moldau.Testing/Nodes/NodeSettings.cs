@@ -8,6 +8,7 @@ namespace Moldau.Testing.Nodes;
 internal static class NodeSettings
 {
     private static readonly KeyValuePair<string, string>[] WithoutJournal = [new("moldau.journal.bytes", "0")];
+    private static readonly KeyValuePair<string, string>[] WithReadyStore = [new("remote.log.storage.system.enable", "true")];
 
     /// <summary>Returns the options of a node of a <see cref="TestKafka"/>.</summary>
     /// <exception cref="KafkaServerException">A key of the test is invalid.</exception>
@@ -19,6 +20,7 @@ internal static class NodeSettings
             [
                 .. ForMovedClock(),
                 .. options.DataDirectory is null ? WithoutJournal : [],
+                .. ForStore(options.Store),
                 new("log.dirs", Path.GetFullPath($"node{node}", Path.GetFullPath(options.DataDirectory ?? "/kafka"))),
             ],
             options.Configuration
@@ -31,7 +33,7 @@ internal static class NodeSettings
             node,
             addresses,
             // Without records that say that nothing has happened, which are half of what an idle cluster does.
-            [new("log.dirs", "/kafka"), new("metadata.max.idle.interval.ms", "0")],
+            [new("log.dirs", "/kafka"), new("metadata.max.idle.interval.ms", "0"), .. options.HasStore ? WithReadyStore : []],
             options.Configuration
         );
 
@@ -57,6 +59,14 @@ internal static class NodeSettings
             throw new KafkaServerException(e.Message, e);
         }
     }
+
+    private static KeyValuePair<string, string>[] ForStore(string? store) =>
+        store switch
+        {
+            null => [],
+            TestKafkaOptions.MemoryStore => WithReadyStore,
+            _ => [new(MoldauKeys.Store.Name, store)],
+        };
 
     private static IEnumerable<KeyValuePair<string, string>> ForTests() =>
         [

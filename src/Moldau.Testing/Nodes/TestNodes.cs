@@ -5,6 +5,7 @@ using Moldau.Hosting;
 using Moldau.Metadata.Image;
 using Moldau.Protocol;
 using Moldau.Protocol.Transport;
+using Moldau.Simulation;
 using Moldau.Storage.Files;
 using Moldau.Testing.Disks;
 
@@ -25,6 +26,7 @@ internal sealed class TestNodes : IAsyncDisposable
     private readonly NodeAddress[] addresses;
     private readonly ClusterNodes nodes;
     private readonly LimitedFileSystem[] disks;
+    private readonly MemoryObjectStore? store;
     private readonly NodeNetwork?[] networks;
     private readonly NodeClock?[] clocks;
     private readonly Task[] endings;
@@ -38,6 +40,7 @@ internal sealed class TestNodes : IAsyncDisposable
         IFileSystem disk = options.DataDirectory is null ? new MemoryFileSystem(clock) : new PhysicalFileSystem();
         addresses = [.. Enumerable.Range(0, options.Nodes).Select(_ => new NodeAddress("127.0.0.1", Reserve(), Reserve()))];
         disks = [.. addresses.Select(_ => new LimitedFileSystem(disk))];
+        store = options.Store == TestKafkaOptions.MemoryStore ? new MemoryObjectStore(clock, options.Store) : null;
         networks = new NodeNetwork?[options.Nodes];
         clocks = new NodeClock?[options.Nodes];
         endings = [.. addresses.Select(static _ => Task.CompletedTask)];
@@ -188,6 +191,8 @@ internal sealed class TestNodes : IAsyncDisposable
         )
         {
             RequestFilter = faults,
+            Store = store,
+            StoreProviders = options.StoreProviders,
         };
     }
 

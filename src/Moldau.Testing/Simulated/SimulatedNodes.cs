@@ -24,6 +24,7 @@ internal sealed class SimulatedNodes
     private readonly BrokerNode?[] serving;
     private readonly bool[] areFull;
     private readonly LimitedFileSystem?[] disks;
+    private readonly SimulatedObjectStore? store;
     private readonly HashSet<SimulatedProcess> ended = [];
 
     public SimulatedNodes(SimulatedWorld world, Machines machines, SimulatedKafkaOptions options, IRequestFilter filter)
@@ -40,6 +41,12 @@ internal sealed class SimulatedNodes
         serving = new BrokerNode?[options.Nodes];
         disks = new LimitedFileSystem?[options.Nodes];
         areFull = new bool[options.Nodes];
+        if (options.HasStore)
+            store = new(world.Driver.Scheduler, world.Seed)
+            {
+                Latency = TimeSpan.FromMilliseconds(10),
+                Jitter = TimeSpan.FromMilliseconds(40),
+            };
     }
 
     /// <summary>Gets the number of nodes.</summary>
@@ -82,6 +89,7 @@ internal sealed class SimulatedNodes
         )
         {
             RequestFilter = filter,
+            Store = store,
         };
         Exception? failure = null;
         await Task.WhenAny(process.Scheduler.Start("start", StartCreatedAsync), process.Ended);

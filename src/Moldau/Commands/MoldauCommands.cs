@@ -15,6 +15,7 @@ using Moldau.Commands.Records;
 using Moldau.Commands.Schemas;
 using Moldau.Commands.Security;
 using Moldau.Commands.Storage;
+using Moldau.Commands.Stores;
 using Moldau.Commands.Topics;
 using Moldau.Commands.Transactions;
 using Moldau.Metadata.Configuration;
@@ -52,6 +53,7 @@ internal static class MoldauCommands
         ("bench", BenchCommand.Create),
         ("security", SecurityCommand.Create),
         ("storage", StorageCommand.Create),
+        ("store", StoreCommand.Create),
         ("log", LogCommand.Create),
         ("protocol", ProtocolCommand.Create),
         ("completion", CompletionCommand.Create),

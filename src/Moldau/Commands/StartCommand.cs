@@ -20,6 +20,13 @@ internal static class StartCommand
         HelpName = "DIR",
     };
 
+    private static readonly Option<string?> Store = new("--store")
+    {
+        Description =
+            "The object store: a folder, s3://BUCKET/PREFIX, azure://CONTAINER/PREFIX or webhdfs://HOST:PORT/FOLDER; overrides moldau.store.",
+        HelpName = "URL",
+    };
+
     private static readonly Option<string?> Listen = new("--listen")
     {
         Description = "The address for clients; overrides listeners. Default without --config: 127.0.0.1:9092",
@@ -89,6 +96,7 @@ internal static class StartCommand
         {
             Config,
             Data,
+            Store,
             Listen,
             Cluster,
             Node,
@@ -111,6 +119,7 @@ internal static class StartCommand
                     KeyValueParser.ForNode(parsed.GetValue(Set))
                 )
                 {
+                    Store = parsed.GetValue(Store),
                     Cluster = parsed.GetValue(Cluster),
                     Node = parsed.GetValue(Node),
                     Metrics = parsed.GetValue(Metrics),
@@ -125,6 +134,7 @@ internal static class StartCommand
             "moldau start --data /var/lib/moldau --set num.partitions=3",
             "moldau start --listen 0.0.0.0:9092 --set advertised.listeners=PLAINTEXT://broker1.example:9092",
             "moldau start --config server.properties",
+            "moldau start --store s3://bucket/prod",
             "moldau start --metrics 9404",
             "moldau start --console 8080 --registry 8081",
             "moldau start --node 1 --cluster 127.0.0.1:9092,127.0.0.1:9093,127.0.0.1:9094"

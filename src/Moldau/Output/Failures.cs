@@ -3,6 +3,7 @@ using Moldau.Broker.Quorum.Formatting;
 using Moldau.Client;
 using Moldau.Client.Schemas;
 using Moldau.Metadata.Configuration;
+using Moldau.ObjectStores;
 using Moldau.Operations;
 using Moldau.Protocol;
 
@@ -29,7 +30,7 @@ internal static class Failures
             // The reader closed the pipe, as head does: not an error.
             IOException when IsClosedPipe(failure) => ("", ExitCode.Success),
             OperationCanceledException => ("", ExitCode.Interrupted),
-            UsageException => (failure.Message, ExitCode.Usage),
+            UsageException or StoreSettingException => (failure.Message, ExitCode.Usage),
             ConfigException or NodeStartException or FormatRefusedException or LogDirectoryException => (
                 failure.Message,
                 ExitCode.Configuration
@@ -40,9 +41,14 @@ internal static class Failures
                     ? ExitCode.Unreachable
                     : ExitCode.Failure
             ),
+            ObjectStoreException store => (store.Message, CodeOf(store)),
             IOException or UnauthorizedAccessException => (failure.Message, ExitCode.Failure),
             _ => null,
         };
+
+    /// <summary>Returns the exit code for a failure of a store.</summary>
+    public static int CodeOf(ObjectStoreException failure) =>
+        failure.Failure == ObjectStoreFailure.Unavailable ? ExitCode.Unreachable : ExitCode.Failure;
 
     // EPIPE is 32 on Linux and macOS.
     private static bool IsClosedPipe(Exception failure) =>

@@ -25,6 +25,7 @@ internal sealed class ServerProcess : IDisposable
         loggers = new LineLogger(minimumLevel, Time, Console.Error, format);
         Nodes = new NodeHost(Time, nodes, minimumLevel)
         {
+            StoreProviders = ProgramStores.Providers,
             // Fail fast: this process has nothing but nodes.
             LoopFailed = static (_, loop, e) => Environment.FailFast($"{loop}: {e.Message}", e),
         };

@@ -10,6 +10,8 @@ internal static class StartBanner
     {
         target.WriteLine($"Moldau is ready after {took.TotalMilliseconds:0} ms: node {options.NodeId} of cluster {node.ClusterId}");
         target.WriteLine($"  data     {string.Join(", ", options.LogDirs)}");
+        if (node.Context.Store is { } store)
+            target.WriteLine($"  store    {store.Address}");
         if (pages?.ConsoleUrl is { } console)
             target.WriteLine($"  console  {console}");
         if (pages?.RegistryUrl is { } registry)

@@ -27,6 +27,9 @@ internal sealed record StartSettings(string? ConfigFile, string? DataDirectory, 
     /// <summary>Gets <c>--registry</c>: where to serve the schema registry.</summary>
     public string? Registry { get; init; }
 
+    /// <summary>Gets <c>--store</c>: the folder or URL of the object store.</summary>
+    public string? Store { get; init; }
+
     /// <summary>Returns the node's configuration.</summary>
     /// <exception cref="ConfigException">The configuration is invalid.</exception>
     /// <exception cref="IOException">The file cannot be read.</exception>
@@ -57,6 +60,11 @@ internal sealed record StartSettings(string? ConfigFile, string? DataDirectory, 
             sets.Add(new("moldau.console.listener", WebConsole));
         if (Registry is not null)
             sets.Add(new("moldau.registry.listener", Registry));
+        // An empty shell variable must not start a node without its store.
+        if (Store is not null)
+            sets.Add(
+                new("moldau.store", Store.Trim().Length > 0 ? Store : throw new UsageException("the folder or URL of the store is empty"))
+            );
         sets.AddRange(Sets.Select(NodeConfiguration.ParseSet));
         return NodeConfiguration.Load(ConfigFile is null ? null : ReadFile(ConfigFile), sets, new HostConfigSources());
     }

@@ -43,10 +43,6 @@ public sealed class NodeConfigurationTests
         "Invalid value carl for configuration super.users: each user needs a type, as in User:admin, and they are separated by semicolons"
     )]
     [InlineData(
-        "remote.log.storage.system.enable=true",
-        "Invalid value true for configuration remote.log.storage.system.enable: tiered storage is not supported"
-    )]
-    [InlineData(
         "offsets.topic.compression.codec=5",
         "Invalid value 5 for configuration offsets.topic.compression.codec: it must be 0 (none), 1 (gzip), 2 (snappy), 3 (lz4) or 4 (zstd)"
     )]

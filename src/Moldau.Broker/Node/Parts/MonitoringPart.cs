@@ -71,6 +71,9 @@ internal sealed class MonitoringPart(NodeContext node, NodeRoles roles, LifeSign
         PartitionTable partitions = Part<StoragePart>()!.Partitions;
         switch (part)
         {
+            case StorePart store:
+                Metrics.Add(store.Metrics);
+                break;
             case StoragePart storage:
                 Add(storage);
                 break;

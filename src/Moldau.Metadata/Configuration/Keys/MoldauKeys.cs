@@ -21,6 +21,13 @@ public static class MoldauKeys
         )
     );
 
+    public static readonly ConfigKey<string?> Store = Section.String(
+        "moldau.store",
+        null,
+        null,
+        Medium(ReadOnly, "The object store: a folder, or a URL such as `s3://bucket/prod`. It turns on `remote.log.storage.system.enable`.")
+    );
+
     public static readonly ConfigKey<int> JournalBytes = Section.Int(
         "moldau.journal.bytes",
         128 * 1024 * 1024,

@@ -1,0 +1,96 @@
+using Moldau.Metadata.Configuration;
+using Moldau.ObjectStores;
+using Moldau.Protocol.Transport;
+
+namespace Moldau.Broker.Configuration;
+
+/// <summary>Turns the configuration of a node into its object store: <c>moldau.store</c>, the keys of Aiven's plugin, or both.</summary>
+internal static class StoreOptions
+{
+    private const string AivenClass = "io.aiven.kafka.tieredstorage.RemoteStorageManager";
+
+    private static ConfigKey<bool> Enable => RemoteStorageKeys.RemoteLogStorageSystemEnable;
+
+    private static ConfigKey<string?> PrefixKey => RemoteStorageKeys.RemoteLogStorageManagerImplPrefix;
+
+    /// <summary>Returns the keys under <c>rsm.config.</c>, or the prefix that is set instead, without the prefix.</summary>
+    public static IReadOnlyDictionary<string, string> PluginKeys(ConfigValues values)
+    {
+        string prefix = values.Get(PrefixKey)!;
+        return values
+            .Others.Where(pair => pair.Key.StartsWith(prefix, StringComparison.Ordinal))
+            .ToDictionary(pair => pair.Key[prefix.Length..], static pair => pair.Value);
+    }
+
+    /// <summary>Returns whether a name has the prefix for the storage or the metadata of tiered segments.</summary>
+    public static bool HasPluginPrefix(string name, IReadOnlyDictionary<string, string> given) =>
+        new[] { PrefixKey, RemoteStorageKeys.RemoteLogMetadataManagerImplPrefix }.Any(key =>
+            (given.GetValueOrDefault(key.Name)?.Trim() ?? key.Default) is { Length: > 0 } prefix
+            && name.StartsWith(prefix, StringComparison.Ordinal)
+        );
+
+    /// <summary>Turns tiered storage on if <c>moldau.store</c> is given. Returns whether it is on.</summary>
+    public static bool TurnOnForUrl(Dictionary<string, string> given)
+    {
+        if (!string.IsNullOrWhiteSpace(given.GetValueOrDefault(MoldauKeys.Store.Name)))
+            given.TryAdd(Enable.Name, "true");
+        return bool.TryParse(given.GetValueOrDefault(Enable.Name), out bool isOn) && isOn;
+    }
+
+    /// <summary>Returns the settings of the store. Null if tiered storage is off or names no store, which a controller does not need.</summary>
+    /// <exception cref="ConfigException">They are invalid.</exception>
+    public static StoreSettings? Find(ConfigValues values)
+    {
+        string? url = values.Get(MoldauKeys.Store) is { Length: > 0 } given ? given : null;
+        if (!values.Get(Enable))
+            return url is null
+                ? null
+                : throw new ConfigException(Enable.Name, "false", $"{MoldauKeys.Store.Name} needs it; remove one of them");
+        if (values.Get(RemoteStorageKeys.RemoteLogStorageManagerClassName) is not (null or AivenClass) and var other)
+        {
+            throw new ConfigException(
+                RemoteStorageKeys.RemoteLogStorageManagerClassName.Name,
+                other,
+                $"Java classes cannot be loaded, and only the objects of {AivenClass} can be read"
+            );
+        }
+
+        return Translate(values, () => StoreSettings.Parse(url, PluginKeys(values)));
+    }
+
+    /// <summary>Checks the settings. Unknown keys are treated as those of the node: an error if they look like a typo, else a warning.</summary>
+    public static void Check(ConfigValues values, ICollection<string> warnings)
+    {
+        if (Find(values) is not { } settings)
+            return;
+        string prefix = values.Get(PrefixKey)!;
+        foreach (string unknown in settings.UnknownKeys)
+        {
+            if (NearestName.Among(StoreSettings.KnownKeys, unknown.Replace('_', '.').Replace('-', '.').ToLowerInvariant(), 2) is { } meant)
+                throw ConfigException.Unknown(prefix + unknown, prefix + meant);
+            warnings.Add($"{prefix}{unknown}: no key of a store, and ignored");
+        }
+
+        foreach (string note in EffectNotes.Each(settings.IneffectiveKeys.Select(key => (prefix + key, KeyEffect.None))))
+            warnings.Add(note);
+    }
+
+    /// <summary>Opens the store without a request. Returns null if tiered storage is off.</summary>
+    /// <exception cref="ConfigException">The settings are invalid or name no store, or its provider is missing.</exception>
+    public static IObjectStore? Open(ConfigValues values, IScheduler scheduler, IEnumerable<IStoreProvider> providers) =>
+        Find(values) is { } settings ? Translate(values, () => settings.Open(scheduler, providers))
+        : !values.Get(Enable) ? null
+        : throw ConfigException.Missing(MoldauKeys.Store.Name, $"{Enable.Name} needs it, or {values.Get(PrefixKey)}storage.backend.class");
+
+    private static T Translate<T>(ConfigValues values, Func<T> read)
+    {
+        try
+        {
+            return read();
+        }
+        catch (StoreSettingException e)
+        {
+            throw ConfigException.Secret(e.Key is null ? MoldauKeys.Store.Name : values.Get(PrefixKey) + e.Key, e.Reason);
+        }
+    }
+}

@@ -1,0 +1,78 @@
+using Moldau.Broker.Configuration;
+using Moldau.Broker.Metrics;
+using Moldau.Broker.Node.Monitoring;
+using Moldau.Metadata.Configuration;
+using Moldau.ObjectStores;
+
+namespace Moldau.Broker.Node.Parts;
+
+/// <summary>
+/// Opens the object store of a broker as <see cref="NodeContext.Store"/>, in its constructor. At the start a store that refuses the node
+/// stops it, and one that does not answer is a warning: a dead store stops nothing but cold reads.
+/// </summary>
+internal sealed class StorePart : NodePart
+{
+    /// <summary>How long a store that hangs delays the start. A connection that is refused delays it far less.</summary>
+    public static readonly TimeSpan ProbeTime = TimeSpan.FromSeconds(10);
+
+    private readonly NodeContext node;
+    private readonly IObjectStore? opened;
+    private readonly StoreMetrics metrics;
+
+    public StorePart(NodeContext node)
+    {
+        this.node = node;
+        metrics = new StoreMetrics(node.Scheduler.Time);
+        try
+        {
+            opened = node.ReadyStore is null ? StoreOptions.Open(node.Options.Values, node.Scheduler, node.StoreProviders) : null;
+        }
+        catch (ConfigException e)
+        {
+            throw new NodeStartException(e.Message, e);
+        }
+
+        node.Store = (node.ReadyStore ?? opened) is { } store ? new MeteredStore(store, metrics) : null;
+    }
+
+    /// <summary>Gets the metrics of the store; none without one.</summary>
+    public IEnumerable<MetricFamily> Metrics => node.Store is null ? [] : metrics.Create();
+
+    public override async Task StartAsync(CancellationToken cancellation)
+    {
+        if (node.Store is not { } store || node.IsRestarted)
+            return;
+        node.Logger.UsingStore(node.Options.NodeId, store.Address);
+        if (opened is not null)
+            await ProbeAsync(opened, cancellation);
+    }
+
+    public override Task StopAsync(bool clean)
+    {
+        opened?.Dispose();
+        return Task.CompletedTask;
+    }
+
+    private async Task ProbeAsync(IObjectStore store, CancellationToken cancellation)
+    {
+        using var late = new CancellationTokenSource(ProbeTime, node.Scheduler.Time);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(late.Token, cancellation);
+        try
+        {
+            await StoreCheck.ProbeAsync(store, either.Token);
+        }
+        catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
+        {
+            node.Logger.StoreUnreachable($"the store {store.Address} has not answered within {ProbeTime.TotalSeconds} s");
+        }
+        catch (ObjectStoreException e) when (e.Failure is ObjectStoreFailure.Unavailable or ObjectStoreFailure.Throttled)
+        {
+            node.Logger.StoreUnreachable(e.Message);
+        }
+        catch (ObjectStoreException e)
+        {
+            node.Logger.StoreRefused(node.Options.NodeId, e.Message);
+            throw new NodeStartException(e.Message, e);
+        }
+    }
+}

@@ -1,0 +1,75 @@
+using System.CommandLine;
+using Moldau.Commands.Storage;
+using Moldau.ObjectStores;
+using Moldau.Operations.Formats;
+using Moldau.Output;
+using Moldau.Starting;
+
+namespace Moldau.Commands.Stores;
+
+/// <summary><c>moldau store check</c>.</summary>
+internal static class StoreCheckCommand
+{
+    private static readonly Argument<string?> Url = new("URL")
+    {
+        Description = "The store, as for 'moldau start --store'.",
+        Arity = ArgumentArity.ZeroOrOne,
+    };
+
+    private static readonly Option<string?> Config = new("--config", "-c")
+    {
+        Description = "A node's properties file, which names the store or has its credentials.",
+        HelpName = "FILE",
+    };
+
+    private static readonly Option<string[]> Set = new("--set")
+    {
+        Description = "Set a configuration key; overrides the file. Repeatable.",
+        HelpName = "KEY=VALUE",
+        DefaultValueFactory = _ => [],
+    };
+
+    private static readonly Option<bool> Json = new("--json") { Description = "Write JSON." };
+
+    public static Command Create()
+    {
+        var command = new Command(
+            "check",
+            "Write, read, list and delete a few objects, and say what works. Exit code 1 if something does not."
+        )
+        {
+            Url,
+            Config,
+            Set,
+            Json,
+        };
+        command.SetAction(static (parsed, _) => RunAsync(parsed));
+        return command.WithExamples(
+            "moldau store check /mnt/store",
+            "moldau store check s3://bucket/prod",
+            "moldau store check --config server.properties"
+        );
+    }
+
+    private static async Task<int> RunAsync(ParseResult parsed)
+    {
+        using var signals = new StopSignals();
+        using IObjectStore store = StoreArguments.Open(
+            parsed.GetValue(Url),
+            parsed.GetValue(Config),
+            KeyValueParser.ForNode(parsed.GetValue(Set))
+        );
+        List<CheckedStep> steps = await StoreCheck.RunAsync(store, OfflineNode.Scheduler, signals.Token).ToListAsync(signals.Token);
+        var listing = new Listing(new("Step", "step"), new("Works", "works"), new("Time (ms)", "timeMs", true));
+        foreach (CheckedStep step in steps)
+            listing.Add(step.Name, step.Failure is null, (long)step.Took.TotalMilliseconds);
+        listing.Write(parsed.GetValue(Json));
+        List<CheckedStep> failed = steps.FindAll(static step => step.Failure is not null);
+        foreach (CheckedStep step in failed)
+            Terminal.Error($"{step.Name}: {step.Failure!.Message}");
+        if (failed.Count > 0)
+            return Failures.CodeOf(failed[0].Failure!);
+        Console.Error.WriteLine(Terminal.Printable($"The store {store.Address} does all that a node needs."));
+        return ExitCode.Success;
+    }
+}
