@@ -67,6 +67,14 @@ bring_unpacked() {
     || say "clients: apt-get could not download $name"
 }
 
+# An S3 server. Debian has none.
+bring_minio() {
+  command -v minio >/dev/null 2>&1 || [ -x artifacts/minio/bin/minio ] || [ -x "${PEERS_ENV:-$HOME/.cache/moldau-peers}/bin/minio" ] && return
+  command -v micromamba >/dev/null 2>&1 || { say "clients: no micromamba here; the tests with MinIO are skipped"; return; }
+  say "clients: installing MinIO"
+  micromamba create -q -y -p "$PWD/artifacts/minio" -c conda-forge minio-server >/dev/null 2>&1 || say "clients: micromamba could not install minio-server"
+}
+
 bring_npm() {
   local folder=tests/Moldau.Compat/clients
   [ -f "$folder/package.json" ] || return
@@ -117,7 +125,7 @@ run_projects() {
 {
   if [ $install = 1 ]; then bring_debian; fi
   if [[ $install = 1 && $thorough = 1 ]]; then bring_unpacked prometheus; fi
-  if [[ $install = 1 && $full = 1 ]]; then bring_unpacked nginx; bring_npm; fi
+  if [[ $install = 1 && $full = 1 ]]; then bring_unpacked nginx; bring_minio; bring_npm; fi
   tests/java-archives.sh
 } &
 bringing=$!

@@ -20,25 +20,29 @@ public static class FreePorts
 
     /// <summary>Returns a port that is free together with the next one, which the controller of the node uses.</summary>
     /// <exception cref="InvalidOperationException">No pair was found.</exception>
-    public static int NextPair()
+    public static int NextPair() => NextRange(2);
+
+    /// <summary>Returns the first of a number of adjacent free ports.</summary>
+    /// <exception cref="InvalidOperationException">None were found.</exception>
+    public static int NextRange(int count)
     {
         const int Tries = 1000;
         for (int i = 0; i < Tries; i++)
         {
-            int port;
+            int[] ports;
             lock (Given)
             {
-                port = Random.Next(First, End);
-                if (Given.Contains(port) || Given.Contains(port + 1))
+                ports = [.. Enumerable.Range(Random.Next(First, End), count)];
+                if (Given.Overlaps(ports))
                     continue;
-                Given.UnionWith([port, port + 1]);
+                Given.UnionWith(ports);
             }
 
-            if (IsFree(port) && IsFree(port + 1))
-                return port;
+            if (ports.All(IsFree))
+                return ports[0];
         }
 
-        throw new InvalidOperationException($"no two adjacent loopback ports are free ({Tries} attempts)");
+        throw new InvalidOperationException($"no {count} adjacent loopback ports are free ({Tries} attempts)");
     }
 
     /// <summary>Returns a port for a node of a cluster: the ports that its controller may use are free too.</summary>

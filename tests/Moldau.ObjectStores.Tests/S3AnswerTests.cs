@@ -1,0 +1,64 @@
+namespace Moldau.ObjectStores.Tests;
+
+/// <summary>Checks requests and answers that no real server here shows.</summary>
+[Trait("category", "full")]
+public sealed class S3AnswerTests
+{
+    [Fact]
+    public async Task No_request_has_a_checksum_or_a_chunked_signature()
+    {
+        await using var service = new FakeService(FakeService.Answer("200 OK"));
+        using IObjectStore store = Open(service, "storage.s3.storage.class=STANDARD_IA");
+        await store.PutAsync("a", Bytes(100), Token);
+        await store.DeleteAsync(["a", "b"], Token);
+        await store.GetAsync("a", 1, Token);
+        Assert.Equal(4, service.Requests.Count);
+        Assert.StartsWith("PUT /bucket/prod/a ", service.Requests.First(), StringComparison.Ordinal);
+        Assert.Contains("STANDARD_IA", service.Requests.First(), StringComparison.Ordinal);
+        Assert.All(service.Requests, static head => Assert.DoesNotMatch("(?i)checksum|chunked|streaming|trailer", head));
+    }
+
+    [Theory]
+    [InlineData("503 Slow Down", "SlowDown", ObjectStoreFailure.Throttled)]
+    [InlineData("400 Bad Request", "AuthorizationHeaderMalformed", ObjectStoreFailure.NoSuchStore)]
+    [InlineData("403 Forbidden", "SignatureDoesNotMatch", ObjectStoreFailure.Denied)]
+    [InlineData("409 Conflict", "ConditionalRequestConflict", ObjectStoreFailure.Unavailable)]
+    public async Task An_error_has_its_kind_and_no_secret_that_the_server_echoes(string status, string code, ObjectStoreFailure expected)
+    {
+        await using var service = new FakeService(
+            FakeService.Answer(status, $"<Error><Code>{code}</Code><Message>token-42</Message></Error>")
+        );
+        using IObjectStore store = Open(service, "storage.aws.session.token=token-42");
+        string message = await FailsAsync(expected, () => store.GetAsync("a", 1, Token));
+        Assert.Contains(code, message, StringComparison.Ordinal);
+        Assert.DoesNotContain("token-42", message, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("206 Partial Content", 10, ObjectStoreFailure.Unavailable)]
+    [InlineData("200 OK", 3, ObjectStoreFailure.Invalid)]
+    public async Task A_body_that_is_cut_or_ignores_the_range_is_no_short_object(string status, int length, ObjectStoreFailure expected)
+    {
+        await using var service = new FakeService(FakeService.Answer(status, "abc", length: length));
+        using IObjectStore store = Open(service);
+        await FailsAsync(expected, () => store.ReadAsync("a", 1, new byte[10], Token));
+    }
+
+    [Fact]
+    public async Task A_silent_server_fails_the_call_in_its_time()
+    {
+        await using var service = new FakeService(null);
+        using IObjectStore store = Open(service, "storage.s3.api.call.timeout=200");
+        Assert.Contains(
+            "no answer in time",
+            await FailsAsync(ObjectStoreFailure.Unavailable, () => store.GetAsync("a", 1, Token)),
+            StringComparison.Ordinal
+        );
+    }
+
+    private static IObjectStore Open(FakeService service, params string[] keys) =>
+        OpenUrl(
+            $"s3://bucket/prod?region=auto&endpoint={service.Endpoint}",
+            Pairs(["storage.aws.access.key.id=id", "storage.aws.secret.access.key=secret-17", .. keys])
+        );
+}
