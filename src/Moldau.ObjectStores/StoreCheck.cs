@@ -89,7 +89,10 @@ public static class StoreCheck
             byte[] range = new byte[4];
             byte[]? whole = await store.GetAsync(Small, content.Length, cancellation);
             await store.ReadAsync(Small, 3, range, cancellation);
-            Expect(content.SequenceEqual(whole ?? []) && range.SequenceEqual(content.AsSpan(3, 4)), "returns other bytes than were written");
+            Expect(
+                content.SequenceEqual(whole ?? []) && range.SequenceEqual(content.AsSpan(3, 4)),
+                "returns other bytes than were written"
+            );
         }
 
         private async Task PutOnceAsync()
