@@ -45,11 +45,17 @@ internal static class AzureConnection
         }
         catch (Exception failure) when (failure is FormatException or ArgumentException)
         {
-            throw new StoreSettingException(ConnectionString, "it, or AZURE_STORAGE_CONNECTION_STRING, is no connection string of Azure Storage");
+            throw new StoreSettingException(
+                ConnectionString,
+                "it, or AZURE_STORAGE_CONNECTION_STRING, is no connection string of Azure Storage"
+            );
         }
         bool isElsewhere =
             (settings.Text(Account) is { } account && account != client.AccountName)
-            || (settings.Text(AzureEndpoint) is { } endpoint && !new Uri(endpoint).Authority.Equals(client.Uri.Authority, StringComparison.Ordinal));
+            || (
+                settings.Text(AzureEndpoint) is { } endpoint
+                && !new Uri(endpoint).Authority.Equals(client.Uri.Authority, StringComparison.Ordinal)
+            );
         return isElsewhere
             ? throw new StoreSettingException(ConnectionString, "it, or AZURE_STORAGE_CONNECTION_STRING, names another account or endpoint")
             : client;
@@ -71,7 +77,10 @@ internal static class AzureConnection
             return new BlobContainerClient(url, new AzureSasCredential(signature), options);
         return url.Scheme == Uri.UriSchemeHttps
             ? new BlobContainerClient(url, FindIdentity(), options)
-            : throw new StoreSettingException(AccountKey, "it is missing, and without https:// no identity of Entra ID can be used instead");
+            : throw new StoreSettingException(
+                AccountKey,
+                "it is missing, and without https:// no identity of Entra ID can be used instead"
+            );
     }
 
     private static StoreSettingException MissingAccount() =>
@@ -85,6 +94,8 @@ internal static class AzureConnection
             return new WorkloadIdentityCredential();
         if (client is not null && Variable("AZURE_TENANT_ID") is { } tenant && Variable("AZURE_CLIENT_SECRET") is { } secret)
             return new ClientSecretCredential(tenant, client, secret);
-        return new ManagedIdentityCredential(client is null ? ManagedIdentityId.SystemAssigned : ManagedIdentityId.FromUserAssignedClientId(client));
+        return new ManagedIdentityCredential(
+            client is null ? ManagedIdentityId.SystemAssigned : ManagedIdentityId.FromUserAssignedClientId(client)
+        );
     }
 }

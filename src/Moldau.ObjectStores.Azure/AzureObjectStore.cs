@@ -1,3 +1,4 @@
+using System.Net.Sockets;
 using Azure;
 using Azure.Identity;
 using Azure.Storage.Blobs;
@@ -11,11 +12,16 @@ namespace Moldau.ObjectStores.Azure;
 /// Represents a store in a container of block blobs. Azure has no request that discards uncommitted blocks: it removes them after a week.
 /// </summary>
 internal sealed class AzureObjectStore(StoreSettings settings, IScheduler scheduler)
-    : BoundedObjectStore($"azure://{settings.Text(StoreKeys.Container)}/{settings.Prefix}".TrimEnd('/'), settings.Prefix, DefaultCallTime, scheduler)
+    : BoundedObjectStore(
+        $"azure://{settings.Text(StoreKeys.Container)}/{settings.Prefix}".TrimEnd('/'),
+        settings.Prefix,
+        DefaultCallTime,
+        scheduler
+    )
 {
     private readonly BlobContainerClient container = AzureConnection.Create(settings);
 
-    protected override int PartBytes => settings.Number(StoreKeys.BlockSize) ?? DefaultPartBytes;
+    protected override int PartBytes => settings.Number(StoreKeys.BlockSize) ?? base.PartBytes;
 
     protected override int DeleteBatch => 16;
 
@@ -101,6 +107,12 @@ internal sealed class AzureObjectStore(StoreSettings settings, IScheduler schedu
                 ObjectStoreFailure.Unavailable,
                 $"{settings.Quote(failure.Message)}. Check that {Service} can be reached"
             ),
+            // An outage of Entra ID is no wrong key.
+            AuthenticationFailedException
+            and not CredentialUnavailableException when failure.GetBaseException() is SocketException cause => new(
+                ObjectStoreFailure.Unavailable,
+                $"{cause.Message}. Check that Entra ID can be reached"
+            ),
             AuthenticationFailedException => new(
                 ObjectStoreFailure.Denied,
                 $"{settings.Quote(failure.Message)}. Set AZURE_STORAGE_KEY, or give the machine or pod an identity"
@@ -125,14 +137,20 @@ internal sealed class AzureObjectStore(StoreSettings settings, IScheduler schedu
     private BlockBlobClient Blob(string name) => container.GetBlockBlobClient(name);
 
     private async Task<BlobDownloadStreamingResult> DownloadAsync(string name, HttpRange range, CancellationToken cancellation) =>
-        await BeginOffThreadAsync(() => Blob(name).DownloadStreamingAsync(new BlobDownloadOptions { Range = range }, cancellation), cancellation);
+        await BeginOffThreadAsync(
+            () => Blob(name).DownloadStreamingAsync(new BlobDownloadOptions { Range = range }, cancellation),
+            cancellation
+        );
 
     // Not DeleteIfExistsAsync, which also accepts a missing container.
     private async Task RemoveIfPresentAsync(string name, CancellationToken cancellation)
     {
         try
         {
-            await BeginOffThreadAsync(() => Blob(name).DeleteAsync(DeleteSnapshotsOption.IncludeSnapshots, null, cancellation), cancellation);
+            await BeginOffThreadAsync(
+                () => Blob(name).DeleteAsync(DeleteSnapshotsOption.IncludeSnapshots, null, cancellation),
+                cancellation
+            );
         }
         catch (RequestFailedException failure) when (failure.ErrorCode == "BlobNotFound")
         {

@@ -34,9 +34,16 @@ internal sealed class FileCredentials(string path, TimeProvider time) : AWSCrede
         }
         return Find(StoreKeys.AccessKey) is { } id && Find(StoreKeys.SecretKey) is { } secret
             ? new ImmutableCredentials(id, secret, Find(StoreKeys.SessionToken))
-            : throw new StoreRefusal(ObjectStoreFailure.Denied, $"{path} needs rsm.config.{StoreKeys.AccessKey} and rsm.config.{StoreKeys.SecretKey}");
+            : throw new StoreRefusal(
+                ObjectStoreFailure.Denied,
+                $"{path} needs rsm.config.{StoreKeys.AccessKey} and rsm.config.{StoreKeys.SecretKey}"
+            );
 
         string? Find(string key) =>
-            pairs.LastOrDefault(pair => pair is [var name, [_, ..]] && (name == $"rsm.config.{key}" || name == key[StoreKeys.Section.Length..]))?[1];
+            pairs
+                .LastOrDefault(pair =>
+                    pair is [var name, [_, ..]] && (name == $"rsm.config.{key}" || name == key[StoreKeys.Section.Length..])
+                )
+                ?[1];
     }
 }

@@ -41,8 +41,12 @@ internal sealed class S3Connection
         var config = new AmazonS3Config
         {
             ForcePathStyle = settings.Flag(PathStyle) ?? endpoint is not null,
-            RequestChecksumCalculation = hasChecksums ? RequestChecksumCalculation.WHEN_SUPPORTED : RequestChecksumCalculation.WHEN_REQUIRED,
-            ResponseChecksumValidation = hasChecksums ? ResponseChecksumValidation.WHEN_SUPPORTED : ResponseChecksumValidation.WHEN_REQUIRED,
+            RequestChecksumCalculation = hasChecksums
+                ? RequestChecksumCalculation.WHEN_SUPPORTED
+                : RequestChecksumCalculation.WHEN_REQUIRED,
+            ResponseChecksumValidation = hasChecksums
+                ? ResponseChecksumValidation.WHEN_SUPPORTED
+                : ResponseChecksumValidation.WHEN_REQUIRED,
             MaxErrorRetry = Retries,
             ConnectTimeout = TimeSpan.FromSeconds(5),
             Timeout = settings.Number(AttemptTimeout) is { } ms ? TimeSpan.FromMilliseconds(ms) : S3ObjectStore.CallTimeOf(settings) / 2,
@@ -53,7 +57,26 @@ internal sealed class S3Connection
             config.RegionEndpoint = RegionEndpoint.GetBySystemName(region);
         if (settings.Flag(CertificateCheck) == false)
             config.HttpClientFactory = new TrustingClients();
-        return credentials() is { } given ? new AmazonS3Client(given, config) : new AmazonS3Client(config);
+        return FindCredentials() is { } given ? new AmazonS3Client(given, config) : new AmazonS3Client(config);
+    }
+
+    /// <summary>Explains a failure to find credentials.</summary>
+    public StoreRefusal NoCredentials(Exception failure) =>
+        new(
+            ObjectStoreFailure.Denied,
+            $"{settings.Quote(failure.Message)}. Set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or give the machine a role"
+        );
+
+    private AWSCredentials? FindCredentials()
+    {
+        try
+        {
+            return credentials();
+        }
+        catch (Exception failure) when (failure is InvalidOperationException or ArgumentException)
+        {
+            throw NoCredentials(failure);
+        }
     }
 
     // Null stands for the SDK's search: variables, a web identity, profiles, and the role of the container or machine.

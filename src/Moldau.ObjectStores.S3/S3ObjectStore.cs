@@ -27,7 +27,7 @@ internal sealed class S3ObjectStore : BoundedObjectStore
         storageClass = settings.Text(StoreKeys.StorageClass) is { } name ? S3StorageClass.FindValue(name) : null;
     }
 
-    protected override int PartBytes => settings.Number(StoreKeys.PartSize) ?? DefaultPartBytes;
+    protected override int PartBytes => settings.Number(StoreKeys.PartSize) ?? base.PartBytes;
 
     protected override int DeleteBatch => 16;
 
@@ -122,19 +122,22 @@ internal sealed class S3ObjectStore : BoundedObjectStore
         failure switch
         {
             AmazonS3Exception { StatusCode: > 0 } answer => Explain(answer, $"{connection.Service} answers {Quote(answer)}"),
-            HttpRequestException or IOException or SocketException or { InnerException: HttpRequestException or IOException } => new(
-                ObjectStoreFailure.Unavailable,
-                $"{settings.Quote(failure.GetBaseException().Message)}. Check that {connection.Service} can be reached"
-            ),
+            // Also the service that gives out credentials: its outage is no wrong key.
+            _ when failure is HttpRequestException or IOException || failure.GetBaseException() is SocketException or HttpIOException =>
+                new(
+                    ObjectStoreFailure.Unavailable,
+                    $"{settings.Quote(failure.GetBaseException().Message)}. Check that {connection.Service} can be reached"
+                ),
             AmazonUnmarshallingException => new(ObjectStoreFailure.Unavailable, $"the answer of {connection.Service} is not that of S3"),
             AmazonClientException when failure.Message.Contains("RegionEndpoint", StringComparison.Ordinal) => new(
                 ObjectStoreFailure.Invalid,
                 "no region is known. Add ?region=NAME to the URL, or set AWS_REGION"
             ),
-            // What the SDK throws before a request is about its search for credentials.
-            AmazonClientException or AmazonServiceException or InvalidOperationException or ArgumentException or ProcessAWSCredentialException => new(
-                ObjectStoreFailure.Denied,
-                $"{settings.Quote(failure.Message)}. Set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or give the machine a role"
+            // The SDK's search for credentials throws these.
+            AmazonClientException or AmazonServiceException or ProcessAWSCredentialException => connection.NoCredentials(failure),
+            ArgumentException or InvalidOperationException or FormatException => new(
+                ObjectStoreFailure.Invalid,
+                $"the AWS SDK cannot use its settings or the answer of {connection.Service}: {settings.Quote(failure.Message)}"
             ),
             _ => null,
         };
@@ -150,7 +153,10 @@ internal sealed class S3ObjectStore : BoundedObjectStore
         {
             ("NoSuchKey", _) => new(ObjectStoreFailure.NoSuchObject, "there is no such object"),
             ("NoSuchUpload" or "RequestTimeout" or "IncompleteBody", _) or (_, 408 or 409) => new(ObjectStoreFailure.Unavailable, said),
-            ("InvalidBucketName", _) or (_, 404) => new(ObjectStoreFailure.NoSuchStore, $"{said}. Correct the bucket {bucket}, or create it"),
+            ("InvalidBucketName", _) or (_, 404) => new(
+                ObjectStoreFailure.NoSuchStore,
+                $"{said}. Correct the bucket {bucket}, or create it"
+            ),
             ("AuthorizationHeaderMalformed", _) or (_, 301 or 307) => new(ObjectStoreFailure.NoSuchStore, $"{said}. Correct the region"),
             ("SlowDown", _) or (_, 429) => new(ObjectStoreFailure.Throttled, said),
             ("ExpiredToken" or "InvalidToken", _) or (_, 401 or 403) => new(

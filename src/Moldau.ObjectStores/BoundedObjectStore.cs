@@ -13,9 +13,6 @@ namespace Moldau.ObjectStores;
 /// <param name="scheduler">The scheduler.</param>
 public abstract class BoundedObjectStore(string address, string prefix, TimeSpan callTime, IScheduler scheduler) : IObjectStore
 {
-    /// <summary>The size of parts unless another is set. The 10,000 parts of S3 then hold 80 GiB.</summary>
-    protected const int DefaultPartBytes = 8 * 1024 * 1024;
-
     /// <summary>The time of a call unless another is set. A part of 8 MiB then needs 140 KB/s.</summary>
     public static readonly TimeSpan DefaultCallTime = TimeSpan.FromSeconds(60);
 
@@ -25,11 +22,13 @@ public abstract class BoundedObjectStore(string address, string prefix, TimeSpan
     /// <summary>Gets the scheduler.</summary>
     protected internal IScheduler Scheduler => scheduler;
 
-    /// <summary>Gets the size of the parts of an upload.</summary>
-    protected abstract int PartBytes { get; }
+    /// <summary>Gets the size of the parts of an upload. With the default, the 10,000 parts of S3 hold 78 GiB.</summary>
+    protected virtual int PartBytes => 8 * 1024 * 1024;
 
     /// <summary>Gets how many objects one call deletes.</summary>
     protected abstract int DeleteBatch { get; }
+
+    private string Prefix => prefix;
 
     /// <inheritdoc/>
     public async Task PutAsync(string key, ReadOnlyMemory<byte> content, CancellationToken cancellation) =>
@@ -106,8 +105,6 @@ public abstract class BoundedObjectStore(string address, string prefix, TimeSpan
     /// <summary>Returns the next page of a listing, which may be empty, or null after the last.</summary>
     protected delegate Task<IReadOnlyList<ObjectInfo>?> ListPage(CancellationToken cancellation);
 
-    private string Prefix => prefix;
-
     /// <summary>Throws if an object is larger than its reader allows.</summary>
     protected internal static void CheckSize(long sizeBytes, int maxBytes)
     {
@@ -181,10 +178,15 @@ public abstract class BoundedObjectStore(string address, string prefix, TimeSpan
         catch (Exception failure) when (failure is not ObjectStoreException)
         {
             cancellation.ThrowIfCancellationRequested();
-            StoreRefusal? refusal =
-                timeout.IsCancellationRequested || failure is OperationCanceledException or TimeoutException
-                    ? new StoreRefusal(ObjectStoreFailure.Unavailable, "no answer in time. Check the store and the network to it")
-                    : failure as StoreRefusal ?? Explain(failure);
+            StoreRefusal? refusal = (timeout.IsCancellationRequested ? new TimeoutException() : failure) switch
+            {
+                OperationCanceledException or TimeoutException => new(
+                    ObjectStoreFailure.Unavailable,
+                    "no answer in time. Check the store and the network to it"
+                ),
+                ObjectDisposedException => new(ObjectStoreFailure.Unavailable, "it has been closed"),
+                _ => failure as StoreRefusal ?? Explain(failure),
+            };
             if (refusal is null)
                 throw;
             // Without the inner exception: those of SDKs quote responses, which can echo signatures and tokens.
@@ -195,7 +197,7 @@ public abstract class BoundedObjectStore(string address, string prefix, TimeSpan
     private string NameOf(string key)
     {
         ObjectKeys.Check(key, address);
-        return prefix + key;
+        return Prefix + key;
     }
 }
 

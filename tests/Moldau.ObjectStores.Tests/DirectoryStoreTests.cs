@@ -19,7 +19,11 @@ public sealed class DirectoryStoreTests : StoreContract
             () => StoreCheck.ProbeAsync(store, Token),
         ];
         foreach (Func<Task> call in calls)
-            Assert.Contains($"no folder {folder.PathOf("unmounted")}", await FailsAsync(ObjectStoreFailure.NoSuchStore, call), StringComparison.Ordinal);
+            Assert.Contains(
+                $"no folder {folder.PathOf("unmounted")}",
+                await FailsAsync(ObjectStoreFailure.NoSuchStore, call),
+                StringComparison.Ordinal
+            );
         Assert.Empty(folder.Entries());
     }
 

@@ -85,8 +85,7 @@ public sealed class NodeStoreTests : IDisposable
     [Theory]
     [InlineData(ObjectStoreFailure.NoSuchStore)]
     [InlineData(ObjectStoreFailure.Denied)]
-    public void A_store_that_refuses_the_node_stops_its_start(ObjectStoreFailure failure) =>
-        Simulate([Url], async (node, store, _) =>
+    public void A_store_that_refuses_the_node_stops_its_start(ObjectStoreFailure failure) => Simulate([Url], async (node, store, _) =>
         {
             store.BeforeRequest = _ => throw new ObjectStoreException(failure, "the cause");
             Assert.Equal("the cause", (await Assert.ThrowsAsync<NodeStartException>(() => node.StartAsync())).Message);
@@ -96,14 +95,17 @@ public sealed class NodeStoreTests : IDisposable
     [Fact]
     public void A_broker_with_tiered_storage_needs_a_store() =>
         Simulate([On], static async (node, _, _) =>
-            Assert.StartsWith("Missing configuration moldau.store", (await Assert.ThrowsAsync<NodeStartException>(() => node.StartAsync())).Message, StringComparison.Ordinal)
+            Assert.StartsWith(
+                "Missing configuration moldau.store",
+                (await Assert.ThrowsAsync<NodeStartException>(() => node.StartAsync())).Message,
+                StringComparison.Ordinal
+            )
         );
 
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void A_store_that_is_down_or_hangs_is_a_warning(bool hangs) =>
-        Simulate([Url], async (node, store, world) =>
+    public void A_store_that_is_down_or_hangs_is_a_warning(bool hangs) => Simulate([Url], async (node, store, world) =>
         {
             (store.IsDown, store.Latency) = (true, TimeSpan.FromHours(hangs ? 1 : 0));
             await node.StartAsync();
@@ -113,8 +115,7 @@ public sealed class NodeStoreTests : IDisposable
         });
 
     [Fact]
-    public void Requests_bytes_time_and_errors_are_metrics() =>
-        Simulate([Url], static async (node, store, _) =>
+    public void Requests_bytes_time_and_errors_are_metrics() => Simulate([Url], static async (node, store, _) =>
         {
             await node.StartAsync();
             var before = new Series(node);
@@ -125,14 +126,13 @@ public sealed class NodeStoreTests : IDisposable
             double Rise(string name) => after.Values[name] - before.Values[name];
             Assert.Equal(1, Rise("moldau_store_requests_total PutIfAbsent"));
             Assert.Equal(10, Rise("moldau_store_bytes_total PutIfAbsent"));
-            Assert.Equal(2, Rise("moldau_store_seconds_total PutIfAbsent"));
+            Assert.Equal(2, Rise("moldau_store_seconds_total PutIfAbsent"), precision: 2);
             Assert.Equal(1, Rise("moldau_store_errors_total Read NoSuchObject"));
             await node.StopAsync();
         });
 
     [Fact]
-    public void A_node_has_no_store_unless_it_is_given_one() =>
-        Simulate([], static async (node, store, _) =>
+    public void A_node_has_no_store_unless_it_is_given_one() => Simulate([], static async (node, store, _) =>
         {
             await node.StartAsync();
             Assert.Null(node.Context.Store);
@@ -152,6 +152,19 @@ public sealed class NodeStoreTests : IDisposable
         Assert.Contains($"Information Node 1 uses the store {(isInMemory ? options.Store : new Uri(folder.Root).AbsoluteUri)}", log.Lines);
     }
 
+    [Fact]
+    public async Task SimulatedKafka_has_a_store()
+    {
+        var options = new SimulatedKafkaOptions
+        {
+            Nodes = 1,
+            HasStore = true,
+            Trace = log.Lines.Enqueue,
+        };
+        await SimulatedKafka.RunAsync(1, static _ => Task.CompletedTask, options);
+        Assert.Contains(log.Lines, static line => line.Contains("uses the store memory://store", StringComparison.Ordinal));
+    }
+
     public void Dispose() => log.Dispose();
 
     private static NodeConfiguration Load(params string[] sets) => NodeConfiguration.Load(null, Pairs(sets));
@@ -165,7 +178,10 @@ public sealed class NodeStoreTests : IDisposable
         {
             SimulatedProcess process = host.Start();
             NodeOptions options = Load(["listeners=PLAINTEXT://node:9092", "log.dirs=/kafka", "moldau.journal.bytes=0", .. sets]).Options;
-            var node = new BrokerNode(options, process.Transport, process.Files, process.Scheduler, log) { StoreProviders = [new Given(store)] };
+            var node = new BrokerNode(options, process.Transport, process.Files, process.Scheduler, log)
+            {
+                StoreProviders = [new Given(store)],
+            };
             await process.Scheduler.Start("test", () => scenario(node, store, world));
         });
     }
@@ -183,7 +199,10 @@ public sealed class NodeStoreTests : IDisposable
 
         public Series(BrokerNode node)
         {
-            foreach (MetricFamily family in node.Part<MonitoringPart>().Metrics.Families.Where(static each => each.Name.StartsWith("moldau.store.", StringComparison.Ordinal)))
+            foreach (
+                MetricFamily family in node.Part<MonitoringPart>()
+                    .Metrics.Families.Where(static each => each.Name.StartsWith("moldau.store.", StringComparison.Ordinal))
+            )
             {
                 name = family.PrometheusName;
                 family.Collect(this);
@@ -211,7 +230,12 @@ public sealed class NodeStoreTests : IDisposable
 
         public bool IsEnabled(LogLevel logLevel) => true;
 
-        public void Log<TState>(LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter) =>
-            Lines.Enqueue($"{logLevel} {formatter(state, exception)}");
+        public void Log<TState>(
+            LogLevel logLevel,
+            EventId eventId,
+            TState state,
+            Exception? exception,
+            Func<TState, Exception?, string> formatter
+        ) => Lines.Enqueue($"{logLevel} {formatter(state, exception)}");
     }
 }

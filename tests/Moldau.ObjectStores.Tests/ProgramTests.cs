@@ -39,7 +39,11 @@ public sealed class ProgramTests : IDisposable
                 "--set",
                 "rsm.config.storage.aws.credentials.provider.class=EnvironmentVariableCredentialsProvider",
             ],
-            environment: new Dictionary<string, string>(StoreServer.Variables) { ["AWS_ACCESS_KEY_ID"] = "", ["AWS_SECRET_ACCESS_KEY"] = "" },
+            environment: new Dictionary<string, string>(StoreServer.Variables)
+            {
+                ["AWS_ACCESS_KEY_ID"] = "",
+                ["AWS_SECRET_ACCESS_KEY"] = "",
+            },
             token: Token
         );
         Assert.Equal(1, run.ExitCode);

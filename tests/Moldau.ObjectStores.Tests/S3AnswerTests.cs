@@ -25,7 +25,9 @@ public sealed class S3AnswerTests
     [InlineData("409 Conflict", "ConditionalRequestConflict", ObjectStoreFailure.Unavailable)]
     public async Task An_error_has_its_kind_and_no_secret_that_the_server_echoes(string status, string code, ObjectStoreFailure expected)
     {
-        await using var service = new FakeService(FakeService.Answer(status, $"<Error><Code>{code}</Code><Message>token-42</Message></Error>"));
+        await using var service = new FakeService(
+            FakeService.Answer(status, $"<Error><Code>{code}</Code><Message>token-42</Message></Error>")
+        );
         using IObjectStore store = Open(service, "storage.aws.session.token=token-42");
         string message = await FailsAsync(expected, () => store.GetAsync("a", 1, Token));
         Assert.Contains(code, message, StringComparison.Ordinal);
@@ -47,7 +49,11 @@ public sealed class S3AnswerTests
     {
         await using var service = new FakeService(null);
         using IObjectStore store = Open(service, "storage.s3.api.call.timeout=200");
-        Assert.Contains("no answer in time", await FailsAsync(ObjectStoreFailure.Unavailable, () => store.GetAsync("a", 1, Token)), StringComparison.Ordinal);
+        Assert.Contains(
+            "no answer in time",
+            await FailsAsync(ObjectStoreFailure.Unavailable, () => store.GetAsync("a", 1, Token)),
+            StringComparison.Ordinal
+        );
     }
 
     private static IObjectStore Open(FakeService service, params string[] keys) =>

@@ -52,8 +52,6 @@ public abstract class ServerContract(ServerFixture fixture) : StoreContract
 
     protected override int ManyObjects => 1010;
 
-    protected override int LargeBytes => 16 * 1024 * 1024 + 77;
-
     /// <summary>Gets keys with which the server refuses to write.</summary>
     protected virtual Dictionary<string, string> WrongKeys =>
         Pairs($"storage.aws.access.key.id={StoreServer.AccessKey}", "storage.aws.secret.access.key=c2VjcmV0LXRoYXQtaXMtd3Jvbmc=");
@@ -62,7 +60,11 @@ public abstract class ServerContract(ServerFixture fixture) : StoreContract
     public async Task A_wrong_place_is_named()
     {
         using IObjectStore store = OpenUrl(Server.UrlOf(place: "mistyped"), Server.Keys);
-        Assert.Contains("mistyped", await FailsAsync(ObjectStoreFailure.NoSuchStore, () => StoreCheck.ProbeAsync(store, Token)), StringComparison.Ordinal);
+        Assert.Contains(
+            "mistyped",
+            await FailsAsync(ObjectStoreFailure.NoSuchStore, () => StoreCheck.ProbeAsync(store, Token)),
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]
@@ -78,7 +80,11 @@ public abstract class ServerContract(ServerFixture fixture) : StoreContract
     {
         string url = Server.UrlOf().Replace($":{new Uri(Server.Endpoint).Port}", $":{FreePorts.NextRange(1)}", StringComparison.Ordinal);
         using IObjectStore store = OpenUrl(url, Server.Keys);
-        Assert.Contains("127.0.0.1", await FailsAsync(ObjectStoreFailure.Unavailable, () => store.GetAsync("a", 1, Token)), StringComparison.Ordinal);
+        Assert.Contains(
+            "127.0.0.1",
+            await FailsAsync(ObjectStoreFailure.Unavailable, () => store.GetAsync("a", 1, Token)),
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]
@@ -98,7 +104,15 @@ public sealed class MinioStoreTests(MinioFixture fixture) : ServerContract(fixtu
     public async Task A_node_with_a_wrong_bucket_does_not_start()
     {
         using var folder = new Scratch();
-        Finished run = await ProgramTests.RunAsync("start", "--data", folder.Root, "--listen", "127.0.0.1:0", "--store", Server.UrlOf(place: "mistyped"));
+        Finished run = await ProgramTests.RunAsync(
+            "start",
+            "--data",
+            folder.Root,
+            "--listen",
+            "127.0.0.1:0",
+            "--store",
+            Server.UrlOf(place: "mistyped")
+        );
         Assert.Equal(3, run.ExitCode);
         Assert.Contains("Correct the bucket mistyped", run.Errors, StringComparison.Ordinal);
     }
@@ -125,7 +139,10 @@ public sealed class MinioStoreTests(MinioFixture fixture) : ServerContract(fixtu
 }
 
 [Trait("category", "long")]
-public sealed class SeaweedStoreTests(SeaweedFixture fixture) : ServerContract(fixture), IClassFixture<SeaweedFixture>;
+public sealed class SeaweedStoreTests(SeaweedFixture fixture) : ServerContract(fixture), IClassFixture<SeaweedFixture>
+{
+    protected override bool ServesFolders => true;
+}
 
 [Trait("category", "long")]
 public sealed class AzuriteStoreTests(AzuriteFixture fixture) : ServerContract(fixture), IClassFixture<AzuriteFixture>
@@ -145,7 +162,9 @@ public sealed class AzuriteStoreTests(AzuriteFixture fixture) : ServerContract(f
         using IObjectStore bySignature = OpenUrl(Server.UrlOf("logins"), Pairs($"storage.azure.sas.token={signed.Query}"));
         using IObjectStore byString = OpenUrl(
             "azure://moldau/logins",
-            Pairs($"storage.azure.connection.string=AccountName=devstoreaccount1;AccountKey={StoreServer.AzuriteKey};BlobEndpoint={Server.Endpoint}")
+            Pairs(
+                $"storage.azure.connection.string=AccountName=devstoreaccount1;AccountKey={StoreServer.AzuriteKey};BlobEndpoint={Server.Endpoint}"
+            )
         );
         await bySignature.PutAsync("a", Bytes(3), Token);
         Assert.Equal(Bytes(3), await byString.GetAsync("a", 3, Token));
@@ -161,7 +180,11 @@ public sealed class HdfsStoreTests(HdfsFixture fixture) : ServerContract(fixture
     public async Task The_next_NameNode_is_asked_when_one_is_down_or_standing_by()
     {
         await using var standby = new FakeService(
-            FakeService.Answer("403 Forbidden", """{"RemoteException":{"exception":"StandbyException","message":"standby"}}""", "application/json")
+            FakeService.Answer(
+                "403 Forbidden",
+                """{"RemoteException":{"exception":"StandbyException","message":"standby"}}""",
+                "application/json"
+            )
         );
         string url = $"hdfs://cluster/tmp?endpoint=http://127.0.0.1:{FreePorts.NextRange(1)},{standby.Endpoint},{Server.Endpoint}";
         using IObjectStore store = OpenUrl(url, []);

@@ -13,15 +13,13 @@ public sealed class FaultyStoreTests : StoreContract
             FailurePermille = 80,
             ThrottlePermille = 80,
             LostAnswerPermille = 80,
-            PartBytes = 1024 * 1024,
         };
 }
 
 public sealed class SimulatedStoreTests : StoreContract
 {
     [Fact]
-    public void A_request_takes_its_latency_and_the_time_of_its_bytes() =>
-        Simulate(1, async (world, store) =>
+    public void A_request_takes_its_latency_and_the_time_of_its_bytes() => Simulate(1, async (world, store) =>
         {
             (store.Latency, store.BytesPerSecond) = (TimeSpan.FromMilliseconds(20), 1000);
             await store.PutAsync("a", Bytes(500), Token);
@@ -32,8 +30,7 @@ public sealed class SimulatedStoreTests : StoreContract
         });
 
     [Fact]
-    public void Only_a_write_whose_answer_is_lost_takes_effect() =>
-        Simulate(1, static async (_, store) =>
+    public void Only_a_write_whose_answer_is_lost_takes_effect() => Simulate(1, static async (_, store) =>
         {
             store.IsDown = true;
             await FailsAsync(ObjectStoreFailure.Unavailable, () => store.PutAsync("down", Bytes(1), Token));
@@ -47,8 +44,7 @@ public sealed class SimulatedStoreTests : StoreContract
         });
 
     [Fact]
-    public void A_held_request_waits_until_it_is_released_or_cancelled() =>
-        Simulate(1, static async (_, store) =>
+    public void A_held_request_waits_until_it_is_released_or_cancelled() => Simulate(1, static async (_, store) =>
         {
             var release = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
             using var giveUp = new CancellationTokenSource();
@@ -86,7 +82,7 @@ public sealed class SimulatedStoreTests : StoreContract
         }
     }
 
-    protected override IObjectStore Open() => new SimulatedObjectStore(RealScheduler) { PartBytes = 1024 * 1024 };
+    protected override IObjectStore Open() => new SimulatedObjectStore(RealScheduler);
 
     private static void Simulate(ulong seed, Func<SimulatedWorld, SimulatedObjectStore, Task> scenario)
     {

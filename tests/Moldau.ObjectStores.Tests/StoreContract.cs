@@ -14,10 +14,13 @@ public abstract class StoreContract : IAsyncLifetime
     protected virtual int ManyObjects => 120;
 
     /// <summary>Gets a size of three parts.</summary>
-    protected virtual int LargeBytes => 2 * Mebibyte + 77;
+    protected virtual int LargeBytes => 16 * Mebibyte + 77;
 
     /// <summary>Gets whether the store can discard the parts of an upload.</summary>
     protected virtual bool AbortsUploads => true;
+
+    /// <summary>Gets whether the store answers a read of a folder as if it were an object.</summary>
+    protected virtual bool ServesFolders => false;
 
     public ValueTask InitializeAsync()
     {
@@ -62,7 +65,9 @@ public abstract class StoreContract : IAsyncLifetime
     public async Task A_missing_object_is_null_as_a_whole_and_a_failure_as_a_range()
     {
         await PutAsync("folder/other", Bytes(1));
-        foreach (string key in (string[])["absent", "folder/absent", "no/such/folder", "folder"])
+        foreach (
+            string key in (string[])["absent", "folder/absent", "no/such/folder", "folder/other/below", ServesFolders ? "absent" : "folder"]
+        )
         {
             Assert.Null(await GetAsync(key));
             string message = await FailsAsync(ObjectStoreFailure.NoSuchObject, () => ReadAsync(key, 0, 1));
@@ -252,7 +257,9 @@ public abstract class StoreContract : IAsyncLifetime
     }
 
     private Task<List<string>> ListAsync(string prefix) =>
-        RepeatAsync(() => Store.ListAsync(prefix, Token).Select(static found => found.Key).Order(StringComparer.Ordinal).ToListAsync(Token).AsTask());
+        RepeatAsync(() =>
+            Store.ListAsync(prefix, Token).Select(static found => found.Key).Order(StringComparer.Ordinal).ToListAsync(Token).AsTask()
+        );
 
     private async Task RepeatAsync(Func<Task> call) =>
         await RepeatAsync(async () =>

@@ -44,7 +44,12 @@ public sealed class StoreSettingsTests
     [InlineData("s3://bucket", "storage.s3.multipart.upload.part.size", "from 5242880", "storage.s3.multipart.upload.part.size=1024")]
     [InlineData("s3://bucket", "storage.s3.storage.class", "cannot be read", "storage.s3.storage.class=GLACIER")]
     [InlineData("s3://bucket", "storage.aws.access.key.id", "missing", "storage.aws.secret.access.key=hunter2")]
-    [InlineData("s3://bucket", "storage.aws.credentials.provider.class", "Java", "storage.aws.credentials.provider.class=com.example.Vault")]
+    [InlineData(
+        "s3://bucket",
+        "storage.aws.credentials.provider.class",
+        "Java",
+        "storage.aws.credentials.provider.class=com.example.Vault"
+    )]
     [InlineData("azure://box", "storage.proxy.host", "HTTPS_PROXY", "storage.proxy.host=proxy")]
     [InlineData("azure://box?account=me", "storage.azure.account.key", "Base64", "storage.azure.account.key=hunter2!")]
     [InlineData("azure://box", "storage.azure.connection.string", "no connection string", "storage.azure.connection.string=hunter2")]

@@ -46,7 +46,13 @@ internal sealed class Scratch : IDisposable
 
     public string PathOf(string name) => Path.Join(Root, name);
 
-    public string[] Entries() => [.. Directory.GetFileSystemEntries(Root, "*", SearchOption.AllDirectories).Select(path => Path.GetRelativePath(Root, path).Replace('\\', '/')).Order(StringComparer.Ordinal)];
+    public string[] Entries() =>
+        [
+            .. Directory
+                .GetFileSystemEntries(Root, "*", SearchOption.AllDirectories)
+                .Select(path => Path.GetRelativePath(Root, path).Replace('\\', '/'))
+                .Order(StringComparer.Ordinal),
+        ];
 
     public void Dispose() => Directory.Delete(Root, recursive: true);
 }

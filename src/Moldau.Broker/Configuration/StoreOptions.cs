@@ -44,7 +44,9 @@ internal static class StoreOptions
     {
         string? url = values.Get(MoldauKeys.Store) is { Length: > 0 } given ? given : null;
         if (!values.Get(Enable))
-            return url is null ? null : throw new ConfigException(Enable.Name, "false", $"{MoldauKeys.Store.Name} needs it; remove one of them");
+            return url is null
+                ? null
+                : throw new ConfigException(Enable.Name, "false", $"{MoldauKeys.Store.Name} needs it; remove one of them");
         if (values.Get(RemoteStorageKeys.RemoteLogStorageManagerClassName) is not (null or AivenClass) and var other)
         {
             throw new ConfigException(

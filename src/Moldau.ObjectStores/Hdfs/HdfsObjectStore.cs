@@ -22,8 +22,6 @@ internal sealed class HdfsObjectStore(StoreSettings settings, IScheduler schedul
 
     private volatile bool hasSeenRoot;
 
-    protected override int PartBytes => DefaultPartBytes;
-
     protected override int DeleteBatch => 16;
 
     protected override async Task<bool> WriteAsync(string name, ReadOnlyMemory<byte> content, bool replaces, CancellationToken cancellation)
@@ -155,7 +153,6 @@ internal sealed class HdfsObjectStore(StoreSettings settings, IScheduler schedul
     private StoreRefusal Explain(WebHdfsException answer, string said) =>
         answer switch
         {
-            { Kind: "FileNotFoundException" } => new(ObjectStoreFailure.NoSuchObject, said),
             { Kind: "AccessControlException" } => new(ObjectStoreFailure.Denied, $"{said}. Let {UserOf(settings)} read and write {root}"),
             { Status: HttpStatusCode.Unauthorized } or { Kind: "SecurityException" or "InvalidToken" or "AuthorizationException" } => new(
                 ObjectStoreFailure.Denied,
@@ -181,7 +178,14 @@ internal sealed class HdfsObjectStore(StoreSettings settings, IScheduler schedul
     private async Task<HttpResponseMessage> OpenAsync(string name, string operation, CancellationToken cancellation)
     {
         await CheckRootAsync(cancellation);
-        return await client.TransferAsync(HttpMethod.Get, root + name, operation, null, cancellation);
+        try
+        {
+            return await client.TransferAsync(HttpMethod.Get, root + name, operation, null, cancellation);
+        }
+        catch (WebHdfsException failure) when (failure.IsMissing)
+        {
+            throw new StoreRefusal(ObjectStoreFailure.NoSuchObject, "there is no such file");
+        }
     }
 
     private async Task<FolderEntry?> FindAsync(string path, CancellationToken cancellation)
@@ -190,25 +194,31 @@ internal sealed class HdfsObjectStore(StoreSettings settings, IScheduler schedul
         {
             return EntryOf((await client.AskAsync(HttpMethod.Get, path, "GETFILESTATUS", cancellation)).GetProperty("FileStatus"));
         }
-        catch (WebHdfsException failure) when (failure.Kind == "FileNotFoundException")
+        catch (WebHdfsException failure) when (failure.IsMissing)
         {
             return null;
         }
     }
 
-    private async Task<(List<FolderEntry> Entries, string? After)> ListFolderAsync(string folder, string? after, CancellationToken cancellation)
+    private async Task<(List<FolderEntry> Entries, string? After)> ListFolderAsync(
+        string folder,
+        string? after,
+        CancellationToken cancellation
+    )
     {
         await CheckRootAsync(cancellation);
         try
         {
             string operation = after is null ? "LISTSTATUS_BATCH" : $"LISTSTATUS_BATCH&startAfter={Uri.EscapeDataString(after)}";
-            JsonElement page = (await client.AskAsync(HttpMethod.Get, root + folder, operation, cancellation)).GetProperty("DirectoryListing");
+            JsonElement page = (await client.AskAsync(HttpMethod.Get, root + folder, operation, cancellation)).GetProperty(
+                "DirectoryListing"
+            );
             JsonElement statuses = page.GetProperty("partialListing").GetProperty("FileStatuses").GetProperty("FileStatus");
             // A file is listed as one entry without a name.
             List<FolderEntry> entries = [.. statuses.EnumerateArray().Select(EntryOf).Where(static entry => entry.Name.Length > 0)];
             return (entries, entries.Count > 0 && page.GetProperty("remainingEntries").GetInt64() > 0 ? entries[^1].Name : null);
         }
-        catch (WebHdfsException failure) when (failure.Kind == "FileNotFoundException")
+        catch (WebHdfsException failure) when (failure.IsMissing)
         {
             return ([], null);
         }
@@ -221,7 +231,7 @@ internal sealed class HdfsObjectStore(StoreSettings settings, IScheduler schedul
             JsonElement answer = await client.AskAsync(HttpMethod.Delete, root + name, "DELETE&recursive=false", cancellation);
             return answer.GetProperty("boolean").GetBoolean();
         }
-        catch (WebHdfsException failure) when (failure.Kind is "PathIsNotEmptyDirectoryException" or "ParentNotDirectoryException")
+        catch (WebHdfsException failure) when (failure.IsMissing || failure.Kind == "PathIsNotEmptyDirectoryException")
         {
             return false;
         }

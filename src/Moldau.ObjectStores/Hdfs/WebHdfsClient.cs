@@ -13,7 +13,14 @@ internal sealed class WebHdfsException(HttpStatusCode status, string kind, strin
 {
     public HttpStatusCode Status => status;
 
-    public string Kind => kind;
+    // A NameNode that checks permissions reports a file among the folders of a path as a lack of permission.
+    public string Kind =>
+        kind == "AccessControlException" && Message.Contains("is not a directory", StringComparison.Ordinal)
+            ? "ParentNotDirectoryException"
+            : kind;
+
+    /// <summary>Gets whether nothing has the path.</summary>
+    public bool IsMissing => Kind is "FileNotFoundException" or "ParentNotDirectoryException";
 }
 
 /// <summary>Sends the requests of WebHDFS: to the active NameNode, and on to the DataNode that it names. Thread-safe.</summary>
@@ -24,7 +31,11 @@ internal sealed class WebHdfsClient(Uri[] nameNodes, string login) : IDisposable
     // A page of a listing has 1,000 entries of about 400 bytes.
     private const int JsonBytesMax = 16 * 1024 * 1024;
 
-    private readonly HttpClient http = DirectHttp.CreateClient(new DirectHttp(TimeSpan.FromSeconds(5)), Timeout.InfiniteTimeSpan, JsonBytesMax);
+    private readonly HttpClient http = DirectHttp.CreateClient(
+        new DirectHttp(TimeSpan.FromSeconds(5)),
+        Timeout.InfiniteTimeSpan,
+        JsonBytesMax
+    );
     private volatile int active;
 
     /// <summary>Sends a request that a NameNode answers. An empty answer is <see cref="JsonValueKind.Undefined"/>.</summary>
@@ -83,7 +94,12 @@ internal sealed class WebHdfsClient(Uri[] nameNodes, string login) : IDisposable
     }
 
     // Tries the next NameNode only if the request has surely had no effect.
-    private async Task<HttpResponseMessage> SendToNameNodeAsync(HttpMethod method, string path, string operation, CancellationToken cancellation)
+    private async Task<HttpResponseMessage> SendToNameNodeAsync(
+        HttpMethod method,
+        string path,
+        string operation,
+        CancellationToken cancellation
+    )
     {
         string target = $"/webhdfs/v1{string.Join('/', path.Split('/').Select(Uri.EscapeDataString))}?op={operation}&{login}";
         for (int first = active, attempt = 0; ; attempt++)
@@ -93,27 +109,39 @@ internal sealed class WebHdfsClient(Uri[] nameNodes, string login) : IDisposable
             {
                 return await SendAsync(method, new Uri(nameNodes[index].AbsoluteUri.TrimEnd('/') + target), null, cancellation);
             }
-            catch (Exception failure) when (failure is HttpRequestException or OperationCanceledException or WebHdfsException { Kind: "StandbyException" })
+            catch (Exception failure)
+                when (failure is HttpRequestException or OperationCanceledException or WebHdfsException { Kind: "StandbyException" })
             {
                 // Also after a timeout, so that the next call does not wait for a NameNode that hangs.
                 active = (index + 1) % nameNodes.Length;
                 bool hadNoEffect =
                     failure
                     is WebHdfsException
-                        or HttpRequestException { HttpRequestError: HttpRequestError.ConnectionError or HttpRequestError.NameResolutionError };
+                        or HttpRequestException
+                        {
+                            HttpRequestError: HttpRequestError.ConnectionError or HttpRequestError.NameResolutionError
+                        };
                 if (!hadNoEffect || attempt == nameNodes.Length - 1)
                     throw;
             }
         }
     }
 
-    private async Task<HttpResponseMessage> SendAsync(HttpMethod method, Uri url, ReadOnlyMemory<byte>? content, CancellationToken cancellation)
+    private async Task<HttpResponseMessage> SendAsync(
+        HttpMethod method,
+        Uri url,
+        ReadOnlyMemory<byte>? content,
+        CancellationToken cancellation
+    )
     {
         using var request = new HttpRequestMessage(method, url);
         // Needed where dfs.webhdfs.rest-csrf.enabled is set.
         request.Headers.Add("X-XSRF-HEADER", "moldau");
         if (content is { } bytes)
-            request.Content = new ReadOnlyMemoryContent(bytes) { Headers = { ContentType = new MediaTypeHeaderValue("application/octet-stream") } };
+            request.Content = new ReadOnlyMemoryContent(bytes)
+            {
+                Headers = { ContentType = new MediaTypeHeaderValue("application/octet-stream") },
+            };
         HttpResponseMessage response = await http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, cancellation);
         if (response.StatusCode < HttpStatusCode.BadRequest)
             return response;

@@ -71,7 +71,9 @@ internal static class StoreKeys
             [AzureEndpoint] = (StoreKind.Azure, Endpoint),
             [BlockSize] = (StoreKind.Azure, Between(100 * 1024, 1024 * Mebibyte)),
             [HdfsRoot] = (StoreKind.Hdfs, static path => path.Trim('/') is { Length: > 0 } inner ? ObjectKeys.FindProblem(inner) : null),
-            [HdfsEndpoints] = (StoreKind.Hdfs, static list => list.Split(',').Select(Endpoint).FirstOrDefault(static found => found is not null)),
+            [HdfsEndpoints] = (StoreKind.Hdfs, static list =>
+                list.Split(',').Select(Endpoint).FirstOrDefault(static found => found is not null)
+            ),
             [HdfsUser] = (StoreKind.Hdfs, Any),
             [HdfsToken] = (StoreKind.Hdfs, Any),
         };

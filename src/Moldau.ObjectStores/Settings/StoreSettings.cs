@@ -26,7 +26,8 @@ public sealed class StoreSettings
 
     private readonly Dictionary<string, string> values;
 
-    private StoreSettings(StoreKind kind, string prefix, Dictionary<string, string> values) => (Kind, Prefix, this.values) = (kind, prefix, values);
+    private StoreSettings(StoreKind kind, string prefix, Dictionary<string, string> values) =>
+        (Kind, Prefix, this.values) = (kind, prefix, values);
 
     /// <summary>Gets the names of all keys.</summary>
     public static IEnumerable<string> KnownKeys => [StoreKeys.Backend, StoreKeys.Prefix, .. StoreKeys.All.Keys];
@@ -45,7 +46,11 @@ public sealed class StoreSettings
         values
             .Keys.Where(key =>
                 StoreKeys.All.TryGetValue(key, out var known)
-                && (known.Kind != Kind || (key == StoreKeys.Overwrite && Flag(key) == false) || (key == StoreKeys.LegacyMd5 && Flag(key) == true))
+                && (
+                    known.Kind != Kind
+                    || (key == StoreKeys.Overwrite && Flag(key) == false)
+                    || (key == StoreKeys.LegacyMd5 && Flag(key) == true)
+                )
             )
             .Order(StringComparer.Ordinal);
 
@@ -147,7 +152,10 @@ public sealed class StoreSettings
                 throw new StoreSettingException(key, problem);
         }
         if (ObjectKeys.FindProblem(Prefix + "x") is { } wrong)
-            throw new StoreSettingException(values.ContainsKey(StoreKeys.Prefix) ? StoreKeys.Prefix : null, $"no key can begin so: {wrong}");
+            throw new StoreSettingException(
+                values.ContainsKey(StoreKeys.Prefix) ? StoreKeys.Prefix : null,
+                $"no key can begin so: {wrong}"
+            );
         string place = Kind switch
         {
             StoreKind.Directory => StoreKeys.Root,

@@ -28,11 +28,15 @@ internal sealed record StoreUrl(StoreKind Kind, string KeyPrefix, Dictionary<str
         if (url.UserInfo.Length > 0 && !namesContainer)
             throw Wrong("it is shown in logs, and may have no user or password. Give credentials in keys or environment variables");
         StoreUrl parsed = WithoutQuery(url);
-        foreach (string[] pair in url.Query.TrimStart('?').Split('&', StringSplitOptions.RemoveEmptyEntries).Select(static p => p.Split('=', 2)))
+        foreach (
+            string[] pair in url.Query.TrimStart('?').Split('&', StringSplitOptions.RemoveEmptyEntries).Select(static p => p.Split('=', 2))
+        )
         {
             (StoreKind Kind, string Name, string Key)[] own = Array.FindAll(Parameters, each => each.Kind == parsed.Kind);
             if (Array.Find(own, each => each.Name == pair[0]).Key is not { } key || pair.Length < 2)
-                throw Wrong($"its query may have only {string.Join(", ", own.Select(static each => each.Name + "=").DefaultIfEmpty("nothing"))}");
+                throw Wrong(
+                    $"its query may have only {string.Join(", ", own.Select(static each => each.Name + "=").DefaultIfEmpty("nothing"))}"
+                );
             parsed.Keys[key] = Uri.UnescapeDataString(pair[1]);
         }
         return parsed;
@@ -44,13 +48,23 @@ internal sealed record StoreUrl(StoreKind Kind, string KeyPrefix, Dictionary<str
         string prefix = path.Length > 0 ? path + "/" : "";
         return url.Scheme switch
         {
-            "file" when url.Host.Length == 0 || OperatingSystem.IsWindows() => new(StoreKind.Directory, "", new() { [Root] = url.LocalPath }),
+            "file" when url.Host.Length == 0 || OperatingSystem.IsWindows() => new(
+                StoreKind.Directory,
+                "",
+                new() { [Root] = url.LocalPath }
+            ),
             "file" => throw Wrong("a path follows three slashes, as in file:///var/lib/store"),
             "s3" or "s3a" when url.Port < 0 => new(StoreKind.S3, prefix, new() { [Bucket] = url.Host }),
             "azure" or "az" when url.Port < 0 => new(StoreKind.Azure, prefix, new() { [Container] = url.Host }),
-            "s3" or "s3a" or "azure" or "az" => throw Wrong("it begins with the bucket or container. Give the server as ?endpoint=http://HOST:PORT"),
+            "s3" or "s3a" or "azure" or "az" => throw Wrong(
+                "it begins with the bucket or container. Give the server as ?endpoint=http://HOST:PORT"
+            ),
             "abfs" or "abfss" or "wasb" or "wasbs" => new(StoreKind.Azure, prefix, HadoopAzureKeys(url)),
-            "hdfs" or "webhdfs" or "swebhdfs" => new(StoreKind.Hdfs, "", new() { [HdfsRoot] = "/" + path, [HdfsEndpoints] = NameNode(url) }),
+            "hdfs" or "webhdfs" or "swebhdfs" => new(
+                StoreKind.Hdfs,
+                "",
+                new() { [HdfsRoot] = "/" + path, [HdfsEndpoints] = NameNode(url) }
+            ),
             "gs" => throw Wrong(StoreSettings.GoogleAdvice),
             _ => throw Wrong($"expected {Forms}"),
         };

@@ -62,7 +62,9 @@ internal sealed record StartSettings(string? ConfigFile, string? DataDirectory, 
             sets.Add(new("moldau.registry.listener", Registry));
         // An empty shell variable must not start a node without its store.
         if (Store is not null)
-            sets.Add(new("moldau.store", Store.Trim().Length > 0 ? Store : throw new UsageException("the folder or URL of the store is empty")));
+            sets.Add(
+                new("moldau.store", Store.Trim().Length > 0 ? Store : throw new UsageException("the folder or URL of the store is empty"))
+            );
         sets.AddRange(Sets.Select(NodeConfiguration.ParseSet));
         return NodeConfiguration.Load(ConfigFile is null ? null : ReadFile(ConfigFile), sets, new HostConfigSources());
     }

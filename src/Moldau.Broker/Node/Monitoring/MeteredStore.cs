@@ -51,7 +51,8 @@ internal sealed class MeteredStore(IObjectStore inner, StoreMetrics metrics) : I
         public ValueTask WriteAsync(ReadOnlyMemory<byte> content, CancellationToken cancellation) =>
             new(metrics.MeasureAsync(Upload, async () => await inner.WriteAsync(content, cancellation), content.Length));
 
-        public Task CompleteAsync(CancellationToken cancellation) => metrics.MeasureAsync(Upload, () => inner.CompleteAsync(cancellation), 0);
+        public Task CompleteAsync(CancellationToken cancellation) =>
+            metrics.MeasureAsync(Upload, () => inner.CompleteAsync(cancellation), 0);
 
         public ValueTask DisposeAsync() => inner.DisposeAsync();
     }

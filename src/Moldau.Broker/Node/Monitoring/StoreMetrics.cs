@@ -17,7 +17,12 @@ internal sealed class StoreMetrics(TimeProvider time)
     /// <summary>Returns the metrics.</summary>
     public IEnumerable<MetricFamily> Create() =>
         [
-            ByKind("Requests", "{request}", "Requests to the object store. An upload, a listing or a deletion is one, whatever its size.", requests),
+            ByKind(
+                "Requests",
+                "{request}",
+                "Requests to the object store. An upload, a listing or a deletion is one, whatever its size.",
+                requests
+            ),
             ByKind("Bytes", "By", "Bytes of objects that were written to the store or read from it.", bytes),
             ByKind("Seconds", "s", "Time that requests to the object store have taken, with retries.", ticks, TimeSpan.TicksPerSecond),
             new("moldau.store.Errors", MetricKind.Counter, "{error}", "Requests to the object store that failed after retries.", AddErrors),
@@ -71,7 +76,10 @@ internal sealed class StoreMetrics(TimeProvider time)
         foreach (StoreRequestKind kind in Kinds)
         {
             foreach (ObjectStoreFailure failure in Failures)
-                sink.Add(Volatile.Read(ref errors[(int)kind, (int)failure]), [new("request", kind.ToString()), new("error", failure.ToString())]);
+                sink.Add(
+                    Volatile.Read(ref errors[(int)kind, (int)failure]),
+                    [new("request", kind.ToString()), new("error", failure.ToString())]
+                );
         }
     }
 }

@@ -25,10 +25,7 @@ public static class MoldauKeys
         "moldau.store",
         null,
         null,
-        Medium(
-            ReadOnly,
-            "The object store: a folder, or a URL such as `s3://bucket/prod`. It turns on `remote.log.storage.system.enable`."
-        )
+        Medium(ReadOnly, "The object store: a folder, or a URL such as `s3://bucket/prod`. It turns on `remote.log.storage.system.enable`.")
     );
 
     public static readonly ConfigKey<int> JournalBytes = Section.Int(

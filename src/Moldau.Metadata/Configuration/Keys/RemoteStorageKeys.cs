@@ -11,7 +11,7 @@ public static class RemoteStorageKeys
     public static readonly ConfigKey<bool> RemoteLogStorageSystemEnable = Section.Bool(
         "remote.log.storage.system.enable",
         false,
-        Medium(ReadOnly, "Whether tiered storage is on.").NoEffect()
+        Medium(ReadOnly, "Whether tiered storage is on.")
     );
 
     public static readonly ConfigKey<int> RemoteFetchMaxWaitMs = Section.Int(
@@ -197,7 +197,7 @@ public static class RemoteStorageKeys
         "remote.log.storage.manager.class.name",
         null,
         ConfigRule.NonEmpty,
-        Medium(ReadOnly, "Java class that stores segments.").NoEffect()
+        Medium(ReadOnly, "Java class that stores segments. Only Aiven's is accepted: its layout is built in.")
     );
 
     public static readonly ConfigKey<string?> RemoteLogStorageManagerClassPath = Section.String(
@@ -211,7 +211,7 @@ public static class RemoteStorageKeys
         "remote.log.storage.manager.impl.prefix",
         "rsm.config.",
         ConfigRule.NonEmpty,
-        Medium(ReadOnly, "Prefix of the keys that are passed to `remote.log.storage.manager.class.name`.").NoEffect()
+        Medium(ReadOnly, "Prefix of the keys that are passed to `remote.log.storage.manager.class.name`.")
     );
 
     public static readonly ConfigKey<long> LogRemoteCopyLagBytes = Section.Long(

@@ -33,7 +33,10 @@ internal static class StoreCheckCommand
 
     public static Command Create()
     {
-        var command = new Command("check", "Write, read, list and delete a few objects, and say what works. Exit code 1 if something does not.")
+        var command = new Command(
+            "check",
+            "Write, read, list and delete a few objects, and say what works. Exit code 1 if something does not."
+        )
         {
             Url,
             Config,
@@ -51,7 +54,11 @@ internal static class StoreCheckCommand
     private static async Task<int> RunAsync(ParseResult parsed)
     {
         using var signals = new StopSignals();
-        using IObjectStore store = StoreArguments.Open(parsed.GetValue(Url), parsed.GetValue(Config), KeyValueParser.ForNode(parsed.GetValue(Set)));
+        using IObjectStore store = StoreArguments.Open(
+            parsed.GetValue(Url),
+            parsed.GetValue(Config),
+            KeyValueParser.ForNode(parsed.GetValue(Set))
+        );
         List<CheckedStep> steps = await StoreCheck.RunAsync(store, OfflineNode.Scheduler, signals.Token).ToListAsync(signals.Token);
         var listing = new Listing(new("Step", "step"), new("Works", "works"), new("Time (ms)", "timeMs", true));
         foreach (CheckedStep step in steps)
