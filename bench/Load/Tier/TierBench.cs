@@ -76,6 +76,7 @@ internal sealed class TierBench(TierOptions options, NodeProgram program, string
 
         using var bucket = new SlowBucket(store);
         await using TierCluster cluster = await TierCluster.StartAsync(program, setups, bucket.Url);
+        await TierCluster.UntilAsync(async () => await cluster.OffsetAsync(LatestTiered) >= 0);
         await MeasureReadingAsync(cluster, bucket);
         await MeasureLatencyAsync(cluster);
         await MeasureNewReplicaAsync(cluster);

@@ -45,8 +45,11 @@ internal sealed class TierCluster : IAsyncDisposable
         };
         var cluster = new TierCluster([.. setups.Select(setup => new NodeProcess(program, setup with { Settings = settings }))]);
         Array.ForEach(cluster.nodes, static node => node.Start());
-        foreach (NodeProcess node in cluster.nodes)
-            await node.ServingAsync(CancellationToken.None);
+        await UntilAsync(() =>
+            cluster.nodes.FirstOrDefault(static node => !node.IsRunning) is { } ended
+                ? throw new ProgramFailedException($"a node has ended:\n{ended.Log}")
+                : Task.FromResult(cluster.nodes.All(static node => node.Log.Contains("Moldau is ready", StringComparison.Ordinal)))
+        );
         return cluster;
     }
 

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Microsoft.Extensions.Logging;
+using Moldau.Broker;
 using Moldau.Operations.Formats;
 using Moldau.Starting;
 
@@ -126,7 +127,9 @@ internal static class StartCommand
                     WebConsole = parsed.GetValue(WebConsole),
                     Registry = parsed.GetValue(Registry),
                 };
-                return NodeRun.RunAsync(settings.Load(), parsed.GetValue(Level), parsed.GetValue(Format), parsed.GetValue(Quiet));
+                NodeConfiguration configuration = settings.Load();
+                settings.CreateStoreFolder(configuration.Options);
+                return NodeRun.RunAsync(configuration, parsed.GetValue(Level), parsed.GetValue(Format), parsed.GetValue(Quiet));
             }
         );
         return command.WithExamples(

@@ -70,6 +70,20 @@ internal sealed record StartSettings(string? ConfigFile, string? DataDirectory, 
     }
 
     /// <summary>
+    /// Creates the folder of <c>--store</c> for a new node, as that of <c>--data</c> is. For a node with data, and where its parent is missing
+    /// too, it is more likely a volume that is not mounted.
+    /// </summary>
+    public void CreateStoreFolder(NodeOptions node)
+    {
+        if (Store is null || Store.Contains("://", StringComparison.Ordinal))
+            return;
+        string folder = Path.TrimEndingDirectorySeparator(Path.GetFullPath(Store.Trim()));
+        bool isNew = node.LogDirs.All(static directory => !File.Exists(Path.Join(directory, "meta.properties")));
+        if (isNew && Directory.Exists(Path.GetDirectoryName(folder)))
+            Directory.CreateDirectory(folder);
+    }
+
+    /// <summary>
     /// Returns the data directory used without <c>--data</c> and <c>--config</c>: a folder in the user's local application data.
     /// </summary>
     public static string DefaultDataDirectory()
