@@ -207,9 +207,6 @@ internal static partial class LogMessages
     [LoggerMessage(4606, LogLevel.Warning, "It is not known yet whether the store belongs to this cluster: {Reason}. Nothing is written to it until then")]
     public static partial void StoreOwnerUnknown(this ILogger logger, string reason);
 
-    [LoggerMessage(4607, LogLevel.Warning, "The cache {Folder} could not be removed: {Reason}. Remove it before Apache Kafka uses the directory")]
-    public static partial void TierCacheLeft(this ILogger logger, string folder, string reason);
-
     [LoggerMessage(
         4550,
         LogLevel.Warning,

@@ -14,8 +14,6 @@ internal sealed class TieringPart(NodeContext node, IObjectStore store, StorageP
     private const long CacheBytesMax = 4L << 30;
     private const int CacheShareOfVolume = 10;
 
-    private string? cacheFolder;
-
     public Tier Tier { get; private set; } = null!;
 
     public TierServices Services { get; private set; } = null!;
@@ -56,8 +54,6 @@ internal sealed class TieringPart(NodeContext node, IObjectStore store, StorageP
             return;
         await Tier.StopAsync();
         await Services.Reads.DisposeAsync();
-        if (clean)
-            await node.Scheduler.RunBlocking(RemoveCacheFolder);
     }
 
     private TransferQuota Quota(ConfigKey<long> limit, ConfigKey<int> windows, ConfigKey<int> windowSeconds) =>
@@ -73,25 +69,12 @@ internal sealed class TieringPart(NodeContext node, IObjectStore store, StorageP
         LogDirectory directory = storage.Store.Directories.First(static each => !each.IsOffline);
         return new ColdReadOptions
         {
-            Folder = cacheFolder = Path.Join(directory.Path, LogDirectory.TierCacheFolder, "records"),
+            Folder = Path.Join(directory.Path, LogDirectory.TierCacheFolder),
             MaxBytes = Math.Min(CacheBytesMax, directory.TotalBytes / CacheShareOfVolume),
             MaxFiles = Math.Clamp((node.Options.CachedLogFilesMax ?? int.MaxValue) / 4, 16, 1024),
             MaxDownloads = () => node.DynamicConfig.Current.Values.Get(RemoteStorageKeys.RemoteLogReaderThreads),
             Throttle = FetchQuota.TakeAsync,
             HasSpace = () => directory.HasAmpleRoom,
         };
-    }
-
-    // Apache Kafka fails on a name in its cache that it does not know.
-    private void RemoveCacheFolder()
-    {
-        try
-        {
-            node.Files.DeleteDirectory(cacheFolder!);
-        }
-        catch (IOException failure)
-        {
-            node.Logger.TierCacheLeft(cacheFolder!, failure.Message);
-        }
     }
 }

@@ -14,7 +14,8 @@ internal sealed record BlockFile(string Path, IFile Content, BlockLayout Layout)
 /// </summary>
 internal sealed class CacheFolder
 {
-    private const string Suffix = ".cold";
+    // Apache Kafka has the same folder. At its start it deletes files that end in .tmp, and fails on every other name that is not its own.
+    private const string Suffix = ".cold.tmp";
 
     private readonly IFileSystem files;
     private readonly IScheduler scheduler;

@@ -5,7 +5,7 @@ namespace Moldau.Broker.Tiering.Cache;
 /// <summary>Contains the settings of <see cref="ColdReads"/>.</summary>
 internal sealed record ColdReadOptions
 {
-    /// <summary>Gets the folder of the cache. Only files that end in <c>.cold</c> are deleted there.</summary>
+    /// <summary>Gets the folder of the cache. Only files that end in <c>.cold.tmp</c> are deleted there.</summary>
     public required string Folder { get; init; }
 
     /// <summary>

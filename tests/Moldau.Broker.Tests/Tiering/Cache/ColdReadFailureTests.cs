@@ -112,7 +112,7 @@ public sealed class ColdReadFailureTests
         ColdWorld.Run(async cold =>
         {
             SampleSegment sample = await cold.AddAsync(100);
-            cold.Disk.Faults.FailWrite(1, failure, ".cold");
+            cold.Disk.Faults.FailWrite(1, failure, ".cold.tmp");
             Assert.Contains(ColdWorld.Folder, await FailureAsync(cold, sample, 1000));
             Assert.Empty(cold.Files);
             await cold.PassAsync(200);

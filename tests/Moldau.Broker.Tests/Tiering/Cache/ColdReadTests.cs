@@ -170,7 +170,7 @@ public sealed class ColdReadTests
         ColdWorld.Run(async cold =>
         {
             cold.Disk.CreateDirectory(ColdWorld.Folder);
-            cold.Disk.Open($"{ColdWorld.Folder}/old-1.cold", FileOpen.CreateEmpty).Dispose();
+            cold.Disk.Open($"{ColdWorld.Folder}/old-1.cold.tmp", FileOpen.CreateEmpty).Dispose();
             cold.Disk.Open($"{ColdWorld.Folder}/notes.txt", FileOpen.CreateEmpty).Dispose();
             Assert.Equal(0, cold.Reads.CachedBytes);
             await cold.PassAsync(100);

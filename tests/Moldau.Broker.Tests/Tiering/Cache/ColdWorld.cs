@@ -59,7 +59,7 @@ internal sealed class ColdWorld
             var cold = new ColdWorld(world, isCalm: seed is null);
             await scenario(cold);
             await cold.Reads.DisposeAsync();
-            Assert.DoesNotContain(cold.Files, static name => name.EndsWith(".cold", StringComparison.Ordinal));
+            Assert.DoesNotContain(cold.Files, static name => name.EndsWith(".cold.tmp", StringComparison.Ordinal));
             Assert.Equal((0L, 0, 0), (cold.Reads.CachedBytes, cold.Reads.RunningDownloads, cold.Reads.PendingReads));
         });
     }
