@@ -21,6 +21,8 @@ public static class ForeignProgramFinder
 
     public static ForeignProgram Java { get; } = new("java", OnPath("java"), "apt-get install openjdk-17-jre-headless");
 
+    public static ForeignProgram Javac { get; } = new("javac", OnPath("javac"), "apt-get install openjdk-17-jdk-headless");
+
     /// <summary>Gets Prometheus. ./test.sh unpacks Debian's package without installing it, which would start a service.</summary>
     public static ForeignProgram Prometheus { get; } =
         new(

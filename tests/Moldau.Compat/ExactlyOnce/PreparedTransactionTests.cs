@@ -59,8 +59,7 @@ public sealed class PreparedTransactionTests(NodeFixture node)
 
     private async Task<string[]> RunAsync(params string[] arguments)
     {
-        if (!(Environment.GetEnvironmentVariable("PATH") ?? "").Split(':').Any(static folder => File.Exists(Path.Join(folder, "javac"))))
-            Assert.Skip("needs a JDK: apt-get install openjdk-17-jdk-headless");
+        Client.Require(ForeignProgramFinder.Javac);
         string program = ForeignProgramFinder.Script("PreparedTransaction.java");
         return (await _peer.RunToolAsync([program, node.Bootstrap, .. arguments], token: TestContext.Current.CancellationToken))
             .Succeeded()
