@@ -100,8 +100,11 @@ internal static class LogTruncation
         // Created first, since a missing descriptor must leave the log as it was. One of the removed segments may have the same name.
         LogSegment next = LogRoll.NewSegment(log, offset, nowMs, SegmentNames.Temporary);
         next.Create();
+        // After a crash, a tiered log without its first segments or their snapshot would take what is missing for being in the tier.
+        for (int i = segments.Length - 1; i >= 0 && log.Config.IsTiered; i--)
+            LogDeletion.Delete(log, segments.AsSpan(i, 1));
         LogDeletion.DeleteSnapshots(log, static (_, _) => true, offset);
-        LogDeletion.Delete(log, segments);
+        LogDeletion.Delete(log, log.Config.IsTiered ? [] : segments);
         next.ReplaceSuffix(SegmentNames.Temporary, "");
         log.Segments = [next];
         log.NamesUnflushed = true;

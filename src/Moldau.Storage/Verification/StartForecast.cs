@@ -16,7 +16,7 @@ namespace Moldau.Storage.Verification;
 /// </summary>
 internal sealed class StartForecast
 {
-    private const string UnlessTiered = "unless its topic has tiered storage",
+    private const string UnlessTiered = "unless its topic has tiered storage and the node has no store",
         AbandonedCopy = "becomes the log if the cluster's metadata has this directory for it, and is otherwise renamed to -stray";
 
     private readonly DryRunFileSystem files;
@@ -90,7 +90,7 @@ internal sealed class StartForecast
         return new Finding(raw.Damage, raw.IsDamage, response.Outcome, text, length);
     }
 
-    // The cluster's metadata is not known here. Such logs are opened, so that the report has the records that they may lose.
+    // Neither the cluster's metadata nor the node's store is known here. Such logs are opened, so that the report has the records that they may lose.
     private void OpenWaitingLogs(LogStore opened, LogConfig config)
     {
         IReadOnlySet<string>? tiered = opened.Find(WellKnown.ClusterMetadata) is { } metadata
@@ -99,16 +99,17 @@ internal sealed class StartForecast
         TopicPartition[] partitions =
         [
             .. opened
-                .UntouchedPartitions.Where(each => tiered?.Contains(each.Topic) != true)
-                .OrderBy(static each => each.Topic, StringComparer.Ordinal)
+                .UntouchedPartitions.OrderBy(static each => each.Topic, StringComparer.Ordinal)
                 .ThenBy(static each => each.Partition),
         ];
         foreach (TopicPartition partition in partitions)
         {
-            Messages.Add($"{partition} stays closed until the node has the cluster's metadata, and is then opened {UnlessTiered}");
+            bool isTiered = tiered?.Contains(partition.Topic) == true;
+            if (!isTiered)
+                Messages.Add($"{partition} stays closed until the node has the cluster's metadata, and is then opened {UnlessTiered}");
             try
             {
-                if (opened.OpenUntouched(partition, config) is { } log)
+                if (opened.OpenUntouched(partition, config with { IsTiered = isTiered }) is { } log)
                     waiting.Add(log.State.Folder);
             }
             catch (IOException broken)

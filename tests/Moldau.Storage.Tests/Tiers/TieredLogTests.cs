@@ -132,6 +132,26 @@ public sealed class TieredLogTests
     }
 
     [Fact]
+    public async Task A_crash_while_the_log_is_emptied_leaves_its_first_segments_and_their_producers()
+    {
+        await using TestStore store = await TestStore.Open(disk, "/data", Tiered);
+        PartitionLog emptied = Offload(Fill(store));
+        disk.FlushDirectory("/data/t-0");
+        List<SimulatedDisk> images = [];
+        disk.BeforeOperation += _ => images.Add(disk.Clone((ulong)images.Count));
+        emptied.TruncateTo((Offset)3);
+
+        foreach (SimulatedDisk image in images.ToArray())
+        {
+            image.Kill();
+            await using TestStore again = await TestStore.Open(image, "/data", Tiered);
+            PartitionLog log = again["t", 0];
+            if (log.LogEndOffset > 0)
+                Assert.Equal((4, true), (log.LocalStartOffset.Value, log.HasOngoingTransaction((ProducerId)7)));
+        }
+    }
+
+    [Fact]
     public async Task A_closed_segment_has_its_epochs_and_the_producers_at_its_end()
     {
         await using TestStore store = await TestStore.Open(disk, "/data", Tiered);
@@ -145,6 +165,28 @@ public sealed class TieredLogTests
         Assert.True(segment.IsIntact);
         log.TruncateTo((Offset)3);
         Assert.False(segment.IsIntact);
+    }
+
+    [Fact]
+    public async Task A_segment_without_a_producer_snapshot_gets_one_for_its_copy()
+    {
+        await using TestStore store = await TestStore.Open(disk, "/data", Tiered);
+        PartitionLog log = Fill(store);
+        foreach (long offset in log.State.Snapshots)
+            disk.DeleteFile($"/data/t-0/{offset:D20}.snapshot");
+        log.State.Snapshots.Clear();
+        using ClosedSegment segment = ClosedSegment.Open(log, 2)!;
+        Assert.Equal(1, BoundarySnapshots.StableEnd(segment.ProducerSnapshot, 4));
+    }
+
+    [Fact]
+    public async Task A_replica_starts_after_a_remote_segment_without_a_producer_snapshot()
+    {
+        await using TestStore store = await TestStore.Open(disk, "/data", Tiered);
+        PartitionLog log = store.Create("t", Tiered);
+        Assert.Equal(ErrorCode.None, new TieredStart(0, 4, "0\n1\n1 0\n"u8.ToArray(), null).Apply(log, 3));
+        Assert.Equal((0, 4, 0), (log.LogStartOffset.Value, log.LogEndOffset.Value, log.ProducerCount));
+        Assert.Null(BoundarySnapshots.StableEnd([], 4));
     }
 
     [Fact]
