@@ -1,3 +1,4 @@
+using Moldau.Metadata.Configuration.Rules;
 using Moldau.Metadata.Image;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
@@ -11,7 +12,8 @@ internal sealed class TopicDeletion(ControllerOptions options, ControllerState s
     /// <summary>Handles DeleteTopics (key 20), by name or, from v6, by id. Each topic succeeds or fails on its own.</summary>
     /// <remarks>
     /// Errors by topic: UNKNOWN_TOPIC_OR_PARTITION (name), UNKNOWN_TOPIC_ID (id), TOPIC_AUTHORIZATION_FAILED, INVALID_REQUEST (name and id,
-    /// neither, or the same topic twice), TOPIC_DELETION_DISABLED (before v3 INVALID_REQUEST), THROTTLING_QUOTA_EXCEEDED.
+    /// neither, the same topic twice, or the metadata of tiered topics), TOPIC_DELETION_DISABLED (before v3 INVALID_REQUEST),
+    /// THROTTLING_QUOTA_EXCEEDED.
     /// </remarks>
     internal ControllerResult<DeleteTopicsResponse> Delete(ControllerContext context, DeleteTopicsRequest request)
     {
@@ -90,7 +92,7 @@ internal sealed class TopicDeletion(ControllerOptions options, ControllerState s
         var records = new List<MetadataRecord>();
         foreach (TopicImage topic in chosen.Values)
         {
-            ApiError error = context.TakeQuota(topic.Partitions.Count);
+            ApiError error = Objection(topic) ?? context.TakeQuota(topic.Partitions.Count);
             if (!error.IsFailure)
                 records.Add(new MetadataRecord(new RemoveTopicRecord { TopicId = topic.Id }, 0));
             Add(response, topic.Name, topic.Id, error);
@@ -98,6 +100,17 @@ internal sealed class TopicDeletion(ControllerOptions options, ControllerState s
 
         return new ControllerResult<DeleteTopicsResponse>(records, response, true);
     }
+
+    // Kafka deletes the topic. Each tiered log would then start with its local part, for good.
+    private ApiError? Objection(TopicImage topic) =>
+        topic.Name == TopicNames.RemoteLogMetadata
+        && state.Topics.All.Any(each => TierRules.IsTiered(state.Image.Configs.Of(ConfigResource.Topic(each.Name))))
+            ? new ApiError(
+                ErrorCode.InvalidRequest,
+                $"Without {topic.Name}, tiered segments would no longer be found. First delete the tiered topics, or switch their "
+                    + "remote storage off."
+            )
+            : null;
 
     private static bool MayDelete(Access access, string name) =>
         access.Check(ApiKey.DeleteTopics, ResourceType.Topic, name) == ErrorCode.None;

@@ -128,6 +128,23 @@ public sealed class TieredTopicRulesTests
         Assert.Equal(ErrorCode.InvalidPartitions, (ErrorCode)response.Results[0].ErrorCode);
     }
 
+    [Fact]
+    public void The_metadata_topic_is_deleted_only_when_no_topic_is_tiered()
+    {
+        Create(cluster, TopicNames.RemoteLogMetadata, "retention.ms=-1");
+        Create(cluster, "t", Tiered);
+        Assert.Equal(ErrorCode.InvalidRequest, Delete(TopicNames.RemoteLogMetadata));
+        Assert.Equal(ErrorCode.None, Delete("t"));
+        Assert.Equal(ErrorCode.None, Delete(TopicNames.RemoteLogMetadata));
+
+        ErrorCode Delete(string name)
+        {
+            var request = new DeleteTopicsRequest();
+            request.Topics.Add(new() { Name = name });
+            return (ErrorCode)cluster.Run(cluster.Controller.DeleteTopics(cluster.Context(6), request)).Responses[0].ErrorCode;
+        }
+    }
+
     private static TestCluster Start(string file) =>
         new TestCluster(configure: options => options with { ConfigRules = new CatalogConfigRules(Parse(file)) }).With(1);
 
