@@ -163,6 +163,9 @@ public sealed class SimulatedKafka
     /// <summary>Ends a node as <c>kill -9</c> does. The others replace it when its session has expired.</summary>
     public void Kill(int node) => nodes.Kill(node);
 
+    /// <summary>Returns the disk of a node.</summary>
+    internal Simulation.Disk.SimulatedDisk DiskOf(int node) => nodes.HostOf(node).Disk;
+
     /// <summary>Turns off the machine of a node. What was not flushed to its disk may be lost, or torn.</summary>
     public void CutPower(int node) => nodes.CutPower(node);
 

@@ -31,40 +31,55 @@ internal sealed class TierStarts(Func<Uuid, int, TieredPartition?> find)
             return FetchedDataApplier.OutcomeOf(error);
         if (localStart <= start || localStart <= partition.Log.LogEndOffset)
             return FetchOutcome.RetrySoon;
-        IEnumerable<RemoteSegment> candidates = view
-            .Remote.EndingAtOrAfter(localStart.Value - 1)
-            .Where(static segment => segment is { State: RemoteSegmentState.CopyFinished, Epochs.Length: > 0 });
         bool skipsCopied =
             partition.Log.LocalStartOffset == partition.Log.LogEndOffset
             && partition.Services.Settings.Get(ReplicationKeys.FollowerFetchLastTieredOffsetEnable);
-        if (await FirstOfLeaderAsync(skipsCopied ? candidates.Reverse() : candidates, followed, leader) is { } segment)
+        if (await ChooseAsync(view.Remote, localStart, skipsCopied, followed, leader) is { } segment)
         {
             followed.IsStartingFromTier = true;
             partition.RunBeside(cancellation => StartAsync(partition, followed, segment, start, cancellation));
         }
         else if (followed.Errors > 0)
-            Fail(partition, new TierException($"no remote segment is known that ends at or after the leader's local start {localStart}"));
+            Fail(partition, new TierException($"no remote segment is known that reaches to the leader's local start {localStart}"));
         return FetchOutcome.RetrySoon;
     }
 
-    // The leader's log has all records of a segment if it has its last one: the same epoch at that offset.
-    private static async Task<RemoteSegment?> FirstOfLeaderAsync(
-        IEnumerable<RemoteSegment> candidates,
+    // The leader's log has all records of a segment if it has its last one: the same epoch at that offset. No segment after a gap is
+    // chosen, since only the leader's disk would have the records in between.
+    private static async Task<RemoteSegment?> ChooseAsync(
+        RemoteLog remote,
+        long localStart,
+        bool skipsCopied,
         FollowedPartition followed,
         LeaderConnection leader
     )
     {
         Dictionary<int, long> ends = [];
-        foreach (RemoteSegment segment in candidates)
+        RemoteSegment? chosen = null;
+        foreach (RemoteSegment segment in remote.EndingAtOrAfter(localStart - 1))
         {
+            if (segment.State != RemoteSegmentState.CopyFinished || segment.StartOffset > (chosen?.EndOffset + 1 ?? localStart))
+                continue;
             int epoch = segment.Epochs.LastOrDefault(each => each.StartOffset <= segment.EndOffset).Epoch;
             if (!ends.TryGetValue(epoch, out long end))
                 ends[epoch] = end = await leader.FindEndOfEpochAsync(followed, epoch);
             if (end > segment.EndOffset)
-                return segment;
+                chosen = segment;
+            if (chosen is not null && !skipsCopied)
+                break;
         }
 
-        return null;
+        return chosen;
+    }
+
+    private static async Task<TieredStart> DownloadAsync(TierServices services, RemoteSegment segment, long logStart, CancellationToken cancellation)
+    {
+        SegmentManifest manifest = await services.Objects.ReadManifestAsync(segment, cancellation);
+        byte[] epochs =
+            await services.Objects.ReadIndexAsync(segment, manifest, SegmentIndexKind.LeaderEpochs, cancellation)
+            ?? throw new TierException($"the remote segment at offset {segment.StartOffset} has no leader epochs");
+        byte[]? producers = await services.Objects.ReadIndexAsync(segment, manifest, SegmentIndexKind.ProducerSnapshot, cancellation);
+        return new TieredStart(logStart, segment.EndOffset + 1, epochs, producers);
     }
 
     private static async Task StartAsync(
@@ -77,11 +92,11 @@ internal sealed class TierStarts(Func<Uuid, int, TieredPartition?> find)
     {
         try
         {
-            byte[] epochs =
-                await partition.Services.Objects.ReadIndexAsync(segment, SegmentIndexKind.LeaderEpochs, cancellation)
-                ?? throw new TierException($"the remote segment at offset {segment.StartOffset} has no leader epochs");
-            byte[]? producers = await partition.Services.Objects.ReadIndexAsync(segment, SegmentIndexKind.ProducerSnapshot, cancellation);
-            var start = new TieredStart(logStart, segment.EndOffset + 1, epochs, producers);
+            TieredStart start = null!;
+            await partition.Services.Starts.RunAsync(
+                async () => start = await DownloadAsync(partition.Services, segment, logStart, cancellation),
+                cancellation
+            );
             ErrorCode error = await partition.OnDiskAsync(() =>
                 followed.IsRemoved ? ErrorCode.FencedLeaderEpoch : followed.Partition.RestartAsFollower(start, followed.Epoch)
             );

@@ -11,6 +11,9 @@ namespace Moldau.Broker.Tiering;
 /// <summary>Reads and searches the records of a partition that are only in the tier. Thread-safe.</summary>
 internal sealed class RemotePart(TieredPartition partition) : IRemotePart
 {
+    // So few segments are searched for aborted transactions to their end, which saves the download of a producer snapshot.
+    private const int SpansWalkedMax = 4;
+
     private readonly ColdReads reads = partition.Services.Reads;
 
     /// <inheritdoc/>
@@ -130,12 +133,17 @@ internal sealed class RemotePart(TieredPartition partition) : IRemotePart
         while (true)
         {
             long localStart = partition.Log.LocalStartOffset;
-            foreach (RemoteSpan span in (await ChainAsync(cancellation)).After(from))
+            RemoteChain chain = await ChainAsync(cancellation);
+            int firstLocal = chain.IndexAfter(localStart);
+            for (int i = chain.IndexAfter(from); i < chain.Spans.Length && from < localStart && chain.Spans[i].From <= from; i++)
             {
-                if (from >= localStart || span.From > from)
-                    break;
-                long to = Math.Min(span.To, localStart);
-                if (Collect(await reads.AbortedAsync(span.Segment, cancellation), from, to, before, aborted))
+                RemoteSegment segment = chain.Spans[i].Segment;
+                long to = Math.Min(chain.Spans[i].To, localStart);
+                if (Collect(await reads.AbortedAsync(segment, cancellation), from, to, before, aborted))
+                    return aborted;
+                // Without a later abort only the producers tell that no transaction of the range is still open (KAFKA-16780).
+                bool mayEnd = firstLocal - i > SpansWalkedMax && to >= before && to > segment.EndOffset;
+                if (mayEnd && await reads.StableEndAsync(segment, cancellation) >= before)
                     return aborted;
                 from = to;
             }
@@ -157,8 +165,9 @@ internal sealed class RemotePart(TieredPartition partition) : IRemotePart
     // Returns whether the list is complete: transactions that are aborted later began at or after the stable offset of this one.
     private static bool Collect(IReadOnlyList<AbortedTransaction> index, long from, long to, long before, List<AbortedTransaction> aborted)
     {
-        foreach (AbortedTransaction transaction in index.Where(each => each.LastOffset >= from && each.LastOffset < to))
+        for (int i = Sorted.Floor(index, from - 1, static each => each.LastOffset) + 1; i < index.Count && index[i].LastOffset < to; i++)
         {
+            AbortedTransaction transaction = index[i];
             if (transaction.FirstOffset < before)
                 aborted.Add(transaction);
             if (transaction.LastStableOffset >= before)

@@ -2,6 +2,7 @@ using Moldau.Broker.Controllers;
 using Moldau.Broker.Tiering.Objects;
 using Moldau.Metadata.Configuration;
 using Moldau.Protocol;
+using Moldau.Protocol.Transport;
 using Moldau.Storage;
 using Moldau.Storage.Tiers;
 using Moldau.Tiering;
@@ -11,7 +12,11 @@ namespace Moldau.Broker.Tiering;
 /// <summary>Copies the closed segments of a leader to the tier, oldest first. Used by the turns of its partition.</summary>
 internal sealed class SegmentCopier(TieredPartition partition)
 {
+    // A failure that only the upload shows, and that the next one would meet again, must not cost a segment's bytes with each retry.
+    private const long PauseAfterRefusalMs = 10 * 60 * 1000;
+
     private readonly TierServices services = partition.Services;
+    private (long From, LeaderEpoch Epoch, long UntilMs, TierException Cause)? refused;
 
     // A failed upload is repeated under its id, so that a store that is down for days leaves one unfinished segment, and not thousands.
     private (RemoteSegment Segment, LeaderEpoch Epoch)? failed;
@@ -24,7 +29,17 @@ internal sealed class SegmentCopier(TieredPartition partition)
         PartitionLog log = partition.Log;
         if (!log.Config.IsCopied || partition.View?.CopiedEnd(log) is not { } from || !await IsDueAsync(from))
             return;
-        await services.Copies.RunAsync(() => CopyAsync(from, epoch, cancellation), cancellation);
+        if (refused is { } last && (last.From, last.Epoch) == (from, epoch) && services.Scheduler.Time.MonotonicMs < last.UntilMs)
+            throw new TierException(last.Cause.Message, last.Cause);
+        try
+        {
+            await services.Copies.RunAsync(() => CopyAsync(from, epoch, cancellation), cancellation);
+        }
+        catch (TierException failure) when (failure.InnerException is InvalidDataException)
+        {
+            refused = (from, epoch, services.Scheduler.Time.MonotonicMs + PauseAfterRefusalMs, failure);
+            throw;
+        }
     }
 
     // Only records below the last stable offset are copied: no election and no transaction changes what they mean.
@@ -51,22 +66,7 @@ internal sealed class SegmentCopier(TieredPartition partition)
         if (closed is null || partition.Hosted.CheckLeader(epoch) != ErrorCode.None)
             return;
         RemoteSegment segment = await BeginAsync(closed, epoch, cancellation);
-        var content = new SegmentContent(
-            closed.Log,
-            closed.OffsetIndex,
-            closed.TimeIndex,
-            closed.ProducerSnapshot,
-            closed.LeaderEpochs,
-            closed.TransactionIndex
-        );
-        byte[]? custom = await services.Objects.UploadAsync(segment, content, services.CopyQuota.TakeAsync, cancellation);
-        if (custom?.Length > services.Settings.Get(RemoteStorageKeys.RemoteLogMetadataCustomMetadataMaxBytes))
-        {
-            throw new TierException(
-                $"its custom metadata has {custom.Length} bytes: raise {RemoteStorageKeys.RemoteLogMetadataCustomMetadataMaxBytes.Name}"
-            );
-        }
-
+        byte[]? custom = await UploadAsync(segment, closed, cancellation);
         // From here on the copy may count, and its objects must not be written again.
         failed = null;
         if (closed.IsIntact)
@@ -74,6 +74,28 @@ internal sealed class SegmentCopier(TieredPartition partition)
         else
             await services.DeleteAsync(segment, epoch, cancellation);
         partition.Wake();
+    }
+
+    private async Task<byte[]?> UploadAsync(RemoteSegment segment, ClosedSegment closed, CancellationToken cancellation)
+    {
+        var content = new SegmentContent(
+            closed.Log,
+            closed.OffsetIndex,
+            closed.TimeIndex,
+            closed.ProducerSnapshot,
+            closed.LeaderEpochs,
+            closed.TransactionIndex
+        )
+        {
+            // The other replicas would remove their intact segments. The only replica has nothing better to copy.
+            RefusesDamage = partition.Hosted.HasOtherReplicas,
+        };
+        byte[]? custom = await services.Objects.UploadAsync(segment, content, services.CopyQuota.TakeAsync, cancellation);
+        ConfigKey<int> limit = RemoteStorageKeys.RemoteLogMetadataCustomMetadataMaxBytes;
+        if (custom is null || custom.Length <= services.Settings.Get(limit))
+            return custom;
+        var cause = new InvalidDataException($"its custom metadata has {custom.Length} bytes: raise {limit.Name}");
+        throw new TierException(cause.Message, cause);
     }
 
     private async Task<RemoteSegment> BeginAsync(ClosedSegment closed, LeaderEpoch epoch, CancellationToken cancellation)
@@ -106,7 +128,9 @@ internal sealed class SegmentCopier(TieredPartition partition)
     private async Task FinishAsync(RemoteSegment segment, LeaderEpoch epoch, CancellationToken cancellation)
     {
         await services.RecordAsync(segment, RemoteSegmentState.CopyFinished, epoch, cancellation);
-        if (StateOf(segment) == RemoteSegmentState.CopyFinished)
+        // Metadata that is being read again says nothing about the copy, on which replicas may rely already.
+        RemoteLog remote = services.Metadata.Find(partition.Name) ?? (await partition.ReadLatestAsync(cancellation)).Remote;
+        if (remote.Find(segment.Id)?.State == RemoteSegmentState.CopyFinished)
         {
             partition.Counts.Copies.Succeeded(segment.SizeBytes);
             services.Logger.SegmentCopied(partition.Name, segment.StartOffset, segment.EndOffset, segment.SizeBytes);

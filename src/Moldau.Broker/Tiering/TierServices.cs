@@ -23,6 +23,8 @@ internal sealed class TierServices(DynamicConfig config, IScheduler scheduler, I
 
     public required StoreClaim Claim { get; init; }
 
+    public required CopyProbe Probe { get; init; }
+
     public required BrokerSession Session { get; init; }
 
     public IScheduler Scheduler => scheduler;
@@ -42,6 +44,9 @@ internal sealed class TierServices(DynamicConfig config, IScheduler scheduler, I
 
     /// <summary>Gets the slots for the work on the disk that lets local retention remove what the tier has.</summary>
     public Slots Confirmations { get; } = SlotsOf(config, RemoteStorageKeys.RemoteLogManagerFollowerThreadPoolSize);
+
+    /// <summary>Gets the slots for the downloads with which replicas start from the tier.</summary>
+    public Slots Starts { get; } = SlotsOf(config, RemoteStorageKeys.RemoteLogReaderThreads);
 
     public required TransferQuota CopyQuota { get; init; }
 

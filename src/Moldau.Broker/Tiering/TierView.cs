@@ -28,4 +28,8 @@ internal sealed class TierView
 
     /// <summary>Returns the offset from which the records of a log are only on its disk.</summary>
     public long CopiedEnd(PartitionLog log) => Lineage.CopiedEnd(Remote, log.LocalStartOffset, log.HighWatermark);
+
+    /// <summary>Returns the first finished copy that reaches up to an offset; null if there is none.</summary>
+    public RemoteSegment? CopyEndingAt(long end) =>
+        Remote.EndingAtOrAfter(end - 1).FirstOrDefault(static each => each.State == RemoteSegmentState.CopyFinished);
 }

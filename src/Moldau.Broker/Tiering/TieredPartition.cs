@@ -145,7 +145,8 @@ internal sealed class TieredPartition
     // Copying and deleting do not wait for each other's success: a store that is full refuses only one of them.
     private async Task<bool> TryTurnAsync(CancellationToken cancellation)
     {
-        if (Log.Directory.IsOffline)
+        // The metadata wakes the partition when it is loaded. Its retries are those of one shard, and not of thousands of partitions.
+        if (Log.Directory.IsOffline || View is null)
             return true;
         (BrokerId leader, LeaderEpoch epoch) = Hosted.Leadership;
         bool leads = leader == Services.NodeId;
@@ -192,7 +193,12 @@ internal sealed class TieredPartition
         if (local.BaseOffsetOf(end) == Math.Max(local.TieredEnd, local.BaseOffsetOf(0)))
             return;
         await Services.Confirmations.RunAsync(
-            () => Services.Scheduler.RunBlockingOn(Log.Directory.Path, () => local.ConfirmTiered(end, now.Epochs)),
+            async () =>
+            {
+                if (end > Log.LocalStartOffset && now.CopyEndingAt(end) is { } newest)
+                    await Services.Probe.EnsureAsync(newest, cancellation);
+                await Services.Scheduler.RunBlockingOn(Log.Directory.Path, () => local.ConfirmTiered(end, now.Epochs));
+            },
             cancellation
         );
     }

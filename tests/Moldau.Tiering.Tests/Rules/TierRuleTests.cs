@@ -87,6 +87,23 @@ public sealed class TierRuleTests
     }
 
     [Fact]
+    public void KAFKA_16511_A_segment_whose_first_epoch_lies_before_the_start_is_read_and_expires()
+    {
+        var afterDeletion = new Lineage([new(2, 15)]);
+        RemoteLog remote = Of(Segment(0, 9), Segment(10, 19) with { Epochs = [new(0, 10), new(2, 12)] });
+        Assert.Equal([0], Garbage(remote, afterDeletion, logStart: 15));
+        Assert.Equal(20, TierRetention.NextStart(new RemoteChain(remote, afterDeletion), 15, 0, -1, expiredBeforeMs: 100));
+        Assert.Equal([0, 10], Garbage(remote, new Lineage([new(2, 20)]), logStart: 20));
+    }
+
+    [Fact]
+    public void KAFKA_17062_Failed_uploads_do_not_count_for_the_retention()
+    {
+        var chain = new RemoteChain(Of(Segment(0, 9), Started(10, 19), Started(10, 19), Started(10, 19)), OneEpoch);
+        Assert.Equal(0, TierRetention.NextStart(chain, 0, localOnlyBytes: 100, retentionBytes: 150, long.MinValue));
+    }
+
+    [Fact]
     public void KAFKA_17062_A_deletion_that_was_begun_is_finished() =>
         Assert.Equal([10], Garbage(Of(Segment(10, 19) with { State = RemoteSegmentState.DeleteStarted }), OneEpoch, 0));
 
@@ -102,6 +119,8 @@ public sealed class TierRuleTests
     [InlineData(12, 40, 12)]
     [InlineData(0, 5, 5)]
     [InlineData(25, 40, 40)]
+    // A truncation has lowered the starts while they were read.
+    [InlineData(12, 5, 5)]
     public void The_first_available_offset_is_in_the_tier_or_on_the_disk(long logStart, long localStart, long first) =>
         Assert.Equal(first, new RemoteChain(Of(Segment(10, 19)), OneEpoch).FirstAvailable(logStart, localStart));
 

@@ -14,8 +14,6 @@ internal sealed class TieringPart(NodeContext node, IObjectStore store, StorageP
     private const long CacheBytesMax = 4L << 30;
     private const int CacheShareOfVolume = 10;
 
-    private string? cacheFolder;
-
     public Tier Tier { get; private set; } = null!;
 
     public TierServices Services { get; private set; } = null!;
@@ -24,8 +22,10 @@ internal sealed class TieringPart(NodeContext node, IObjectStore store, StorageP
 
     public override IEnumerable<IMetadataObserver> MetadataObservers => [Tier];
 
-    public override Task StartAsync(CancellationToken cancellation)
+    public override async Task StartAsync(CancellationToken cancellation)
     {
+        // The last run may have had its cache in any of the directories.
+        await node.Scheduler.RunBlocking(RemoveCacheFolders);
         FetchQuota = Quota(
             RemoteStorageKeys.RemoteLogManagerFetchMaxBytesPerSecond,
             RemoteStorageKeys.RemoteLogManagerFetchQuotaWindowNum,
@@ -38,6 +38,7 @@ internal sealed class TieringPart(NodeContext node, IObjectStore store, StorageP
             Objects = objects,
             Reads = new ColdReads(objects, CacheOptions(), node.Files, node.Scheduler, node.Logger),
             Claim = new StoreClaim(store, () => storage.Identity.ClusterId, node.Scheduler.Time),
+            Probe = new CopyProbe(objects, node.Scheduler.Time),
             Session = node.Session,
             CopyQuota = Quota(
                 RemoteStorageKeys.RemoteLogManagerCopyMaxBytesPerSecond,
@@ -47,7 +48,6 @@ internal sealed class TieringPart(NodeContext node, IObjectStore store, StorageP
         };
         Tier = new Tier(Services, storage.Partitions, node.Metadata, node.IncarnationId);
         node.RemoteMetadata!.Changed += partition => Tier.Find(partition.TopicId, partition.Partition)?.Wake();
-        return Task.CompletedTask;
     }
 
     public override async Task StopAsync(bool clean)
@@ -57,8 +57,12 @@ internal sealed class TieringPart(NodeContext node, IObjectStore store, StorageP
         await Tier.StopAsync();
         await Services.Reads.DisposeAsync();
         if (clean)
-            await node.Scheduler.RunBlocking(RemoveCacheFolder);
+            await node.Scheduler.RunBlocking(RemoveCacheFolders);
     }
+
+    private static bool Works(LogDirectory directory) => !directory.IsOffline && !directory.IsHanging;
+
+    private static string CacheFolderIn(LogDirectory directory) => Path.Join(directory.Path, LogDirectory.TierCacheFolder, "records");
 
     private TransferQuota Quota(ConfigKey<long> limit, ConfigKey<int> windows, ConfigKey<int> windowSeconds) =>
         new(
@@ -71,27 +75,32 @@ internal sealed class TieringPart(NodeContext node, IObjectStore store, StorageP
     private ColdReadOptions CacheOptions()
     {
         LogDirectory directory = storage.Store.Directories.First(static each => !each.IsOffline);
+        LogDirectory? Other() => Works(directory) ? null : storage.Store.Directories.FirstOrDefault(Works);
         return new ColdReadOptions
         {
-            Folder = cacheFolder = Path.Join(directory.Path, LogDirectory.TierCacheFolder, "records"),
+            Folder = CacheFolderIn(directory),
+            OtherFolder = () => Other() is { } other ? CacheFolderIn(other) : null,
             MaxBytes = Math.Min(CacheBytesMax, directory.TotalBytes / CacheShareOfVolume),
             MaxFiles = Math.Clamp((node.Options.CachedLogFilesMax ?? int.MaxValue) / 4, 16, 1024),
-            MaxDownloads = () => node.DynamicConfig.Current.Values.Get(RemoteStorageKeys.RemoteLogReaderThreads),
             Throttle = FetchQuota.TakeAsync,
-            HasSpace = () => directory.HasAmpleRoom,
-        };
+            HasSpace = () => (Other() ?? directory).HasAmpleRoom,
+        }.With(() => node.DynamicConfig.Current.Values);
     }
 
     // Apache Kafka fails on a name in its cache that it does not know.
-    private void RemoveCacheFolder()
+    private void RemoveCacheFolders()
     {
-        try
+        foreach (string folder in storage.Store.Directories.Where(Works).Select(CacheFolderIn))
         {
-            node.Files.DeleteDirectory(cacheFolder!);
-        }
-        catch (IOException failure)
-        {
-            node.Logger.TierCacheLeft(cacheFolder!, failure.Message);
+            try
+            {
+                if (node.Files.DirectoryExists(folder))
+                    node.Files.DeleteDirectory(folder);
+            }
+            catch (IOException failure)
+            {
+                node.Logger.TierCacheLeft(folder, failure.Message);
+            }
         }
     }
 }

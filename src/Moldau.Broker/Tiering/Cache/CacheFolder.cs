@@ -16,6 +16,7 @@ internal sealed class CacheFolder
 {
     private const string Suffix = ".cold";
 
+    private readonly ColdReadOptions options;
     private readonly IFileSystem files;
     private readonly IScheduler scheduler;
     private readonly ILogger logger;
@@ -25,17 +26,17 @@ internal sealed class CacheFolder
     private readonly string run;
     private long created;
 
-    public CacheFolder(string path, IFileSystem files, IScheduler scheduler, ILogger logger)
+    public CacheFolder(ColdReadOptions options, IFileSystem files, IScheduler scheduler, ILogger logger)
     {
-        (Path, this.files, this.scheduler, this.logger) = (path, files, scheduler, logger);
+        (this.options, this.files, this.scheduler, this.logger) = (options, files, scheduler, logger);
         warnings = new WarningLimiter(scheduler.Time, TimeSpan.FromMinutes(1));
         Span<byte> random = stackalloc byte[6];
         scheduler.FillRandom(random);
         run = Convert.ToHexStringLower(random);
     }
 
-    /// <summary>Gets the path of the folder.</summary>
-    public string Path { get; }
+    /// <summary>Gets the path of the folder for new files.</summary>
+    public string Path => options.OtherFolder() ?? options.Folder;
 
     /// <summary>Runs work on the threads of this folder, so that it delays no log directory.</summary>
     public Task RunAsync(Action work) => scheduler.RunBlockingOn(Path, work);
@@ -56,11 +57,12 @@ internal sealed class CacheFolder
     public BlockFile Write(BlockLayout layout, ReadOnlySpan<byte> bytes)
     {
         DeleteDiscarded();
-        string path = System.IO.Path.Combine(Path, $"{run}-{Interlocked.Increment(ref created)}{Suffix}");
+        string folder = Path,
+            path = System.IO.Path.Combine(folder, $"{run}-{Interlocked.Increment(ref created)}{Suffix}");
         IFile? file = null;
         try
         {
-            files.CreateDirectory(Path);
+            files.CreateDirectory(folder);
             file = files.Open(path, FileOpen.CreateEmpty);
             file.Write(0, bytes[..layout.Length]);
             return new BlockFile(path, file, layout);
@@ -69,7 +71,7 @@ internal sealed class CacheFolder
         {
             file?.Dispose();
             Delete(path);
-            throw new TierException($"Cannot write to the cache of cold reads in {Path}: {failure.Message}", failure);
+            throw new TierException($"Cannot write to the cache of cold reads in {folder}: {failure.Message}", failure);
         }
     }
 

@@ -1,4 +1,5 @@
 using Moldau.Broker.Tiering.Objects;
+using Moldau.Metadata.Configuration;
 
 namespace Moldau.Broker.Tiering.Cache;
 
@@ -7,6 +8,9 @@ internal sealed record ColdReadOptions
 {
     /// <summary>Gets the folder of the cache. Only files that end in <c>.cold</c> are deleted there.</summary>
     public required string Folder { get; init; }
+
+    /// <summary>Gets the folder that takes new files while the disk of <see cref="Folder"/> has failed; null while it works.</summary>
+    public Func<string?> OtherFolder { get; init; } = static () => null;
 
     /// <summary>
     /// Gets the size of the cache. It is exceeded only for a block that is larger, or a batch that is larger than its block.
@@ -20,7 +24,7 @@ internal sealed record ColdReadOptions
     public TimeSpan Ttl { get; init; } = TimeSpan.FromMinutes(10);
 
     /// <summary>Gets the memory for manifests and indexes.</summary>
-    public long IndexMaxBytes { get; init; } = 64 << 20;
+    public Func<long> IndexMaxBytes { get; init; } = static () => 64 << 20;
 
     /// <summary>Gets how long unused manifests and indexes stay in memory.</summary>
     public TimeSpan IndexTtl { get; init; } = TimeSpan.FromMinutes(15);
@@ -54,15 +58,34 @@ internal sealed record ColdReadOptions
     /// <summary>Gets the size of the cache while the disk has no space.</summary>
     public long ScarceBytes => Math.Min(MaxBytes, 2L * BlockBytes);
 
+    /// <summary>
+    /// Returns the options with the values that Kafka's keys set. Their defaults are for a queue of threads and for indexes on the disk,
+    /// and do not count.
+    /// </summary>
+    public ColdReadOptions With(Func<ConfigValues> settings)
+    {
+        ConfigKey<long> indexBytes = RemoteStorageKeys.RemoteLogIndexFileCacheTotalSizeBytes;
+        ConfigKey<int> pending = RemoteStorageKeys.RemoteLogReaderMaxPendingTasks;
+        long ttlMs = settings().Get(RemoteStorageKeys.RemoteLogIndexFileCacheTtlMs);
+        return this with
+        {
+            MaxDownloads = () => settings().Get(RemoteStorageKeys.RemoteLogReaderThreads),
+            MaxPendingReads = settings().Has(pending) ? settings().Get(pending) : MaxPendingReads,
+            IndexMaxBytes = () => settings() is var now && now.Has(indexBytes) ? now.Get(indexBytes) : IndexMaxBytes(),
+            IndexTtl = PluginKeys.TimeOf(ttlMs),
+        };
+    }
+
     /// <summary>Returns the options with the values that the keys of the plugin set.</summary>
     public ColdReadOptions With(SegmentObjectOptions plugin) =>
         this with
         {
             Folder = plugin.CacheFolder ?? Folder,
+            OtherFolder = plugin.CacheFolder is null ? OtherFolder : static () => null,
             MaxBytes = plugin.CacheBytes ?? MaxBytes,
             Ttl = plugin.CacheTtl ?? Ttl,
             ReadAheadBytes = plugin.ReadAheadBytes ?? ReadAheadBytes,
-            IndexMaxBytes = plugin.IndexCacheBytes ?? IndexMaxBytes,
+            IndexMaxBytes = plugin.IndexCacheBytes is { } indexBytes ? () => indexBytes : IndexMaxBytes,
             IndexTtl = plugin.IndexCacheTtl ?? IndexTtl,
         };
 }

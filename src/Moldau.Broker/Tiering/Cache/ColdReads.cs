@@ -36,7 +36,7 @@ internal sealed class ColdReads : IAsyncDisposable
     {
         Invariant.That(options is { MaxPendingReads: > 0, MaxFiles: > 0 });
         options = options.With(objects.Options);
-        var folder = new CacheFolder(options.Folder, files, scheduler, logger);
+        var folder = new CacheFolder(options, files, scheduler, logger);
         downloader = new Downloader(options, scheduler, logger);
         indexes = new IndexCache(objects, downloader, options, scheduler.Time);
         blocks = new BlockCache(new BlockLoader(objects, downloader, folder, options), downloader, folder, options, scheduler.Time, logger);
@@ -119,6 +119,10 @@ internal sealed class ColdReads : IAsyncDisposable
     /// <summary>Returns the aborted transactions whose markers are in a segment, in the order of the markers.</summary>
     public ValueTask<IReadOnlyList<AbortedTransaction>> AbortedAsync(RemoteSegment segment, CancellationToken cancellation) =>
         segment.IsTransactionIndexEmpty ? new(Array.Empty<AbortedTransaction>()) : indexes.AbortedAsync(segment, cancellation);
+
+    /// <summary>Returns the offset below which all transactions have ended by the end of a segment; -1 if that is not known.</summary>
+    public async ValueTask<long> StableEndAsync(RemoteSegment segment, CancellationToken cancellation) =>
+        (await indexes.StableEndAsync(segment, cancellation)).Value;
 
     /// <summary>Returns the first record at or after both a timestamp and an offset; null if there is none.</summary>
     public Task<TimestampedOffset?> FindByTimeAsync(

@@ -1,6 +1,8 @@
+using System.Runtime.CompilerServices;
 using Moldau.Broker.Tiering.Objects;
 using Moldau.Protocol.Transport;
 using Moldau.Storage.Indexes;
+using Moldau.Storage.Tiers;
 using Moldau.Tiering;
 using Moldau.Tiering.Objects;
 
@@ -17,7 +19,8 @@ internal sealed class IndexCache(SegmentObjects objects, Downloader downloader, 
     private const int Manifest = -1,
         Offsets = -2,
         Times = -3,
-        Aborted = -4;
+        Aborted = -4,
+        Producers = -5;
 
     // An entry with its key, its segment and the objects around its value.
     private const int EntryBytes = 512;
@@ -44,11 +47,14 @@ internal sealed class IndexCache(SegmentObjects objects, Downloader downloader, 
             ? new(aborted)
             : GetAsync<IReadOnlyList<AbortedTransaction>>(segment, Aborted, LoadAbortedAsync, cancellation);
 
+    public ValueTask<StrongBox<long>> StableEndAsync(RemoteSegment segment, CancellationToken cancellation) =>
+        GetAsync<StrongBox<long>>(segment, Producers, LoadStableEndAsync, cancellation);
+
     public void Forget(RemoteSegment segment)
     {
         lock (gate)
         {
-            for (int kind = Manifest; kind >= Aborted; kind--)
+            for (int kind = Manifest; kind >= Producers; kind--)
             {
                 if (entries.GetValueOrDefault(new SegmentPart(segment.Id, kind)) is { Node: not null } entry)
                     Remove(entry);
@@ -129,7 +135,7 @@ internal sealed class IndexCache(SegmentObjects objects, Downloader downloader, 
         {
             (entry.Value, entry.Bytes, entry.UsedMs) = (result.Value, result.Bytes + EntryBytes, time.MonotonicMs);
             bytes += entry.Bytes;
-            while (bytes > options.IndexMaxBytes && loaded.First is { } oldest)
+            while (bytes > options.IndexMaxBytes() && loaded.First is { } oldest)
                 Remove(oldest.Value);
             entry.Node = loaded.AddLast(entry);
         }
@@ -192,6 +198,15 @@ internal sealed class IndexCache(SegmentObjects objects, Downloader downloader, 
             ParseAborted(segment, index)
         );
         return (aborted, (long)aborted.Length * AbortedTransaction.EntryBytes);
+    }
+
+    private async Task<(object, long)> LoadStableEndAsync(RemoteSegment segment)
+    {
+        SegmentManifest manifest = await ManifestAsync(segment);
+        long? end = await ReadAsync(segment, manifest, Producers, SegmentIndexKind.ProducerSnapshot, snapshot =>
+            BoundarySnapshots.StableEnd(snapshot, segment.EndOffset + 1)
+        );
+        return (new StrongBox<long>(end ?? -1), sizeof(long));
     }
 
     private Task<T> ReadAsync<T>(RemoteSegment segment, SegmentManifest manifest, int part, SegmentIndexKind kind, Func<byte[], T> parse) =>

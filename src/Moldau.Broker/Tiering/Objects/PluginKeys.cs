@@ -38,6 +38,10 @@ internal sealed class PluginKeys(IReadOnlyDictionary<string, string> keys)
         return options with { Warnings = warnings };
     }
 
+    /// <summary>Returns the time for which a cache keeps its content, where -1 is no limit.</summary>
+    public static TimeSpan TimeOf(long ms) =>
+        ms is -1 or >= TimeSpan.MillisecondsPerDay * 100_000 ? TimeSpan.MaxValue : TimeSpan.FromMilliseconds(ms);
+
     private static string WhyUnused(string key) =>
         key.Split('.') switch
         {
@@ -89,13 +93,7 @@ internal sealed class PluginKeys(IReadOnlyDictionary<string, string> keys)
         return null;
     }
 
-    private TimeSpan? Retention(string key) =>
-        Number(key, -1, long.MaxValue) switch
-        {
-            null => null,
-            -1 or >= TimeSpan.MillisecondsPerDay * 100_000 => TimeSpan.MaxValue,
-            long ms => TimeSpan.FromMilliseconds(ms),
-        };
+    private TimeSpan? Retention(string key) => Number(key, -1, long.MaxValue) is { } ms ? TimeOf(ms) : null;
 
     private NotedFields Fields(string key) =>
         (Text(key) ?? "")

@@ -16,4 +16,8 @@ internal sealed record SegmentContent(
     byte[] ProducerSnapshot,
     byte[] LeaderEpochs,
     byte[]? TransactionIndex
-);
+)
+{
+    /// <summary>Gets whether the upload fails at a damaged batch.</summary>
+    public bool RefusesDamage { get; init; }
+}

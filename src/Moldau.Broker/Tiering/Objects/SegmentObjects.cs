@@ -46,7 +46,8 @@ internal sealed class SegmentObjects(IObjectStore store, SegmentObjectOptions op
     ) => GuardAsync("upload", segment, async path =>
         {
             var log = new FileRegion(content.Log, 0, segment.SizeBytes);
-            ChunkIndex chunks = await logs.UploadAsync(path + SegmentKey.LogSuffix, log, throttle, cancellation);
+            ChecksumScan? scan = content.RefusesDamage ? new ChecksumScan(segment) : null;
+            ChunkIndex chunks = await logs.UploadAsync(path + SegmentKey.LogSuffix, log, scan, throttle, cancellation);
             (byte[] indexes, ImmutableArray<IndexRange?> ranges) = JoinIndexes(content);
             await logs.PaceAsync(indexes.Length, cancellation);
             await store.PutAsync(path + SegmentKey.IndexesSuffix, indexes, cancellation);

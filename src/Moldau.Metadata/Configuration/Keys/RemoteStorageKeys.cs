@@ -32,14 +32,14 @@ public static class RemoteStorageKeys
         "remote.log.index.file.cache.total.size.bytes",
         1073741824,
         ConfigRule.AtLeast(1),
-        Low(ClusterWide, "Bytes of fetched index files kept on disk.").NoEffect()
+        Low(ClusterWide, "Memory for the indexes of tiered segments, in bytes. Unless the key is set, 64 MiB.")
     );
 
     public static readonly ConfigKey<long> RemoteLogIndexFileCacheTtlMs = Section.Long(
         "remote.log.index.file.cache.ttl.ms",
         900000,
         ConfigRule.AtLeast(-1),
-        Low(ReadOnly, "How long a removed index file stays on disk, in milliseconds.").Internal().NoEffect()
+        Low(ReadOnly, "How long an unused index of a tiered segment stays in memory, in milliseconds; -1: no limit.").Internal()
     );
 
     public static readonly ConfigKey<int> RemoteLogManagerCopierThreadPoolSize = Section.Int(
@@ -183,7 +183,7 @@ public static class RemoteStorageKeys
         "remote.log.reader.max.pending.tasks",
         100,
         ConfigRule.AtLeast(1),
-        Medium(ReadOnly, "Maximum number of waiting reads from tiered storage.").NoEffect()
+        Medium(ReadOnly, "Maximum number of reads that wait for tiered storage. Unless the key is set, 1024.")
     );
 
     public static readonly ConfigKey<int> RemoteLogReaderThreads = Section.Int(

@@ -18,6 +18,7 @@ public sealed class ColdReadTests
     public void Reads_and_searches_give_what_the_plain_log_has_for_many_seeds() => CompareSeeds(100, 600);
 
     // Sizes and the bandwidth of a request (80 MB/s) are a 128th of the real ones, times are not.
+    // Aiven's issue 538.
     [Theory]
     [InlineData(32 << 10, false)]
     [InlineData(32, false)]
@@ -155,7 +156,7 @@ public sealed class ColdReadTests
     public void Indexes_are_bounded_and_unused_content_expires() =>
         ColdWorld.Run(async cold =>
         {
-            cold.Options = cold.Options with { IndexMaxBytes = 4000, IndexTtl = TimeSpan.FromSeconds(20), Ttl = TimeSpan.FromSeconds(10) };
+            cold.Options = cold.Options with { IndexMaxBytes = static () => 4000, IndexTtl = TimeSpan.FromSeconds(20), Ttl = TimeSpan.FromSeconds(10) };
             for (int i = 0; i < 10; i++)
                 await cold.ConsumeAsync([await cold.AddAsync(10, partition: i)]);
             Assert.InRange(cold.Reads.IndexBytes, 1, 4000);
@@ -163,6 +164,18 @@ public sealed class ColdReadTests
             Assert.Equal((0, true), (cold.Files.Count, cold.Reads.IndexBytes > 0));
             await cold.PassAsync(10_000);
             Assert.Equal(0, cold.Reads.IndexBytes);
+        });
+
+    [Fact]
+    public void New_files_go_to_another_folder_when_the_disk_of_the_first_has_failed() =>
+        ColdWorld.Run(async cold =>
+        {
+            string? other = null;
+            cold.Options = cold.Options with { OtherFolder = () => other };
+            await cold.ConsumeAsync([await cold.AddAsync(5)]);
+            other = "/second/cache";
+            await cold.ConsumeAsync([await cold.AddAsync(5, partition: 1)]);
+            Assert.NotEmpty(cold.Disk.ListFiles(other));
         });
 
     [Fact]
@@ -209,7 +222,7 @@ public sealed class ColdReadTests
             MaxBytes = random.Pick([0, 30_000, 1 << 30]),
             MaxFiles = random.Pick([2, 1024]),
             MaxDownloads = random.Chance(500) ? static () => 1 : static () => 8,
-            IndexMaxBytes = random.Pick([0, 1 << 20]),
+            IndexMaxBytes = random.Pick<Func<long>>([static () => 0, static () => 1 << 20]),
         };
         var shape = new SampleShape(1 + random.Below(150), random.Pick([10, 300]))
         {

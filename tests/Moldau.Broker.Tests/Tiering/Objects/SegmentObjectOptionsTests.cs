@@ -43,8 +43,30 @@ public sealed class SegmentObjectOptionsTests
         Assert.Empty(plugin.Warnings);
         Assert.Equal((8192, true, NotedFields.RemoteSize | NotedFields.ObjectKey), (plugin.ChunkBytes, plugin.Compresses, plugin.Noted));
         ColdReadOptions cache = new ColdReadOptions { Folder = "/other" }.With(plugin);
-        Assert.Equal(("/c", 1L, 2L, 3L), (cache.Folder, cache.MaxBytes, cache.ReadAheadBytes, cache.IndexMaxBytes));
+        Assert.Equal(("/c", 1L, 2L, 3L), (cache.Folder, cache.MaxBytes, cache.ReadAheadBytes, cache.IndexMaxBytes()));
         Assert.Equal((TimeSpan.MaxValue, TimeSpan.FromSeconds(4)), (cache.Ttl, cache.IndexTtl));
+    }
+
+    [Fact]
+    public void The_keys_of_Kafka_bound_the_cache_only_if_they_are_set()
+    {
+        ConfigValues values = ConfigValues.Parse(ConfigCatalog.Broker, new Dictionary<string, string>());
+        var own = new ColdReadOptions { Folder = "/c" };
+        ColdReadOptions cache = own.With(() => values);
+        Assert.Equal((own.MaxPendingReads, own.IndexMaxBytes(), own.IndexTtl), (cache.MaxPendingReads, cache.IndexMaxBytes(), cache.IndexTtl));
+
+        values = ConfigValues.Parse(
+            ConfigCatalog.Broker,
+            new Dictionary<string, string>
+            {
+                ["remote.log.reader.max.pending.tasks"] = "7",
+                ["remote.log.index.file.cache.total.size.bytes"] = "8",
+                ["remote.log.index.file.cache.ttl.ms"] = "-1",
+            }
+        );
+        Assert.Equal(8, cache.IndexMaxBytes());
+        cache = own.With(() => values);
+        Assert.Equal((7, TimeSpan.MaxValue), (cache.MaxPendingReads, cache.IndexTtl));
     }
 
     private static SegmentObjectOptions Read(string keys) =>
