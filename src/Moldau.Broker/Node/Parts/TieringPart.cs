@@ -22,8 +22,10 @@ internal sealed class TieringPart(NodeContext node, IObjectStore store, StorageP
 
     public override IEnumerable<IMetadataObserver> MetadataObservers => [Tier];
 
-    public override Task StartAsync(CancellationToken cancellation)
+    public override async Task StartAsync(CancellationToken cancellation)
     {
+        // The last run may have had its cache in any of the directories.
+        await node.Scheduler.RunBlocking(RemoveCacheFolders);
         FetchQuota = Quota(
             RemoteStorageKeys.RemoteLogManagerFetchMaxBytesPerSecond,
             RemoteStorageKeys.RemoteLogManagerFetchQuotaWindowNum,
@@ -36,6 +38,7 @@ internal sealed class TieringPart(NodeContext node, IObjectStore store, StorageP
             Objects = objects,
             Reads = new ColdReads(objects, CacheOptions(), node.Files, node.Scheduler, node.Logger),
             Claim = new StoreClaim(store, () => storage.Identity.ClusterId, node.Scheduler.Time),
+            Probe = new CopyProbe(objects, node.Scheduler.Time),
             Session = node.Session,
             CopyQuota = Quota(
                 RemoteStorageKeys.RemoteLogManagerCopyMaxBytesPerSecond,
@@ -45,7 +48,6 @@ internal sealed class TieringPart(NodeContext node, IObjectStore store, StorageP
         };
         Tier = new Tier(Services, storage.Partitions, node.Metadata, node.IncarnationId);
         node.RemoteMetadata!.Changed += partition => Tier.Find(partition.TopicId, partition.Partition)?.Wake();
-        return Task.CompletedTask;
     }
 
     public override async Task StopAsync(bool clean)
@@ -55,6 +57,10 @@ internal sealed class TieringPart(NodeContext node, IObjectStore store, StorageP
         await Tier.StopAsync();
         await Services.Reads.DisposeAsync();
     }
+
+    private static bool Works(LogDirectory directory) => !directory.IsOffline && !directory.IsHanging;
+
+    private static string CacheFolderIn(LogDirectory directory) => Path.Join(directory.Path, LogDirectory.TierCacheFolder);
 
     private TransferQuota Quota(ConfigKey<long> limit, ConfigKey<int> windows, ConfigKey<int> windowSeconds) =>
         new(
@@ -67,14 +73,15 @@ internal sealed class TieringPart(NodeContext node, IObjectStore store, StorageP
     private ColdReadOptions CacheOptions()
     {
         LogDirectory directory = storage.Store.Directories.First(static each => !each.IsOffline);
+        LogDirectory? Other() => Works(directory) ? null : storage.Store.Directories.FirstOrDefault(Works);
         return new ColdReadOptions
         {
-            Folder = Path.Join(directory.Path, LogDirectory.TierCacheFolder),
+            Folder = CacheFolderIn(directory),
+            OtherFolder = () => Other() is { } other ? CacheFolderIn(other) : null,
             MaxBytes = Math.Min(CacheBytesMax, directory.TotalBytes / CacheShareOfVolume),
             MaxFiles = Math.Clamp((node.Options.CachedLogFilesMax ?? int.MaxValue) / 4, 16, 1024),
-            MaxDownloads = () => node.DynamicConfig.Current.Values.Get(RemoteStorageKeys.RemoteLogReaderThreads),
             Throttle = FetchQuota.TakeAsync,
-            HasSpace = () => directory.HasAmpleRoom,
-        };
+            HasSpace = () => (Other() ?? directory).HasAmpleRoom,
+        }.With(() => node.DynamicConfig.Current.Values);
     }
 }
