@@ -186,7 +186,8 @@ internal sealed class TransactionIndex(IFileSystem files, string path)
         }
     }
 
-    private static byte[] Encode(ReadOnlySpan<AbortedTransaction> transactions)
+    /// <summary>Returns entries in the format of the file.</summary>
+    public static byte[] Encode(ReadOnlySpan<AbortedTransaction> transactions)
     {
         byte[] bytes = new byte[transactions.Length * EntryBytes];
         for (int i = 0; i < transactions.Length; i++)

@@ -1,0 +1,171 @@
+using System.Collections.Frozen;
+using System.Collections.Immutable;
+using Moldau.Broker.Partitions;
+using Moldau.Storage;
+using Moldau.Tiering;
+using Moldau.Tiering.Backups;
+
+namespace Moldau.Broker.Backups;
+
+/// <summary>Represents a description of a log that a leader has made, or found in the store.</summary>
+/// <param name="Log">The description.</param>
+/// <param name="Catalog">Its segments.</param>
+/// <param name="Origin">The version in the store that it continues; null if there was none.</param>
+/// <param name="Bundles">The bundles of its new pieces; null if it has none.</param>
+internal sealed record SaveResult(SavedLog Log, ImmutableArray<SavedSegment> Catalog, LogVersion? Origin, BundleWriter? Bundles);
+
+/// <summary>Represents what a round has seen of a partition that the node leads.</summary>
+/// <param name="Epoch">The leader epoch.</param>
+/// <param name="HighWatermark">The high watermark.</param>
+/// <param name="TimeMs">The time of the round; null if the leader does not know yet what its predecessor has committed.</param>
+internal readonly record struct LogCut(int Epoch, long HighWatermark, long? TimeMs);
+
+/// <summary>
+/// Saves the committed records of one partition while this node leads it. Its work may outlast a round; each round publishes its latest
+/// result. Nothing that it writes takes effect before that.
+/// </summary>
+internal sealed class LogSaver(HostedPartition hosted, BackupServices services)
+{
+    // The last description of a deleted topic replaces those that unfinished work still makes.
+    private const int FinalSequenceStep = 1000;
+
+    private readonly RemotePartition name = new(hosted.TopicId, hosted.Name.Topic, hosted.Name.Partition);
+    private volatile SaveResult? result;
+
+    public HostedPartition Hosted => hosted;
+
+    /// <summary>Gets or sets the work that was begun last.</summary>
+    public Task Work { get; set; } = Task.CompletedTask;
+
+    private PartitionLog Log => hosted.Log;
+
+    /// <summary>Returns the latest result if it may follow the description in the store, or is that one; otherwise null.</summary>
+    /// <param name="stored">The description in the store.</param>
+    /// <param name="nowMs">The time.</param>
+    public SaveResult? ResultAfter(SavedLog? stored, long nowMs)
+    {
+        if (result is not { } latest || latest.Bundles is { IsWritten: false } || stored?.Version.IsAfter(latest.Log.Version) == true)
+            return null;
+        // The collector spares what the store's description has, segments of later versions, and young bundles.
+        bool continues = stored?.Version == latest.Origin || stored?.Version.LeaderEpoch == latest.Log.Version.LeaderEpoch;
+        bool IsSpared(TailPiece piece) =>
+            nowMs - piece.Bundle.TimeMs < services.Options.RoundMsMax || stored?.Tail.Any(known => known.Bundle == piece.Bundle) == true;
+        return continues && latest.Log.Tail.All(IsSpared) ? latest : null;
+    }
+
+    /// <summary>Saves the records up to a cut.</summary>
+    /// <param name="cut">The cut.</param>
+    /// <param name="stored">The description in the store.</param>
+    /// <param name="bundles">The bundles of the round.</param>
+    /// <param name="sparse">The bundles whose pieces are written again.</param>
+    /// <param name="cancellation">Ends the work.</param>
+    public async Task SaveAsync(
+        LogCut cut,
+        SavedLog? stored,
+        BundleWriter bundles,
+        IReadOnlySet<BundleName> sparse,
+        CancellationToken cancellation
+    )
+    {
+        SaveResult? last = ResultAfter(stored, services.NowMs) ?? await AdoptAsync(stored, cancellation);
+        bool isAnew = false,
+            hasBacklog = false;
+        while (Describe() is { } log)
+        {
+            SavePlan plan = isAnew ? SavePlan.Anew(log) : SavePlan.Continue(last?.Log, last?.Catalog ?? [], log);
+            var step = new SaveStep(name, log, plan, cut, LogVersion.After(last?.Log.Version, cut.Epoch), services) { IsBacklog = hasBacklog };
+            if (!step.IsIdle(sparse))
+                await services.Tails.RunAsync(() => services.Scheduler.RunBlockingOn(Log.Directory.Path, () => step.Open(Log, sparse)), cancellation);
+            SaveResult? next = await step.RunAsync(last, bundles, Log.Directory.Path, cancellation);
+            isAnew = step.HasMissedCleaning;
+            // Only a follower truncates, so that what was read within one epoch is the leader's.
+            if (hosted.Leadership.Epoch.Value != cut.Epoch || (next is null && !isAnew))
+                return;
+            if (next is null)
+                continue;
+            if (plan.HasDiverged)
+                services.Logger.BackupDiverged(name, plan.From, last!.Log.EndOffset);
+            result = last = next with { Origin = stored?.Version };
+            hasBacklog = true;
+            if (next.Log.EndOffset >= cut.HighWatermark || next.Bundles is not null)
+                return;
+        }
+    }
+
+    /// <summary>
+    /// Holds the unsaved records of a partition whose topic is deleted, before its log is closed. Returns the work that saves them; null if
+    /// that is not possible. Blocking.
+    /// </summary>
+    /// <exception cref="IOException">The log cannot be read.</exception>
+    public FinalSave? HoldRest(LogCut cut, SavedLog? stored)
+    {
+        SaveResult? last = ResultAfter(stored, services.NowMs) ?? Known(stored);
+        if ((last is null && stored is not null) || Describe() is not { } log)
+            return null;
+        LogVersion next = LogVersion.After(last?.Log.Version, cut.Epoch);
+        SavePlan plan = SavePlan.Continue(last?.Log, last?.Catalog ?? [], log);
+        var step = new SaveStep(name, log, plan, cut, next with { Sequence = next.Sequence + FinalSequenceStep }, services) { IsFinal = true };
+        step.Open(Log, FrozenSet<BundleName>.Empty);
+        return new FinalSave(step, last, Log.Directory.Path);
+    }
+
+    private async Task<SaveResult?> AdoptAsync(SavedLog? stored, CancellationToken cancellation)
+    {
+        SaveResult? adopted = Known(stored);
+        if (adopted is not null || stored is null)
+            return adopted;
+        await services.Tails.RunAsync(
+            async () =>
+            {
+                try
+                {
+                    adopted = new SaveResult(stored, await services.Reader.ReadCatalogAsync(stored, cancellation), stored.Version, null);
+                }
+                catch (BackupException damaged)
+                {
+                    // The log is saved again from its start.
+                    services.Failed($"Continuing the backup of {name}", damaged);
+                    adopted = new SaveResult(stored with { Catalog = null, Tail = [], SavedAtMs = 0 }, [], stored.Version, null);
+                }
+            },
+            cancellation
+        );
+        return adopted;
+    }
+
+    private SaveResult? Known(SavedLog? stored) =>
+        stored is null ? null
+        : stored.Catalog is null ? new SaveResult(stored, [], stored.Version, null)
+        : result is { } latest && latest.Log.Catalog == stored.Catalog ? new SaveResult(stored, latest.Catalog, stored.Version, null)
+        : null;
+
+    // Null while the tier of the partition is not known.
+    private LeaderLog? Describe()
+    {
+        long start = Log.LogStartOffset;
+        var log = new LeaderLog(start, Log.LogEndOffset, [.. Log.Epochs.Select(static each => new SegmentEpoch(each.Epoch.Value, each.StartOffset))])
+        {
+            CompactedBytes = Log.Config.Compact ? Log.SizeInBytes : null,
+        };
+        if (!Log.Config.IsTiered)
+            return log;
+        if (services.TierOf(hosted) is not { } tier)
+            return null;
+        long end = Math.Max(start, tier.CopiedEnd(Log));
+        bool IsNeeded(RemoteSegment each) =>
+            each.State == RemoteSegmentState.CopyFinished && each.StartOffset < end && tier.Lineage.MatchingEnd(each) > Math.Max(start, each.StartOffset);
+        return log with { Tier = [.. tier.Remote.Segments.Where(IsNeeded)], TierEnd = end };
+    }
+}
+
+/// <summary>Represents the last records of a deleted topic's partition, which are held until a round saves them.</summary>
+internal sealed class FinalSave(SaveStep step, SaveResult? last, string directory) : IDisposable
+{
+    public RemotePartition Name => step.Name;
+
+    /// <summary>Saves the records. Can be repeated only by holding them again, which is not possible.</summary>
+    public Task<SaveResult?> RunAsync(BundleWriter bundles, CancellationToken cancellation) => step.RunAsync(last, bundles, directory, cancellation);
+
+    /// <inheritdoc/>
+    public void Dispose() => step.Dispose();
+}

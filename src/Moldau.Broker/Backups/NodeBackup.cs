@@ -1,0 +1,156 @@
+using Moldau.Broker.Controllers;
+using Moldau.Broker.Partitions;
+using Moldau.Broker.Publishing;
+using Moldau.Metadata.Image;
+using Moldau.Protocol;
+using Moldau.Protocol.Transport;
+using Moldau.Tiering.Backups;
+
+namespace Moldau.Broker.Backups;
+
+/// <summary>
+/// Runs the backup of a broker. Rounds begin at multiples of the interval, so that all nodes cut their partitions at about the same time.
+/// Between two rounds the node reads what the others have written, and the first node collects garbage.
+/// </summary>
+internal sealed class NodeBackup(BackupServices services, RoundWriter writer, MetadataCache metadata, BrokerSession session, int nodeId)
+{
+    // How long a node that stops takes for its last round.
+    private static readonly TimeSpan StopTime = TimeSpan.FromSeconds(5);
+
+    private readonly BackupCollector collector = new(services);
+    private readonly Signal wake = new(services.Scheduler.Time);
+    private readonly CancellationTokenSource stopping = new();
+    private readonly long startedMs = services.NowMs;
+    private Task loop = Task.CompletedTask,
+        collecting = Task.CompletedTask;
+    private volatile Coverage? coverage;
+    private volatile bool isWanted = true,
+        isLast;
+    private volatile int ledByKafka;
+    private bool isBehind;
+
+    /// <summary>Gets the state in the store, as it was read or written last.</summary>
+    public BackupState State => writer.State;
+
+    /// <summary>Gets the age of the newest complete state; the time since the start while the store has none.</summary>
+    public long AgeMs => Math.Max(0, services.NowMs - (coverage?.CompleteAtMs ?? startedMs));
+
+    /// <summary>Gets the number of partitions with which the backup has never caught up.</summary>
+    public int UnsavedPartitions => coverage?.UnsavedPartitions ?? 0;
+
+    /// <summary>Gets the number of partitions whose leader is a broker of Apache Kafka, which saves nothing.</summary>
+    public int LedByKafka => ledByKafka;
+
+    /// <summary>Starts the rounds.</summary>
+    public void Start() => loop = services.Scheduler.Start("backup", RunAsync);
+
+    /// <summary>Returns whether the tier must keep the segments of a deleted topic. It must until the backup is known.</summary>
+    public bool Keeps(Uuid topicId) => State.Metadata?.Topics.Any(topic => topic.Id == topicId) != false;
+
+    /// <summary>Called before the log of a deleted topic is closed. Blocking.</summary>
+    public void Deleting(HostedPartition partition)
+    {
+        if (services.Options.DeletedTopicMs > 0 && !stopping.IsCancellationRequested)
+            writer.HoldRest(partition);
+    }
+
+    /// <summary>Begins a round soon.</summary>
+    public void Request()
+    {
+        isWanted = true;
+        wake.Set();
+    }
+
+    /// <summary>Ends the backup, after a last round if the node stops in order.</summary>
+    public async Task StopAsync(bool clean)
+    {
+        isLast = true;
+        if (clean)
+        {
+            Request();
+            await loop.EndsWithinAsync(StopTime, services.Scheduler);
+        }
+
+        stopping.Cancel();
+        wake.Set();
+        await Task.WhenAll(loop, collecting);
+        await writer.StopAsync();
+        wake.Dispose();
+    }
+
+    private async Task RunAsync()
+    {
+        int intervalMs = services.Options.IntervalMs;
+        for (bool isDone = false; !isDone && !stopping.IsCancellationRequested; )
+        {
+            (isDone, isWanted) = (isLast, false);
+            long beganMs = services.NowMs,
+                nextMs = (beganMs / intervalMs + 1) * intervalMs;
+            TimeSpan patience = isDone ? StopTime / 2 : TimeSpan.FromMilliseconds(intervalMs * 2.0 / 3);
+            // Without a session the node may no longer lead what it would confirm.
+            bool isWritten = !session.HasEnded && await TryAsync("A round of the backup", () => writer.WriteAsync(metadata.Image, patience, stopping.Token));
+            Review();
+            if (isWritten && !isDone && await WaitAsync(nextMs - intervalMs / 6))
+                await LookAsync();
+            if (!isDone)
+                await WaitAsync(isWritten ? nextMs : Math.Min(nextMs, services.NowMs + intervalMs / 4));
+        }
+    }
+
+    // Returns false if a round is wanted before that time.
+    private async Task<bool> WaitAsync(long untilMs)
+    {
+        // The clock may be set back.
+        long leftMs = Math.Min(untilMs - services.NowMs, services.Options.IntervalMs),
+            deadlineMs = services.Scheduler.Time.MonotonicMs + leftMs + 1;
+        while (!isWanted && !isLast && services.Scheduler.Time.MonotonicMs is var nowMs && nowMs < deadlineMs)
+            await wake.WaitUntilAsync(deadlineMs, nowMs);
+        return !isWanted && !isLast;
+    }
+
+    private async Task LookAsync()
+    {
+        if (!await TryAsync("Reading the backup", () => writer.RefreshAsync(stopping.Token)))
+            return;
+        Review();
+        BackupState state = State;
+        long aliveMs = services.NowMs - services.Options.AgeMs;
+        bool isFirst = !state.LastRounds.Values.Any(round => round.NodeId < nodeId && round.TimeMs > aliveMs);
+        if (isFirst && collecting.IsCompleted && state.Metadata is not null)
+            collecting = services.Scheduler.Start("backup garbage", () => TryAsync("Deleting from the backup", () => collector.RunAsync(state, stopping.Token)));
+    }
+
+    private async Task<bool> TryAsync(string what, Func<Task> work)
+    {
+        try
+        {
+            await work();
+            return true;
+        }
+        catch (Exception failure) when (BackupServices.IsFailure(failure))
+        {
+            services.Failed(what, failure);
+            return false;
+        }
+    }
+
+    private void Review()
+    {
+        coverage = State.Cover();
+        MetadataImage image = metadata.Image;
+        int count = image
+            .Topics.All.Where(static topic => SavedTopic.HasSavedRecords(topic.Name))
+            .Sum(topic => topic.Partitions.Values.Count(each => image.Cluster.Broker(each.Leader) is { IsMoldau: false }));
+        if (count > 0 && ledByKafka == 0)
+            services.Logger.BackupLacksKafkaLeaders(count);
+        ledByKafka = count;
+        long ageMs = AgeMs;
+        // After a start the state is as old as the stop was long, until the other nodes have had their rounds too.
+        bool isNowBehind = Math.Min(ageMs, services.NowMs - startedMs) > services.Options.AgeMs;
+        if (isNowBehind && !isBehind)
+            services.Logger.BackupBehind(ageMs / 1000, coverage?.Oldest?.ToString() ?? "the whole cluster");
+        else if (isBehind && !isNowBehind)
+            services.Logger.BackupCaughtUp();
+        isBehind = isNowBehind;
+    }
+}

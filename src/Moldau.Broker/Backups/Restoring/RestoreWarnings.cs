@@ -1,0 +1,49 @@
+using Moldau.Broker.Configuration;
+using Moldau.Metadata;
+using Moldau.Metadata.Configuration;
+using Moldau.Metadata.Image;
+using Moldau.Tiering.Backups;
+
+namespace Moldau.Broker.Backups.Restoring;
+
+/// <summary>Says in which ways a restored cluster differs from the saved one.</summary>
+internal static class RestoreWarnings
+{
+    private const int NamesMax = 10;
+
+    /// <summary>Returns the warnings.</summary>
+    /// <param name="saved">The saved metadata.</param>
+    /// <param name="secrets">The number of secrets that were restored.</param>
+    /// <param name="image">The restored metadata.</param>
+    /// <param name="topics">The topics.</param>
+    public static IEnumerable<string> Of(SavedMetadata saved, int secrets, MetadataImage image, IReadOnlyList<TopicSource> topics)
+    {
+        string key = BackupConfigKeys.Secret.Name;
+        if (secrets < saved.SecretCount)
+        {
+            yield return $"{saved.SecretCount} SCRAM credentials, delegation tokens and sensitive settings are not restored: "
+                + (saved.Secrets.Length == 0 ? $"the cluster has run without {key}." : $"they are encrypted, and {key} was not given.");
+        }
+
+        IEnumerable<string> unsaved = topics
+            .Where(static topic => SavedTopic.HasSavedRecords(topic.Topic.Name))
+            .SelectMany(static topic => topic.Logs)
+            .Where(static log => log.Log.SavedAtMs == 0)
+            .Select(static log => log.Log.Partition.ToString());
+        if (List(unsaved) is { } partitions)
+            yield return $"The backup had not caught up with these partitions, which lack some or all of their records: {partitions}.";
+        if (List(topics.Where(static topic => topic.IsTiered && !topic.WasTiered).Select(static topic => topic.Topic.Name)) is { } tiered)
+            yield return $"These topics are tiered now, because their old records stay in the store; '--download all' avoids that: {tiered}.";
+        IEnumerable<string> defaults = image
+            .Configs.Of(ConfigResource.ClusterDefault)
+            .Where(static config => DeletionKeys.Contains(config.Key))
+            .Select(static config => $"{config.Key}={config.Value}");
+        if (List(defaults) is { } kept)
+            yield return $"These defaults of the old cluster are settings of all brokers now, which override their files: {kept}.";
+    }
+
+    private static string? List(IEnumerable<string> names) =>
+        names.ToArray() is { Length: > 0 } all
+            ? string.Join(", ", all.Take(NamesMax)) + (all.Length > NamesMax ? $" and {all.Length - NamesMax} more" : "")
+            : null;
+}

@@ -1,0 +1,203 @@
+using Moldau.Broker.Partitions;
+using Moldau.Metadata;
+using Moldau.Metadata.Image;
+using Moldau.Protocol;
+using Moldau.Protocol.Transport;
+using Moldau.Tiering.Backups;
+
+namespace Moldau.Broker.Backups;
+
+/// <summary>
+/// Writes the rounds of a node: the metadata if they have changed, the new records of the partitions that it leads, and last the object
+/// that makes them part of the backup. Used by one loop, except for <see cref="HoldRest"/>.
+/// </summary>
+internal sealed class RoundWriter(BackupServices services, MetadataSaver metadata, PartitionTable hosted, int nodeId, Uuid run)
+{
+    // The descriptions of a run are gathered in one round when they are spread over more.
+    private const int RoundsMax = 16;
+
+    // Each holds files open.
+    private const int FinalsMax = 4096;
+
+    private readonly Lock gate = new();
+    private readonly Dictionary<HostedPartition, LogSaver> savers = [];
+    private readonly List<FinalSave> finals = [];
+    private readonly List<SaveResult> finished = [];
+    private readonly List<Task> leftBehind = [];
+    private volatile BackupState state = BackupState.Empty;
+    private long lastTimeMs;
+
+    /// <summary>Gets the state in the store, as it was read or written last.</summary>
+    public BackupState State => state;
+
+    /// <summary>Reads what is new in the store.</summary>
+    public async Task RefreshAsync(CancellationToken cancellation) => state = await services.Reader.RefreshAsync(state, cancellation);
+
+    /// <summary>Writes a round.</summary>
+    /// <param name="image">The metadata.</param>
+    /// <param name="patience">How long the round waits for partitions. The work of the others goes on, for a later round.</param>
+    /// <param name="cancellation">Ends the round and the work of the partitions.</param>
+    public async Task WriteAsync(MetadataImage image, TimeSpan patience, CancellationToken cancellation)
+    {
+        var header = new RoundHeader(nodeId, run, lastTimeMs = Math.Max(services.NowMs, lastTimeMs + 1));
+        List<(LogSaver Saver, LogCut Cut)> cuts = Cut(image, header.TimeMs);
+        await services.Claim.EnsureAsync(cancellation);
+        await RefreshAsync(cancellation);
+        state = await metadata.SaveAsync(state, image, header.TimeMs, cancellation);
+        var bundles = new BundleWriter(services, header.TimeMs);
+        await Task.WhenAll([.. BeginFinals(bundles, cancellation), .. Begin(cuts, bundles, cancellation)]).EndsWithinAsync(patience, services.Scheduler);
+        await bundles.CloseAsync(cancellation);
+        SaveResult[] ended;
+        lock (gate)
+            ended = [.. finished];
+        var round = new BackupRound(header, [.. Changes(cuts, ended, header).Values]);
+        if (services.NowMs - header.TimeMs > services.Options.RoundMsMax)
+            throw new BackupException($"a round has taken more than {services.Options.RoundMsMax} ms, after which its objects may be deleted");
+        await services.PutAsync(header.Key, BackupCodec.Encode(round), cancellation);
+        state = state.With(round);
+        lock (gate)
+            finished.RemoveRange(0, ended.Length);
+    }
+
+    /// <summary>Holds the unsaved records of a partition whose topic is deleted, for the next round. Blocking.</summary>
+    public void HoldRest(HostedPartition partition)
+    {
+        if (CutOf(partition, services.NowMs) is not { } cut)
+            return;
+        LogSaver? saver;
+        lock (gate)
+            saver = finals.Count < FinalsMax ? savers.GetValueOrDefault(partition) ?? new LogSaver(partition, services) : null;
+        try
+        {
+            FinalSave rest = saver?.HoldRest(cut, StoredOf(partition)) ?? throw new IOException("the node is not ready for it");
+            lock (gate)
+                finals.Add(rest);
+        }
+        catch (IOException failure)
+        {
+            services.Failed($"Saving the last records of the deleted {partition.Name}", failure);
+        }
+    }
+
+    /// <summary>Waits for the work of all partitions, which has been cancelled.</summary>
+    public async Task StopAsync()
+    {
+        await Task.WhenAll([.. leftBehind, .. savers.Values.Select(static saver => saver.Work)]);
+        lock (gate)
+            finals.ForEach(static rest => rest.Dispose());
+    }
+
+    private SavedLog? StoredOf(HostedPartition partition) =>
+        state.Find(partition.TopicId, partition.Name.Partition) is { } found ? found.Log with { SavedAtMs = state.SavedAtMs(found) } : null;
+
+    private LogCut? CutOf(HostedPartition partition, long timeMs) =>
+        partition.Leadership is var (leader, epoch) && leader == nodeId && SavedTopic.HasSavedRecords(partition.Name.Topic)
+            ? new LogCut(epoch.Value, partition.HighWatermark, partition.HasCommittedEpochStart ? timeMs : null)
+            : null;
+
+    // The offsets of groups first: a consumer had better read records again than skip some.
+    private List<(LogSaver, LogCut)> Cut(MetadataImage image, long timeMs)
+    {
+        List<(LogSaver Saver, LogCut Cut)> cuts = [];
+        lock (gate)
+        {
+            foreach (HostedPartition partition in hosted.All.OrderBy(static each => !TopicNames.IsInternal(each.Name.Topic)))
+            {
+                if (image.Topics.Find(partition.TopicId) is not null && CutOf(partition, timeMs) is { } cut)
+                    cuts.Add((savers.GetValueOrDefault(partition) ?? (savers[partition] = new LogSaver(partition, services)), cut));
+            }
+
+            leftBehind.RemoveAll(static work => work.IsCompleted);
+            foreach (LogSaver former in savers.Values.Except(cuts.Select(static each => each.Saver)).ToArray())
+            {
+                savers.Remove(former.Hosted);
+                leftBehind.Add(former.Work);
+            }
+        }
+
+        return cuts;
+    }
+
+    private List<Task> Begin(List<(LogSaver Saver, LogCut Cut)> cuts, BundleWriter bundles, CancellationToken cancellation)
+    {
+        IReadOnlySet<BundleName> sparse = BackupGarbage.SparseBundles(
+            cuts.Select(each => StoredOf(each.Saver.Hosted)).OfType<SavedLog>(),
+            BundleWriter.BundleBytes
+        );
+        List<Task> begun = [];
+        foreach ((LogSaver saver, LogCut cut) in cuts)
+        {
+            SavedLog? stored = StoredOf(saver.Hosted);
+            // A later leader has written already, or reads of the log would hang and keep their slots.
+            if (!saver.Work.IsCompleted || stored?.Version.LeaderEpoch > cut.Epoch || saver.Hosted.Log.IsBlocked)
+                continue;
+            saver.Work = Start($"Saving {saver.Hosted.Name}", () => saver.SaveAsync(cut, stored, bundles, sparse, cancellation));
+            begun.Add(saver.Work);
+        }
+
+        return begun;
+    }
+
+    private Task[] BeginFinals(BundleWriter bundles, CancellationToken cancellation)
+    {
+        FinalSave[] held;
+        lock (gate)
+        {
+            held = [.. finals];
+            finals.Clear();
+        }
+
+        Task[] begun = Array.ConvertAll(held, rest =>
+            Start($"Saving the last records of the deleted {rest.Name}", async () =>
+            {
+                SaveResult result = await rest.RunAsync(bundles, cancellation) ?? throw new BackupException("they could not be read in time");
+                lock (gate)
+                    finished.Add(result);
+            })
+        );
+        leftBehind.AddRange(begun);
+        return begun;
+    }
+
+    private Task Start(string what, Func<Task> work) =>
+        services.Scheduler.Start("backup of a partition", async () =>
+        {
+            try
+            {
+                await work();
+            }
+            catch (Exception failure) when (BackupServices.IsFailure(failure))
+            {
+                services.Failed(what, failure);
+            }
+        });
+
+    // Each description of this run that is current and not repeated here counts as confirmed by this round.
+    private SortedDictionary<(Uuid, int), SavedLog> Changes(List<(LogSaver Saver, LogCut Cut)> cuts, SaveResult[] ended, RoundHeader header)
+    {
+        PublishedLog[] own = [.. state.Logs.Values.Where(each => each.Round.Run == run && each.Log.Status == SavedLogStatus.Current)];
+        bool isSpread = own.DistinctBy(static each => each.Round).Count() > RoundsMax;
+        SortedDictionary<(Uuid, int), SavedLog> changes = [];
+        foreach (PublishedLog each in own)
+            changes[each.Log.Key] = each.Log with { Status = SavedLogStatus.Behind, SavedAtMs = state.SavedAtMs(each) };
+        foreach ((LogSaver saver, _) in cuts)
+        {
+            SavedLog? stored = StoredOf(saver.Hosted);
+            if (saver.ResultAfter(stored, services.NowMs)?.Log is not { } log)
+                continue;
+            bool isCurrent = log.SavedAtMs == header.TimeMs;
+            if (isCurrent && log.Version == stored?.Version && !isSpread && changes.Remove(log.Key))
+                continue;
+            if (isCurrent || log.Version != stored?.Version || log.SavedAtMs > stored.SavedAtMs)
+                changes[log.Key] = log with { Status = isCurrent ? SavedLogStatus.Current : SavedLogStatus.Behind };
+        }
+
+        foreach (SaveResult result in ended.Where(each => each.Bundles is not { IsWritten: false }))
+        {
+            if (header.TimeMs - result.Log.SavedAtMs < services.Options.RoundMsMax)
+                changes[result.Log.Key] = result.Log;
+        }
+
+        return changes;
+    }
+}

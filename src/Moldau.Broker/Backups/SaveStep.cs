@@ -1,0 +1,168 @@
+using System.Collections.Immutable;
+using Moldau.Broker.Tiering.Objects;
+using Moldau.Protocol;
+using Moldau.Storage;
+using Moldau.Storage.Epochs;
+using Moldau.Storage.Extracts;
+using Moldau.Tiering;
+using Moldau.Tiering.Backups;
+
+namespace Moldau.Broker.Backups;
+
+/// <summary>Carries out a plan: reads a range of the leader's log, writes it as segments or as a piece, and describes the result.</summary>
+internal sealed class SaveStep(RemotePartition name, LeaderLog log, SavePlan plan, LogCut cut, LogVersion version, BackupServices services)
+    : IDisposable
+{
+    private const int SegmentBytesMax = 256 * 1024 * 1024;
+
+    private LogExtract? extract;
+
+    public RemotePartition Name => name;
+
+    /// <summary>Gets whether the step follows another. Its round may be over, so that it writes a segment however small.</summary>
+    public bool IsBacklog { get; init; }
+
+    /// <summary>Gets whether the topic is deleted.</summary>
+    public bool IsFinal { get; init; }
+
+    /// <summary>
+    /// Gets whether the step was given up because the cleaner has been where the backup continues. It may have removed a tombstone or a
+    /// marker whose records the backup has, so that the log must be saved anew.
+    /// </summary>
+    public bool HasMissedCleaning { get; private set; }
+
+    /// <summary>Returns whether nothing has to be read.</summary>
+    public bool IsIdle(IReadOnlySet<BundleName> sparse) =>
+        plan.From >= cut.HighWatermark && plan.OpenTransactions is not null && !plan.Tail.Any(piece => sparse.Contains(piece.Bundle));
+
+    /// <summary>Holds the range that has to be read. Blocking.</summary>
+    /// <exception cref="IOException">The log cannot be read.</exception>
+    public void Open(PartitionLog source, IReadOnlySet<BundleName> sparse)
+    {
+        // A new leader's high watermark may be below what its predecessor has saved.
+        long end = Math.Max(plan.From, cut.HighWatermark);
+        plan = plan.Merge(source.BytesBetween((Offset)plan.From, (Offset)end), services.Options.SegmentBytes, sparse, log);
+        // A part of a compacted log is no state that the partition ever had.
+        long? enoughBytes = log.CompactedBytes is not null ? null : IsFinal ? long.MaxValue : SegmentBytesMax;
+        extract = LogExtract.Open(source, plan.From, end, plan.OpenTransactions, enoughBytes);
+    }
+
+    /// <summary>Writes the range, and releases it. Returns null if the round has ended, or for <see cref="HasMissedCleaning"/>.</summary>
+    public async Task<SaveResult?> RunAsync(SaveResult? last, BundleWriter bundles, string directory, CancellationToken cancellation)
+    {
+        using SaveStep _ = this;
+        (int pieces, bool keepsOwn) = (plan.Tail.Length, plan.KeepsOwn);
+        if (extract is not null)
+        {
+            bool isSegment = pieces == 0 && (IsBacklog || extract.SizeBytes >= services.Options.SegmentBytes);
+            bool? isDone = null;
+            while (isDone is null)
+            {
+                await (isSegment ? services.Uploads : services.Tails).RunAsync(
+                    async () => isDone = await WriteNextAsync(isSegment ? null : bundles, keepsOwn, directory, cancellation),
+                    cancellation
+                );
+            }
+
+            if (isDone == false)
+                return null;
+            plan = plan with { From = extract.EndOffset, OpenTransactions = extract.OpenTransactions };
+        }
+
+        return new SaveResult(await DescribeAsync(last, cancellation), plan.Segments, null, plan.Tail.Length > pieces ? bundles : null);
+    }
+
+    /// <inheritdoc/>
+    public void Dispose() => extract?.Dispose();
+
+    // Returns true after the last run, false if the step is given up, and null if there may be more.
+    private async Task<bool?> WriteNextAsync(BundleWriter? bundles, bool keepsOwn, string directory, CancellationToken cancellation)
+    {
+        BatchRun? run = null;
+        byte[] batches = [];
+        await services.Scheduler.RunBlockingOn(directory, () =>
+        {
+            run = extract!.Next(bundles is null ? SegmentBytesMax : services.Options.SegmentBytes);
+            if (run is not null && bundles is not null)
+                batches = new FileRegion(run, 0, run.SizeBytes).ReadAll();
+        });
+        bool hasGaps = run?.HasGaps ?? (plan.From < extract!.EndOffset);
+        HasMissedCleaning = hasGaps && keepsOwn && log.CompactedBytes is not null;
+        if (HasMissedCleaning || run is null)
+            return !HasMissedCleaning;
+        if (bundles is null)
+            plan = plan with { Segments = plan.Segments.Add(await UploadAsync(run, cancellation)) };
+        else if (await bundles.AddAsync(run, batches, cancellation) is { } piece)
+            plan = plan with { Tail = plan.Tail.Add(piece) };
+        else
+            return false;
+        plan = plan with { From = run.EndOffset };
+        return run.EndOffset == extract!.EndOffset ? true : null;
+    }
+
+    private async Task<SavedSegment> UploadAsync(BatchRun run, CancellationToken cancellation)
+    {
+        ImmutableArray<SegmentEpoch> epochs = SavePlan.EpochsWithin(log.Epochs, run.StartOffset, run.EndOffset);
+        var content = new SegmentContent(
+            run,
+            run.OffsetIndex(),
+            run.TimeIndex(),
+            BatchRun.SnapshotFile(run.OpenAtEnd),
+            BatchRun.EpochFile(
+                log.Epochs.Where(each => each.StartOffset < run.EndOffset).Select(static each => new EpochStart((LeaderEpoch)each.Epoch, each.StartOffset))
+            ),
+            run.TransactionIndex()
+        );
+        var segment = new RemoteSegment
+        {
+            Partition = name,
+            Id = BackupKeys.OwnId(version, services.Random()),
+            StartOffset = run.StartOffset,
+            EndOffset = run.EndOffset - 1,
+            MaxTimestampMs = run.MaxTimestampMs >= 0 ? run.MaxTimestampMs : services.NowMs,
+            SizeBytes = run.SizeBytes,
+            // Records of the old formats have no epoch, and the tier's metadata needs one.
+            Epochs = epochs.IsEmpty ? [new SegmentEpoch(0, run.StartOffset)] : epochs,
+            IsTransactionIndexEmpty = content.TransactionIndex is null,
+            State = RemoteSegmentState.CopyFinished,
+        };
+        await services.Claim.EnsureAsync(cancellation);
+        byte[]? custom = await services.Objects.UploadAsync(segment, content, static (_, _) => Task.CompletedTask, cancellation);
+        services.Wrote(run.SizeBytes);
+        return new SavedSegment(segment with { CustomMetadata = custom }, IsTiered: false, run.OpenAtStart);
+    }
+
+    private async Task<SavedLog> DescribeAsync(SaveResult? last, CancellationToken cancellation)
+    {
+        static (Uuid, bool) Identity(SavedSegment each) => (each.Segment.Id, each.IsTiered);
+        bool hasSameSegments = plan.Segments.Select(Identity).SequenceEqual((last?.Catalog ?? []).Select(Identity));
+        string? catalog = hasSameSegments ? last?.Log.Catalog : null;
+        if (catalog is null && !plan.Segments.IsEmpty)
+        {
+            catalog = BackupKeys.Catalog(name, BackupKeys.OwnId(version, services.Random()));
+            await services.Tails.RunAsync(() => services.PutAsync(catalog, BackupCodec.Encode(plan.Segments), cancellation), cancellation);
+        }
+
+        // A log that is saved anew has lost its earlier state.
+        long earlierMs = last is not null && plan.From >= last.Log.EndOffset ? last.Log.SavedAtMs : 0;
+        bool isSame =
+            !IsFinal
+            && last?.Log is { } before
+            && before.Version.LeaderEpoch == version.LeaderEpoch
+            && (before.StartOffset, before.EndOffset, before.Catalog) == (plan.StartOffset, plan.From, catalog)
+            && before.Tail.Select(static piece => (piece.Bundle, piece.Position)).SequenceEqual(plan.Tail.Select(static piece => (piece.Bundle, piece.Position)));
+        return new SavedLog
+        {
+            Partition = name,
+            Version = isSame ? last!.Log.Version : version,
+            StartOffset = plan.StartOffset,
+            EndOffset = plan.From,
+            Epochs = SavePlan.EpochsWithin(log.Epochs, plan.StartOffset, plan.From),
+            Catalog = catalog,
+            Tail = plan.Tail,
+            OpenTransactions = plan.OpenTransactions!,
+            SavedAtMs = plan.From >= cut.HighWatermark ? cut.TimeMs ?? earlierMs : earlierMs,
+            Status = IsFinal ? SavedLogStatus.Final : SavedLogStatus.Behind,
+        };
+    }
+}

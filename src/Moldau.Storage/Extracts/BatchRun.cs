@@ -1,0 +1,170 @@
+using System.Runtime.InteropServices;
+using System.Text;
+using Microsoft.Win32.SafeHandles;
+using Moldau.Protocol;
+using Moldau.Protocol.Batches;
+using Moldau.Storage.Checkpoints;
+using Moldau.Storage.Epochs;
+using Moldau.Storage.Indexes;
+using Moldau.Storage.Producers;
+using Moldau.Storage.Recovery;
+
+namespace Moldau.Storage.Extracts;
+
+/// <summary>
+/// Represents consecutive batches of a <see cref="LogExtract"/> as the file of one segment, with the indexes that it would have. Readable
+/// until the extract is disposed.
+/// </summary>
+public sealed class BatchRun : IRegionFile
+{
+    private const int IndexIntervalBytes = 4096;
+
+    private readonly List<FileRegion> regions = [];
+    private readonly ProducerStateTable producers = new();
+    private readonly List<AbortedTransaction> aborted = [];
+    private readonly List<(int Offset, int Position)> offsets = [];
+    private readonly List<(long TimestampMs, int Offset)> times = [];
+    private long offsetOfMaxTimestamp;
+    private int indexedPosition;
+
+    internal BatchRun(long startOffset, byte[] openAtStart)
+    {
+        (StartOffset, EndOffset, OpenAtStart) = (startOffset, startOffset, openAtStart);
+        ProducerSnapshotFile.Decode(openAtStart)?.ForEach(producers.Load);
+    }
+
+    /// <summary>Gets the first offset.</summary>
+    public long StartOffset { get; }
+
+    /// <summary>Gets the offset after the last one.</summary>
+    public long EndOffset { get; private set; }
+
+    /// <summary>Gets the size of the batches.</summary>
+    public int SizeBytes { get; private set; }
+
+    /// <summary>Gets the largest timestamp; -1 if the records have none.</summary>
+    public long MaxTimestampMs { get; private set; } = -1;
+
+    /// <summary>Gets whether records are missing, because a cleaner has removed them.</summary>
+    public bool HasGaps { get; private set; }
+
+    /// <summary>Gets the transactions that are open at the start, as a producer snapshot; empty if there are none.</summary>
+    public byte[] OpenAtStart { get; }
+
+    /// <summary>Gets those that are open at the end.</summary>
+    public byte[] OpenAtEnd { get; private set; } = [];
+
+    /// <inheritdoc/>
+    SafeFileHandle? IRegionFile.Handle => null;
+
+    /// <summary>Returns the content of a snapshot file that has the open transactions of <see cref="OpenAtStart"/> or the like.</summary>
+    public static byte[] SnapshotFile(byte[] openTransactions) =>
+        openTransactions.Length > 0 ? openTransactions : ProducerSnapshotFile.Encode([]);
+
+    /// <summary>Returns the content of the file of leader epochs.</summary>
+    public static byte[] EpochFile(IEnumerable<EpochStart> epochs) => Encoding.UTF8.GetBytes(LeaderEpochCheckpointFile.Format([.. epochs]));
+
+    /// <summary>Returns the offset index.</summary>
+    public byte[] OffsetIndex() =>
+        Encode(offsets, static (writer, entry) =>
+        {
+            writer.WriteInt32(entry.Offset);
+            writer.WriteInt32(entry.Position);
+        });
+
+    /// <summary>Returns the time index.</summary>
+    public byte[] TimeIndex() =>
+        Encode(times, static (writer, entry) =>
+        {
+            writer.WriteInt64(entry.TimestampMs);
+            writer.WriteInt32(entry.Offset);
+        });
+
+    /// <summary>Returns the transaction index; null if no transaction is aborted in the run.</summary>
+    public byte[]? TransactionIndex() => aborted.Count == 0 ? null : Indexes.TransactionIndex.Encode(CollectionsMarshal.AsSpan(aborted));
+
+    /// <inheritdoc/>
+    public int Read(long position, Span<byte> target)
+    {
+        int read = 0;
+        foreach (FileRegion region in regions)
+        {
+            int count = (int)Math.Clamp(region.Length - position, 0, target.Length - read);
+            (region with { Position = region.Position + position }).ReadInto(target.Slice(read, count));
+            read += count;
+            position = Math.Max(0, position - region.Length);
+        }
+
+        return read;
+    }
+
+    /// <inheritdoc/>
+    Task? IRegionFile.RunRead(Action read) => regions[0].File.RunRead(read);
+
+    /// <inheritdoc/>
+    void IRegionFile.Release() { }
+
+    internal static byte[] OpenTransactionsOf(ProducerStateTable producers) =>
+        producers.OngoingTransactions == 0
+            ? []
+            : ProducerSnapshotFile.Encode(Array.FindAll(producers.Ordered(), static producer => producer.TransactionStart >= 0));
+
+    /// <summary>Adds the batches of a region until the run has enough. Returns their size.</summary>
+    internal int Add(FileRegion region, int enoughBytes)
+    {
+        int before = SizeBytes;
+        using var scanner = new SegmentScanner(region.File, (int)region.Position, (int)region.Position + region.Length);
+        while (SizeBytes < enoughBytes && scanner.MoveNext())
+        {
+            // The indexes have offsets relative to the start.
+            if (SizeBytes > 0 && scanner.Header.LastOffset.Value - StartOffset > int.MaxValue)
+                break;
+            Add(scanner.Header, scanner.Marker());
+        }
+
+        if (scanner.State is not (BatchScan.Batch or BatchScan.End))
+            throw new IOException($"the batch at offset {EndOffset} is damaged; 'moldau log verify' examines the directory");
+        if (SizeBytes > before)
+            regions.Add(region with { Length = SizeBytes - before });
+        return SizeBytes - before;
+    }
+
+    /// <summary>Ends the run, at the end of its extract if that is given.</summary>
+    internal void Finish(long? endOffset)
+    {
+        HasGaps |= endOffset > EndOffset;
+        EndOffset = endOffset ?? EndOffset;
+        OpenAtEnd = OpenTransactionsOf(producers);
+        IndexTime();
+    }
+
+    private static byte[] Encode<T>(List<T> entries, Action<WireWriter, T> write)
+    {
+        using var writer = new WireWriter();
+        entries.ForEach(entry => write(writer, entry));
+        return writer.ToArray();
+    }
+
+    private void Add(in RecordBatchHeader batch, TransactionMarker? marker)
+    {
+        HasGaps |= batch.BaseOffset.Value > EndOffset || batch.Count <= batch.LastOffsetDelta;
+        if (batch.MaxTimestamp > MaxTimestampMs)
+            (MaxTimestampMs, offsetOfMaxTimestamp) = (batch.MaxTimestamp, batch.LastOffset.Value);
+        if (SizeBytes - indexedPosition > IndexIntervalBytes)
+        {
+            offsets.Add(((int)(batch.LastOffset.Value - StartOffset), indexedPosition = SizeBytes));
+            IndexTime();
+        }
+
+        if (batch.IsTransactional && producers.Apply(batch, marker) is { } transaction)
+            aborted.Add(transaction);
+        SizeBytes += batch.SizeInBytes;
+        EndOffset = batch.LastOffset.Value + 1;
+    }
+
+    private void IndexTime()
+    {
+        if (MaxTimestampMs > (times.Count > 0 ? times[^1].TimestampMs : -1))
+            times.Add((MaxTimestampMs, (int)(offsetOfMaxTimestamp - StartOffset)));
+    }
+}

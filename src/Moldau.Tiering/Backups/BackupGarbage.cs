@@ -1,0 +1,83 @@
+using Moldau.Protocol;
+
+namespace Moldau.Tiering.Backups;
+
+/// <summary>
+/// Tells which objects a state does not need, and no later one will. They are deleted only if that still holds after a delay: a new leader
+/// may continue a description that it has read a moment ago, and a restore may be reading.
+/// </summary>
+public sealed class BackupGarbage
+{
+    // A node keeps its tails in so many bundles, however small they are.
+    private const int BundlesMin = 32;
+
+    private readonly BackupState state;
+    private readonly HashSet<Uuid> topics;
+    private readonly HashSet<string> needed = new(StringComparer.Ordinal);
+    private readonly HashSet<Uuid> segments = [];
+
+    /// <summary>Initializes the rules for a state that has metadata.</summary>
+    public BackupGarbage(BackupState state)
+    {
+        this.state = state;
+        topics = [.. state.Metadata!.Topics.Select(static topic => topic.Id)];
+        needed.Add(state.MetadataKey!);
+        if (!state.Rounds.IsEmpty)
+            needed.Add(state.Rounds.Keys.Last());
+        foreach (PublishedLog published in Logs)
+        {
+            needed.Add(published.Round.Key);
+            needed.Add(state.LastRounds[published.Round.Run].Key);
+            needed.UnionWith(published.Log.Tail.Select(static piece => BackupKeys.Bundle(piece.Bundle)));
+            if (published.Log.Catalog is { } catalog)
+                needed.Add(catalog);
+        }
+    }
+
+    /// <summary>Gets the descriptions that are needed.</summary>
+    public IEnumerable<PublishedLog> Logs => state.Logs.Values.Where(published => topics.Contains(published.Log.Partition.TopicId));
+
+    /// <summary>Gets the rounds that are not needed.</summary>
+    public IEnumerable<string> Rounds => state.Rounds.Keys.Where(key => !needed.Contains(key));
+
+    /// <summary>Adds the catalog of one of <see cref="Logs"/>. All must be added before <see cref="Contains"/> is asked.</summary>
+    public void Keep(IEnumerable<SavedSegment> catalog) => segments.UnionWith(catalog.Select(static saved => saved.Segment.Id));
+
+    /// <summary>Returns whether an object other than a round is garbage. Objects that the backup has not written never are.</summary>
+    /// <param name="key">The key.</param>
+    /// <param name="openSinceMs">The time from which rounds may still be unfinished.</param>
+    public bool Contains(string key, long openSinceMs)
+    {
+        if (needed.Contains(key))
+            return false;
+        if (key.StartsWith(BackupKeys.AllMetadata, StringComparison.Ordinal))
+            return string.CompareOrdinal(key, state.MetadataKey) < 0;
+        if (BackupKeys.TimeOf(key) is { } timeMs)
+            return timeMs < openSinceMs && !key.StartsWith(BackupKeys.GarbageLists, StringComparison.Ordinal);
+        if (BackupKeys.ParseOwn(key) is not { } own || segments.Contains(own.Id))
+            return false;
+        // An upload for a later version may take any time.
+        return !topics.Contains(own.TopicId) || (state.Find(own.TopicId, own.Partition) is { } log && !own.Version.IsAfter(log.Log.Version));
+    }
+
+    /// <summary>
+    /// Returns the bundles whose pieces a node writes again, so that a few bytes of idle partitions do not keep many large objects: the
+    /// emptier half, when its tails are spread over more than they need.
+    /// </summary>
+    /// <param name="logs">The descriptions of the partitions that the node leads.</param>
+    /// <param name="bundleBytes">The size of a full bundle.</param>
+    public static IReadOnlySet<BundleName> SparseBundles(IEnumerable<SavedLog> logs, int bundleBytes)
+    {
+        (BundleName Name, long Bytes)[] bundles =
+        [
+            .. logs.SelectMany(static log => log.Tail)
+                .GroupBy(static piece => piece.Bundle, static (name, pieces) => (name, pieces.Sum(static piece => (long)piece.SizeBytes))),
+        ];
+        bool isSpread = bundles.Length > BundlesMin + 4 * bundles.Sum(static bundle => bundle.Bytes) / bundleBytes;
+        return bundles
+            .OrderBy(static bundle => bundle.Bytes)
+            .Take(isSpread ? bundles.Length / 2 : 0)
+            .Select(static bundle => bundle.Name)
+            .ToHashSet();
+    }
+}

@@ -1,0 +1,85 @@
+using System.Globalization;
+using Moldau.Protocol;
+
+namespace Moldau.Tiering.Backups;
+
+/// <summary>Names the objects of a backup. No key is ever written twice, so that a write that arrives late replaces nothing.</summary>
+public static class BackupKeys
+{
+    /// <summary>The prefix of everything but the segments.</summary>
+    public const string Root = "moldau/backup/";
+
+    /// <summary>The prefix of rounds and metadata, which tell what the backup consists of.</summary>
+    public const string State = Root + "state/";
+
+    /// <summary>The prefix of the rounds.</summary>
+    public const string Rounds = State + "round-";
+
+    /// <summary>The prefix of the metadata. The last key in ordinal order has the newest.</summary>
+    public const string AllMetadata = State + "metadata-";
+
+    /// <summary>The prefix of the lists of objects that are no longer needed.</summary>
+    public const string GarbageLists = Root + "garbage/";
+
+    private const string Bundles = Root + "tails/",
+        Catalogs = Root + "catalogs/";
+    private const int IdChars = 22,
+        OffsetChars = 20;
+
+    // Version 8 in the place of a UUID's version. The ids of the tier are random ones, of version 4.
+    private const long OwnMask = unchecked((long)0xFFFF_0000_0000_F000),
+        OwnMark = 0x4D42_0000_0000_8000;
+
+    /// <summary>Returns the key of a round.</summary>
+    public static string Round(RoundHeader header) => $"{Rounds}{Number(header.TimeMs)}-{header.NodeId}-{Hex(header.Run)}";
+
+    /// <summary>Returns a key for metadata.</summary>
+    public static string Metadata(long offset, long random) => $"{AllMetadata}{Number(offset)}-{random:x16}";
+
+    /// <summary>Returns the key of a bundle.</summary>
+    public static string Bundle(BundleName name) => $"{Bundles}{Number(name.TimeMs)}-{name.Random:x16}";
+
+    /// <summary>Returns a key for a list of garbage.</summary>
+    public static string GarbageList(long timeMs, long random) => $"{GarbageLists}{Number(timeMs)}-{random:x16}";
+
+    /// <summary>Returns when a bundle or a list of garbage was begun; null for other keys.</summary>
+    public static long? TimeOf(string key) =>
+        (key.StartsWith(Bundles, StringComparison.Ordinal) || key.StartsWith(GarbageLists, StringComparison.Ordinal))
+        && long.TryParse(key[(key.LastIndexOf('/') + 1)..].Split('-')[0], NumberStyles.None, CultureInfo.InvariantCulture, out long time)
+            ? time
+            : null;
+
+    /// <summary>Returns an id for an own segment or a catalog. It tells the version of the description for which the object is written.</summary>
+    public static Uuid OwnId(LogVersion version, long random) =>
+        new(OwnMark | (random & ~OwnMask), ((long)version.LeaderEpoch << 32) | (uint)version.Sequence);
+
+    /// <summary>Returns the key of a catalog. It ends as the keys of segments do.</summary>
+    public static string Catalog(RemotePartition partition, Uuid ownId) =>
+        $"{Catalogs}{partition.TopicId}/{partition.Partition}/{Number(0)}-{ownId}.catalog";
+
+    /// <summary>Parses the key of a catalog or of an object of an own segment. Returns null for all others, such as those of the tier.</summary>
+    public static OwnObject? ParseOwn(string key)
+    {
+        string[] parts = (key.StartsWith(Catalogs, StringComparison.Ordinal) ? key[Catalogs.Length..] : key).Split('/');
+        return
+            parts is [{ Length: >= IdChars } topic, var number, { Length: > OffsetChars + 1 + IdChars } name]
+            && Uuid.TryParse(topic[^IdChars..], out Uuid topicId)
+            && int.TryParse(number, NumberStyles.None, CultureInfo.InvariantCulture, out int partition)
+            && Uuid.TryParse(name.Substring(OffsetChars + 1, IdChars), out Uuid id)
+            && (id.MostSignificant & OwnMask) == OwnMark
+            ? new OwnObject(topicId, partition, id, new LogVersion((int)(id.LeastSignificant >> 32), (int)id.LeastSignificant))
+            : null;
+    }
+
+    private static string Number(long value) => value.ToString("D20", CultureInfo.InvariantCulture);
+
+    // Not base64, because some file systems ignore case.
+    private static string Hex(Uuid id) => $"{id.MostSignificant:x16}{id.LeastSignificant:x16}";
+}
+
+/// <summary>Describes a catalog, or an object of a segment that the backup has written.</summary>
+/// <param name="TopicId">The topic.</param>
+/// <param name="Partition">The partition.</param>
+/// <param name="Id">The id of the segment or catalog.</param>
+/// <param name="Version">The version of the description for which it was written.</param>
+public readonly record struct OwnObject(Uuid TopicId, int Partition, Uuid Id, LogVersion Version);

@@ -1,0 +1,131 @@
+using System.Collections.Immutable;
+
+namespace Moldau.Tiering.Backups;
+
+/// <summary>Describes the log of a leader, for its backup.</summary>
+/// <param name="StartOffset">The start of the whole log.</param>
+/// <param name="LogEndOffset">The end of the log, including records that are not committed.</param>
+/// <param name="Epochs">The leader epochs.</param>
+public sealed record LeaderLog(long StartOffset, long LogEndOffset, ImmutableArray<SegmentEpoch> Epochs)
+{
+    /// <summary>Gets the segments of the tier that have records of this log below <see cref="TierEnd"/>.</summary>
+    public ImmutableArray<RemoteSegment> Tier { get; init; } = [];
+
+    /// <summary>Gets the size of a compacted log; null for others.</summary>
+    public long? CompactedBytes { get; init; }
+
+    /// <summary>Gets the offset from which the records are only on the disk.</summary>
+    public long TierEnd { get; init; } = StartOffset;
+}
+
+/// <summary>Represents what stays of a saved log, and from where the leader's log has to be read.</summary>
+/// <param name="StartOffset">The start of the log.</param>
+/// <param name="Segments">The segments that stay.</param>
+/// <param name="Tail">The pieces that stay.</param>
+/// <param name="From">The offset after them.</param>
+/// <param name="OpenTransactions">The transactions that are open there; null if the backup does not know.</param>
+public sealed record SavePlan(
+    long StartOffset,
+    ImmutableArray<SavedSegment> Segments,
+    ImmutableArray<TailPiece> Tail,
+    long From,
+    byte[]? OpenTransactions
+)
+{
+    // Smaller pieces cost less to write again than to keep apart.
+    private const int SmallPieceBytes = 4096;
+
+    /// <summary>Gets whether saved records are given up because the leader has others, as after an unclean election.</summary>
+    public bool HasDiverged { get; init; }
+
+    /// <summary>Gets whether the plan keeps records that the backup itself has written.</summary>
+    public bool KeepsOwn => !Tail.IsEmpty || Segments is [.., { IsTiered: false }];
+
+    /// <summary>Returns the plan that keeps nothing but the segments of the tier.</summary>
+    public static SavePlan Anew(LeaderLog log) => new(log.StartOffset, [.. Tiered(log, log.StartOffset)], [], log.TierEnd, null);
+
+    /// <summary>Returns the plan that keeps all that is still needed, and that the leader has too.</summary>
+    /// <param name="saved">The newest description; null if there is none.</param>
+    /// <param name="catalog">Its segments.</param>
+    /// <param name="log">The leader's log.</param>
+    public static SavePlan Continue(SavedLog? saved, ImmutableArray<SavedSegment> catalog, LeaderLog log)
+    {
+        if (saved is null)
+            return Anew(log);
+        // Replicas apply retention on their own, so that a new leader may begin earlier.
+        long start = Math.Max(saved.StartOffset, log.StartOffset),
+            common = CommonEnd(saved, log, start),
+            needed = Math.Max(start, log.TierEnd);
+        bool hasDiverged = common < saved.EndOffset && start < saved.EndOffset;
+        SavedSegment[] own = [.. catalog.Where(each => !each.IsTiered && each.EndOffset > needed && each.EndOffset <= common)];
+        TailPiece[] tail = [.. saved.Tail.Where(piece => piece.EndOffset > needed && piece.EndOffset <= common)];
+        long first = own is [var oldest, ..] ? oldest.StartOffset : tail is [var piece, ..] ? piece.StartOffset : needed;
+        long ownBytes = own.Sum(static each => (long)each.Segment.SizeBytes) + tail.Sum(static each => (long)each.SizeBytes);
+        // The backup is not compacted: it takes the compacted log again when that is much smaller.
+        if (start > log.LogEndOffset || first > needed || ownBytes > log.CompactedBytes * 3 / 2 + SmallPieceBytes)
+            return Anew(log) with { HasDiverged = hasDiverged };
+        long from = tail is [.., var last] ? last.EndOffset : own is [.., var newest] ? newest.EndOffset : needed;
+        byte[]? open = from == saved.EndOffset && common == from ? saved.OpenTransactions : null;
+        return new SavePlan(start, [.. Tiered(log, start), .. own], [.. tail], from, open) { HasDiverged = hasDiverged };
+    }
+
+    /// <summary>
+    /// Returns the plan without the last pieces, which are written again together with the new records. Each piece that stays is more than
+    /// twice as large as all after it were, so that a tail has few. A tail that reaches the size of a segment becomes one.
+    /// </summary>
+    /// <param name="newBytes">The size of the new records.</param>
+    /// <param name="segmentBytes">The size from which records are saved as a segment.</param>
+    /// <param name="sparse">The bundles to give up.</param>
+    /// <param name="log">The leader's log.</param>
+    public SavePlan Merge(long newBytes, int segmentBytes, IReadOnlySet<BundleName> sparse, LeaderLog log)
+    {
+        int keep = newBytes + Tail.Sum(static piece => (long)piece.SizeBytes) >= segmentBytes
+            ? 0
+            : Tail.TakeWhile(piece => !sparse.Contains(piece.Bundle)).Count();
+        long merged = newBytes + Tail.Skip(keep).Sum(static piece => (long)piece.SizeBytes);
+        while (merged > 0 && keep > 0 && Tail[keep - 1].SizeBytes <= Math.Max(2 * merged, SmallPieceBytes))
+            merged += Tail[--keep].SizeBytes;
+        if (keep == Tail.Length)
+            return this;
+        // Records below the start, or in the tier, may have left the disk.
+        long from = Math.Max(Tail[keep].StartOffset, Math.Max(StartOffset, log.TierEnd));
+        return this with
+        {
+            Tail = Tail[..keep],
+            From = from,
+            OpenTransactions = from == Tail[keep].StartOffset ? Tail[keep].OpenTransactions : null,
+        };
+    }
+
+    /// <summary>Returns the epochs of a range of offsets. The first one begins with the range.</summary>
+    public static ImmutableArray<SegmentEpoch> EpochsWithin(ImmutableArray<SegmentEpoch> epochs, long start, long end) =>
+        start >= end
+            ? []
+            :
+            [
+                .. epochs.Where(epoch => epoch.StartOffset <= start).TakeLast(1).Select(epoch => epoch with { StartOffset = start }),
+                .. epochs.Where(epoch => epoch.StartOffset > start && epoch.StartOffset < end),
+            ];
+
+    // Two logs that have the same epoch at an offset have the same records up to there (KIP-101).
+    private static long CommonEnd(SavedLog saved, LeaderLog log, long start)
+    {
+        long end = Math.Min(saved.EndOffset, log.LogEndOffset);
+        while (end > start)
+        {
+            SegmentEpoch ours = EpochAt(saved.Epochs, end - 1),
+                theirs = EpochAt(log.Epochs, end - 1);
+            if (ours.Epoch == theirs.Epoch)
+                break;
+            end = Math.Max(ours.StartOffset, theirs.StartOffset);
+        }
+
+        return end;
+    }
+
+    private static SegmentEpoch EpochAt(ImmutableArray<SegmentEpoch> epochs, long offset) =>
+        epochs.LastOrDefault(epoch => epoch.StartOffset <= offset, new SegmentEpoch(-1, 0));
+
+    private static IEnumerable<SavedSegment> Tiered(LeaderLog log, long start) =>
+        log.Tier.Where(segment => segment.EndOffset >= start).Select(static segment => new SavedSegment(segment, IsTiered: true, []));
+}

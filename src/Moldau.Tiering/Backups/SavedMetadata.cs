@@ -1,0 +1,90 @@
+using System.Collections.Immutable;
+using Moldau.Protocol;
+
+namespace Moldau.Tiering.Backups;
+
+/// <summary>Contains the metadata of a cluster that do not depend on its nodes. Immutable.</summary>
+public sealed record SavedMetadata
+{
+    /// <summary>Gets the cluster that may continue the backup.</summary>
+    public required string ClusterId { get; init; }
+
+    /// <summary>Gets the offset in the metadata log. The metadata with the highest one count.</summary>
+    public required long Offset { get; init; }
+
+    /// <summary>Gets the stores of the clusters from which this one was restored, and whose segments it still reads.</summary>
+    public ImmutableArray<string> Origins { get; init; } = [];
+
+    /// <summary>Gets the topics by name, and after them the deleted ones that are still kept.</summary>
+    public ImmutableArray<SavedTopic> Topics { get; init; } = [];
+
+    /// <summary>Gets the records of the metadata log for everything but topics and secrets.</summary>
+    public byte[] Records { get; init; } = [];
+
+    /// <summary>Gets the encrypted records with secrets; empty if there are none, or no key.</summary>
+    public byte[] Secrets { get; init; } = [];
+
+    /// <summary>Gets the number of records with secrets, whether <see cref="Secrets"/> has them or not.</summary>
+    public int SecretCount { get; init; }
+
+    /// <summary>Gets the topics that are not deleted.</summary>
+    public IEnumerable<SavedTopic> LiveTopics => Topics.Where(static topic => topic.DeletedAtMs is null);
+
+    /// <summary>Returns the topics to save: the present ones, and the others of an earlier list until they have been kept long enough.</summary>
+    /// <param name="before">The topics that were saved last.</param>
+    /// <param name="present">The topics of the cluster.</param>
+    /// <param name="nowMs">The time.</param>
+    /// <param name="keptMs">How long deleted topics are kept.</param>
+    public static ImmutableArray<SavedTopic> NextTopics(
+        ImmutableArray<SavedTopic> before,
+        IEnumerable<SavedTopic> present,
+        long nowMs,
+        long keptMs
+    )
+    {
+        Dictionary<Uuid, SavedTopic> gone = before.ToDictionary(static topic => topic.Id);
+        ImmutableArray<SavedTopic>.Builder next = ImmutableArray.CreateBuilder<SavedTopic>();
+        foreach (SavedTopic topic in present)
+        {
+            bool isKnown = gone.Remove(topic.Id, out SavedTopic? known) && known.Partitions == topic.Partitions;
+            next.Add(topic with { GrownAtMs = isKnown ? known!.GrownAtMs : nowMs });
+        }
+
+        next.AddRange(
+            from topic in before
+            where gone.ContainsKey(topic.Id) && nowMs - (topic.DeletedAtMs ?? nowMs) < keptMs
+            select topic with
+            {
+                DeletedAtMs = topic.DeletedAtMs ?? nowMs,
+            }
+        );
+        return next.ToImmutable();
+    }
+}
+
+/// <summary>Describes a topic in a backup.</summary>
+/// <param name="Name">The name.</param>
+/// <param name="Id">The id.</param>
+/// <param name="Partitions">The number of partitions.</param>
+/// <param name="Replicas">The replication factor.</param>
+/// <param name="Configs">The settings of the topic itself, ordered by name.</param>
+public sealed record SavedTopic(string Name, Uuid Id, int Partitions, int Replicas, ImmutableArray<KeyValuePair<string, string>> Configs)
+{
+    /// <summary>The topic of the tier's metadata, which a restore writes anew from the catalogs.</summary>
+    public const string RemoteLogMetadata = "__remote_log_metadata";
+
+    /// <summary>Gets when the backup first saw this number of partitions.</summary>
+    public long GrownAtMs { get; init; }
+
+    /// <summary>Gets when the backup first missed the topic; null if it exists.</summary>
+    public long? DeletedAtMs { get; init; }
+
+    /// <summary>Returns the value of a setting of the topic itself; null if it has none.</summary>
+    public string? Config(string name) => Configs.FirstOrDefault(config => config.Key == name).Value;
+
+    /// <summary>
+    /// Returns whether the records of a topic are saved. A restore aborts all transactions and gives every producer a new id, so that it
+    /// has no use for the state of the transaction coordinator.
+    /// </summary>
+    public static bool HasSavedRecords(string topic) => topic is not ("__transaction_state" or RemoteLogMetadata);
+}
