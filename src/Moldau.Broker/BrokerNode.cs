@@ -1,10 +1,12 @@
 using Microsoft.Extensions.Logging;
 using Moldau.Broker.Configuration;
 using Moldau.Broker.Node;
+using Moldau.Broker.Node.Monitoring;
 using Moldau.Broker.Node.Parts;
 using Moldau.Broker.Quorum;
 using Moldau.Broker.Quorum.Membership;
 using Moldau.Broker.Requests.Pipeline;
+using Moldau.ObjectStores;
 using Moldau.Protocol.Transport;
 using Moldau.Storage;
 using Moldau.Storage.Files;
@@ -15,6 +17,7 @@ namespace Moldau.Broker;
 /// Represents a Kafka node: a broker, a controller, or both, alone or as a member of a cluster. The network, disk, clock and scheduler are
 /// injected and there is no static state, so that a process can run many nodes. A node is started once and stopped once. Thread-safe.
 /// </summary>
+/// <remarks>It serves no HTTP: <c>moldau.metrics.listener</c> needs a node of Moldau.Hosting, and causes a warning in others.</remarks>
 public sealed class BrokerNode
 {
     private readonly NodeOptions options;
@@ -52,11 +55,23 @@ public sealed class BrokerNode
     /// <summary>Gets the listeners with their actual ports. Available after the start.</summary>
     public IReadOnlyList<ListenerOptions> Listeners => Part<ListenersPart>().Bound;
 
+    /// <summary>Gets the kinds of object stores that need an SDK, and that the configuration may name.</summary>
+    public IReadOnlyList<IStoreProvider> StoreProviders { get; init; } = [];
+
+    /// <summary>
+    /// Gets a store that replaces the configured one, as a simulated store does. The node neither probes nor disposes it. The
+    /// configuration still needs <c>remote.log.storage.system.enable</c>.
+    /// </summary>
+    public IObjectStore? Store { get; init; }
+
     /// <summary>Gets what the parts of the started node share.</summary>
     internal NodeContext Context => Started.Context;
 
     /// <summary>Gets the filter that requests pass before they are handled; null: none.</summary>
     internal IRequestFilter? RequestFilter { get; init; }
+
+    /// <summary>Gets what serves <c>moldau.metrics.listener</c>; null if the host of the node does not.</summary>
+    internal ServeMonitor? ServeMonitor { get; init; }
 
     private RunningNode Started => running ?? throw new InvalidOperationException("the node has not been started");
 
@@ -138,6 +153,9 @@ public sealed class BrokerNode
             },
             IsRestarted = isRestarted,
             RequestFilter = RequestFilter,
+            ServeMonitor = ServeMonitor,
+            StoreProviders = StoreProviders,
+            ReadyStore = Store,
         };
         running = new RunningNode(context, NodeComposition.Create(context, NodeRoles.OrBoth(options.Values), progress));
         try

@@ -38,6 +38,7 @@ internal static class StartChecks
         if (!complaints.Concern(TopologyKeys))
             CheckTopology(values, warnings, complaints);
         complaints.Check(() => AuthorizerOptions.From(values));
+        complaints.Check(() => StoreOptions.Check(values, warnings));
         complaints.Check(() => CheckTieredStorage(values));
         complaints.Check(() => CheckOffsetsCodec(values));
         complaints.Check(() => NetworkOptions.From(values));
@@ -85,10 +86,8 @@ internal static class StartChecks
 
     private static void CheckTieredStorage(ConfigValues values)
     {
-        if (values.Get(RemoteStorageKeys.RemoteLogStorageSystemEnable))
-        {
-            throw new ConfigException(RemoteStorageKeys.RemoteLogStorageSystemEnable.Name, "true", "tiered storage is not supported");
-        }
+        if (TierRules.HasStore(values.Given))
+            RemoteLogTopicOptions.From(values);
     }
 
     // Kafka declares no rule for the key, and does not start either.

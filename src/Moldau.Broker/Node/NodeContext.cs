@@ -3,12 +3,18 @@ using Moldau.Broker.Controllers;
 using Moldau.Broker.Insight;
 using Moldau.Broker.Metrics;
 using Moldau.Broker.Node.Auditing;
+using Moldau.Broker.Node.Monitoring;
+using Moldau.Broker.Peers;
 using Moldau.Broker.Publishing;
 using Moldau.Broker.Quorum.Membership;
 using Moldau.Broker.Quotas;
 using Moldau.Broker.Requests.Pipeline;
 using Moldau.Broker.Scheduling;
+using Moldau.Broker.Tiering;
+using Moldau.Client;
 using Moldau.Metadata.Configuration;
+using Moldau.Metadata.Image;
+using Moldau.ObjectStores;
 using Moldau.Protocol;
 using Moldau.Protocol.Transport;
 using Moldau.Security;
@@ -91,6 +97,21 @@ internal sealed class NodeContext(
     /// <summary>Gets the filter that requests pass before they are handled; null: none.</summary>
     public IRequestFilter? RequestFilter { get; init; }
 
+    /// <summary>Gets what serves <c>moldau.metrics.listener</c>; null if the host of the node does not.</summary>
+    public ServeMonitor? ServeMonitor { get; init; }
+
+    /// <summary>Gets the kinds of stores that the host adds.</summary>
+    public IReadOnlyList<IStoreProvider> StoreProviders { get; init; } = [];
+
+    /// <summary>Gets the store that the host gives instead of a configured one.</summary>
+    public IObjectStore? ReadyStore { get; init; }
+
+    /// <summary>
+    /// Gets or sets the object store of a broker, with keys relative to its prefix; null without one. Set when
+    /// <see cref="Parts.StorePart"/> is created, before the parts that use it.
+    /// </summary>
+    public IObjectStore? Store { get; set; }
+
     /// <summary>Gets the quotas of clients.</summary>
     public QuotaEnforcer Quotas { get; } = new(options.Values, scheduler.Time);
 
@@ -111,6 +132,9 @@ internal sealed class NodeContext(
     /// </summary>
     public ControllerRoutes Controllers { get; set; } = null!;
 
+    /// <summary>Gets or sets the metadata of tiered segments; null without a store. Set by the start of the part that provides it.</summary>
+    public IRemoteLogMetadata? RemoteMetadata { get; set; }
+
     /// <summary>Gets the random id of this run. The controller uses it to distinguish the runs of a node.</summary>
     public Uuid IncarnationId { get; } = RandomIds.Next(scheduler);
 
@@ -124,12 +148,45 @@ internal sealed class NodeContext(
         set => Volatile.Write(ref brokerEpoch, value);
     }
 
+    /// <summary>Returns connections of their own to the brokers, which the caller closes.</summary>
+    /// <param name="name">The end of the client id.</param>
+    /// <param name="wait">How long the requests wait at a broker on purpose, in addition to <c>request.timeout.ms</c>.</param>
+    public BrokerChannel Channel(string name, TimeSpan wait = default)
+    {
+        string listener = NodeSecurity.ListenerOfBrokers(options.Values);
+        var timeout = TimeSpan.FromMilliseconds(options.Values.Get(ListenerKeys.RequestTimeoutMs));
+        var client = new ClientOptions
+        {
+            BootstrapServers = [],
+            ClientId = $"broker-{options.NodeId}-{name}",
+            ConnectTimeout = timeout,
+            RequestTimeout = timeout + wait,
+        };
+        return new BrokerChannel(
+            broker => broker == options.NodeId ? AtBoundAddress(Metadata.Reach(broker, listener)) : Metadata.Reach(broker, listener),
+            transport,
+            scheduler,
+            () => client with { Security = PeerSecurity.ToBrokers }
+        );
+    }
+
     /// <inheritdoc/>
     public void Dispose()
     {
         Purgatory.Dispose();
         Requests.Dispose();
     }
+
+    // A node in a container may not reach the address that it advertises. Certificates and Kerberos need that name, however.
+    private Endpoint? AtBoundAddress(Endpoint? own) =>
+        options.Listeners.FirstOrDefault(each => each.Name.Equals(own?.Name, StringComparison.OrdinalIgnoreCase))
+            is { SecurityProtocol: "PLAINTEXT", Port: > 0 } bound
+            ? own! with
+            {
+                Host = OwnAddress.IsAnyHost(bound.Host) ? "localhost" : bound.Host,
+                Port = bound.Port,
+            }
+            : own;
 
     private IEnumerable<IAuditTarget> AuditTargets()
     {

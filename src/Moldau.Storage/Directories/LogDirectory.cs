@@ -15,6 +15,9 @@ namespace Moldau.Storage;
 /// </summary>
 public sealed class LogDirectory
 {
+    /// <summary>The folder for what is fetched from a tier. It has Kafka's name, the only other folder that Kafka accepts here.</summary>
+    public const string TierCacheFolder = "remote-log-index-cache";
+
     private readonly LogStore store;
     private readonly Lock namesGate = new();
     private readonly string readThreads;
@@ -77,6 +80,9 @@ public sealed class LogDirectory
     /// much space as the reserve before it ends.
     /// </summary>
     public bool IsFull => Housekeeping.IsFull || !Space.HasRoomFor(1);
+
+    /// <summary>Gets whether the volume is far enough from being full that a cache may use it.</summary>
+    public bool HasAmpleRoom => Space.HasAmpleRoom;
 
     /// <summary>Gets whether records can be appended to the logs of the directory at present.</summary>
     public bool CanStoreRecords => !IsOffline && !IsFull && !IsHanging;

@@ -40,7 +40,12 @@ internal sealed class SimulatedNodes
         serving = new BrokerNode?[options.Nodes];
         disks = new LimitedFileSystem?[options.Nodes];
         areFull = new bool[options.Nodes];
+        if (options.HasStore)
+            Store = new(world.Driver.Scheduler, world.Seed) { Latency = TimeSpan.FromMilliseconds(10), Jitter = TimeSpan.FromMilliseconds(40) };
     }
+
+    /// <summary>Gets the object store; null if the cluster has none.</summary>
+    public SimulatedObjectStore? Store { get; }
 
     /// <summary>Gets the number of nodes.</summary>
     public int Count => addresses.Length;
@@ -82,6 +87,8 @@ internal sealed class SimulatedNodes
         )
         {
             RequestFilter = filter,
+            ServeMonitor = MonitoringServer.Start,
+            Store = Store,
         };
         Exception? failure = null;
         await Task.WhenAny(process.Scheduler.Start("start", StartCreatedAsync), process.Ended);

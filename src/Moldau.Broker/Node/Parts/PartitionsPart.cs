@@ -54,7 +54,7 @@ internal sealed class PartitionsPart(
                     sessions,
                     new FetchReader(finder, leaderThrottle, node.Session),
                     new FetchResponseWriter(node.Metadata, leaderThrottle),
-                    new FetchWait(node.Purgatory),
+                    new FetchWait(node.Purgatory, TierTimeouts.Of(node.DynamicConfig)),
                     () => node.Options.Values.Get(ReplicationKeys.FetchMaxBytes),
                     node.Scheduler,
                     QuorumHandlerList.CreateFetch(quorum.Raft),
@@ -62,12 +62,12 @@ internal sealed class PartitionsPart(
                         == ReplicationKeys.RackAwareReplicaSelector,
                     new RequestQuota(node.Quotas, node.Scheduler.Time)
                 ),
-                new ListOffsetsHandler(finder, node.Purgatory, node.Scheduler),
+                new ListOffsetsHandler(finder, node.Purgatory, node.Scheduler, TierTimeouts.Of(node.DynamicConfig)),
                 new DeleteRecordsHandler(finder, node.Purgatory, node.Scheduler),
                 new OffsetForLeaderEpochHandler(finder),
                 new DescribeProducersHandler(finder),
-                new AlterReplicaLogDirsHandler(storage.Store, finder, mover!, node.Scheduler),
-                new DescribeLogDirsHandler(storage.Store, storage.Partitions, node.Scheduler),
+                new AlterReplicaLogDirsHandler(new DirectoryPlacement(storage.Store, finder, mover!, node.Scheduler)),
+                new DescribeLogDirsHandler(new DirectoryUsage(storage.Store, storage.Partitions, node.Scheduler)),
             ];
         }
     }
@@ -108,7 +108,10 @@ internal sealed class PartitionsPart(
             node.Scheduler,
             node.Logger,
             new ReplicationServices(new PublishedBrokers(node.Metadata), isrChanges.Request, node.Scheduler.Time, lagMs)
-        );
+        )
+        {
+            HasTier = node.Store is not null,
+        };
         return Task.CompletedTask;
     }
 

@@ -21,6 +21,16 @@ public static class MoldauKeys
         )
     );
 
+    public static readonly ConfigKey<string?> Store = Section.String(
+        "moldau.store",
+        null,
+        null,
+        Medium(
+            ReadOnly,
+            "The object store: a folder, or a URL such as `s3://bucket/prod`. It turns on `remote.log.storage.system.enable`."
+        )
+    );
+
     public static readonly ConfigKey<int> JournalBytes = Section.Int(
         "moldau.journal.bytes",
         128 * 1024 * 1024,
@@ -173,7 +183,7 @@ public static class MoldauKeys
         "moldau.console.wait.ms",
         2000,
         ConfigRule.Between(100, 600_000),
-        Low(ReadOnly, "How long a page of the web console waits for a broker, before it shows what the others know.")
+        Low(ReadOnly, "How long a silent broker may delay a page of the web console, which then shows what the others know.")
     );
 
     public static readonly ConfigKey<string?> ConsoleUrl = Section.String(

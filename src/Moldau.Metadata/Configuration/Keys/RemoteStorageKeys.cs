@@ -3,7 +3,7 @@ using static Moldau.Metadata.Configuration.UpdateMode;
 
 namespace Moldau.Metadata.Configuration;
 
-/// <summary>Declares the keys for tiered storage, which is not supported. They are accepted so that files of Kafka can be used.</summary>
+/// <summary>Declares the keys for tiered storage.</summary>
 public static class RemoteStorageKeys
 {
     internal static readonly KeySection Section = new("Tiered storage");
@@ -18,14 +18,14 @@ public static class RemoteStorageKeys
         "remote.fetch.max.wait.ms",
         500,
         ConfigRule.AtLeast(1),
-        Medium(ClusterWide, "How long a fetch waits for tiered storage, in milliseconds.").NoEffect()
+        Medium(ClusterWide, "How long a fetch waits for tiered storage, in milliseconds.")
     );
 
     public static readonly ConfigKey<long> RemoteListOffsetsRequestTimeoutMs = Section.Long(
         "remote.list.offsets.request.timeout.ms",
         30000,
         ConfigRule.AtLeast(1),
-        Medium(ClusterWide, "How long ListOffsets waits for tiered storage, in milliseconds.").NoEffect()
+        Medium(ClusterWide, "How long ListOffsets waits for tiered storage, in milliseconds.")
     );
 
     public static readonly ConfigKey<long> RemoteLogIndexFileCacheTotalSizeBytes = Section.Long(
@@ -46,84 +46,84 @@ public static class RemoteStorageKeys
         "remote.log.manager.copier.thread.pool.size",
         10,
         ConfigRule.AtLeast(1),
-        Medium(ClusterWide, "Threads that copy segments to tiered storage.").NoEffect()
+        Medium(ClusterWide, "Segments that a broker copies to tiered storage at once.")
     );
 
     public static readonly ConfigKey<long> RemoteLogManagerCopyMaxBytesPerSecond = Section.Long(
         "remote.log.manager.copy.max.bytes.per.second",
         long.MaxValue,
         ConfigRule.AtLeast(1),
-        Medium(ClusterWide, "Maximum bytes per second that are copied to tiered storage.").NoEffect()
+        Medium(ClusterWide, "Maximum bytes per second that are copied to tiered storage.")
     );
 
     public static readonly ConfigKey<int> RemoteLogManagerCopyQuotaWindowNum = Section.Int(
         "remote.log.manager.copy.quota.window.num",
         11,
         ConfigRule.AtLeast(1),
-        Medium(ReadOnly, "Number of windows over which copying is measured.").NoEffect()
+        Medium(ReadOnly, "Number of windows over which copying is measured.")
     );
 
     public static readonly ConfigKey<int> RemoteLogManagerCopyQuotaWindowSizeSeconds = Section.Int(
         "remote.log.manager.copy.quota.window.size.seconds",
         1,
         ConfigRule.AtLeast(1),
-        Medium(ReadOnly, "Length of each window of `remote.log.manager.copy.quota.window.num`, in seconds.").NoEffect()
+        Medium(ReadOnly, "Length of each window of `remote.log.manager.copy.quota.window.num`, in seconds.")
     );
 
     public static readonly ConfigKey<int> RemoteLogManagerExpirationThreadPoolSize = Section.Int(
         "remote.log.manager.expiration.thread.pool.size",
         10,
         ConfigRule.AtLeast(1),
-        Medium(ClusterWide, "Threads that delete expired segments.").NoEffect()
+        Medium(ClusterWide, "Partitions for which a broker deletes from tiered storage at once.")
     );
 
     public static readonly ConfigKey<long> RemoteLogManagerFetchMaxBytesPerSecond = Section.Long(
         "remote.log.manager.fetch.max.bytes.per.second",
         long.MaxValue,
         ConfigRule.AtLeast(1),
-        Medium(ClusterWide, "Maximum bytes per second that are fetched from tiered storage.").NoEffect()
+        Medium(ClusterWide, "Maximum bytes per second that are fetched from tiered storage.")
     );
 
     public static readonly ConfigKey<int> RemoteLogManagerFetchQuotaWindowNum = Section.Int(
         "remote.log.manager.fetch.quota.window.num",
         11,
         ConfigRule.AtLeast(1),
-        Medium(ReadOnly, "Number of windows over which fetching is measured.").NoEffect()
+        Medium(ReadOnly, "Number of windows over which fetching is measured.")
     );
 
     public static readonly ConfigKey<int> RemoteLogManagerFetchQuotaWindowSizeSeconds = Section.Int(
         "remote.log.manager.fetch.quota.window.size.seconds",
         1,
         ConfigRule.AtLeast(1),
-        Medium(ReadOnly, "Length of each window of `remote.log.manager.fetch.quota.window.num`, in seconds.").NoEffect()
+        Medium(ReadOnly, "Length of each window of `remote.log.manager.fetch.quota.window.num`, in seconds.")
     );
 
     public static readonly ConfigKey<int> RemoteLogManagerFollowerThreadPoolSize = Section.Int(
         "remote.log.manager.follower.thread.pool.size",
         2,
         ConfigRule.AtLeast(1),
-        Medium(ClusterWide, "Threads for partitions of which the node is a follower.").NoEffect()
+        Medium(ClusterWide, "Partitions whose copied segments a broker releases for local retention at once.")
     );
 
     public static readonly ConfigKey<long> RemoteLogManagerTaskIntervalMs = Section.Long(
         "remote.log.manager.task.interval.ms",
         30000,
         ConfigRule.AtLeast(1),
-        Low(ReadOnly, "How often the node checks for segments to copy or delete, in milliseconds.").NoEffect()
+        Low(ReadOnly, "How often the node checks for segments to copy or delete, in milliseconds.")
     );
 
     public static readonly ConfigKey<long> RemoteLogManagerTaskRetryBackoffMaxMs = Section.Long(
         "remote.log.manager.task.retry.backoff.max.ms",
         30000,
         ConfigRule.AtLeast(1),
-        Low(ReadOnly, "Maximum wait before a failed task is retried, in milliseconds.").Internal().NoEffect()
+        Low(ReadOnly, "Maximum wait before a failed task is retried, in milliseconds.").Internal()
     );
 
     public static readonly ConfigKey<long> RemoteLogManagerTaskRetryBackoffMs = Section.Long(
         "remote.log.manager.task.retry.backoff.ms",
         500,
         ConfigRule.AtLeast(1),
-        Low(ReadOnly, "Initial wait before a failed task is retried, in milliseconds.").Internal().NoEffect()
+        Low(ReadOnly, "Initial wait before a failed task is retried, in milliseconds.").Internal()
     );
 
     public static readonly ConfigKey<double> RemoteLogManagerTaskRetryJitter = Section.Double(
@@ -144,14 +144,17 @@ public static class RemoteStorageKeys
         "remote.log.metadata.custom.metadata.max.bytes",
         128,
         ConfigRule.AtLeast(0),
-        Low(ReadOnly, "Largest plugin metadata of a segment, in bytes.").NoEffect()
+        Low(ReadOnly, "Largest plugin metadata of a segment, in bytes.")
     );
 
     public static readonly ConfigKey<string?> RemoteLogMetadataManagerClassName = Section.String(
         "remote.log.metadata.manager.class.name",
         "org.apache.kafka.server.log.remote.metadata.storage.TopicBasedRemoteLogMetadataManager",
         ConfigRule.NonEmpty,
-        Medium(ReadOnly, "Java class that keeps the metadata of tiered segments.").NoEffect()
+        Medium(
+            ReadOnly,
+            "Java class that keeps the metadata of tiered segments in Kafka. A node with a store accepts only the default, whose topic `__remote_log_metadata` it uses."
+        )
     );
 
     public static readonly ConfigKey<string?> RemoteLogMetadataManagerClassPath = Section.String(
@@ -165,14 +168,15 @@ public static class RemoteStorageKeys
         "remote.log.metadata.manager.impl.prefix",
         "rlmm.config.",
         ConfigRule.NonEmpty,
-        Medium(ReadOnly, "Prefix of the keys that are passed to `remote.log.metadata.manager.class.name`.").NoEffect()
+        Medium(ReadOnly, "Prefix of the [keys of `__remote_log_metadata`](#metadata-of-tiered-segments).")
     );
 
     public static readonly ConfigKey<string?> RemoteLogMetadataManagerListenerName = Section.String(
         "remote.log.metadata.manager.listener.name",
         null,
         ConfigRule.NonEmpty,
-        Medium(ReadOnly, "Listener to which `remote.log.metadata.manager.class.name` connects.").NoEffect()
+        Medium(ReadOnly, "Listener at which Kafka reads and writes `__remote_log_metadata`. Moldau uses the listener between brokers.")
+            .NoEffect()
     );
 
     public static readonly ConfigKey<int> RemoteLogReaderMaxPendingTasks = Section.Int(
@@ -186,7 +190,7 @@ public static class RemoteStorageKeys
         "remote.log.reader.threads",
         10,
         ConfigRule.AtLeast(1),
-        Medium(ClusterWide, "Threads that read tiered storage.").NoEffect()
+        Medium(ClusterWide, "Downloads from tiered storage that a broker runs at once.")
     );
 
     public static readonly ConfigKey<string?> RemoteLogStorageManagerClassName = Section.String(
@@ -215,10 +219,9 @@ public static class RemoteStorageKeys
         -1,
         ConfigRule.AtLeast(-1),
         Medium(
-                ClusterWide,
-                "For topics without `remote.copy.lag.bytes` of their own. Minimum distance between a segment and the end of the log before the segment is copied to tiered storage, in bytes; -1: no minimum."
-            )
-            .NoEffect()
+            ClusterWide,
+            "For topics without `remote.copy.lag.bytes` of their own. Bytes of newer records after which a closed segment is copied to tiered storage, unless `remote.copy.lag.ms` is reached first; 0: at once; -1: as the local retention by size."
+        )
     );
 
     public static readonly ConfigKey<long> LogRemoteCopyLagMs = Section.Long(
@@ -226,9 +229,8 @@ public static class RemoteStorageKeys
         0,
         ConfigRule.AtLeast(-1),
         Medium(
-                ClusterWide,
-                "For topics without `remote.copy.lag.ms` of their own. Minimum age of a segment before it is copied to tiered storage, in milliseconds; -1: no minimum."
-            )
-            .NoEffect()
+            ClusterWide,
+            "For topics without `remote.copy.lag.ms` of their own. Age of its latest record at which a closed segment is copied to tiered storage, in milliseconds, unless `remote.copy.lag.bytes` is reached first; 0: at once; -1: as the local retention by time."
+        )
     );
 }
