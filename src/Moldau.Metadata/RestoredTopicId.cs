@@ -1,5 +1,6 @@
 using System.Globalization;
 using Moldau.Protocol;
+using Moldau.Security;
 
 namespace Moldau.Metadata;
 
@@ -21,6 +22,14 @@ public readonly record struct RestoredTopicId(Uuid TopicId, int LeaderEpoch)
         && epoch < int.MaxValue / 2
             ? new RestoredTopicId(topicId, epoch)
             : null;
+
+    /// <summary>
+    /// Checks that a client may restore a topic: create it, and alter the cluster, because it brings back records that were deleted on purpose.
+    /// </summary>
+    public static ApiError Authorize(Access access, string topic) =>
+        access.Check(ApiKey.CreateTopics, ResourceType.Topic, topic) != ErrorCode.None ? ApiError.Refused(ErrorCode.TopicAuthorizationFailed, ApiKey.CreateTopics, topic)
+        : access.AllowsOnCluster(AclOperation.Alter) ? ApiError.None
+        : new ApiError(ErrorCode.ClusterAuthorizationFailed, "Restoring a topic needs the permission Alter on the cluster.");
 
     /// <inheritdoc/>
     public override string ToString() => string.Create(CultureInfo.InvariantCulture, $"{TopicId}:{LeaderEpoch}");

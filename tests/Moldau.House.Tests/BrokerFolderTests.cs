@@ -22,6 +22,7 @@ public sealed partial class BrokerFolderTests
         "Controllers",
         "Partitions",
         "Tiering",
+        "Backups",
         "Replication",
         "Coordination",
         "Sharing",

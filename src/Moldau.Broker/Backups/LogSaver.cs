@@ -46,6 +46,9 @@ internal sealed class LogSaver(HostedPartition hosted, BackupServices services)
     {
         if (result is not { } latest || latest.Bundles is { IsWritten: false } || stored?.Version.IsAfter(latest.Log.Version) == true)
             return null;
+        // Another description of that version has arrived late.
+        if (stored?.Version == latest.Log.Version && (stored.EndOffset, stored.Catalog) != (latest.Log.EndOffset, latest.Log.Catalog))
+            return null;
         // The collector spares what the store's description has, segments of later versions, and young bundles.
         bool continues = stored?.Version == latest.Origin || stored?.Version.LeaderEpoch == latest.Log.Version.LeaderEpoch;
         bool IsSpared(TailPiece piece) =>
@@ -163,7 +166,7 @@ internal sealed class FinalSave(SaveStep step, SaveResult? last, string director
 {
     public RemotePartition Name => step.Name;
 
-    /// <summary>Saves the records. Can be repeated only by holding them again, which is not possible.</summary>
+    /// <summary>Saves the records, and releases them also if that fails.</summary>
     public Task<SaveResult?> RunAsync(BundleWriter bundles, CancellationToken cancellation) => step.RunAsync(last, bundles, directory, cancellation);
 
     /// <inheritdoc/>

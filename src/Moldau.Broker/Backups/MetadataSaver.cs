@@ -1,6 +1,8 @@
+using System.Collections.Immutable;
 using Moldau.Broker.Configuration;
 using Moldau.Metadata;
 using Moldau.Metadata.Image;
+using Moldau.Protocol;
 using Moldau.Tiering.Backups;
 
 namespace Moldau.Broker.Backups;
@@ -8,6 +10,44 @@ namespace Moldau.Broker.Backups;
 /// <summary>Saves the metadata when they differ from those in the store. Every node does, so that its records never lack their topic.</summary>
 internal sealed class MetadataSaver(BackupServices services, TopicSettings settings, string clusterId, IReadOnlyList<string> origins)
 {
+    private const int DeletedMax = 100_000;
+
+    // The store may never have had these: a topic can come and go between two rounds.
+    private readonly SortedDictionary<Uuid, SavedTopic> deleted = [];
+
+    /// <summary>Notes deleted topics until the store has them as such. Thread-safe.</summary>
+    public void NoteDeleted(IEnumerable<SavedTopic> topics)
+    {
+        long nowMs = services.NowMs;
+        lock (deleted)
+        {
+            foreach (SavedTopic topic in topics.Take(DeletedMax - deleted.Count))
+                deleted[topic.Id] = topic with { GrownAtMs = nowMs, DeletedAtMs = nowMs };
+        }
+    }
+
+    /// <summary>Returns whether the deletion of a topic has been noted, and not saved yet. Thread-safe.</summary>
+    public bool IsUnsaved(Func<SavedTopic, bool> isWanted)
+    {
+        lock (deleted)
+            return deleted.Values.Any(isWanted);
+    }
+
+    /// <summary>Forgets the noted topics that a state has as deleted ones, or never will.</summary>
+    public void Settle(BackupState state, MetadataImage image)
+    {
+        long expiredMs = services.NowMs - services.Options.DeletedTopicMs;
+        HashSet<Uuid> saved = [.. state.Metadata?.Topics.Where(static topic => topic.DeletedAtMs is not null).Select(static topic => topic.Id) ?? []];
+        lock (deleted)
+        {
+            foreach (SavedTopic topic in deleted.Values.Where(each => saved.Contains(each.Id) || each.DeletedAtMs < expiredMs || IsBack(each)).ToArray())
+                deleted.Remove(topic.Id);
+        }
+
+        // An image from before the deletion has the topic too.
+        bool IsBack(SavedTopic topic) => image.Topics.Find(topic.Id) is not null && services.NowMs - topic.DeletedAtMs > services.Options.AgeMs;
+    }
+
     /// <summary>Returns the state with the metadata of an image, unless it has newer ones.</summary>
     /// <exception cref="BackupException">The backup is that of another cluster.</exception>
     public async Task<BackupState> SaveAsync(BackupState state, MetadataImage image, long nowMs, CancellationToken cancellation)
@@ -22,13 +62,11 @@ internal sealed class MetadataSaver(BackupServices services, TopicSettings setti
         }
 
         long offset = image.Provenance.LastContainedOffset;
-        if (saved?.Offset > offset)
+        // Of two objects with one offset the random part of the key would decide.
+        if (saved?.Offset >= offset)
             return state;
         SavedMetadata next = Describe(saved, image, nowMs);
         if (saved is not null && BackupCodec.Encode(next with { Offset = saved.Offset }).AsSpan().SequenceEqual(BackupCodec.Encode(saved)))
-            return state;
-        // Of two keys with one offset the random part would decide.
-        if (saved?.Offset == offset)
             return state;
         string key = BackupKeys.Metadata(offset, services.Random());
         await services.PutAsync(key, BackupCodec.Encode(next), cancellation);
@@ -39,13 +77,21 @@ internal sealed class MetadataSaver(BackupServices services, TopicSettings setti
     {
         ILookup<bool, MetadataRecord> bySecrecy = PortableMetadata.RecordsOf(image, settings.Of(image, "").Log).ToLookup(PortableMetadata.IsSecret);
         BackupOptions options = services.Options;
+        ImmutableArray<SavedTopic> before = saved?.Topics ?? [];
+        lock (deleted)
+        {
+            HashSet<Uuid> known = [.. before.Where(static topic => topic.DeletedAtMs is not null).Select(static topic => topic.Id)];
+            SavedTopic[] noted = [.. deleted.Values.Where(topic => !known.Contains(topic.Id) && image.Topics.Find(topic.Id) is null)];
+            before = [.. before.ExceptBy(noted.Select(static topic => topic.Id), static topic => topic.Id), .. noted];
+        }
+
         return new SavedMetadata
         {
             ClusterId = clusterId,
             Offset = image.Provenance.LastContainedOffset,
             Origins = [.. origins],
             // Longer than it can be restored, so that a topic that returns at the last moment finds its objects.
-            Topics = SavedMetadata.NextTopics(saved?.Topics ?? [], PortableMetadata.TopicsOf(image), nowMs, options.DeletedTopicMs + options.AgeMs),
+            Topics = SavedMetadata.NextTopics(before, PortableMetadata.TopicsOf(image, image.Topics.All), nowMs, options.DeletedTopicMs + options.AgeMs),
             Records = PortableMetadata.Encode(bySecrecy[false]),
             Secrets = options.Secret is { } secret ? Seal(PortableMetadata.Encode(bySecrecy[true]), secret, saved?.Secrets ?? []) : [],
             SecretCount = bySecrecy[true].Count(),

@@ -12,7 +12,7 @@ namespace Moldau.Broker.Backups;
 /// Runs the backup of a broker. Rounds begin at multiples of the interval, so that all nodes cut their partitions at about the same time.
 /// Between two rounds the node reads what the others have written, and the first node collects garbage.
 /// </summary>
-internal sealed class NodeBackup(BackupServices services, RoundWriter writer, MetadataCache metadata, BrokerSession session, int nodeId)
+internal sealed class NodeBackup(BackupServices services, RoundWriter writer, MetadataSaver topics, BrokerSession session, int nodeId) : IMetadataObserver
 {
     // How long a node that stops takes for its last round.
     private static readonly TimeSpan StopTime = TimeSpan.FromSeconds(5);
@@ -27,6 +27,8 @@ internal sealed class NodeBackup(BackupServices services, RoundWriter writer, Me
     private volatile bool isWanted = true,
         isLast;
     private volatile int ledByKafka;
+    private volatile bool isStarted;
+    private volatile MetadataImage observed = MetadataImage.Empty;
     private bool isBehind;
 
     /// <summary>Gets the state in the store, as it was read or written last.</summary>
@@ -42,23 +44,38 @@ internal sealed class NodeBackup(BackupServices services, RoundWriter writer, Me
     public int LedByKafka => ledByKafka;
 
     /// <summary>Starts the rounds.</summary>
-    public void Start() => loop = services.Scheduler.Start("backup", RunAsync);
+    public void Start()
+    {
+        isStarted = true;
+        loop = services.Scheduler.Start("backup", RunAsync);
+    }
+
+    /// <inheritdoc/>
+    public void MetadataChanged(MetadataDelta delta, MetadataImage image)
+    {
+        // Before the start, the node replays deletions of long ago.
+        bool hasDeleted = isStarted && services.Options.DeletedTopicMs > 0 && delta.Topics().Deleted.Any();
+        if (hasDeleted)
+            topics.NoteDeleted(PortableMetadata.TopicsOf(delta.Image, delta.Topics().Deleted));
+        observed = image;
+        if (hasDeleted)
+            Request();
+    }
+
+    /// <summary>Returns whether this node has yet to save the deletion of a topic.</summary>
+    public bool IsSavingDeleted(string name) => topics.IsUnsaved(topic => topic.Name == name);
 
     /// <summary>Returns whether the tier must keep the segments of a deleted topic. It must until the backup is known.</summary>
-    public bool Keeps(Uuid topicId) => State.Metadata?.Topics.Any(topic => topic.Id == topicId) != false;
+    public bool Keeps(Uuid topicId) =>
+        observed.Topics.Find(topicId) is not null
+        || topics.IsUnsaved(topic => topic.Id == topicId)
+        || State.Metadata?.Topics.Any(topic => topic.Id == topicId) != false;
 
     /// <summary>Called before the log of a deleted topic is closed. Blocking.</summary>
     public void Deleting(HostedPartition partition)
     {
-        if (services.Options.DeletedTopicMs > 0 && !stopping.IsCancellationRequested)
+        if (services.Options.DeletedTopicMs > 0 && isStarted && !stopping.IsCancellationRequested)
             writer.HoldRest(partition);
-    }
-
-    /// <summary>Begins a round soon.</summary>
-    public void Request()
-    {
-        isWanted = true;
-        wake.Set();
     }
 
     /// <summary>Ends the backup, after a last round if the node stops in order.</summary>
@@ -78,6 +95,12 @@ internal sealed class NodeBackup(BackupServices services, RoundWriter writer, Me
         wake.Dispose();
     }
 
+    private void Request()
+    {
+        isWanted = true;
+        wake.Set();
+    }
+
     private async Task RunAsync()
     {
         int intervalMs = services.Options.IntervalMs;
@@ -88,7 +111,7 @@ internal sealed class NodeBackup(BackupServices services, RoundWriter writer, Me
                 nextMs = (beganMs / intervalMs + 1) * intervalMs;
             TimeSpan patience = isDone ? StopTime / 2 : TimeSpan.FromMilliseconds(intervalMs * 2.0 / 3);
             // Without a session the node may no longer lead what it would confirm.
-            bool isWritten = !session.HasEnded && await TryAsync("A round of the backup", () => writer.WriteAsync(metadata.Image, patience, stopping.Token));
+            bool isWritten = !session.HasEnded && await TryAsync("A round of the backup", () => writer.WriteAsync(observed, patience, stopping.Token));
             Review();
             if (isWritten && !isDone && await WaitAsync(nextMs - intervalMs / 6))
                 await LookAsync();
@@ -137,7 +160,7 @@ internal sealed class NodeBackup(BackupServices services, RoundWriter writer, Me
     private void Review()
     {
         coverage = State.Cover();
-        MetadataImage image = metadata.Image;
+        MetadataImage image = observed;
         int count = image
             .Topics.All.Where(static topic => SavedTopic.HasSavedRecords(topic.Name))
             .Sum(topic => topic.Partitions.Values.Count(each => image.Cluster.Broker(each.Leader) is { IsMoldau: false }));

@@ -13,9 +13,10 @@ namespace Moldau.Broker.Backups;
 /// <summary>Selects the metadata of a cluster that do not depend on its nodes, and converts them to the form of a backup and back.</summary>
 internal static class PortableMetadata
 {
-    /// <summary>Returns the topics, without the settings that name brokers.</summary>
-    public static IEnumerable<SavedTopic> TopicsOf(MetadataImage image) =>
-        from topic in image.Topics.All
+    /// <summary>Describes topics of an image, without the settings that name brokers.</summary>
+    public static IEnumerable<SavedTopic> TopicsOf(MetadataImage image, IEnumerable<TopicImage> topics) =>
+        from topic in topics
+        where !topic.Partitions.IsEmpty
         let first = topic.Partitions.Values.First()
         select new SavedTopic(
             topic.Name,

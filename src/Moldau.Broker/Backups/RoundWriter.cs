@@ -44,6 +44,7 @@ internal sealed class RoundWriter(BackupServices services, MetadataSaver metadat
         await services.Claim.EnsureAsync(cancellation);
         await RefreshAsync(cancellation);
         state = await metadata.SaveAsync(state, image, header.TimeMs, cancellation);
+        metadata.Settle(state, image);
         var bundles = new BundleWriter(services, header.TimeMs);
         await Task.WhenAll([.. BeginFinals(bundles, cancellation), .. Begin(cuts, bundles, cancellation)]).EndsWithinAsync(patience, services.Scheduler);
         await bundles.CloseAsync(cancellation);

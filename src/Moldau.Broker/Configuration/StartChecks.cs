@@ -39,6 +39,7 @@ internal static class StartChecks
             CheckTopology(values, warnings, complaints);
         complaints.Check(() => AuthorizerOptions.From(values));
         complaints.Check(() => StoreOptions.Check(values, warnings));
+        complaints.Check(() => BackupOptions.Check(values, warnings));
         complaints.Check(() => CheckTieredStorage(values));
         complaints.Check(() => CheckOffsetsCodec(values));
         complaints.Check(() => NetworkOptions.From(values));

@@ -30,10 +30,10 @@ internal static class StoreOptions
             && name.StartsWith(prefix, StringComparison.Ordinal)
         );
 
-    /// <summary>Turns tiered storage on if <c>moldau.store</c> is given. Returns whether it is on.</summary>
+    /// <summary>Turns tiered storage on if <c>moldau.store</c> or an origin is given. Returns whether it is on.</summary>
     public static bool TurnOnForUrl(Dictionary<string, string> given)
     {
-        if (!string.IsNullOrWhiteSpace(given.GetValueOrDefault(MoldauKeys.Store.Name)))
+        if (!string.IsNullOrWhiteSpace(given.GetValueOrDefault(MoldauKeys.Store.Name) + given.GetValueOrDefault(BackupConfigKeys.Origins.Name)))
             given.TryAdd(Enable.Name, "true");
         return bool.TryParse(given.GetValueOrDefault(Enable.Name), out bool isOn) && isOn;
     }
@@ -74,12 +74,37 @@ internal static class StoreOptions
             warnings.Add(note);
     }
 
-    /// <summary>Opens the store without a request. Returns null if tiered storage is off.</summary>
+    /// <summary>Opens the store without a request. Returns null if tiered storage is off, or only reads origins.</summary>
     /// <exception cref="ConfigException">The settings are invalid or name no store, or its provider is missing.</exception>
     public static IObjectStore? Open(ConfigValues values, IScheduler scheduler, IEnumerable<IStoreProvider> providers) =>
         Find(values) is { } settings ? Translate(values, () => settings.Open(scheduler, providers))
-        : !values.Get(Enable) ? null
+        : !values.Get(Enable) || IsReadOnly(values) ? null
         : throw ConfigException.Missing(MoldauKeys.Store.Name, $"{Enable.Name} needs it, or {values.Get(PrefixKey)}storage.backend.class");
+
+    /// <summary>Returns whether the node reads the store of the cluster from which it was restored, and has none of its own.</summary>
+    public static bool IsReadOnly(ConfigValues values) => values.Get(BackupConfigKeys.Origins) is { Count: > 0 } && Find(values) is null;
+
+    /// <summary>Opens the stores of the clusters from which this one was restored, without a request.</summary>
+    /// <exception cref="ConfigException">A URL is invalid, or tiered storage is off.</exception>
+    public static IObjectStore[] OpenOrigins(ConfigValues values, IScheduler scheduler, IEnumerable<IStoreProvider> providers)
+    {
+        IReadOnlyList<string> urls = values.Get(BackupConfigKeys.Origins) ?? [];
+        if (urls.Count > 0 && !values.Get(Enable))
+            throw new ConfigException(Enable.Name, "false", $"{BackupConfigKeys.Origins.Name} needs it; remove one of them");
+        try
+        {
+            return [.. urls.Select(url => OpenOther(url, values, scheduler, providers))];
+        }
+        catch (StoreSettingException e)
+        {
+            throw ConfigException.Secret(BackupConfigKeys.Origins.Name, e.Message);
+        }
+    }
+
+    /// <summary>Opens another store than the node's own, with the node's credentials.</summary>
+    /// <exception cref="StoreSettingException">The URL or a key is invalid.</exception>
+    public static IObjectStore OpenOther(string url, ConfigValues values, IScheduler scheduler, IEnumerable<IStoreProvider> providers) =>
+        StoreSettings.ParseOther(url, PluginKeys(values)).Open(scheduler, providers);
 
     private static T Translate<T>(ConfigValues values, Func<T> read)
     {

@@ -19,6 +19,9 @@ internal sealed class TopicSettings(DynamicConfig config)
     // Those of the last other topic. Its partitions are opened one after the other, and share them.
     private volatile Resolved? last;
 
+    /// <summary>Gets whether the node only reads the store of another cluster, so that new segments stay on the disk.</summary>
+    public bool HasReadOnlyTier { get; init; }
+
     /// <summary>Returns the log configuration and <c>min.insync.replicas</c> of a topic.</summary>
     public (LogConfig Log, int MinInSyncReplicas) Of(MetadataImage image, string topic)
     {
@@ -36,12 +39,14 @@ internal sealed class TopicSettings(DynamicConfig config)
     /// <summary>Returns the defaults from the node's file, for logs that are opened before the metadata is available.</summary>
     public static LogConfig OfNode(IReadOnlyDictionary<string, string> file) => ToLog(new ConfigLayers(file).Topic(Nothing));
 
-    private static Resolved Resolve(Resolved? known, ConfigLayers layers, IReadOnlyDictionary<string, string> own) =>
+    private Resolved Resolve(Resolved? known, ConfigLayers layers, IReadOnlyDictionary<string, string> own) =>
         known?.Layers == layers && ReferenceEquals(known.Own, own) ? known : new Resolved(layers, own, Read(layers.Topic(own)));
 
-    private static (LogConfig Log, int MinInSyncReplicas) Read(ConfigValues values)
+    private (LogConfig Log, int MinInSyncReplicas) Read(ConfigValues values)
     {
         LogConfig log = WithTier(ToLog(values), values);
+        if (HasReadOnlyTier)
+            log = log with { IsCopyDisabled = true };
         if (values.Unreadable.Any(static value => DeletionKeys.Contains(value.Name)))
             log = log with { Delete = false, MinCompactionLagMs = long.MaxValue, MaxCompactionLagMs = long.MaxValue };
         // A topic that was meant to be tiered must keep its start.

@@ -43,16 +43,19 @@ internal static class NodeComposition
         }
 
         TieringPart? tiering = null;
+        BackupPart? backup = null;
         if (node.Store is { } store)
         {
             Add(new RemoteMetadataPart(node, () => parts.OfType<TopicsPart>().Single()));
             tiering = Add(new TieringPart(node, store, storage));
             replication!.TierStarts = new TierStarts((topicId, partition) => tiering.Tier.Find(topicId, partition));
+            if (BackupOptions.From(node.Options.Values) is { } backupOptions)
+                backup = Add(new BackupPart(node, backupOptions, storage, partitions!, tiering));
         }
 
         Add(new AuthorizationPart(node, quorum));
         var reporter = new NodeReporter(node.Options.NodeId, node.Events, node.Outcomes.Clients, storage.Partitions, monitoring.Metrics);
-        TopicsPart topics = Add(new TopicsPart(node, storage, quorum, reporter));
+        TopicsPart topics = Add(new TopicsPart(node, storage, quorum, reporter, backup));
         Add(new QuotasPart(node));
         if (roles.IsBroker)
             Add(new TelemetryPart(node));
@@ -71,6 +74,8 @@ internal static class NodeComposition
         Add(new RegistrationPart(node, roles, storage, quorum, listeners));
         if (tiering is not null)
             Add(new StoreClaimPart(node, tiering));
+        if (backup is not null)
+            Add(new BackupRoundsPart(node, backup));
         Add(new AuditPart(node));
         Add(life);
         return parts;

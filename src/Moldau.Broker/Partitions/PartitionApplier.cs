@@ -42,6 +42,12 @@ internal sealed class PartitionApplier(
     /// <summary>Gets whether the node has an object store. Without one it serves no partition of a tiered topic.</summary>
     public bool HasTier { get; init; }
 
+    /// <summary>Gets or sets what fills the logs of restored topics; null without a backup.</summary>
+    public ILogRefill? Refill { get; set; }
+
+    /// <summary>Gets or sets an action that is called before the log of a deleted topic is closed.</summary>
+    public Action<HostedPartition>? TopicDeleting { get; set; }
+
     /// <inheritdoc/>
     public bool HasPostponed => postponed.Count > 0;
 
@@ -64,7 +70,12 @@ internal sealed class PartitionApplier(
         }
 
         foreach (PartitionChange change in changes.Deletes)
+        {
+            if (next.Topics.Find(change.TopicId) is null && partitions.TryGet(change.TopicId, change.Partition, out HostedPartition? last))
+                TopicDeleting?.Invoke(last);
             Delete(change);
+        }
+
         if (!HasTier)
             FindTieredTopics(delta, next);
         // A higher min.insync.replicas applies before the leaders and ISRs, and a lower one after them: with the lower one and the previous
@@ -289,6 +300,8 @@ internal sealed class PartitionApplier(
                 log = null;
             }
 
+            if (IsRefilled(change, log, config))
+                return null;
             if (log is not null && log.TopicId == Uuid.Zero && !TryIdentify(change, ref log))
                 return Unserved(change);
             if (log is null)
@@ -343,6 +356,25 @@ internal sealed class PartitionApplier(
                 logger.PartitionFailed(name.ToString(), failure);
             return null;
         }
+    }
+
+    // Returns whether the partition is postponed until its log has been filled from the backup.
+    private bool IsRefilled(PartitionChange change, PartitionLog? log, LogConfig config)
+    {
+        var name = new TopicPartition(change.Topic, change.Partition);
+        if (log is null || Refill?.IsRunning(log) != true)
+        {
+            bool isLost = log is null && (MayBeOffline(change.After!) || IsDirectoryGone(change.After!) || store.IsOffline(name));
+            if (isLost || (log is not null && log.TopicId != Uuid.Zero) || Refill?.IsFor(change.After!, options.NodeId) != true)
+                return false;
+            // What an interrupted attempt has left is kept aside: it may also be a log whose id was lost.
+            store.PutAside(name);
+            PartitionLog created = store.Create(name, Uuid.Zero, config, DirectoryFor(change.After!));
+            Refill.Begin(created, change, () => store.Find(name) == created);
+        }
+
+        postponed.Add((change.TopicId, change.Partition));
+        return true;
     }
 
     // A log with records but no readable topic id may belong to a deleted topic of the same name. It is renamed and kept if the cluster has

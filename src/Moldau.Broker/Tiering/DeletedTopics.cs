@@ -61,11 +61,11 @@ internal sealed class DeletedTopics(TierServices services, MetadataCache metadat
     private Task DeleteAsync(RemoteSegment segment, CancellationToken cancellation) =>
         services.Deletions.RunAsync(() => services.DeleteAsync(segment, segment.Epochs.LastOrDefault().Epoch, cancellation), cancellation);
 
-    // Returns null if the topic may exist.
+    // Returns null if the topic may exist, or return.
     private long? DeletedAtMs(Uuid topicId, RemoteLog remote)
     {
         MetadataImage image = metadata.Image;
-        if (image.Topics.Find(topicId) is not null)
+        if (image.Topics.Find(topicId) is not null || services.KeepsDeleted(topicId))
             return null;
         lock (seenMs)
         {

@@ -23,6 +23,9 @@ internal sealed class StoreClaim(IObjectStore store, Func<string> clusterId, Tim
 
     private long trustedUntilMs = long.MinValue;
 
+    /// <summary>Gets whether the node only reads the store of another cluster, which its deletions do not reach. It claims nothing.</summary>
+    public bool IsReadOnly { get; init; }
+
     /// <summary>Returns when the node may write and delete.</summary>
     /// <exception cref="TierException">Another cluster owns the store, or the store has failed.</exception>
     public async Task EnsureAsync(CancellationToken cancellation)
@@ -37,6 +40,8 @@ internal sealed class StoreClaim(IObjectStore store, Func<string> clusterId, Tim
     /// <exception cref="TierException">The store has failed.</exception>
     public async Task<string?> FindObjectionAsync(CancellationToken cancellation)
     {
+        if (IsReadOnly)
+            return null;
         long askedMs = time.MonotonicMs;
         string own = clusterId(),
             owner = await ReadOrClaimAsync(own, cancellation);

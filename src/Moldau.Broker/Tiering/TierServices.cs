@@ -25,6 +25,9 @@ internal sealed class TierServices(DynamicConfig config, IScheduler scheduler, I
 
     public required BrokerSession Session { get; init; }
 
+    /// <summary>Gets or sets a function that returns whether a deleted topic keeps its segments, because it can be restored.</summary>
+    public Func<Protocol.Uuid, bool> KeepsDeleted { get; set; } = static _ => false;
+
     public IScheduler Scheduler => scheduler;
 
     public ILogger Logger => logger;

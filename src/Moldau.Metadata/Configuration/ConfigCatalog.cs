@@ -37,7 +37,8 @@ public sealed class ConfigCatalog
             SslKeys.Section,
             SaslKeys.Section,
             OAuthKeys.Section,
-            MoldauKeys.Section
+            MoldauKeys.Section,
+            BackupConfigKeys.Section
         );
 
     /// <summary>Gets the keys of the authorizer, which are set in the file of a node.</summary>

@@ -119,12 +119,15 @@ internal sealed class TopicCreation(ControllerOptions options, ControllerState s
         ImmutableArray<string> nulls = [.. topic.Configs.Where(c => c.Value is null).Select(c => c.Name)];
         if (!nulls.IsEmpty)
             return new ApiError(ErrorCode.InvalidConfig, $"Null value not supported for topic configs: {string.Join(',', nulls)}");
+        error = CheckRestore(context, topic, records.Count == 0, out RestoredTopicId? restored);
+        if (error.IsFailure)
+            return error;
         var configRecords = new List<MetadataRecord>();
         if (topic.Configs.Count > 0)
         {
             error = configs.Alter(
                 ConfigResource.Topic(topic.Name),
-                [.. topic.Configs.Select(c => new ConfigChange(c.Name, ConfigOperation.Set, c.Value))],
+                [.. topic.Configs.Where(c => c.Name != RestoredTopicId.Key).Select(c => new ConfigChange(c.Name, ConfigOperation.Set, c.Value))],
                 true,
                 configRecords
             );
@@ -138,15 +141,39 @@ internal sealed class TopicCreation(ControllerOptions options, ControllerState s
         if (error.IsFailure)
             return error;
 
-        Uuid id = options.Random.NewId();
+        Uuid id = restored?.TopicId ?? options.Random.NewId();
         created.Add(topic.Name);
         Describe(topic, describe, id, partitions, result);
         records.Add(new MetadataRecord(new TopicRecord { Name = topic.Name, TopicId = id }, 0));
         records.AddRange(configRecords);
         for (int number = 0; number < partitions.Length; number++)
-            records.Add(partitions[number].ToRecord(id, number, state.MetadataVersion));
+            records.Add(AsRestored(partitions[number], restored).ToRecord(id, number, state.MetadataVersion));
         return ApiError.None;
     }
+
+    private ApiError CheckRestore(ControllerContext context, CreateTopicsRequest.CreatableTopic topic, bool isFirst, out RestoredTopicId? restored)
+    {
+        restored = null;
+        if (topic.Configs.FirstOrDefault(static config => config.Name == RestoredTopicId.Key) is not { } given)
+            return ApiError.None;
+        restored = RestoredTopicId.Parse(given.Value);
+        return RestoredTopicId.Authorize(context.Access, topic.Name) is { IsFailure: true } refused ? refused
+            : restored is not { } found ? new ApiError(ErrorCode.InvalidConfig, "A deleted topic is restored through a broker that keeps a backup.")
+            : !isFirst ? new ApiError(ErrorCode.InvalidRequest, "A topic is restored alone.")
+            : state.Topics.Find(found.TopicId) is { } other ? new ApiError(ErrorCode.TopicAlreadyExists, $"Topic '{other.Name}' has the id.")
+            : ApiError.None;
+    }
+
+    // Only the leader gets the records from the backup. Both epochs are above those of the deleted topic, which a broker may still know.
+    private static PartitionRegistration AsRestored(PartitionRegistration partition, RestoredTopicId? restored) =>
+        restored is not { LeaderEpoch: var epoch }
+            ? partition
+            : partition with
+            {
+                Isr = [partition.Leader],
+                LeaderEpoch = epoch,
+                PartitionEpoch = (int)Math.Min(1000L * epoch, int.MaxValue / 2),
+            };
 
     private ApiError CheckName(string name, CreatedTopics created)
     {
@@ -269,7 +296,7 @@ internal sealed class TopicCreation(ControllerOptions options, ControllerState s
         result.NumPartitions = partitions.Length;
         result.ReplicationFactor = (short)partitions[0].Replicas.Length;
         var own = new SortedDictionary<string, string>(StringComparer.Ordinal);
-        foreach (CreateTopicsRequest.CreatableTopicConfig config in topic.Configs)
+        foreach (CreateTopicsRequest.CreatableTopicConfig config in topic.Configs.Where(static each => each.Name != RestoredTopicId.Key))
             own[config.Name] = config.Value!;
         ConfigurationsImage image = state.Image.Configs;
         IReadOnlyList<EffectiveConfig> effective = options.ConfigRules.EffectiveTopicConfigs(

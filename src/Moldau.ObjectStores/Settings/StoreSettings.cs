@@ -53,6 +53,14 @@ public sealed class StoreSettings
     /// <exception cref="StoreSettingException">It describes no store.</exception>
     public static StoreSettings Parse(string url) => Parse(url, new Dictionary<string, string>())!;
 
+    /// <summary>Parses a URL with the keys of another store: they give the credentials, and what else the URL leaves open.</summary>
+    /// <exception cref="StoreSettingException">A value is invalid or missing.</exception>
+    public static StoreSettings ParseOther(string url, IReadOnlyDictionary<string, string> keys)
+    {
+        Dictionary<string, string> named = StoreUrl.Parse(url.Trim()).Keys;
+        return Parse(url, keys.Where(pair => pair.Key is not (StoreKeys.Prefix or StoreKeys.Backend) && !named.ContainsKey(pair.Key)).ToDictionary())!;
+    }
+
     /// <summary>Parses a URL and keys. Returns null if neither names a store.</summary>
     /// <param name="url">A folder or a URL; null if the keys name the store.</param>
     /// <param name="keys">Keys without <c>rsm.config.</c>. Only <c>key.prefix</c> and those under <c>storage.</c> are read.</param>

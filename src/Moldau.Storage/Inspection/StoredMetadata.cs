@@ -5,7 +5,7 @@ using Moldau.Storage.Files;
 namespace Moldau.Storage.Inspection;
 
 /// <summary>Reads the records in the metadata log of a node: those of the newest snapshot, and what was appended after it.</summary>
-internal static class StoredMetadata
+public static class StoredMetadata
 {
     /// <summary>Passes the records to an action, in order. Returns false if the log cannot be read completely.</summary>
     public static bool TryRead(IFileSystem files, string folder, Action<IMessage> apply)

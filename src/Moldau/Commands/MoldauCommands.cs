@@ -54,6 +54,7 @@ internal static class MoldauCommands
         ("security", SecurityCommand.Create),
         ("storage", StorageCommand.Create),
         ("store", StoreCommand.Create),
+        ("restore", RestoreCommand.Create),
         ("log", LogCommand.Create),
         ("protocol", ProtocolCommand.Create),
         ("completion", CompletionCommand.Create),

@@ -2,6 +2,7 @@ using System.CommandLine;
 using Microsoft.Extensions.Logging;
 using Moldau.Operations.Formats;
 using Moldau.Starting;
+using Moldau.Storage.Files;
 
 namespace Moldau.Commands;
 
@@ -126,7 +127,7 @@ internal static class StartCommand
                     WebConsole = parsed.GetValue(WebConsole),
                     Registry = parsed.GetValue(Registry),
                 };
-                return NodeRun.RunAsync(settings.Load(), parsed.GetValue(Level), parsed.GetValue(Format), parsed.GetValue(Quiet));
+                return NodeRun.RunAsync(settings.LoadWithRestored(new PhysicalFileSystem()), parsed.GetValue(Level), parsed.GetValue(Format), parsed.GetValue(Quiet));
             }
         );
         return command.WithExamples(

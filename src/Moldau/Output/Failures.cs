@@ -6,6 +6,7 @@ using Moldau.Metadata.Configuration;
 using Moldau.ObjectStores;
 using Moldau.Operations;
 using Moldau.Protocol;
+using Moldau.Tiering.Backups;
 
 namespace Moldau.Output;
 
@@ -42,7 +43,7 @@ internal static class Failures
                     : ExitCode.Failure
             ),
             ObjectStoreException store => (store.Message, CodeOf(store)),
-            IOException or UnauthorizedAccessException => (failure.Message, ExitCode.Failure),
+            IOException or UnauthorizedAccessException or BackupException => (failure.Message, ExitCode.Failure),
             _ => null,
         };
 

@@ -2,6 +2,7 @@ using System.Diagnostics;
 using Microsoft.Extensions.Logging;
 using Moldau.Broker;
 using Moldau.Output;
+using Moldau.Storage.Files;
 
 namespace Moldau.Starting;
 
@@ -19,6 +20,8 @@ internal static class NodeRun
         using CancellationTokenRegistration serviceStop = OperatingSystem.IsWindows()
             ? WindowsService.StopRequested.Register(signals.Request)
             : default;
+        var guard = new CopyGuard(configuration.Options, new PhysicalFileSystem());
+        await guard.CheckAsync();
         await using var pages = new NodePages(configuration.Options, host.Time, logger);
         BrokerNode node = host.Nodes.Create(configuration.Options, host.Loggers);
         var progress = new RecoveryProgressLine(Terminal.IsInteractive && !quiet ? Console.Error : null, host.Time);
@@ -32,6 +35,7 @@ internal static class NodeRun
         }
 
         progress.End();
+        guard.Remember(node.Listeners);
         StartupGarbage.Collect();
         pages.Serve(node, host.Time, logger);
         NodeBalancing.Start(node);

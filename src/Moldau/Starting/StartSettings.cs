@@ -1,7 +1,9 @@
 using Moldau.Broker;
+using Moldau.Broker.Backups.Restoring;
 using Moldau.Hosting;
 using Moldau.Metadata.Configuration;
 using Moldau.Operations;
+using Moldau.Storage.Files;
 
 namespace Moldau.Starting;
 
@@ -33,7 +35,29 @@ internal sealed record StartSettings(string? ConfigFile, string? DataDirectory, 
     /// <summary>Returns the node's configuration.</summary>
     /// <exception cref="ConfigException">The configuration is invalid.</exception>
     /// <exception cref="IOException">The file cannot be read.</exception>
-    public NodeConfiguration Load()
+    public NodeConfiguration Load() =>
+        NodeConfiguration.Load(ConfigFile is null ? null : ReadFile(ConfigFile), Overrides(), new HostConfigSources());
+
+    /// <summary>Returns the configuration as <see cref="Load"/> does, with the defaults that a restore has left in the directory.</summary>
+    public NodeConfiguration LoadWithRestored(IFileSystem files)
+    {
+        // Options that lack the addresses of a restored cluster are valid too, so that they can name the directory.
+        NodeConfiguration plain = Load();
+        string[] directories = [plain.Options.MetadataLogDir, .. plain.Options.LogDirs];
+        if (directories.Select(directory => ReadRestored(files, directory)).FirstOrDefault(static found => found is not null) is not { } restored)
+            return plain;
+        string[] given = [.. plain.Options.Values.Given.Keys, .. plain.Options.Values.Others.Keys];
+        StartSettings settings = this with { Sets = [.. restored.Besides(given).Select(static each => $"{each.Key}={each.Value}"), .. Sets] };
+        if (ConfigFile is null && Cluster is null && restored.Cluster is not null)
+            settings = settings with { Cluster = restored.Cluster, Node = restored.Node };
+        return settings.Load();
+    }
+
+    // The start reports a directory that cannot be read, or goes on without it.
+    private static RestoredSettings? ReadRestored(IFileSystem files, string directory) =>
+        File.Exists(Path.Join(directory, RestoredSettings.FileName)) ? RestoredSettings.Read(files, directory) : null;
+
+    private List<KeyValuePair<string, string>> Overrides()
     {
         List<KeyValuePair<string, string>> sets = [];
         // Kafka's default of 3 s lets all members of a new group join before the first assignment. Without a configuration file the node is
@@ -64,7 +88,7 @@ internal sealed record StartSettings(string? ConfigFile, string? DataDirectory, 
         if (Store is not null)
             sets.Add(new("moldau.store", Store.Trim().Length > 0 ? Store : throw new UsageException("the folder or URL of the store is empty")));
         sets.AddRange(Sets.Select(NodeConfiguration.ParseSet));
-        return NodeConfiguration.Load(ConfigFile is null ? null : ReadFile(ConfigFile), sets, new HostConfigSources());
+        return sets;
     }
 
     /// <summary>

@@ -116,6 +116,12 @@ internal sealed class ClusterRestore
         damages.Enqueue($"{partition} lacks records, because {reason}.");
     }
 
+    // The owner of the store may restore a deleted topic, and has to delete its segments in the end.
+    private async Task<List<TopicSource>> DeletedAsync(CancellationToken cancellation) =>
+        options.TakesOver
+            ? await new RestorePlanner(state, reader, objects, static (_, _) => { }).PlanAsync([.. saved.Topics.Except(saved.LiveTopics)], MetadataImage.Empty, long.MaxValue, cancellation)
+            : [];
+
     // Returns the number of clamped offsets.
     private async Task<int> FillAsync(List<TopicSource> topics, CancellationToken cancellation)
     {
@@ -128,7 +134,7 @@ internal sealed class ClusterRestore
                 .. topics.SelectMany(static topic => topic.Logs, (topic, log) => (topic, log, directories.Place(topic.Topic.Replicas))),
             ];
             ILookup<int, RemoteSegment> tier = TierMetadataTopic.Distribute(
-                topics,
+                [.. topics, .. await DeletedAsync(cancellation)],
                 topics.Find(static each => each.Topic.Name == TopicNames.RemoteLogMetadata)?.Topic.Partitions ?? 1
             );
             // The groups come last, when the ends of their partitions are known.

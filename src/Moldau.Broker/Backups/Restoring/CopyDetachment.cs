@@ -119,7 +119,7 @@ internal sealed class CopyDetachment(IFileSystem files, IReadOnlyList<IReadOnlyL
         ImmutableArray<Uuid>[] directories = [.. properties.Select(static own => own.Select(static one => one.DirectoryId!.Value).ToImmutableArray())];
         MetadataImage portable = NewMetadataLog.Replay(PortableMetadata.RecordsOf(image, LogConfig.Default));
         IEnumerable<MetadataRecord> topics =
-            from saved in PortableMetadata.TopicsOf(image)
+            from saved in PortableMetadata.TopicsOf(image, image.Topics.All)
             let partitions = image.Topics.Find(saved.Id)!.Partitions.Select(each => Detach($"{saved.Name}-{each.Key}", each.Value, numbers, directories))
             from record in NewMetadataLog
                 .Topic(saved.Name, saved.Id, partitions, image.Features.MetadataVersion!.Value)

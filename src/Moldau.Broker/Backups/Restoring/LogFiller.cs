@@ -161,7 +161,7 @@ internal sealed class LogFiller(LogSource source, IReadOnlyList<PartitionLog> re
         foreach (PartitionLog log in replicas)
         {
             AppendResult result = log.AppendAsFollower(batches);
-            Require(log, result.Error, result.Message);
+            Require(log, result.Error, result.ErrorMessage);
         }
     }
 

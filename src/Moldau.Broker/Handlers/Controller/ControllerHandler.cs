@@ -18,6 +18,7 @@ namespace Moldau.Broker.Handlers;
 /// <param name="answered">Called when the controller has answered; null if nobody needs to know.</param>
 /// <param name="published">Completes when this node has published what the controller has answered; null if clients need not wait for
 /// it.</param>
+/// <param name="passes">Returns false if this node has answered the request itself; null if all go to the controller.</param>
 internal sealed class ControllerHandler<TRequest, TResponse>(
     ControllerRoutes controller,
     short minVersion,
@@ -25,7 +26,8 @@ internal sealed class ControllerHandler<TRequest, TResponse>(
     ListenerKind listeners,
     Action<TRequest, TResponse, ErrorCode, short> refuse,
     Action<RequestContext<TRequest, TResponse>>? answered = null,
-    Func<TRequest, TResponse, Task>? published = null
+    Func<TRequest, TResponse, Task>? published = null,
+    Func<RequestContext<TRequest, TResponse>, Task<bool>>? passes = null
 ) : ApiHandler<TRequest, TResponse>(new TRequest().Key, minVersion, maxVersion, listeners)
     where TRequest : class, IRequest<TResponse>, new()
     where TResponse : class, IResponse, new()
@@ -35,6 +37,8 @@ internal sealed class ControllerHandler<TRequest, TResponse>(
 
     protected internal override async ValueTask HandleAsync(RequestContext<TRequest, TResponse> context)
     {
+        if (passes is not null && !await passes(context))
+            return;
         ControllerAnswer<TResponse> answer = await controller.SendAsync(context, context.Request);
         if (answer.Response is { } response)
         {

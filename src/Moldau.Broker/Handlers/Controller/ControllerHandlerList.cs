@@ -14,10 +14,11 @@ internal static class ControllerHandlerList
     /// <param name="controller">The ways to the controller.</param>
     /// <param name="configs">Changes the configuration of this node.</param>
     /// <param name="topics">Delays responses until this node has published changes of topics.</param>
-    public static IEnumerable<ApiHandler> ForClients(ControllerRoutes controller, NodeConfigChanges configs, TopicPublication topics) =>
-        [.. ForClients(controller, topics), .. Configs(controller, configs)];
+    /// <param name="restores">Completes the requests that restore a deleted topic.</param>
+    public static IEnumerable<ApiHandler> ForClients(ControllerRoutes controller, NodeConfigChanges configs, TopicPublication topics, TopicRestoreFilter restores) =>
+        [.. ForClients(controller, topics, restores), .. Configs(controller, configs)];
 
-    private static IEnumerable<ApiHandler> ForClients(ControllerRoutes controller, TopicPublication topics) =>
+    private static IEnumerable<ApiHandler> ForClients(ControllerRoutes controller, TopicPublication topics, TopicRestoreFilter restores) =>
         [
             // v5 returns the topic's configurations (KIP-525), v7 its id (KIP-516).
             new ControllerHandler<CreateTopicsRequest, CreateTopicsResponse>(
@@ -26,7 +27,8 @@ internal static class ControllerHandlerList
                 7,
                 ListenerKind.Both,
                 ControllerErrors.Fill,
-                published: topics.WaitAsync
+                published: topics.WaitAsync,
+                passes: restores.PassAsync
             ),
             // v6 accepts topic ids (KIP-516).
             new ControllerHandler<DeleteTopicsRequest, DeleteTopicsResponse>(

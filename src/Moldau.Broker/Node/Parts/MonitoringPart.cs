@@ -70,6 +70,9 @@ internal sealed class MonitoringPart(NodeContext node, NodeRoles roles, LifeSign
         PartitionTable partitions = Part<StoragePart>()!.Partitions;
         switch (part)
         {
+            case BackupPart backup:
+                Metrics.Add(new BackupMetrics(backup.Backup, backup.Services).Create());
+                break;
             case StorePart store:
                 Metrics.Add(store.Metrics);
                 break;

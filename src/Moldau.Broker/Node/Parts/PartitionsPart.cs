@@ -102,7 +102,7 @@ internal sealed class PartitionsPart(
             storage.Partitions,
             assignments,
             mover,
-            new TopicSettings(node.DynamicConfig),
+            new TopicSettings(node.DynamicConfig) { HasReadOnlyTier = StoreOptions.IsReadOnly(options.Values) },
             options,
             node.IncarnationId,
             node.Scheduler,

@@ -17,6 +17,7 @@ internal sealed class StorePart : NodePart
 
     private readonly NodeContext node;
     private readonly IObjectStore? opened;
+    private readonly IObjectStore[] origins;
     private readonly StoreMetrics metrics;
 
     public StorePart(NodeContext node)
@@ -26,13 +27,15 @@ internal sealed class StorePart : NodePart
         try
         {
             opened = node.ReadyStore is null ? StoreOptions.Open(node.Options.Values, node.Scheduler, node.StoreProviders) : null;
+            origins = node.ReadyStore is null ? StoreOptions.OpenOrigins(node.Options.Values, node.Scheduler, node.StoreProviders) : [];
         }
         catch (ConfigException e)
         {
             throw new NodeStartException(e.Message, e);
         }
 
-        node.Store = (node.ReadyStore ?? opened) is { } store ? new MeteredStore(store, metrics) : null;
+        IObjectStore? whole = origins.Length > 0 ? new ReadThroughStore(opened, origins) : opened;
+        node.Store = (node.ReadyStore ?? whole) is { } store ? new MeteredStore(store, metrics) : null;
     }
 
     /// <summary>Gets the metrics of the store; none without one.</summary>
@@ -50,6 +53,7 @@ internal sealed class StorePart : NodePart
     public override Task StopAsync(bool clean)
     {
         opened?.Dispose();
+        Array.ForEach(origins, static origin => origin.Dispose());
         return Task.CompletedTask;
     }
 

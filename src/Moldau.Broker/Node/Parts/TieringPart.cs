@@ -1,3 +1,4 @@
+using Moldau.Broker.Configuration;
 using Moldau.Broker.Publishing;
 using Moldau.Broker.Tiering;
 using Moldau.Broker.Tiering.Cache;
@@ -37,7 +38,7 @@ internal sealed class TieringPart(NodeContext node, IObjectStore store, StorageP
             Metadata = node.RemoteMetadata!,
             Objects = objects,
             Reads = new ColdReads(objects, CacheOptions(), node.Files, node.Scheduler, node.Logger),
-            Claim = new StoreClaim(store, () => storage.Identity.ClusterId, node.Scheduler.Time),
+            Claim = new StoreClaim(store, () => storage.Identity.ClusterId, node.Scheduler.Time) { IsReadOnly = StoreOptions.IsReadOnly(node.Options.Values) },
             Session = node.Session,
             CopyQuota = Quota(
                 RemoteStorageKeys.RemoteLogManagerCopyMaxBytesPerSecond,

@@ -6,7 +6,7 @@ using Moldau.Metadata.Configuration;
 namespace Moldau.Broker.Node.Parts;
 
 /// <summary>Serves the APIs that read and change the metadata, and creates topics automatically.</summary>
-internal sealed class TopicsPart(NodeContext node, StoragePart storage, QuorumPart quorum, NodeReporter reporter) : NodePart
+internal sealed class TopicsPart(NodeContext node, StoragePart storage, QuorumPart quorum, NodeReporter reporter, BackupPart? backup) : NodePart
 {
     /// <summary>Gets the automatic creation of topics. Set by the start.</summary>
     public TopicAutoCreation AutoCreation { get; private set; } = null!;
@@ -24,7 +24,8 @@ internal sealed class TopicsPart(NodeContext node, StoragePart storage, QuorumPa
             .. ControllerHandlerList.ForClients(
                 node.Controllers,
                 new NodeConfigChanges(node.Options.NodeId, node.Logger, node.DynamicConfig, node.Metadata),
-                new TopicPublication(node.Metadata, node.Scheduler)
+                new TopicPublication(node.Metadata, node.Scheduler),
+                new TopicRestoreFilter(backup?.Returns)
             ),
         ];
 

@@ -6,10 +6,11 @@ namespace Moldau.Commands.Storage;
 internal static class StorageCommand
 {
     public static Command Create() =>
-        new Command("storage", "Format the log directories of a node, or show what they belong to.")
+        new Command("storage", "Format the log directories of a node, show what they belong to, or detach copies.")
         {
             StorageFormatCommand.Create(),
             StorageInfoCommand.Create(),
+            StorageDetachCommand.Create(),
             StorageUuidCommand.Create(),
         }.WithExamples(
             "moldau storage format -t $(moldau storage random-uuid) -c server.properties --standalone",

@@ -17,6 +17,7 @@ internal static class TopicCommand
                     TopicTrimCommand.Create(),
                     TopicCopyCommand.Create(),
                     TopicDeleteCommand.Create(),
+                    TopicRestoreCommand.Create(),
                     TopicElectCommand.Create(),
                     TopicMoveCommand.Create(),
                     TopicMovesCommand.Create(),

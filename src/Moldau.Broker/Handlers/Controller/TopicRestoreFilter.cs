@@ -1,0 +1,38 @@
+using Moldau.Broker.Backups.Restoring;
+using Moldau.Broker.Requests;
+using Moldau.Metadata;
+using Moldau.Metadata.Configuration;
+using Moldau.Protocol;
+using Moldau.Protocol.Messages;
+
+namespace Moldau.Broker.Handlers;
+
+/// <summary>Completes a CreateTopics request that restores a deleted topic, before it goes to the controller.</summary>
+/// <param name="returns">Finds the topic; null on a node without a backup.</param>
+internal sealed class TopicRestoreFilter(TopicReturn? returns)
+{
+    /// <summary>Returns whether the request goes on. Otherwise the response has the error.</summary>
+    public async Task<bool> PassAsync(RequestContext<CreateTopicsRequest, CreateTopicsResponse> context)
+    {
+        CreateTopicsRequest request = context.Request;
+        if (context.IsForwarded || !request.Topics.Any(static topic => topic.Configs.Any(static config => config.Name == RestoredTopicId.Key)))
+            return true;
+        CreateTopicsRequest.CreatableTopic first = request.Topics[0];
+        // Before the backup is asked, whose answers tell which topics there were.
+        ApiError error = RestoredTopicId.Authorize(context.Access, first.Name);
+        if (!error.IsFailure)
+        {
+            error =
+                request.Topics.Count > 1 || first.Configs.Count > 1 ? new ApiError(ErrorCode.InvalidRequest, "A topic is restored alone, and with the settings that it had.")
+                : returns is null ? new ApiError(ErrorCode.InvalidConfig, $"This node keeps no backup: deleted topics can be restored only with {BackupConfigKeys.Enable.Name}=true.")
+                : await returns.CompleteAsync(first, first.Configs[0].Value ?? "", context.Cancellation);
+        }
+
+        if (!error.IsFailure)
+            return true;
+        ControllerErrors.Fill(request, context.Response, error.Code, context.Version);
+        foreach (CreateTopicsResponse.CreatableTopicResult result in context.Response.Topics)
+            result.ErrorMessage = error.Message;
+        return false;
+    }
+}

@@ -1,0 +1,68 @@
+using System.CommandLine;
+using Moldau.Broker.Backups.Restoring;
+using Moldau.Commands.Stores;
+using Moldau.ObjectStores;
+using Moldau.Operations;
+using Moldau.Output;
+using Moldau.Starting;
+
+namespace Moldau.Commands.Storage;
+
+/// <summary><c>moldau storage detach</c>.</summary>
+internal static class StorageDetachCommand
+{
+    private static readonly Argument<string[]> Directories = new("DIR")
+    {
+        Description = "The copied directory of each broker; they become the nodes 1, 2 and so on. Join several of one broker with commas, that of the metadata log first.",
+        Arity = ArgumentArity.OneOrMore,
+    };
+
+    private static readonly Option<string?> Cluster = new("--cluster")
+    {
+        Description = "The addresses of the new nodes, as for 'moldau start --cluster'. Needed for more than one.",
+        HelpName = "HOST:PORT,...",
+    };
+
+    private static readonly Option<string?> From = new("--from")
+    {
+        Description = "The store of the original, if it has tiered topics. The copy only reads from it.",
+        HelpName = "URL",
+    };
+
+    public static Command Create()
+    {
+        var command = new Command("detach", "Make copies of the directories of brokers a cluster of their own, which cannot disturb the original.")
+        {
+            Directories,
+            Cluster,
+            From,
+            Confirmation.Yes,
+        };
+        command.SetAction(static (parsed, _) => RunAsync(parsed));
+        return command.WithExamples("moldau storage detach copy", "moldau storage detach copy1 copy2 copy3 --cluster host1:9092,host2:9092,host3:9092");
+    }
+
+    private static async Task<int> RunAsync(ParseResult parsed)
+    {
+        string[][] nodes = [.. parsed.GetValue(Directories)!.Select(static node => node.Split(',').Select(FullPath).ToArray())];
+        string? cluster = parsed.GetValue(Cluster),
+            origin = parsed.GetValue(From) is { } url ? RestoreCommand.Portable(url) : null;
+        if ((cluster is null ? 1 : ClusterAddresses.Parse(cluster).Length) != nodes.Length)
+            throw new UsageException($"--cluster: expected an address for each of the {nodes.Length} nodes");
+        if (origin is not null)
+            StoreSettings.Parse(origin);
+        using var signals = new StopSignals();
+        if (!await Confirmation.AskAsync(parsed, "These directories can never join their old cluster again. Are they copies?", signals.Token))
+            return ExitCode.Failure;
+        var detachment = new CopyDetachment(OfflineNode.Files, nodes, OfflineNode.Scheduler);
+        Console.Out.WriteLine($"The copies are the cluster {detachment.Run(cluster, origin)} now. Start it with:");
+        foreach (string[] node in nodes)
+            Console.Out.WriteLine(Terminal.Printable($"  moldau start --data {string.Join(',', node)}"));
+        if (detachment.EmptyPartitions.Count > 0)
+            Terminal.Warning($"these partitions are empty, because none of their replicas was copied: {string.Join(", ", detachment.EmptyPartitions)}");
+        return ExitCode.Success;
+    }
+
+    private static string FullPath(string directory) =>
+        directory.Length > 0 ? Path.TrimEndingDirectorySeparator(Path.GetFullPath(directory)) : throw new UsageException("the name of a directory is empty");
+}

@@ -1,0 +1,115 @@
+using System.Globalization;
+using Moldau.Broker;
+using Moldau.Broker.Configuration;
+using Moldau.Broker.Peers;
+using Moldau.Client;
+using Moldau.Client.Connections;
+using Moldau.Commands.Storage;
+using Moldau.Metadata.Configuration;
+using Moldau.Protocol;
+using Moldau.Protocol.Messages;
+using Moldau.Protocol.Transport;
+using Moldau.Storage;
+using Moldau.Storage.Checkpoints;
+using Moldau.Storage.Files;
+
+namespace Moldau.Starting;
+
+/// <summary>
+/// Keeps a copy of a node's directory from starting beside its original, whose place in the quorum, registration and store it would take.
+/// The directory remembers the address of its last run. A node with another address asks there: if it has moved, nobody answers in its name.
+/// </summary>
+internal sealed class CopyGuard(NodeOptions options, IFileSystem files)
+{
+    private const string FileName = ".moldau_address";
+    private const int FileBytesMax = 1024;
+    private const sbyte Brokers = 1,
+        Controllers = 2;
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
+
+    private bool IsBroker => NodeRoles.OrBoth(options.Values).IsBroker;
+
+    /// <summary>Checks that the node does not run elsewhere.</summary>
+    /// <exception cref="NodeStartException">It does.</exception>
+    public async Task CheckAsync()
+    {
+        if (ReadLast() is not var (host, port, clusterId) || AddressIn(options.Listeners) == $"{host}:{port}" || !await AnswersAsync(host, port, clusterId))
+            return;
+        throw new NodeStartException(
+            $"{options.MetadataLogDir} is a copy: node {options.NodeId} of its cluster runs at {host}:{port}. 'moldau storage detach' makes copies "
+                + "a cluster of their own. To move the node instead, stop it there first"
+        );
+    }
+
+    /// <summary>Remembers the address of a node that has started.</summary>
+    public void Remember(IEnumerable<ListenerOptions> bound)
+    {
+        try
+        {
+            if (AddressIn(bound) is { } address && AtomicFile.Read(files, options.MetadataLogDir, FileName, FileBytesMax) != address)
+                AtomicFile.Write(files, options.MetadataLogDir, FileName, address);
+        }
+        catch (IOException failure)
+        {
+            Output.Terminal.Warning($"a copy of {options.MetadataLogDir} will not be recognised: {failure.Message}");
+        }
+    }
+
+    private string? AddressIn(IEnumerable<ListenerOptions> listeners)
+    {
+        string name = IsBroker ? NodeSecurity.ListenerOfBrokers(options.Values) : options.ControllerListeners[0].Name;
+        return listeners.FirstOrDefault(each => string.Equals(each.Name, name, StringComparison.OrdinalIgnoreCase)) is { } own
+            ? string.Create(CultureInfo.InvariantCulture, $"{own.AdvertisedHost}:{own.AdvertisedPort}")
+            : null;
+    }
+
+    // The start reports a directory that cannot be read.
+    private (string Host, int Port, string ClusterId)? ReadLast()
+    {
+        try
+        {
+            return
+                AtomicFile.Read(files, options.MetadataLogDir, FileName, FileBytesMax) is { } text
+                && text.LastIndexOf(':') is > 0 and var colon
+                && ushort.TryParse(text.AsSpan(colon + 1), CultureInfo.InvariantCulture, out ushort port)
+                && MetaProperties.Read(files, options.MetadataLogDir) is { } properties
+                ? (text[..colon], port, properties.ClusterId)
+                : null;
+        }
+        catch (IOException)
+        {
+            return null;
+        }
+    }
+
+    private async Task<bool> AnswersAsync(string host, int port, string clusterId)
+    {
+        var peer = new PeerConnection(new SocketTransport(), OfflineNode.Scheduler, () =>
+            new ClientOptions
+            {
+                BootstrapServers = [],
+                ClientId = $"copy-check-{options.NodeId}",
+                ConnectTimeout = Patience,
+                RequestTimeout = Patience,
+                Security = IsBroker ? NodeSecurity.ToBrokers(options.Values) : NodeSecurity.ToControllers(options.Values),
+            }
+        );
+        try
+        {
+            KafkaConnection connection = await peer.ToAsync(host, port);
+            DescribeClusterResponse answer = await connection.SendAsync(new DescribeClusterRequest { EndpointType = IsBroker ? Brokers : Controllers });
+            // Another node of the cluster may have got the address.
+            return answer.ClusterId == clusterId
+                && answer.Brokers.Where(each => each.Host == host && each.Port == port).Select(static each => each.BrokerId).SequenceEqual([options.NodeId]);
+        }
+        catch (Exception silent)
+            when (silent is KafkaException or ConfigException or UnsupportedApiException or MessageVersionException or WireFormatException or OperationCanceledException)
+        {
+            return false;
+        }
+        finally
+        {
+            await peer.CloseAsync();
+        }
+    }
+}
