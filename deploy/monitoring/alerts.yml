@@ -110,6 +110,13 @@ groups:
         annotations:
           summary: "{{ $value }} partitions on {{ $labels.instance }} have a transaction that hangs: readers of committed records cannot go on"
 
+      - alert: MoldauBackupBehind
+        expr: moldau_backup_age_seconds > moldau_backup_target_age_seconds
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The newest complete backup that {{ $labels.instance }} finds is {{ $value | humanizeDuration }} old"
+
       - alert: MoldauSlowProduce
         expr: kafka_network_requestmetrics_totaltimems{request="Produce",quantile="0.99"} > 1000
         for: 10m

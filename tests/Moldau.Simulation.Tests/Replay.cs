@@ -119,6 +119,7 @@ internal static class Replay
     {
         SortedDictionary<string, Func<ulong, Action<string>?, ulong>> all = new(StringComparer.Ordinal)
         {
+            ["backup"] = Backups.BackupScenario.Play,
             ["cluster"] = ClusterScenario.Play,
             ["echo"] = EchoScenario.Play,
             ["groups"] = GroupsScenario.Play,

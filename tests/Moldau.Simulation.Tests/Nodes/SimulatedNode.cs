@@ -39,6 +39,9 @@ internal sealed class SimulatedNode
     /// <summary>The node in the running process, from the beginning of its start; null: no process runs.</summary>
     public BrokerNode? Running => Host.Process is null ? null : node;
 
+    /// <summary>The object store of the node; null: none.</summary>
+    public ObjectStores.IObjectStore? Store { get; set; }
+
     /// <summary>How often it has been started.</summary>
     public int Boots { get; private set; }
 
@@ -151,7 +154,10 @@ internal sealed class SimulatedNode
             process.Files,
             process.Scheduler,
             loggers
-        );
+        )
+        {
+            Store = Store,
+        };
         try
         {
             await starting.StartAsync();

@@ -1,0 +1,229 @@
+using System.Collections.Concurrent;
+using System.Diagnostics;
+using System.Globalization;
+using System.Text;
+using System.Text.Json;
+using Moldau.Client;
+using Moldau.Client.Admin;
+using Moldau.Client.Consuming;
+using Moldau.Client.Producing;
+using Moldau.Processes;
+using Moldau.Protocol;
+
+namespace Moldau.Cli.Tests;
+
+/// <summary>Tests <c>moldau restore</c>, <c>topic restore</c> and <c>storage detach</c> with real processes.</summary>
+public sealed class RestoreTests : IAsyncDisposable
+{
+    private const int AgeMs = 6000;
+    private const string Secret = "0123456789abcdef0123456789abcdef";
+
+    private readonly string folder = Directory.CreateTempSubdirectory("moldau-restore-").FullName;
+    private readonly List<NodeProcess> started = [];
+
+    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
+
+    private string Store => Directory.CreateDirectory(Path.Combine(folder, "store")).FullName;
+
+    private Dictionary<string, string> BackupSettings =>
+        new()
+        {
+            ["moldau.store"] = Store,
+            ["moldau.backup.enable"] = "true",
+            ["moldau.backup.age.ms"] = $"{AgeMs}",
+            ["moldau.backup.secret"] = Secret,
+            ["moldau.backup.segment.bytes"] = "16384",
+            ["offsets.topic.num.partitions"] = "3",
+            ["transaction.state.log.num.partitions"] = "3",
+        };
+
+    [Fact]
+    [Trait("category", "full")]
+    public async Task A_deleted_topic_returns_a_copy_starts_only_detached_and_a_drill_runs_beside_the_original()
+    {
+        NodeProcess old = (await StartAsync(Single("old") with { Settings = BackupSettings }))[0];
+        (await RunAsync(old, "a\nb\n", "produce", "lines")).Succeeded();
+        (await RunAsync(old, null, "topic", "delete", "lines")).Succeeded();
+        (await RunAsync(old, null, "topic", "restore", "lines")).Succeeded();
+        Assert.Equal(["a", "b"], await ConsumeAsync(old));
+        Assert.Equal(0, await old.StopAsync());
+        NodeSetup copy = Single("copy"),
+            drill = Single("drill");
+        Copy(old.Setup.DataFolder, copy.DataFolder);
+        old.Start();
+        await old.ServingAsync(Cancellation);
+
+        Finished refused = await RunAsync(old, null, "start", "--data", copy.DataFolder, "--listen", copy.Bootstrap);
+        Assert.Contains("moldau storage detach", refused.Errors, StringComparison.Ordinal);
+        (await RunAsync(old, null, "storage", "detach", copy.DataFolder, "--yes")).Succeeded();
+        Assert.Contains("may be cut", (await RunAsync(old, null, "restore", "--from", Store, "--data", drill.DataFolder)).Succeeded().Output, StringComparison.Ordinal);
+        foreach (NodeProcess other in await StartAsync(copy, drill))
+            Assert.Equal(["a", "b"], await ConsumeAsync(other));
+        Assert.Equal(1, (await RunAsync(old, null, "restore", "--from", Store, "--data", old.Setup.DataFolder)).ExitCode);
+    }
+
+    [Fact]
+    [Trait("category", "long")]
+    public async Task Three_nodes_under_load_lose_their_disks_and_the_restored_cluster_has_everything_older_than_the_chosen_time()
+    {
+        string registry = $"127.0.0.1:{FreePorts.NextPair()}";
+        Dictionary<string, string> withRegistry = new() { ["moldau.registry.listener"] = registry };
+        NodeProcess[] old = await StartAsync([.. NodeSetup.OfCluster(Path.Combine(folder, "old"), 3).Select((each, i) => each with { Settings = i > 0 ? BackupSettings : BackupSettings.Concat(withRegistry).ToDictionary() })]);
+        string schema = Path.Combine(folder, "order.avsc");
+        await File.WriteAllTextAsync(schema, """{"type":"record","name":"Order","fields":[{"name":"id","type":"long"}]}""", Cancellation);
+        (await RunAsync(old[0], null, "schema", "register", "orders-value", schema, "--registry", $"http://{registry}")).Succeeded();
+        var load = new Load();
+        long lostAtMs = await load.RunUntilLossAsync(old);
+        Directory.Delete(Path.Combine(folder, "old"), recursive: true);
+
+        IReadOnlyList<NodeSetup> setups = NodeSetup.OfCluster(Path.Combine(folder, "new"), 3);
+        string made = Path.Combine(folder, "made");
+        Finished restore = await RunAsync(old[0], null, "restore", "--from", Store, "--data", made, "--cluster", setups[0].Seat!.Addresses, "--take-over", "--download", "0", "--set", $"moldau.backup.secret={Secret}", "--json");
+        using JsonDocument report = JsonDocument.Parse(restore.Succeeded().Output);
+        long completeMs = report.RootElement.GetProperty("completeUpTo").GetDateTimeOffset().ToUnixTimeMilliseconds();
+        Assert.InRange(lostAtMs - completeMs, 0, AgeMs);
+        foreach (NodeSetup setup in setups)
+            Directory.Move(Path.Combine(made, $"node{setup.Seat!.Node}"), Path.Combine(Directory.CreateDirectory(setup.Folder).FullName, "data"));
+        NodeProcess[] restored = await StartAsync([setups[0] with { Settings = withRegistry }, .. setups.Skip(1)]);
+        await load.CheckAsync(restored, completeMs);
+        Assert.Contains("Order", (await RunAsync(restored[0], null, "schema", "show", "orders-value", "--registry", $"http://{registry}")).Succeeded().Output, StringComparison.Ordinal);
+        (await RunAsync(restored[0], null, "schema", "register", "other-value", schema, "--registry", $"http://{registry}")).Succeeded();
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        foreach (NodeProcess node in started)
+            await node.DisposeAsync();
+        Directory.Delete(folder, recursive: true);
+    }
+
+    private static Task<Finished> RunAsync(NodeProcess node, string? input, params string[] arguments) =>
+        ChildProcess.RunAsync(MoldauCli.Executable, arguments, input, new Dictionary<string, string> { ["MOLDAU_BOOTSTRAP"] = node.Setup.Bootstrap }, TimeSpan.FromMinutes(1), Cancellation);
+
+    private static async Task<string[]> ConsumeAsync(NodeProcess node) =>
+        (await RunAsync(node, null, "consume", "lines", "--from", "beginning", "--exit-at-end")).Succeeded().Lines;
+
+    private static void Copy(string from, string to)
+    {
+        foreach (string file in Directory.GetFiles(from, "*", SearchOption.AllDirectories))
+        {
+            string target = Path.Combine(to, Path.GetRelativePath(from, file));
+            Directory.CreateDirectory(Path.GetDirectoryName(target)!);
+            File.Copy(file, target);
+        }
+    }
+
+    private NodeSetup Single(string name) => new(Path.Combine(folder, name), FreePorts.NextPair());
+
+    private async Task<NodeProcess[]> StartAsync(params NodeSetup[] setups)
+    {
+        var program = new MoldauProgram(MoldauCli.Executable);
+        NodeProcess[] nodes = [.. setups.Select(setup => new NodeProcess(program, setup))];
+        started.AddRange(nodes);
+        foreach (NodeProcess node in nodes)
+        {
+            await program.PrepareAsync(node.Setup, Cancellation);
+            node.Start();
+        }
+
+        await Task.WhenAll(nodes.Select(static node => node.ServingAsync(Cancellation)));
+        return nodes;
+    }
+
+    /// <summary>Writes numbers in transactions, of which each third is aborted, while a group reads them and commits.</summary>
+    private sealed class Load
+    {
+        private const string Topic = "orders";
+        private const int Partitions = 3,
+            PerTransaction = 6;
+
+        private readonly ConcurrentQueue<(int Number, TopicPartition Partition, long Offset, long AtMs)> consumed = new();
+
+        private static long NowMs => DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
+
+        /// <summary>Runs the load, kills the nodes in the middle of it, and returns when that was.</summary>
+        public async Task<long> RunUntilLossAsync(NodeProcess[] nodes)
+        {
+            KafkaClient client = ClientOf(nodes);
+            (await client.Admin.Topics.CreateAsync([new NewTopic(Topic, Partitions, 3)], cancellation: Cancellation))[0].ThrowIfFailed();
+            await client.Admin.ScramUsers.SetAsync("alice", "her password", cancellation: Cancellation);
+            using var lost = CancellationTokenSource.CreateLinkedTokenSource(Cancellation);
+            Task[] work = [ProduceAsync(client, 0, int.MaxValue, lost.Token), ConsumeAsync(client, static () => false, lost.Token)];
+            using var pace = new PeriodicTimer(TimeSpan.FromMilliseconds(100));
+            while (consumed.Count < 500 || NowMs - consumed.First().AtMs < 2 * AgeMs)
+            {
+                await await Task.WhenAny([.. work, pace.WaitForNextTickAsync(Cancellation).AsTask()]);
+            }
+
+            await Task.WhenAll(nodes.Select(static node => node.KillAsync()));
+            long lostAtMs = NowMs;
+            await lost.CancelAsync();
+            await client.DisposeAsync();
+            await Task.WhenAll(work).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+            return lostAtMs;
+        }
+
+        /// <summary>Checks the records, and that the producer and the group go on.</summary>
+        public async Task CheckAsync(NodeProcess[] nodes, long completeMs)
+        {
+            const int FirstNew = 600_000_000;
+            await using KafkaClient client = ClientOf(nodes);
+            Assert.Equal("alice", (await client.Admin.ScramUsers.ListAsync(Cancellation)).Single().Name);
+            var before = consumed.ToArray();
+            var inTime = before.Where(each => each.AtMs < completeMs).ToArray();
+            Assert.NotEmpty(inTime);
+            consumed.Clear();
+            await ProduceAsync(client, FirstNew, 1, Cancellation);
+            bool HasAllNew() => consumed.Count(static each => each.Number >= FirstNew) == PerTransaction;
+            await ConsumeAsync(client, HasAllNew, Cancellation);
+            var resumed = consumed.ToArray();
+            consumed.Clear();
+            await ConsumeAsync(client, HasAllNew, Cancellation, group: "from-the-start");
+            Assert.Subset(consumed.Select(Place).ToHashSet(), inTime.Select(Place).ToHashSet());
+            Assert.DoesNotContain(consumed, static each => each.Number / PerTransaction % 3 == 2);
+            Assert.Empty(resumed.Select(Place).Intersect(inTime.Select(Place)));
+            Assert.Subset(before.Concat(resumed).Select(Place).ToHashSet(), consumed.Select(Place).ToHashSet());
+
+            static (int, TopicPartition, long) Place((int Number, TopicPartition Partition, long Offset, long AtMs) each) => (each.Number, each.Partition, each.Offset);
+        }
+
+        private static KafkaClient ClientOf(NodeProcess[] nodes) => new(new ClientOptions { BootstrapServers = [.. nodes.Select(static node => node.Setup.Bootstrap)] });
+
+        private static async Task ProduceAsync(KafkaClient client, int number, int transactions, CancellationToken cancellation)
+        {
+            await using var producer = new Producer(client, new ProducerOptions { TransactionalId = "shop" });
+            for (; transactions > 0; transactions--)
+            {
+                Transaction transaction = await producer.BeginTransactionAsync(cancellation: cancellation);
+                bool aborts = number / PerTransaction % 3 == 2;
+                for (int i = 0; i < PerTransaction; i++, number++)
+                    await transaction.ProduceAsync(new ProducerRecord(Topic, Encoding.UTF8.GetBytes($"{number}".PadRight(200))) { Partition = i % Partitions }, cancellation);
+                await (aborts ? transaction.AbortAsync() : transaction.CommitAsync(cancellation));
+            }
+        }
+
+        // A record gets its time after its offset was committed.
+        private async Task ConsumeAsync(KafkaClient client, Func<bool> isDone, CancellationToken cancellation, string group = "billing")
+        {
+            var options = new ConsumerOptions { GroupId = group, AutoCommit = false, OffsetReset = OffsetReset.Earliest, IsolationLevel = IsolationLevel.ReadCommitted, CloseTimeout = TimeSpan.FromSeconds(1) };
+            await using var consumer = new Consumer(client, options);
+            consumer.Subscribe([Topic]);
+            for (long begin = Stopwatch.GetTimestamp(); !isDone(); Assert.InRange(Stopwatch.GetElapsedTime(begin).TotalMinutes, 0, 3))
+            {
+                IReadOnlyList<ConsumedRecord> records = await consumer.PollAsync(TimeSpan.FromMilliseconds(200), cancellation);
+                long atMs = long.MaxValue;
+                try
+                {
+                    if (records.Count > 0)
+                        await consumer.CommitAsync(cancellation);
+                    atMs = NowMs;
+                }
+                finally
+                {
+                    foreach (ConsumedRecord record in records)
+                        consumed.Enqueue((int.Parse(Encoding.UTF8.GetString(record.Value.Span), CultureInfo.InvariantCulture), record.Partition, record.Offset, atMs));
+                }
+            }
+        }
+    }
+}

@@ -1,0 +1,260 @@
+using System.Text;
+using Moldau.Broker.Backups;
+using Moldau.Broker.Backups.Restoring;
+using Moldau.Broker.Node.Parts;
+using Moldau.Client;
+using Moldau.Client.Admin;
+using Moldau.Client.Consuming;
+using Moldau.Client.Producing;
+using Moldau.ObjectStores;
+using Moldau.Protocol;
+using Moldau.Simulation.Tests.Clients;
+using Moldau.Simulation.Tests.Clusters;
+using Moldau.Simulation.Tests.Nodes;
+using Moldau.Tiering.Backups;
+using Moldau.Tiering.Objects;
+
+namespace Moldau.Simulation.Tests.Backups;
+
+/// <summary>A simulated cluster with a store, which keeps a backup or was restored from one. Called from the driver.</summary>
+internal sealed class SavedCluster
+{
+    public const string Data = "/data",
+        Secret = "0123456789abcdef0123456789abcdef";
+
+    public static readonly TimeSpan Age = TimeSpan.FromSeconds(3);
+
+    private readonly SimulatedWorld world;
+    private Task supervising = Task.CompletedTask;
+
+    private SavedCluster(SimulatedWorld world, string name, int nodes)
+    {
+        this.world = world;
+        string[] hosts = [.. Enumerable.Range(1, nodes).Select(id => $"{name}{id}")];
+        Servers = [.. hosts.Select(static host => $"{host}:{SimulatedNode.Port}")];
+        Nodes = [.. hosts.Select((host, index) => new SimulatedNode(world, host) { NeedsOthers = true, Properties = PropertiesOf(hosts, index) })];
+    }
+
+    /// <summary>The settings of a topic whose segments are small, and leave the disk at once.</summary>
+    public static string[] Tiered => ["internal.segment.bytes=2048", "remote.storage.enable=true", "local.retention.bytes=1"];
+
+    /// <summary>The settings of a topic that is compacted as early as possible.</summary>
+    public static string[] Compacted =>
+        ["internal.segment.bytes=1024", "cleanup.policy=compact", "delete.retention.ms=1000", "min.cleanable.dirty.ratio=0.01"];
+
+    public IReadOnlyList<SimulatedNode> Nodes { get; }
+
+    public IReadOnlyList<string> Servers { get; }
+
+    public RestoreReport Report { get; private set; } = null!;
+
+    /// <summary>A client on the driver.</summary>
+    public KafkaClient Client => field ??= ManagedClient.On(world.Driver, Servers);
+
+    public NodeBackup Backup => Nodes[0].Running!.Part<BackupPart>().Backup;
+
+    public long NowMs => world.Driver.Scheduler.Time.GetUtcNow().ToUnixTimeMilliseconds();
+
+    /// <summary>Starts a new cluster with a backup.</summary>
+    public static Task<SavedCluster> StartAsync(SimulatedWorld world, IObjectStore store, int nodes, params string[] settings) =>
+        new SavedCluster(world, "old", nodes).StartAsync(store, ["moldau.backup.enable=true", .. settings]);
+
+    /// <summary>Restores a backup onto new machines, and starts them.</summary>
+    /// <param name="world">The world.</param>
+    /// <param name="origin">The store with the backup.</param>
+    /// <param name="name">What the names of the machines begin with.</param>
+    /// <param name="nodes">Their number.</param>
+    /// <param name="change">Changes the options.</param>
+    /// <param name="own">The store of a drill, in which it keeps a backup.</param>
+    public static async Task<SavedCluster> RestoreAsync(
+        SimulatedWorld world,
+        IObjectStore origin,
+        string name,
+        int nodes,
+        Func<RestoreOptions, RestoreOptions>? change = null,
+        IObjectStore? own = null
+    )
+    {
+        var cluster = new SavedCluster(world, name, nodes);
+        var options = new RestoreOptions(origin, "origin", [.. cluster.Nodes.Select(static node => new NewNode(node.Host.Disk, Data))])
+        {
+            Cluster = nodes == 1 ? null : string.Join(',', cluster.Servers),
+            OpenOrigin = static url => throw new BrokenPromiseException($"the backup names the origin {url}"),
+        };
+        options = change?.Invoke(options) ?? options;
+        cluster.Report = await ClusterRestore.RunAsync(options, world.Driver.Scheduler, CancellationToken.None);
+        // What was not flushed does not count.
+        foreach (SimulatedNode node in cluster.Nodes)
+            node.Host.PowerCut();
+        string[] settings = [.. cluster.Report.Settings.Select(static each => $"{each.Key}={each.Value}")];
+        return await cluster.StartAsync(
+            options.TakesOver ? origin : settings.Length > 0 || own is not null ? new ReadThroughStore(own, [origin]) : null,
+            own is null ? settings : [.. settings, "moldau.store=own", "moldau.backup.enable=true"]
+        );
+    }
+
+    /// <summary>Returns the state of a backup, and throws unless the store has every object that it names.</summary>
+    public static async Task<BackupState> VerifyAsync(MemoryObjectStore store)
+    {
+        var reader = new BackupReader(store);
+        BackupState state = await reader.RefreshAsync(BackupState.Empty, CancellationToken.None);
+        foreach (SavedLog log in state.Metadata is null ? [] : new BackupGarbage(state).Logs.Select(static each => each.Log))
+        {
+            foreach (TailPiece piece in log.Tail)
+                await reader.ReadAsync(piece, CancellationToken.None);
+            foreach (SavedSegment own in (await reader.ReadCatalogAsync(log, CancellationToken.None)).Where(static each => !each.IsTiered))
+            {
+                if (SegmentKey.Of(own.Segment).Path + SegmentKey.LogSuffix is var key && store.Find(key) is null)
+                    throw new BrokenPromiseException($"the backup needs {key}, which was deleted");
+            }
+        }
+
+        return state;
+    }
+
+    public Task CreateAsync(string topic, int partitions, params string[] settings) =>
+        TopicKeeper.CreateAsync(
+            world.Driver,
+            Client,
+            new NewTopic(topic, partitions, (short)Math.Min(3, Nodes.Count))
+            {
+                Configs = settings.Select(static each => each.Split('=')).ToDictionary(static each => each[0], static each => each[1]),
+            }
+        );
+
+    public Producer NewProducer(string? transactionalId = null) =>
+        new(
+            Client,
+            new ProducerOptions
+            {
+                DeliveryTimeout = ManagedClient.Patience,
+                BlockTimeout = ManagedClient.Patience,
+                TransactionalId = transactionalId,
+            }
+        );
+
+    /// <summary>Returns a record of about 100 bytes, or a tombstone.</summary>
+    public static ProducerRecord RecordOf(string topic, int partition, string key, string? value) =>
+        new(topic, Encoding.UTF8.GetBytes(key), value is null ? null : Encoding.UTF8.GetBytes(value.PadRight(100))) { Partition = partition };
+
+    /// <summary>Writes numbered records, each in a batch of its own.</summary>
+    public async Task ProduceAsync(string topic, int first, int count, int partition = 0)
+    {
+        await using Producer producer = NewProducer();
+        foreach (int number in Enumerable.Range(first, count))
+            await producer.ProduceAsync(RecordOf(topic, partition, $"k{number}", $"{number}"));
+    }
+
+    public async Task<long> OffsetAsync(string topic, int partition, OffsetSpec which)
+    {
+        while (true)
+        {
+            ListedOffset listed = (await ManagedClient.AskAsync(world.Driver, () => Client.Admin.Partitions.ListOffsetsAsync([new TopicPartition(topic, partition)], which)))[0];
+            if (listed.Error == ErrorCode.None)
+                return listed.Offset;
+            await PauseAsync(TimeSpan.FromMilliseconds(200));
+        }
+    }
+
+    /// <summary>Reads the committed records of a partition. An open transaction keeps it from ending.</summary>
+    public async Task<List<(long Offset, string Key, string? Value)>> ReadAsync(string topic, int partition = 0)
+    {
+        var name = new TopicPartition(topic, partition);
+        long end = await OffsetAsync(topic, partition, OffsetSpec.Latest);
+        await using var consumer = new Consumer(Client, new ConsumerOptions { OffsetReset = OffsetReset.Earliest, IsolationLevel = IsolationLevel.ReadCommitted });
+        consumer.Assign([name]);
+        List<(long, string, string?)> records = [];
+        while (!(consumer.Position(name) >= end))
+        {
+            foreach (ConsumedRecord each in await ManagedClient.PollAsync(consumer, TimeSpan.FromMilliseconds(100)))
+                records.Add((each.Offset, Encoding.UTF8.GetString(each.Key.Span), each.Value.HasValue ? Encoding.UTF8.GetString(each.Value.Span).Trim() : null));
+        }
+
+        return records;
+    }
+
+    public Task PauseAsync(TimeSpan time) => world.Driver.Scheduler.Delay(time);
+
+    /// <summary>Waits until something holds. The world's limit of time ends the wait for what never does.</summary>
+    public async Task UntilAsync(Func<bool> holds)
+    {
+        while (!holds())
+            await PauseAsync(TimeSpan.FromMilliseconds(100));
+    }
+
+    /// <summary>Waits until the backup has everything that was committed before the call.</summary>
+    public Task SavedAsync()
+    {
+        long nowMs = NowMs;
+        return UntilAsync(() =>
+            Nodes.Any(node => node.IsServing && node.Running?.Part<BackupPart>().Backup.State.Cover() is { UnsavedPartitions: 0 } cover && cover.CompleteAtMs > nowMs)
+        );
+    }
+
+    /// <summary>Ends all nodes at once, for good.</summary>
+    public async Task LoseAsync()
+    {
+        foreach (SimulatedNode node in Nodes)
+        {
+            node.IsSupervised = false;
+            node.Host.Resume();
+            node.Host.PowerCut();
+        }
+
+        await supervising;
+    }
+
+    private static SortedDictionary<string, string> PropertiesOf(string[] hosts, int index)
+    {
+        string replicas = $"{Math.Min(3, hosts.Length)}";
+        SortedDictionary<string, string> properties = new(StringComparer.Ordinal)
+        {
+            ["node.id"] = $"{index + 1}",
+            ["log.dirs"] = Data,
+            ["listeners"] = $"PLAINTEXT://{hosts[index]}:{SimulatedNode.Port}",
+            ["offsets.topic.replication.factor"] = replicas,
+            ["offsets.topic.num.partitions"] = "2",
+            ["transaction.state.log.replication.factor"] = replicas,
+            ["transaction.state.log.num.partitions"] = "1",
+            ["transaction.state.log.min.isr"] = "1",
+            ["share.coordinator.state.topic.replication.factor"] = replicas,
+            ["share.coordinator.state.topic.num.partitions"] = "1",
+            ["share.coordinator.state.topic.min.isr"] = "1",
+            ["rlmm.config.remote.log.metadata.topic.num.partitions"] = "2",
+            ["group.initial.rebalance.delay.ms"] = "0",
+            ["log.initial.task.delay.ms"] = "500",
+            ["log.retention.check.interval.ms"] = "1000",
+            ["log.cleaner.backoff.ms"] = "1000",
+            ["log.cleaner.dedupe.buffer.size"] = "1048576",
+            ["remote.log.manager.task.interval.ms"] = "1000",
+            ["moldau.journal.bytes"] = "0",
+            ["moldau.backup.age.ms"] = $"{Age.TotalMilliseconds}",
+            ["moldau.backup.segment.bytes"] = "3000",
+            ["moldau.backup.delete.delay.ms"] = "0",
+        };
+        if (hosts.Length == 1)
+            return properties;
+        bool isVoter = index < 3;
+        properties["process.roles"] = isVoter ? SimulatedCluster.Both : SimulatedCluster.Broker;
+        properties["listeners"] += isVoter ? $",CONTROLLER://{hosts[index]}:{SimulatedCluster.ControllerPort}" : "";
+        properties["controller.listener.names"] = "CONTROLLER";
+        properties["controller.quorum.voters"] = string.Join(',', hosts.Take(3).Select(static (host, i) => $"{i + 1}@{host}:{SimulatedCluster.ControllerPort}"));
+        return properties;
+    }
+
+    private async Task<SavedCluster> StartAsync(IObjectStore? store, string[] settings)
+    {
+        foreach (SimulatedNode node in Nodes)
+        {
+            node.Store = store;
+            node.Properties["remote.log.storage.system.enable"] = store is null ? "false" : "true";
+            foreach (string[] setting in settings.Select(static each => each.Split('=', 2)))
+                node.Properties[setting[0]] = setting[1];
+        }
+
+        supervising = Task.WhenAll(Nodes.Select(static node => node.SuperviseAsync()));
+        foreach (SimulatedNode node in Nodes)
+            await node.ServingAsync();
+        return this;
+    }
+}
