@@ -50,7 +50,7 @@ internal sealed class MetadataSaver(BackupServices services, TopicSettings setti
 
     /// <summary>Returns the state with the metadata of an image, unless it has newer ones.</summary>
     /// <exception cref="BackupException">The backup is that of another cluster.</exception>
-    public async Task<BackupState> SaveAsync(BackupState state, MetadataImage image, long nowMs, CancellationToken cancellation)
+    public async Task<BackupState> SaveAsync(BackupState state, MetadataImage image, RoundHeader round, CancellationToken cancellation)
     {
         SavedMetadata? saved = state.Metadata;
         if (saved is not null && saved.ClusterId != clusterId)
@@ -62,13 +62,12 @@ internal sealed class MetadataSaver(BackupServices services, TopicSettings setti
         }
 
         long offset = image.Provenance.LastContainedOffset;
-        // Of two objects with one offset the random part of the key would decide.
-        if (saved?.Offset >= offset)
+        if (saved?.Offset > offset)
             return state;
-        SavedMetadata next = Describe(saved, image, nowMs);
+        SavedMetadata next = Describe(saved, image, round.TimeMs);
         if (saved is not null && BackupCodec.Encode(next with { Offset = saved.Offset }).AsSpan().SequenceEqual(BackupCodec.Encode(saved)))
             return state;
-        string key = BackupKeys.Metadata(offset, services.Random());
+        string key = BackupKeys.Metadata(offset, round.TimeMs, round.NodeId);
         await services.PutAsync(key, BackupCodec.Encode(next), cancellation);
         return state with { Metadata = next, MetadataKey = key };
     }

@@ -155,6 +155,10 @@ internal sealed class NodeBackup(BackupServices services, RoundWriter writer, Me
             services.Failed(what, failure);
             return false;
         }
+        catch (OperationCanceledException) when (stopping.IsCancellationRequested)
+        {
+            return false;
+        }
     }
 
     private void Review()

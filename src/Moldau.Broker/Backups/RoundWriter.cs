@@ -43,7 +43,7 @@ internal sealed class RoundWriter(BackupServices services, MetadataSaver metadat
         List<(LogSaver Saver, LogCut Cut)> cuts = Cut(image, header.TimeMs);
         await services.Claim.EnsureAsync(cancellation);
         await RefreshAsync(cancellation);
-        state = await metadata.SaveAsync(state, image, header.TimeMs, cancellation);
+        state = await metadata.SaveAsync(state, image, header, cancellation);
         metadata.Settle(state, image);
         var bundles = new BundleWriter(services, header.TimeMs);
         await Task.WhenAll([.. BeginFinals(bundles, cancellation), .. Begin(cuts, bundles, cancellation)]).EndsWithinAsync(patience, services.Scheduler);
@@ -170,6 +170,10 @@ internal sealed class RoundWriter(BackupServices services, MetadataSaver metadat
             catch (Exception failure) when (BackupServices.IsFailure(failure))
             {
                 services.Failed(what, failure);
+            }
+            catch (OperationCanceledException)
+            {
+                // The node stops.
             }
         });
 

@@ -74,7 +74,9 @@ internal sealed class Tier(TierServices services, PartitionTable hosted, Metadat
     {
         stopping.Cancel();
         sweep.Set();
-        await Task.WhenAll([.. tasks, .. Partitions.Select(static each => each.StopAsync())]);
+        // The loops end as cancelled.
+        await Task.WhenAll([.. tasks, .. Partitions.Select(static each => each.StopAsync())])
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
         sweep.Dispose();
     }
 

@@ -33,8 +33,8 @@ public static class BackupKeys
     /// <summary>Returns the key of a round.</summary>
     public static string Round(RoundHeader header) => $"{Rounds}{Number(header.TimeMs)}-{header.NodeId}-{Hex(header.Run)}";
 
-    /// <summary>Returns a key for metadata.</summary>
-    public static string Metadata(long offset, long random) => $"{AllMetadata}{Number(offset)}-{random:x16}";
+    /// <summary>Returns a key for metadata. They can change at one offset, when a deleted topic expires.</summary>
+    public static string Metadata(long offset, long timeMs, int nodeId) => $"{AllMetadata}{Number(offset)}-{Number(timeMs)}-{nodeId}";
 
     /// <summary>Returns the key of a bundle.</summary>
     public static string Bundle(BundleName name) => $"{Bundles}{Number(name.TimeMs)}-{name.Random:x16}";

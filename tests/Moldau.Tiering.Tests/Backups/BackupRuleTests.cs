@@ -19,14 +19,14 @@ public sealed class BackupRuleTests
         Topics = [new SavedTopic("lines", Lines.TopicId, 1, 3, [new("retention.ms", "1")]) { GrownAtMs = 50 }],
     };
 
-    private static readonly BackupState WithMetadata = BackupState.Empty with { Metadata = Metadata, MetadataKey = BackupKeys.Metadata(5, 0) };
+    private static readonly BackupState WithMetadata = BackupState.Empty with { Metadata = Metadata, MetadataKey = BackupKeys.Metadata(5, 0, 1) };
 
     [Fact]
     public void A_round_has_the_bytes_of_format_1()
     {
         BackupRound round = Round(RunA, 100, Log(3, 1) with { Tail = [Piece(0, 10)], Epochs = [new(3, 0)], Status = SavedLogStatus.Current });
         byte[] bytes = BackupCodec.Encode(round);
-        Assert.Equal("GOLDEN", Convert.ToHexString(bytes));
+        Assert.Equal("52010200000000000000010000000000000001C8010200000000000000070000000000000007066C696E6573000602001402" + "0600000200000000000000000A00C80100000000001401010001520228F5", Convert.ToHexString(bytes));
         Assert.Equal(bytes, BackupCodec.Encode(BackupCodec.DecodeRound("key", bytes)));
     }
 
@@ -80,7 +80,7 @@ public sealed class BackupRuleTests
     {
         SavedLog saved = Log(1, 0) with { StartOffset = 15, EndOffset = 30, Epochs = [new(1, 15)], Tail = [Piece(10, 30)], OpenTransactions = [9] };
         SavePlan plan = SavePlan.Continue(saved, [], new LeaderLog(0, 30, [new(1, 0), new(2, 30)]));
-        Assert.Equal((15, 30, false, 9), (plan.StartOffset, plan.From, plan.HasDiverged, plan.OpenTransactions![0]));
+        Assert.Equal((15L, 30L, false, (byte)9), (plan.StartOffset, plan.From, plan.HasDiverged, plan.OpenTransactions![0]));
     }
 
     [Fact]
@@ -137,7 +137,7 @@ public sealed class BackupRuleTests
                 KeyOf(Own(0, 10, new LogVersion(9, 9)).Segment with { Partition = Lines with { TopicId = RunB } }),
                 BackupKeys.Catalog(Lines, BackupKeys.OwnId(new LogVersion(1, 7), 0)),
                 BackupKeys.Bundle(new BundleName(999, 1)),
-                BackupKeys.Metadata(4, 0),
+                BackupKeys.Metadata(4, 0, 1),
             ],
             key => Assert.True(IsGarbage(key))
         );
@@ -149,8 +149,8 @@ public sealed class BackupRuleTests
                 "other/" + KeyOf(Own(10, 20).Segment),
                 BackupKeys.Bundle(Piece(10, 20).Bundle),
                 BackupKeys.Bundle(new BundleName(1000, 1)),
-                BackupKeys.Metadata(5, 0),
-                BackupKeys.Metadata(6, 0),
+                BackupKeys.Metadata(5, 0, 1),
+                BackupKeys.Metadata(6, 0, 1),
                 BackupKeys.GarbageList(1, 1),
                 "moldau/owner",
             ],

@@ -228,7 +228,7 @@ internal sealed class ClusterRestore
     private async Task TakeOverAsync(string clusterId, long offset, CancellationToken cancellation)
     {
         SavedMetadata next = saved with { ClusterId = clusterId, Offset = offset - 1 };
-        await options.Store.PutAsync(BackupKeys.Metadata(next.Offset, nowMs), BackupCodec.Encode(next), cancellation);
+        await options.Store.PutAsync(BackupKeys.Metadata(next.Offset, nowMs, nodeId: 0), BackupCodec.Encode(next), cancellation);
         await options.Store.PutAsync(StoreClaim.Key, Encoding.UTF8.GetBytes(clusterId + "\n"), cancellation);
     }
 
