@@ -168,7 +168,7 @@ public sealed class RestoreTests : IAsyncDisposable
         {
             const int FirstNew = 600_000_000;
             await using KafkaClient client = ClientOf(nodes);
-            Assert.Equal("alice", (await client.Admin.ScramUsers.ListAsync(Cancellation)).Single().Name);
+            Assert.Equal("alice", (await client.Admin.ScramUsers.ListAsync(Cancellation)).Single().User);
             var before = consumed.ToArray();
             var inTime = before.Where(each => each.AtMs < completeMs).ToArray();
             Assert.NotEmpty(inTime);
@@ -187,7 +187,7 @@ public sealed class RestoreTests : IAsyncDisposable
             static (int, TopicPartition, long) Place((int Number, TopicPartition Partition, long Offset, long AtMs) each) => (each.Number, each.Partition, each.Offset);
         }
 
-        private static KafkaClient ClientOf(NodeProcess[] nodes) => new(new ClientOptions { BootstrapServers = [.. nodes.Select(static node => node.Setup.Bootstrap)] });
+        private static KafkaClient ClientOf(NodeProcess[] nodes) => KafkaClient.Create(nodes[0].Setup.Seat!.Addresses);
 
         private static async Task ProduceAsync(KafkaClient client, int number, int transactions, CancellationToken cancellation)
         {

@@ -363,6 +363,29 @@ public sealed class TopicCreationTests
     }
 
     [Fact]
+    public void A_restored_topic_needs_Alter_on_the_cluster_and_keeps_its_id_with_only_the_leader_in_sync()
+    {
+        var id = new Uuid(7, 7);
+        ErrorCode Restore(string name, string value, bool mayAlter = true)
+        {
+            var request = new CreateTopicsRequest();
+            CreateTopicsRequest.CreatableTopic topic = request.Topics.Add();
+            (topic.Name, topic.NumPartitions, topic.ReplicationFactor) = (name, 1, 3);
+            topic.Configs = [new() { Name = RestoredTopicId.Key, Value = value }];
+            ControllerContext context = cluster.Context(allows: (operation, _) => mayAlter || operation != AclOperation.Alter);
+            return (ErrorCode)cluster.Run(cluster.Controller.CreateTopics(context, request)).Topics[0].ErrorCode;
+        }
+
+        Assert.Equal(ErrorCode.ClusterAuthorizationFailed, Restore("t", $"{id}:1004", mayAlter: false));
+        Assert.Equal(ErrorCode.InvalidConfig, Restore("t", ""));
+        Assert.Equal(ErrorCode.None, Restore("t", $"{id}:1004"));
+        Assert.Equal(ErrorCode.TopicAlreadyExists, Restore("other", $"{id}:1004"));
+        PartitionRecord partition = cluster.Log.Select(static record => record.Message).OfType<PartitionRecord>().Single();
+        Assert.Equal((id, 1004, partition.Leader), (partition.TopicId, partition.LeaderEpoch, partition.Isr.Single()));
+        Assert.DoesNotContain(cluster.Log, static record => record.Message is ConfigRecord);
+    }
+
+    [Fact]
     public void The_configuration_is_hidden_from_clients_without_permission_to_describe_it()
     {
         var request = new CreateTopicsRequest();

@@ -1,3 +1,4 @@
+using Moldau.Broker.Node.Parts;
 using Moldau.Client;
 using Moldau.Client.Admin;
 using Moldau.Client.Consuming;
@@ -73,6 +74,9 @@ internal sealed class BackupScenario
         (store.FailurePermille, store.LostAnswerPermille) = (0, 0);
         if (random.Chance(500))
             await old.SavedAsync();
+        // A replica that was away during DeleteRecords brings the records back if it is elected.
+        if (!old.Nodes.All(node => node.Running?.Part<StoragePart>().Store?.Find(Logs[1])?.LogStartOffset.Value >= trimmed))
+            trimmedAtMs = long.MaxValue;
         await old.LoseAsync();
         clients.Host.Kill();
         bool takesOver = random.Chance(500);

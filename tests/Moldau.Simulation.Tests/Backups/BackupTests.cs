@@ -1,5 +1,6 @@
 using System.Text;
 using Moldau.Broker.Backups.Restoring;
+using Moldau.Broker.Node.Parts;
 using Moldau.Client;
 using Moldau.Client.Admin;
 using Moldau.Client.Consuming;
@@ -128,7 +129,7 @@ public sealed class BackupTests
     public void An_open_transaction_that_began_in_the_store_is_aborted_and_offsets_beyond_the_end_are_clamped() =>
         Play(static async (world, store) =>
         {
-            SavedCluster cluster = await SavedCluster.StartAsync(world, store, 1);
+            SavedCluster cluster = await SavedCluster.StartAsync(world, store, 3);
             await cluster.CreateAsync("lines", 1);
             Transaction open = await cluster.NewProducer("writer").BeginTransactionAsync();
             await open.ProduceAsync(SavedCluster.RecordOf("lines", 0, "open", "never"));
@@ -136,11 +137,14 @@ public sealed class BackupTests
             await cluster.Client.Admin.Groups.AlterOffsetsAsync("ahead", [new CommittedOffset(new TopicPartition("lines", 0), 500)]);
             await cluster.SavedAsync();
             await cluster.LoseAsync();
-            SavedCluster restored = await SavedCluster.RestoreAsync(world, store, "new", 1, static options => options with { DownloadBytes = 0 });
+            SavedCluster restored = await SavedCluster.RestoreAsync(world, store, "new", 3, static options => options with { DownloadBytes = 0 });
             RestoredTopic lines = restored.Report.Topics.Single(static topic => topic.Name == "lines");
             Assert.Equal((1, 1, true), (lines.AbortedTransactions, restored.Report.ClampedOffsets, lines.StoreBytes > 0));
             Assert.Contains(restored.Report.Warnings, static warning => warning.Contains("tiered now", StringComparison.Ordinal));
             Assert.Equal(Enumerable.Range(0, 40).Select(static each => $"{each}"), (await restored.ReadAsync("lines")).Select(static each => each.Value));
+            Assert.All(restored.Nodes, static node =>
+                Assert.Single(node.Running!.Part<StoragePart>().Store.Find(new TopicPartition("lines", 0))!.AbortedTransactions((Offset)41, (Offset)42))
+            );
             Assert.Equal(41, (await restored.Client.Admin.Groups.OffsetsAsync("ahead"))[0].Offset);
             Assert.Equal(0, await restored.OffsetAsync("lines", 0, OffsetSpec.At(DateTimeOffset.UnixEpoch)));
             Assert.True(ImageOf(restored).NextProducerId > 1L << 32);
@@ -293,7 +297,7 @@ public sealed class BackupTests
                 if (request.Kind == StoreRequestKind.Read && ImageOf(cluster).Topics.Find("lines") is { } topic)
                 {
                     store.BeforeRequest = null;
-                    _ = world.Driver.Scheduler.Start("crash", () => Task.FromResult(Crash(cluster.Nodes[topic.Partition(0)!.Leader - 1])));
+                    _ = world.Driver.Scheduler.Start("crash", () => CrashAsync(cluster.Nodes[topic.Partition(0)!.Leader - 1]));
                 }
 
                 return Task.CompletedTask;
@@ -324,10 +328,10 @@ public sealed class BackupTests
             Assert.Equal(ErrorCode.UnknownTopicOrPartition, (await RestoreTopicAsync(cluster, "lines")).Error);
         });
 
-    private static bool Crash(SimulatedNode node)
+    private static Task CrashAsync(SimulatedNode node)
     {
         node.Host.PowerCut();
-        return true;
+        return Task.CompletedTask;
     }
 
     private static MetadataImage ImageOf(SavedCluster cluster) => cluster.Nodes.First(static node => node.IsServing && node.Running is not null).Running!.Context.Metadata.Image;
@@ -350,7 +354,6 @@ public sealed class BackupTests
     {
         using SimulatedWorld world = new(seed: 1);
         world.Weather.PacketBytesMax = Math.Max(world.Weather.PacketBytesMax, 1460);
-        world.Trace.Lines = Environment.GetEnvironmentVariable("R_TRACE") is null ? null : Console.WriteLine;
         world.Run(() => scenario(world, new SimulatedObjectStore(world.Driver.Scheduler) { Latency = TimeSpan.FromMilliseconds(5) }), TimeSpan.FromMinutes(10));
     }
 }

@@ -170,20 +170,21 @@ internal sealed class LogFiller(LogSource source, IReadOnlyList<PartitionLog> re
         if (hasBegun)
             return;
         hasBegun = true;
-        TieredStart? tiered = source.Remote.IsEmpty
-            ? null
-            : new TieredStart(
-                StartOffset,
-                source.LocalStart,
-                BatchRun.EpochFile(source.Log.Epochs.Select(static each => new EpochStart((LeaderEpoch)each.Epoch, each.StartOffset))),
-                BatchRun.SnapshotFile(source.OpenAtLocalStart)
-            );
         foreach (PartitionLog log in replicas)
         {
-            if (tiered is not null)
-                Require(log, tiered.Apply(log, int.MaxValue));
+            if (!source.Remote.IsEmpty)
+                Require(log, NewTieredStart().Apply(log, int.MaxValue));
             else if (offset > 0 || log.LogEndOffset.Value > 0)
                 Require(log, log.TruncateFullyAndStartAt((Offset)offset));
         }
     }
+
+    // One for each log, which takes over the state of its producers and changes it.
+    private TieredStart NewTieredStart() =>
+        new(
+            StartOffset,
+            source.LocalStart,
+            BatchRun.EpochFile(source.Log.Epochs.Select(static each => new EpochStart((LeaderEpoch)each.Epoch, each.StartOffset))),
+            BatchRun.SnapshotFile(source.OpenAtLocalStart)
+        );
 }

@@ -43,7 +43,7 @@ internal sealed class TopicRefill(BackupServices services, Func<BackupState> kno
         {
             try
             {
-                while (isWanted() && !await TryAsync(log, partition))
+                while (isWanted() && !await TryAsync(log, partition, isWanted))
                     await services.Scheduler.Delay(Retry, stopping.Token);
             }
             finally
@@ -62,12 +62,12 @@ internal sealed class TopicRefill(BackupServices services, Func<BackupState> kno
         return work.IdleAsync();
     }
 
-    private async Task<bool> TryAsync(PartitionLog log, PartitionChange change)
+    private async Task<bool> TryAsync(PartitionLog log, PartitionChange change, Func<bool> isWanted)
     {
         var name = new RemotePartition(change.TopicId, change.Topic, change.Partition);
         try
         {
-            await slots.RunAsync(() => FillAsync(log, name, change.After!.LeaderEpoch, stopping.Token), stopping.Token);
+            await slots.RunAsync(() => FillAsync(log, name, change.After!.LeaderEpoch, isWanted, stopping.Token), stopping.Token);
             return true;
         }
         catch (Exception failure) when (BackupServices.IsFailure(failure))
@@ -77,12 +77,13 @@ internal sealed class TopicRefill(BackupServices services, Func<BackupState> kno
         }
     }
 
-    private async Task FillAsync(PartitionLog log, RemotePartition name, int leaderEpoch, CancellationToken cancellation)
+    private async Task FillAsync(PartitionLog log, RemotePartition name, int leaderEpoch, Func<bool> isWanted, CancellationToken cancellation)
     {
         BackupState state = await services.Reader.RefreshAsync(known(), cancellation);
         // Waiting does not bring back a damaged object: the partition gets what can be read.
         void Damaged(RemotePartition _, string reason) => services.Logger.TopicRestoreDamaged(name, reason);
         LogSource source = await new RestorePlanner(state, services.Reader, services.Objects, Damaged).PlanAsync(name, cancellation);
+        // The markers of open transactions get the epoch in which the partition returns.
         source = source with { Log = source.Log with { Version = new LogVersion(leaderEpoch - LogSource.EpochJump, 0) } };
         var filler = new LogFiller(log.Config.IsTiered ? source : LogSource.Of(source.Log, source.Downloads, downloads: true), [log], services.Scheduler);
         try
@@ -95,7 +96,7 @@ internal sealed class TopicRefill(BackupServices services, Func<BackupState> kno
         }
 
         await filler.FinishAsync(services.NowMs);
-        await FlushAsync(log, cancellation);
+        await FlushAsync(log, isWanted, cancellation);
         await services.Scheduler.RunBlockingOn(log.Directory.Path, () =>
         {
             if (log.PersistLogStart() is not ErrorCode.None and var error)
@@ -107,13 +108,12 @@ internal sealed class TopicRefill(BackupServices services, Func<BackupState> kno
     }
 
     // The listener of flushes knows only the partitions that are served.
-    private async Task FlushAsync(PartitionLog log, CancellationToken cancellation)
+    private async Task FlushAsync(PartitionLog log, Func<bool> isWanted, CancellationToken cancellation)
     {
         for (log.RequestFlush(); log.FlushedOffset < log.LogEndOffset; await services.Scheduler.Delay(FlushPoll, cancellation))
         {
-            // Fails if the log was closed, or its directory is offline.
-            log.Roll();
-            log.RequestFlush();
+            if (!isWanted() || log.Directory.IsOffline)
+                throw new IOException($"{log.FolderPath} is closed");
         }
     }
 }
