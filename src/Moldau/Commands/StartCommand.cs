@@ -3,6 +3,7 @@ using Microsoft.Extensions.Logging;
 using Moldau.Broker;
 using Moldau.Operations.Formats;
 using Moldau.Starting;
+using Moldau.Storage.Files;
 
 namespace Moldau.Commands;
 
@@ -127,7 +128,7 @@ internal static class StartCommand
                     WebConsole = parsed.GetValue(WebConsole),
                     Registry = parsed.GetValue(Registry),
                 };
-                NodeConfiguration configuration = settings.Load();
+                NodeConfiguration configuration = settings.LoadWithRestored(new PhysicalFileSystem());
                 settings.CreateStoreFolder(configuration.Options);
                 return NodeRun.RunAsync(configuration, parsed.GetValue(Level), parsed.GetValue(Format), parsed.GetValue(Quiet));
             }

@@ -1,0 +1,36 @@
+using System.Globalization;
+using Moldau.Protocol;
+using Moldau.Security;
+
+namespace Moldau.Metadata;
+
+/// <summary>
+/// Represents the id and the leader epoch with which a deleted topic returns. A client asks for that with the setting <see cref="Key"/> in
+/// CreateTopics; its broker replaces the value by this one, from the backup; the controller uses it and does not store it.
+/// </summary>
+public readonly record struct RestoredTopicId(Uuid TopicId, int LeaderEpoch)
+{
+    /// <summary>The name of the setting.</summary>
+    public const string Key = "moldau.restore";
+
+    /// <summary>Parses the value that a broker has set. Returns null for any other.</summary>
+    public static RestoredTopicId? Parse(string? text) =>
+        text?.Split(':') is [var id, var number]
+        && Uuid.TryParse(id, out Uuid topicId)
+        && topicId.MostSignificant != 0
+        && int.TryParse(number, NumberStyles.None, CultureInfo.InvariantCulture, out int epoch)
+        && epoch < int.MaxValue / 2
+            ? new RestoredTopicId(topicId, epoch)
+            : null;
+
+    /// <summary>
+    /// Checks that a client may restore a topic: create it, and alter the cluster, because it brings back records that were deleted on purpose.
+    /// </summary>
+    public static ApiError Authorize(Access access, string topic) =>
+        access.Check(ApiKey.CreateTopics, ResourceType.Topic, topic) != ErrorCode.None ? ApiError.Refused(ErrorCode.TopicAuthorizationFailed, ApiKey.CreateTopics, topic)
+        : access.AllowsOnCluster(AclOperation.Alter) ? ApiError.None
+        : new ApiError(ErrorCode.ClusterAuthorizationFailed, "Restoring a topic needs the permission Alter on the cluster.");
+
+    /// <inheritdoc/>
+    public override string ToString() => string.Create(CultureInfo.InvariantCulture, $"{TopicId}:{LeaderEpoch}");
+}
