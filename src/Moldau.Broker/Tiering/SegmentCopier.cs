@@ -80,7 +80,12 @@ internal sealed class SegmentCopier(TieredPartition partition)
     {
         RemoteSegment? earlier = failed is var (attempt, itsEpoch) && itsEpoch == epoch ? attempt : null;
         if (earlier?.StartOffset == closed.Extent.BaseOffset && StateOf(earlier) == RemoteSegmentState.CopyStarted)
+        {
+            // The failed attempt could not discard its parts in a store that was down, and the next one would not replace them.
+            await services.Objects.AbortUploadAsync(earlier, cancellation);
             return earlier;
+        }
+
         var segment = new RemoteSegment
         {
             Partition = partition.Name,

@@ -70,6 +70,13 @@ internal sealed class SegmentObjects(IObjectStore store, SegmentObjectOptions op
             return true;
         });
 
+    /// <summary>Removes the parts that failed uploads of the log have left.</summary>
+    public Task AbortUploadAsync(RemoteSegment segment, CancellationToken cancellation) => GuardAsync("upload", segment, async path =>
+        {
+            await store.AbortUploadsAsync(path + SegmentKey.LogSuffix, cancellation);
+            return true;
+        });
+
     /// <summary>Reads the manifest.</summary>
     public Task<SegmentManifest> ReadManifestAsync(RemoteSegment segment, CancellationToken cancellation) =>
         GuardAsync("read the manifest of", segment, async path =>
