@@ -103,8 +103,9 @@ internal static class LogRetention
         {
             for (; removed < due; removed++)
             {
-                LogDeletion.DeleteSnapshots(log, static (snapshot, offset) => snapshot == offset, segments[removed].BaseOffset);
+                // In this order: a tiered log whose first segment lacks its snapshot after a crash has lost the producers before it.
                 LogDeletion.Delete(log, segments.AsSpan(removed, 1));
+                LogDeletion.DeleteSnapshots(log, static (snapshot, offset) => snapshot == offset, segments[removed].BaseOffset);
             }
         }
         finally

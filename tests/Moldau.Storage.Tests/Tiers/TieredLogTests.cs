@@ -110,6 +110,23 @@ public sealed class TieredLogTests
     }
 
     [Fact]
+    public async Task An_open_transaction_survives_a_crash_at_any_step_of_local_retention()
+    {
+        await using TestStore store = await TestStore.Open(disk, "/data", Tiered);
+        PartitionLog log = Fill(store);
+        new LocalPart(log).ConfirmTiered(6, log.Epochs);
+        List<SimulatedDisk> images = [];
+        disk.BeforeOperation += _ => images.Add(disk.Clone((ulong)images.Count));
+        Assert.Equal(3, log.DeleteOldSegments());
+
+        foreach (SimulatedDisk image in images.ToList())
+        {
+            await using TestStore again = await TestStore.Open(image, "/data", Tiered);
+            Assert.True(again["t", 0].HasOngoingTransaction((ProducerId)7));
+        }
+    }
+
+    [Fact]
     public async Task A_move_keeps_both_starts()
     {
         await using TestStore store = await TestStore.Open(disk, "/one,/two", Tiered);
