@@ -16,6 +16,9 @@ internal sealed class SegmentCopier(TieredPartition partition)
     // A failed upload is repeated under its id, so that a store that is down for days leaves one unfinished segment, and not thousands.
     private (RemoteSegment Segment, LeaderEpoch Epoch)? failed;
 
+    // The last copy that was begun, until the metadata says what became of it.
+    private RemoteSegment? unsettled;
+
     /// <summary>Copies the next segment if one is due, and then wakes the partition.</summary>
     /// <exception cref="TierException">The store or the metadata topic has failed.</exception>
     /// <exception cref="IOException">The log cannot be read.</exception>
@@ -25,6 +28,27 @@ internal sealed class SegmentCopier(TieredPartition partition)
         if (!log.Config.IsCopied || partition.View?.CopiedEnd(log) is not { } from || !await IsDueAsync(from))
             return;
         await services.Copies.RunAsync(() => CopyAsync(from, epoch, cancellation), cancellation);
+    }
+
+    /// <summary>
+    /// Deletes the objects of this replica's last copy if another leader has given it up: they may have been written after that one's
+    /// deletion, and no metadata lists them. Also for a replica that no longer leads.
+    /// </summary>
+    /// <exception cref="TierException">The store has failed.</exception>
+    public async Task SettleAsync(CancellationToken cancellation)
+    {
+        if (unsettled is not { } segment || services.Metadata.Find(partition.Name) is not { } remote)
+            return;
+        RemoteSegmentState? state = remote.Find(segment.Id)?.State;
+        if (state == RemoteSegmentState.CopyStarted)
+            return;
+        if (state != RemoteSegmentState.CopyFinished)
+        {
+            await services.Claim.EnsureAsync(cancellation);
+            await services.Objects.DeleteAsync(segment, cancellation);
+        }
+
+        unsettled = null;
     }
 
     // Only records below the last stable offset are copied: no election and no transaction changes what they mean.
@@ -83,7 +107,7 @@ internal sealed class SegmentCopier(TieredPartition partition)
         {
             // The failed attempt could not discard its parts in a store that was down, and the next one would not replace them.
             await services.Objects.AbortUploadAsync(earlier, cancellation);
-            return earlier;
+            return unsettled = earlier;
         }
 
         var segment = new RemoteSegment
@@ -105,7 +129,7 @@ internal sealed class SegmentCopier(TieredPartition partition)
         };
         failed = (segment, epoch);
         await services.RecordAsync(segment, RemoteSegmentState.CopyStarted, epoch, cancellation);
-        return segment;
+        return unsettled = segment;
     }
 
     private async Task FinishAsync(RemoteSegment segment, LeaderEpoch epoch, CancellationToken cancellation)

@@ -152,6 +152,7 @@ internal sealed class TieredPartition
         if (leads && readInEpoch != epoch && !await TryAsync("Reading the tier's metadata", null, () => CatchUpAsync(epoch, cancellation)))
             return false;
         bool isConfirmed = await TryAsync("Releasing copied segments", null, () => ConfirmAsync(cancellation));
+        isConfirmed &= await TryAsync("Deleting a copy that was given up", null, () => copier.SettleAsync(cancellation));
         if (!leads)
             return isConfirmed;
         bool isExpired = await TryAsync("Deleting from the tier", Counts.Deletions, () => expiry.RunAsync(epoch, cancellation));
