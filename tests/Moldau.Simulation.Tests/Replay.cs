@@ -6,6 +6,7 @@ using Moldau.Simulation.Tests.Groups;
 using Moldau.Simulation.Tests.Lies;
 using Moldau.Simulation.Tests.Nodes;
 using Moldau.Simulation.Tests.Registries;
+using Moldau.Simulation.Tests.Tiers;
 using Moldau.Simulation.Tests.Transactions;
 using Moldau.Simulation.Tests.Upkeep;
 using Moldau.Simulation.Tests.World;
@@ -127,6 +128,7 @@ internal static class Replay
             ["power-5-1"] = static (seed, lines) => PowerFailureScenario.Play(seed, 5, 1, lines),
             ["power-5-2"] = static (seed, lines) => PowerFailureScenario.Play(seed, 5, 2, lines),
             ["registry"] = static (seed, lines) => RegistryScenario.Play(seed, lines),
+            ["tier"] = static (seed, lines) => TierScenario.Play(seed, Lie.None, lines).Hash,
             ["transactions"] = TransactionScenario.Play,
             ["upkeep"] = UpkeepScenario.Play,
         };
@@ -138,6 +140,8 @@ internal static class Replay
             Add("cluster", lie, (seed, lines) => ClusterScenario.Play(seed, lie, lines));
         foreach (Lie lie in GroupLies.All)
             Add("groups", lie, (seed, lines) => GroupsScenario.Play(seed, lie, lines));
+        foreach (Lie lie in TierLies.All)
+            Add("tier", lie, (seed, lines) => TierScenario.Play(seed, lie, lines).Hash);
         return all;
 
         void Add(string scenario, Lie lie, Func<ulong, Action<string>?, ulong> play)

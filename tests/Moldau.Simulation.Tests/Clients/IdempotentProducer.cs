@@ -80,7 +80,9 @@ internal sealed class IdempotentProducer(SimulatedProcess process, ClusterLedger
             return;
         }
 
-        if (error == ErrorCode.OutOfOrderSequenceNumber && refusing.Contains(first.Partition) && !accepting.Contains(first.Partition))
+        bool mayHaveGap =
+            Ledger.Of(first.Partition).MayLoseRecords || (refusing.Contains(first.Partition) && !accepting.Contains(first.Partition));
+        if (error == ErrorCode.OutOfOrderSequenceNumber && mayHaveGap)
         {
             GiveUp(first.Partition);
             return;

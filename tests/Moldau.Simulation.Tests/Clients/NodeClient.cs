@@ -17,11 +17,12 @@ internal abstract class NodeClient(SimulatedProcess process, ClusterLedger ledge
 
     protected ClusterLedger Ledger => ledger;
 
-    protected string Name => process.Host.Name;
-
     protected SeededRandom Random => process.Random;
 
     protected long NowMs => process.Scheduler.Time.GetUtcNow().ToUnixTimeMilliseconds();
+
+    /// <summary>Gets the name in messages and in the values of records.</summary>
+    public string Name { get; init; } = process.Host.Name;
 
     /// <summary>Finds the machine to connect to. Asked anew for each connection.</summary>
     public Func<Task<string>> Route { get; init; } = static () => Task.FromResult(SimulatedNode.Name);
@@ -29,8 +30,11 @@ internal abstract class NodeClient(SimulatedProcess process, ClusterLedger ledge
     /// <summary>The longest time between two things that it does.</summary>
     public TimeSpan LongestPause { get; init; } = TimeSpan.FromMilliseconds(100);
 
+    /// <summary>Gets the sizes that the keys of a batch may have.</summary>
+    public IReadOnlyList<int> KeySizes { get; init; } = [0, 20, 700, 3000];
+
     /// <summary>Bytes of a batch's keys.</summary>
-    protected int KeyBytes() => Random.Pick([0, 20, 700, 3000]);
+    protected int KeyBytes() => Random.Pick(KeySizes);
 
     /// <summary>The connection; made if there is none.</summary>
     protected async Task<WireConnection> ConnectAsync() =>

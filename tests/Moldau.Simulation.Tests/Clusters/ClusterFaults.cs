@@ -13,13 +13,22 @@ internal sealed class ClusterFaults(SimulatedWorld world, SimulatedCluster clust
     private int untilCut; // acknowledgements until the power goes out; 0: none is counted
     private bool cutsAll;
 
+    /// <summary>Gets whether machines keep their power and their disks, as a cluster needs that does not flush what it acknowledges.</summary>
+    public bool KeepsPower { get; init; }
+
+    /// <summary>Gets the faults of a scenario's own, which take half of the turns.</summary>
+    public Func<Task>? Own { get; init; }
+
     /// <summary>Lets so many things go wrong, with pauses between them. When it completes, nothing goes wrong any more.</summary>
     public async Task RunAsync(int count)
     {
         for (int i = 0; i < count; i++)
         {
             await PauseAsync(LongestPause);
-            await NextAsync();
+            if (Own is not null && random.Chance(500))
+                await Own();
+            else
+                await (KeepsPower ? NextWithPowerAsync() : NextAsync());
         }
 
         untilCut = 0;
@@ -105,6 +114,29 @@ internal sealed class ClusterFaults(SimulatedWorld world, SimulatedCluster clust
                 break;
             default:
                 await aimed.NextAsync();
+                break;
+        }
+    }
+
+    private async Task NextWithPowerAsync()
+    {
+        SimulatedNode node = random.Pick(cluster.Nodes);
+        switch (random.Below(5))
+        {
+            case 0:
+                KillSome();
+                break;
+            case 1:
+                node.Stop();
+                break;
+            case 2:
+                await DivideAsync();
+                break;
+            case 3:
+                await BlockAsync(node.Host);
+                break;
+            default:
+                await SuspendAsync(node.Host);
                 break;
         }
     }

@@ -19,6 +19,9 @@ internal sealed class ClusterWatch(SimulatedWorld world, SimulatedCluster cluste
     private readonly EpochLedger quorum = new("the metadata quorum");
     private readonly SortedDictionary<(Uuid Topic, int Partition), EpochLedger> partitions = [];
 
+    /// <summary>Gets the topic whose leaders may be elected without having everything; null if there is none.</summary>
+    public string? UncleanTopic { get; init; }
+
     /// <summary>Looks for good.</summary>
     public async Task RunAsync()
     {
@@ -49,7 +52,7 @@ internal sealed class ClusterWatch(SimulatedWorld world, SimulatedCluster cluste
         foreach (HostedPartition partition in running.Part<StoragePart>().Partitions.All)
         {
             (BrokerId leader, LeaderEpoch epoch) = partition.Leadership;
-            if (epoch == LeaderEpoch.None)
+            if (epoch == LeaderEpoch.None || partition.Name.Topic == UncleanTopic)
                 continue;
             if (!partitions.TryGetValue((partition.TopicId, partition.Name.Partition), out EpochLedger? ledger))
                 partitions.Add((partition.TopicId, partition.Name.Partition), ledger = new EpochLedger(partition.Name.ToString()));

@@ -62,6 +62,16 @@ internal sealed class TopicKeeper(SimulatedProcess process, SimulatedCluster clu
             return grown;
         });
 
+    /// <summary>Deletes a topic, however often that has to be tried.</summary>
+    public static Task DeleteAsync(SimulatedProcess process, KafkaClient client, string name) =>
+        ManagedClient.AskAsync(process, async () =>
+        {
+            ItemResult gone = (await client.Admin.Topics.DeleteAsync([name])).Single();
+            if (gone.Error is not ErrorCode.UnknownTopicOrPartition)
+                gone.ThrowIfFailed();
+            return gone;
+        });
+
     /// <summary>Holds what a node believes against what was acknowledged.</summary>
     public void Check(string node, MetadataImage image)
     {
@@ -96,13 +106,7 @@ internal sealed class TopicKeeper(SimulatedProcess process, SimulatedCluster clu
 
     private async Task DeleteAsync(KafkaClient client, string name)
     {
-        await ManagedClient.AskAsync(process, async () =>
-        {
-            ItemResult gone = (await client.Admin.Topics.DeleteAsync([name])).Single();
-            if (gone.Error is not ErrorCode.UnknownTopicOrPartition)
-                gone.ThrowIfFailed();
-            return gone;
-        });
+        await DeleteAsync(process, client, name);
         topics.Remove(name);
     }
 

@@ -15,6 +15,9 @@ internal sealed class PartitionLedger(string name)
     /// <summary>Called after each acknowledgement that a producer gets.</summary>
     public event Action? Acknowledged;
 
+    /// <summary>Gets or sets whether unclean elections may give an offset to another record.</summary>
+    public bool MayLoseRecords { get; set; }
+
     /// <summary>Records that were acknowledged.</summary>
     public int AcknowledgedCount => acknowledged.Count;
 
@@ -107,7 +110,7 @@ internal sealed class PartitionLedger(string name)
 
     private void Learn(long offset, string value, string how)
     {
-        if (known.TryAdd(offset, value) || known[offset] == value)
+        if (known.TryAdd(offset, value) || known[offset] == value || MayLoseRecords)
             return;
         throw new BrokenPromiseException($"{name}: {value} is {how} at offset {offset}, where {known[offset]} was before");
     }

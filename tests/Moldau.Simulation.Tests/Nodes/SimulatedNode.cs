@@ -2,6 +2,7 @@ using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using Moldau.Broker;
 using Moldau.Broker.Node.Parts;
+using Moldau.ObjectStores;
 using Moldau.Protocol;
 using Moldau.Storage;
 
@@ -35,6 +36,9 @@ internal sealed class SimulatedNode
 
     /// <summary>What the node is given as its properties, by key.</summary>
     public SortedDictionary<string, string> Properties { get; init; } = DefaultProperties();
+
+    /// <summary>Gets or sets the object store that each process is given.</summary>
+    public IObjectStore? Store { get; set; }
 
     /// <summary>The node in the running process, from the beginning of its start; null: no process runs.</summary>
     public BrokerNode? Running => Host.Process is null ? null : node;
@@ -151,7 +155,10 @@ internal sealed class SimulatedNode
             process.Files,
             process.Scheduler,
             loggers
-        );
+        )
+        {
+            Store = Store,
+        };
         try
         {
             await starting.StartAsync();

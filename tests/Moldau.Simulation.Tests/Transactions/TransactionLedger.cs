@@ -42,12 +42,26 @@ internal sealed class ProducedTransaction(string producer, int number)
 internal sealed class TransactionLedger
 {
     private readonly List<ProducedTransaction> transactions = [];
+    private readonly Dictionary<string, ProducedTransaction> byName = [];
 
     public ProducedTransaction Begin(string producer, int number)
     {
         var transaction = new ProducedTransaction(producer, number);
         transactions.Add(transaction);
+        byName[transaction.ToString()] = transaction;
         return transaction;
+    }
+
+    /// <summary>Checks a value that a <c>read_committed</c> consumer was given, or was told to skip.</summary>
+    public void Seen(string value, bool isVisible)
+    {
+        string name = value[..Math.Max(0, value.LastIndexOf('/'))];
+        if (!byName.TryGetValue(name, out ProducedTransaction? transaction))
+            throw new BrokenPromiseException($"a record says {value}, which nobody has produced");
+        if (transaction.Outcome == (isVisible ? Outcome.Aborted : Outcome.Committed))
+            throw new BrokenPromiseException($"read_committed {(isVisible ? "shows the aborted" : "hides the committed")} record {value}");
+        // Consumers have to agree on a transaction whose producer does not know the outcome.
+        transaction.Outcome = isVisible ? Outcome.Committed : Outcome.Aborted;
     }
 
     /// <summary>Checks that each transaction is there as a whole, once and in order, or not at all.</summary>

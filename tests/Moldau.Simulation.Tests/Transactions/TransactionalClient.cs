@@ -39,6 +39,9 @@ internal sealed class TransactionalClient(
     /// <summary>Gets whether the client commits its offsets as the member of a consumer group (KIP-848).</summary>
     public bool IsMember { get; init; }
 
+    /// <summary>Gets after how many of 1000 batches the client does nothing for seconds.</summary>
+    public int StallPermille { get; init; } = 20;
+
     private string Name => process.Host.Name;
 
     private SeededRandom Random => process.Random;
@@ -92,7 +95,7 @@ internal sealed class TransactionalClient(
                 await ProduceAsFormerAsync(transaction.Number, partition, fenced);
             if (Random.Chance(300))
                 await PauseAsync();
-            if (Random.Chance(20))
+            if (Random.Chance(StallPermille))
                 await process.Scheduler.Delay(Random.Between(TimeSpan.Zero, LongestStall));
         }
 

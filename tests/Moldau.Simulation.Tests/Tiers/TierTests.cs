@@ -1,0 +1,53 @@
+using Moldau.Simulation.Tests.Lies;
+using Moldau.Simulation.Tests.Nodes;
+
+namespace Moldau.Simulation.Tests.Tiers;
+
+/// <summary>The seeds of tiered clusters, which every build plays. <c>MOLDAU_SEEDS</c> sets how many.</summary>
+public sealed class TierTests
+{
+    [Fact]
+    public void A_tiered_cluster_serves_every_record_and_leaves_nothing_else_in_its_store()
+    {
+        SortedDictionary<ulong, Exception> failures = Seeds.PlayAll(NodeTests.FirstSeed, NodeTests.SeedCount / 2, static seed =>
+            TierScenario.Play(seed, Lie.None)
+        );
+        IEnumerable<string> lines = failures
+            .Take(20)
+            .Select(static failure => $"{failure.Value.Message}{Environment.NewLine}  {Replay.Command(failure.Key, "tier")}");
+        Assert.True(failures.Count == 0, string.Join(Environment.NewLine, lines));
+    }
+
+    [Fact]
+    public void The_same_seed_uses_the_store_in_the_same_way()
+    {
+        TierOutcome first = TierScenario.Play(1, Lie.None);
+        Assert.Equal(first, TierScenario.Play(1, Lie.None));
+        Assert.True(first is { Writes: > 0, Reads: > 0 }, $"{first}");
+    }
+
+    [Fact]
+    [Trait("category", "full")]
+    public void A_tiered_cluster_has_the_same_trace_in_another_process()
+    {
+        (int exit, string output) = OwnProcess.Run("replay", "2", "tier");
+        Assert.Equal(0, exit);
+        Assert.Contains($"trace hash {TierScenario.Play(2, Lie.None).Hash:x16}", output, StringComparison.Ordinal);
+    }
+
+    /// <summary>Proves that the checks notice broken promises. Each lie has the seed that finds it.</summary>
+    [Theory]
+    [Trait("category", "full")]
+    [InlineData("dropped-puts", 1)]
+    [InlineData("other-segments", 1)]
+    [InlineData("forged-records", 1)]
+    [InlineData("hidden-aborts", 1)]
+    [InlineData("hidden-producers", 1)]
+    [InlineData("unfinished-uploads", 1)]
+    [InlineData("deleted-neighbours", 1)]
+    [InlineData("kept-objects", 1)]
+    [InlineData("excess-deletions", 1)]
+    [InlineData("late-look-ups", 1)]
+    public void Each_injected_bug_is_detected(string name, ulong kept) =>
+        LieSearch.Find(TierLies.All.Single(lie => lie.Name == name), kept, static (seed, lie) => TierScenario.Play(seed, lie));
+}
