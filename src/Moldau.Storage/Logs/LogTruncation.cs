@@ -100,8 +100,9 @@ internal static class LogTruncation
         // Created first, since a missing descriptor must leave the log as it was. One of the removed segments may have the same name.
         LogSegment next = LogRoll.NewSegment(log, offset, nowMs, SegmentNames.Temporary);
         next.Create();
-        LogDeletion.DeleteSnapshots(log, static (_, _) => true, offset);
+        // In this order: the segments that a crash leaves of a tiered log need their snapshots.
         LogDeletion.Delete(log, segments);
+        LogDeletion.DeleteSnapshots(log, static (_, _) => true, offset);
         next.ReplaceSuffix(SegmentNames.Temporary, "");
         log.Segments = [next];
         log.NamesUnflushed = true;
