@@ -21,9 +21,16 @@ internal sealed class IdempotentProducer(SimulatedProcess process, ClusterLedger
     private short producerEpoch;
     private int partitions;
     private int left;
+    private int repeatedBeforeLast;
 
     /// <summary>The only partition that it writes to; null: all of them, which the same node has to lead.</summary>
     public int? Only { get; init; }
+
+    /// <summary>
+    /// Gets whether batches may leave the disks before they are repeated. A snapshot has the last batch of a producer only, so that an
+    /// earlier one may then be refused, as in Kafka.
+    /// </summary>
+    public bool IsTiered { get; init; }
 
     public async Task RunAsync(int batches)
     {
@@ -39,6 +46,7 @@ internal sealed class IdempotentProducer(SimulatedProcess process, ClusterLedger
     private async Task ProduceAsync()
     {
         WireConnection connection = await ConnectAsync();
+        repeatedBeforeLast = unacknowledged.Count - 1;
         foreach (Batch batch in unacknowledged)
             await SendAsync(connection, batch);
         while (left > 0 || unacknowledged.Count > 0)
@@ -75,14 +83,13 @@ internal sealed class IdempotentProducer(SimulatedProcess process, ClusterLedger
         if (error == ErrorCode.None)
         {
             unacknowledged.RemoveFirst();
+            repeatedBeforeLast--;
             accepting.Add(first.Partition);
             Ledger.Of(first.Partition).Acknowledge(answer.BaseOffset, first.Values);
             return;
         }
 
-        bool mayHaveGap =
-            Ledger.Of(first.Partition).MayLoseRecords || (refusing.Contains(first.Partition) && !accepting.Contains(first.Partition));
-        if (error == ErrorCode.OutOfOrderSequenceNumber && mayHaveGap)
+        if (error == ErrorCode.OutOfOrderSequenceNumber && MayBeOutOfOrder(first.Partition))
         {
             GiveUp(first.Partition);
             return;
@@ -99,6 +106,11 @@ internal sealed class IdempotentProducer(SimulatedProcess process, ClusterLedger
 
     // As in Kafka, a leader takes any number from a producer that it does not know: if it refuses the first batch for a moment, it can take
     // the second one instead. Moldau.Client sends the first one alone.
+    private bool MayBeOutOfOrder(Partition partition) =>
+        (refusing.Contains(partition) && !accepting.Contains(partition))
+        || (IsTiered && repeatedBeforeLast > 0)
+        || Ledger.Of(partition).MayLoseRecords;
+
     private void GiveUp(Partition partition)
     {
         Ledger.Of(partition).RemoveIdempotent(Name);

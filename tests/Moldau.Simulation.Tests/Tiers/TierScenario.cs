@@ -179,6 +179,7 @@ internal sealed class TierScenario
             await new IdempotentProducer(process, ledger, partition.Topic)
             {
                 Name = $"{process.Host.Name}-{round}",
+                IsTiered = true,
                 Only = partition.Index,
                 KeySizes = [0, 20, 100],
                 LongestPause = TimeSpan.FromSeconds(2),

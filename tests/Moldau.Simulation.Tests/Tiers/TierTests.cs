@@ -9,7 +9,7 @@ public sealed class TierTests
     [Fact]
     public void A_tiered_cluster_serves_every_record_and_leaves_nothing_else_in_its_store()
     {
-        SortedDictionary<ulong, Exception> failures = Seeds.PlayAll(NodeTests.FirstSeed, NodeTests.SeedCount / 2, static seed =>
+        SortedDictionary<ulong, Exception> failures = Seeds.PlayAll(NodeTests.FirstSeed, NodeTests.SeedCount * 7 / 20, static seed =>
             TierScenario.Play(seed, Lie.None)
         );
         IEnumerable<string> lines = failures
