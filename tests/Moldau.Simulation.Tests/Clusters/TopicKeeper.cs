@@ -63,8 +63,7 @@ internal sealed class TopicKeeper(SimulatedProcess process, SimulatedCluster clu
         });
 
     /// <summary>Deletes a topic, however often that has to be tried.</summary>
-    public static Task DeleteAsync(SimulatedProcess process, KafkaClient client, string name) =>
-        ManagedClient.AskAsync(process, async () =>
+    public static Task DeleteAsync(SimulatedProcess process, KafkaClient client, string name) => ManagedClient.AskAsync(process, async () =>
         {
             ItemResult gone = (await client.Admin.Topics.DeleteAsync([name])).Single();
             if (gone.Error is not ErrorCode.UnknownTopicOrPartition)

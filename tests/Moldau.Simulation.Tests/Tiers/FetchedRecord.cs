@@ -48,7 +48,9 @@ internal readonly record struct FetchedRecord(long Offset, int Epoch, long Times
             {
                 string? value = batch.IsControl ? null : Encoding.UTF8.GetString(record.Value.Span);
                 int size = record.Offset.Value == last ? batch.SizeInBytes : 0;
-                records.Add((new(record.Offset.Value, batch.LeaderEpoch.Value, record.TimestampMs, producer, value, size), aborted.Exists(HasBegun)));
+                records.Add(
+                    (new(record.Offset.Value, batch.LeaderEpoch.Value, record.TimestampMs, producer, value, size), aborted.Exists(HasBegun))
+                );
                 if (batch.IsControl && record.ControlType == ControlRecordType.Abort)
                     aborted.RemoveAll(HasBegun);
             }

@@ -33,7 +33,9 @@ internal sealed class LateRepeater(SimulatedProcess process, ClusterLedger ledge
             if (log.MayBeDeleted(first, timestampMs))
                 return;
             if (offset != first)
-                throw new BrokenPromiseException($"{partition} has forgotten the producer of offset {first}, and takes its batch again at {offset}");
+                throw new BrokenPromiseException(
+                    $"{partition} has forgotten the producer of offset {first}, and takes its batch again at {offset}"
+                );
         }
     }
 
@@ -46,7 +48,10 @@ internal sealed class LateRepeater(SimulatedProcess process, ClusterLedger ledge
             var error = (ErrorCode)answer.ErrorCode;
             if (Requests.IsTransient(error))
                 throw new IOException(error.KafkaName());
-            offset = error == ErrorCode.None ? answer.BaseOffset : throw new BrokenPromiseException($"{partition} refuses {Name}: {error.KafkaName()}");
+            offset =
+                error == ErrorCode.None
+                    ? answer.BaseOffset
+                    : throw new BrokenPromiseException($"{partition} refuses {Name}: {error.KafkaName()}");
         });
         return offset;
     }

@@ -34,7 +34,8 @@ internal sealed class StoreAuditor(MemoryObjectStore store, SimulatedCluster clu
         else if (request.Kind is StoreRequestKind.Put or StoreRequestKind.Upload && deleted.Contains(segment))
         {
             SimulatedNode node = cluster.Brokers.Single(static each => each.Host.Process?.Context == SynchronizationContext.Current);
-            TieredPartition? Find() => node.IsServing ? node.Running?.Part<TieringPart>().Tier.Find(segment.Partition.TopicId, segment.Partition.Partition) : null;
+            TieredPartition? Find() =>
+                node.IsServing ? node.Running?.Part<TieringPart>().Tier.Find(segment.Partition.TopicId, segment.Partition.Partition) : null;
             TieredPartition? writer = Find();
             isWriterGone[request.Key] = () => writer is null || Find() != writer;
         }
@@ -53,13 +54,15 @@ internal sealed class StoreAuditor(MemoryObjectStore store, SimulatedCluster clu
             if (node.Running!.Part<TieringPart>().Tier.Find(leader.TopicId, partition.Index)?.View is not { } view)
                 return $"{node.Host.Name} does not know the remote segments of {partition}";
             long copied = view.CopiedEnd(leader.Log);
-            string? trouble =
-                view.Remote.Segments.Select(each => FindTrouble(each, view, leader, copied)).FirstOrDefault(static each => each is not null)
+            string? trouble = view.Remote.Segments.Select(each => FindTrouble(each, view, leader, copied))
+                .FirstOrDefault(static each => each is not null)
                 ?? FindLocalTrouble(partition, leader, copied);
             if (trouble is not null)
                 return trouble;
             listed.UnionWith(view.Remote.Segments.SelectMany(KeysOf));
-            unfinished.UnionWith(view.Remote.Segments.Where(static each => each.State == RemoteSegmentState.CopyStarted).SelectMany(KeysOf));
+            unfinished.UnionWith(
+                view.Remote.Segments.Where(static each => each.State == RemoteSegmentState.CopyStarted).SelectMany(KeysOf)
+            );
         }
 
         if (store.Keys.FirstOrDefault(key => !listed.Contains(key) && isWriterGone.GetValueOrDefault(key)?.Invoke() != true) is { } orphan)
@@ -82,7 +85,8 @@ internal sealed class StoreAuditor(MemoryObjectStore store, SimulatedCluster clu
         };
         if (!mayStay || segment.EndOffset < leader.LogStartOffset)
             return $"{SegmentKey.Of(segment).Path} is {segment.State} and not deleted; the log begins at {leader.LogStartOffset}";
-        return segment.State == RemoteSegmentState.CopyFinished && KeysOf(segment).FirstOrDefault(key => store.Find(key) is null) is { } lost
+        return
+            segment.State == RemoteSegmentState.CopyFinished && KeysOf(segment).FirstOrDefault(key => store.Find(key) is null) is { } lost
             ? $"the store lacks {lost}"
             : null;
     }
@@ -98,7 +102,11 @@ internal sealed class StoreAuditor(MemoryObjectStore store, SimulatedCluster clu
             if (replica.HighWatermark != leader.HighWatermark)
                 return $"{node.Host.Name} has {partition} up to {replica.HighWatermark} of {leader.HighWatermark}";
             // Retention by size keeps the segment that takes the log over its limit.
-            int bytes = new LocalPart(replica.Log).SegmentsFrom(0).Where(each => each.NextOffset <= copied).Skip(1).Sum(static each => each.SizeBytes);
+            int bytes = new LocalPart(replica.Log)
+                .SegmentsFrom(0)
+                .Where(each => each.NextOffset <= copied)
+                .Skip(1)
+                .Sum(static each => each.SizeBytes);
             if (bytes > Math.Max(0, plan.LocalBytes))
                 return $"{node.Host.Name} keeps {partition} from {replica.Log.LocalStartOffset} on its disk, and it is copied up to {copied}";
         }

@@ -88,7 +88,11 @@ internal sealed class TierFaults(SimulatedWorld world, SimulatedCluster cluster,
         int passing = random.Below(6);
         store.BeforeRequest = request =>
         {
-            if (request.Kind is StoreRequestKind.Read or StoreRequestKind.Get || !SegmentKey.TryParse(request.Key, out SegmentKey key) || passing-- != 0)
+            if (
+                request.Kind is StoreRequestKind.Read or StoreRequestKind.Get
+                || !SegmentKey.TryParse(request.Key, out SegmentKey key)
+                || passing-- != 0
+            )
                 return Task.CompletedTask;
             held = new Partition(key.Partition.Topic, key.Partition.Partition);
             world.Driver.Note($"holds {request.Kind} of {request.Key}");

@@ -93,8 +93,7 @@ internal sealed class TierOperator(SimulatedProcess process, SimulatedCluster cl
         await PauseAsync();
     }
 
-    private Task<bool> AlterAsync(KafkaClient client, string topic, ConfigChange[] changes) =>
-        ManagedClient.AskAsync(process, async () =>
+    private Task<bool> AlterAsync(KafkaClient client, string topic, ConfigChange[] changes) => ManagedClient.AskAsync(process, async () =>
         {
             process.Note($"sets {changes[0].Name}={changes[0].Value} for {topic}");
             await client.Admin.Configs.AlterAsync(new ConfigResource(ConfigResourceType.Topic, topic), changes);

@@ -81,7 +81,8 @@ internal sealed class TierScenario
             world.Network.Seam = transport => new LyingTransport(transport, messages);
     }
 
-    private IEnumerable<Partition> Tiered => recreator!.Life is null ? plan.Lasting : [.. plan.Lasting, .. plan.PartitionsOf(TierPlan.Passing)];
+    private IEnumerable<Partition> Tiered =>
+        recreator!.Life is null ? plan.Lasting : [.. plan.Lasting, .. plan.PartitionsOf(TierPlan.Passing)];
 
     /// <summary>Plays a seed.</summary>
     public static TierOutcome Play(ulong seed, Lie lie, Action<string>? lines = null)
@@ -98,7 +99,10 @@ internal sealed class TierScenario
     {
         world.Driver.Note($"plans: {plan}");
         Task supervising = cluster.SuperviseAsync();
-        _ = world.Driver.Scheduler.Start("watch", new ClusterWatch(world, cluster) { UncleanTopic = plan.IsUnclean ? TierPlan.Events : null }.RunAsync);
+        _ = world.Driver.Scheduler.Start(
+            "watch",
+            new ClusterWatch(world, cluster) { UncleanTopic = plan.IsUnclean ? TierPlan.Events : null }.RunAsync
+        );
         _ = world.Driver.Scheduler.Start("watch starts", () => watch.RunAsync(clients));
         await CreateTopicsAsync();
         await WithinAsync(HealingTime, cluster.FindTrouble);
@@ -108,7 +112,9 @@ internal sealed class TierScenario
         await FailAsync();
         _ = world.Driver.Scheduler.Start("elect", new LostLeaders(world, cluster).RunAsync);
         await WithinAsync(HealingTime, cluster.FindTrouble);
-        await WithinAsync(ClientTime, () => working.FindIndex(static task => !task.IsCompleted) is >= 0 and var i ? $"task {i} is not done" : null);
+        await WithinAsync(ClientTime, () =>
+            working.FindIndex(static task => !task.IsCompleted) is >= 0 and var i ? $"task {i} is not done" : null
+        );
         foreach (SimulatedHost client in clients)
             client.Kill();
         await SettleAsync();
@@ -132,7 +138,13 @@ internal sealed class TierScenario
     private async Task FailAsync()
     {
         var own = new TierFaults(world, cluster, store, plan, watch);
-        var aimed = new AimedFaults(world, cluster, clients, world.Random.Pick([TierPlan.Events, "__remote_log_metadata"]), world.Random.Fork());
+        var aimed = new AimedFaults(
+            world,
+            cluster,
+            clients,
+            world.Random.Pick([TierPlan.Events, "__remote_log_metadata"]),
+            world.Random.Fork()
+        );
         var faults = new ClusterFaults(world, cluster, clients, aimed) { KeepsPower = !plan.IsFlushed, Own = own.NextAsync };
         ledger.Acknowledged += faults.CountDown;
         using var ending = new CancellationTokenSource();
@@ -266,7 +278,12 @@ internal sealed class TierScenario
             TieredLedger log = isPassing ? new TieredLedger(partition, plan, new PartitionLedger($"{partition}")) : logs[partition];
             foreach ((SimulatedNode node, HostedPartition replica) in watch.ReplicasOf(partition).ToList())
             {
-                var reader = new TierReader(world.Driver, ledger, new Dictionary<Partition, TieredLedger> { [partition] = log }, transactions)
+                var reader = new TierReader(
+                    world.Driver,
+                    ledger,
+                    new Dictionary<Partition, TieredLedger> { [partition] = log },
+                    transactions
+                )
                 {
                     Route = () => Task.FromResult(node.Host.Name),
                 };
@@ -278,7 +295,9 @@ internal sealed class TierScenario
                 else if (Array.Find(records, each => each.Value?.TrimEnd() != recreator!.Life).Value is { } other)
                     throw new BrokenPromiseException($"{partition} in its {recreator!.Life} shows what was written in {other.TrimEnd()}");
                 if (partition.Topic == TierPlan.Payments && start == 0 && committed.Count == partition.Index)
-                    committed.Add([.. content.Where(static each => !each.IsAborted).Select(static each => each.Record.Value).OfType<string>()]);
+                    committed.Add([
+                        .. content.Where(static each => !each.IsAborted).Select(static each => each.Record.Value).OfType<string>(),
+                    ]);
             }
         }
 

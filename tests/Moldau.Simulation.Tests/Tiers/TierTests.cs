@@ -42,11 +42,11 @@ public sealed class TierTests
     [InlineData("other-segments", 1)]
     [InlineData("forged-records", 1)]
     [InlineData("hidden-aborts", 1)]
-    [InlineData("hidden-producers", 1)]
+    [InlineData("hidden-producers", 2)]
     [InlineData("unfinished-uploads", 1)]
     [InlineData("deleted-neighbours", 1)]
     [InlineData("kept-objects", 1)]
-    [InlineData("excess-deletions", 1)]
+    [InlineData("excess-deletions", 6)]
     [InlineData("late-look-ups", 1)]
     public void Each_injected_bug_is_detected(string name, ulong kept) =>
         LieSearch.Find(TierLies.All.Single(lie => lie.Name == name), kept, static (seed, lie) => TierScenario.Play(seed, lie));

@@ -39,7 +39,10 @@ internal sealed class TierWatch(SimulatedWorld world, SimulatedCluster cluster, 
     {
         foreach (SimulatedNode node in cluster.Brokers)
         {
-            if (node is { IsServing: true, Running: { } running } && running.Part<StoragePart>().Partitions.TryGet(partition.Topic, partition.Index, out HostedPartition? replica))
+            if (
+                node is { IsServing: true, Running: { } running }
+                && running.Part<StoragePart>().Partitions.TryGet(partition.Topic, partition.Index, out HostedPartition? replica)
+            )
                 yield return (node, replica);
         }
     }

@@ -58,7 +58,9 @@ internal sealed class TieredLedger(Partition partition, TierPlan plan, Partition
             return;
         checkedStart = start;
         if (plan is { RetentionBytes: < 0, RetentionMs: < 0 } || Certain.Any(each => each.Offset < start))
-            throw new BrokenPromiseException($"{partition} begins at {start} on {node}, and only records before {trimAsked} were to be deleted");
+            throw new BrokenPromiseException(
+                $"{partition} begins at {start} on {node}, and only records before {trimAsked} were to be deleted"
+            );
     }
 
     /// <summary>Checks the answer to a look-up by time, which is -1 if nothing was found.</summary>
@@ -78,7 +80,9 @@ internal sealed class TieredLedger(Partition partition, TierPlan plan, Partition
         if (MayLoseRecords)
             return;
         if (start + content.Count < End)
-            throw new BrokenPromiseException($"{partition}: offset {End - 1} was read and is gone: the log ends at {start + content.Count}");
+            throw new BrokenPromiseException(
+                $"{partition}: offset {End - 1} was read and is gone: the log ends at {start + content.Count}"
+            );
         long bytes = content.Sum(static each => (long)each.Bytes);
         if (start > trimAsked && bytes + UncommittedBytes < plan.RetentionBytes)
             throw new BrokenPromiseException($"{partition}: retention has left {bytes} bytes of {plan.RetentionBytes}");
