@@ -80,7 +80,8 @@ internal sealed class FetchTarget
     /// <summary>Records the offsets that are being sent. After an error, the next response contains the partition again.</summary>
     public void MarkSent()
     {
-        bool failed = Result.Error != ErrorCode.None;
+        // A follower that has to truncate ignores the offsets too.
+        bool failed = Result.Error != ErrorCode.None || Result.DivergingEndOffset >= 0;
         SentHighWatermark = failed ? -1 : Result.HighWatermark;
         SentLogStart = failed ? -1 : Result.LogStart;
     }
