@@ -12,8 +12,8 @@ using Moldau.Simulation.Tests.Upkeep;
 
 namespace Moldau.Simulation.Tests.Tiers;
 
-/// <summary>Contains the trace hash of a seed of <see cref="TierScenario"/>, and how much it has used the store.</summary>
-internal readonly record struct TierOutcome(ulong Hash, long Writes, long Reads, long Deletions);
+/// <summary>Contains the trace hash of a seed of <see cref="TierScenario"/>, its requests to the store, and the records that elections replaced.</summary>
+internal readonly record struct TierOutcome(ulong Hash, long Writes, long Reads, int Replaced);
 
 /// <summary>
 /// A cluster with tiered topics, while its store, machines, disks, clocks and network fail. Then quiet: everything is copied, every replica
@@ -92,7 +92,12 @@ internal sealed class TierScenario
         TierScenario scenario = new(world, lie);
         world.Run(scenario.RunAsync, TimeSpan.FromMinutes(30));
         Func<StoreRequestKind, long> count = scenario.store.RequestsOf;
-        return new(world.Trace.Hash, count(StoreRequestKind.Put), count(StoreRequestKind.Read), count(StoreRequestKind.Delete));
+        return new(
+            world.Trace.Hash,
+            count(StoreRequestKind.Put),
+            count(StoreRequestKind.Read),
+            scenario.logs.Values.Sum(static log => log.Replaced)
+        );
     }
 
     private async Task RunAsync()

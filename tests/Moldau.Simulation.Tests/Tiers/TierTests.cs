@@ -35,6 +35,15 @@ public sealed class TierTests
         Assert.Contains($"trace hash {TierScenario.Play(2, Lie.None).Hash:x16}", output, StringComparison.Ordinal);
     }
 
+    [Fact]
+    [Trait("category", "full")]
+    public void Unclean_elections_replace_records_that_were_read() =>
+        Assert.NotEqual(0UL, UncleanSeeds().FirstOrDefault(static seed => TierScenario.Play(seed, Lie.None).Replaced > 0));
+
+    [Fact]
+    [Trait("category", "full")]
+    public void A_follower_of_an_idle_partition_learns_the_high_watermark_after_a_truncation() => TierScenario.Play(231, Lie.None);
+
     /// <summary>Proves that the checks notice broken promises. Each lie has the seed that finds it.</summary>
     [Theory]
     [Trait("category", "full")]
@@ -50,4 +59,16 @@ public sealed class TierTests
     [InlineData("late-look-ups", 1)]
     public void Each_injected_bug_is_detected(string name, ulong kept) =>
         LieSearch.Find(TierLies.All.Single(lie => lie.Name == name), kept, static (seed, lie) => TierScenario.Play(seed, lie));
+
+    private static IEnumerable<ulong> UncleanSeeds()
+    {
+        for (ulong seed = 1; seed <= 100; seed++)
+        {
+            bool isUnclean;
+            using (SimulatedWorld world = new(seed))
+                isUnclean = new TierPlan(world.Random).IsUnclean;
+            if (isUnclean)
+                yield return seed;
+        }
+    }
 }

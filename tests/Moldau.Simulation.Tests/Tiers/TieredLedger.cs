@@ -34,6 +34,9 @@ internal sealed class TieredLedger(Partition partition, TierPlan plan, Partition
     public IEnumerable<FetchedRecord> Certain =>
         MayLoseRecords ? [] : known.Values.Where(each => each.Value is not null && !MayBeDeleted(each.Offset, each.TimestampMs));
 
+    /// <summary>Gets the number of records that were read and then replaced after an unclean election.</summary>
+    public int Replaced => known.Count - known.Keys.DistinctBy(static each => each.Offset).Count();
+
     /// <summary>Notes that the deletion of the records before an offset is requested.</summary>
     public void AskTrim(long before) => trimAsked = Math.Max(trimAsked, before);
 
