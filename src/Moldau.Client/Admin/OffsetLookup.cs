@@ -8,13 +8,21 @@ namespace Moldau.Client.Admin;
 /// <summary>Looks up offsets by time (ListOffsets), for admin calls and for consumers without a position.</summary>
 internal static class OffsetLookup
 {
-    private const short FirstVersionWithMaxTimestamp = 7;
     private const short FirstVersionWithIsolation = 2;
 
     // Replica ids with a special meaning. Brokers answer the debugging replica for partitions that they follow too, with the log end offset
     // instead of the high watermark.
     private const int Consumer = -1,
         DebuggingReplica = -2;
+
+    // Earlier brokers would take these constants for a time, and answer with the start of the log.
+    private static readonly (OffsetSpec Spec, short FirstVersion, string Name)[] LaterSpecs =
+    [
+        (OffsetSpec.MaxTimestamp, 7, "the largest timestamp"),
+        (OffsetSpec.EarliestLocal, 8, "the first local offset"),
+        (OffsetSpec.LatestTiered, 9, "the last tiered offset"),
+        (OffsetSpec.EarliestPendingUpload, 11, "the first offset that is not tiered"),
+    ];
 
     public static async Task<IReadOnlyList<ListedOffset>> RunAsync(
         LeaderRequests leaders,
@@ -57,8 +65,7 @@ internal static class OffsetLookup
     }
 
     /// <summary>Sends one request to a broker, for partitions that it leads.</summary>
-    /// <exception cref="KafkaException">There is no response, or the broker does not support
-    /// <see cref="OffsetSpec.MaxTimestamp"/>.</exception>
+    /// <exception cref="KafkaException">There is no response, or the broker does not support one of the specifications.</exception>
     public static async Task<Dictionary<TopicPartition, ListedOffset>> SendAsync(
         KafkaConnection connection,
         List<TopicPartition> requested,
@@ -69,9 +76,10 @@ internal static class OffsetLookup
     )
     {
         short version = connection.VersionOf(ApiKey.ListOffsets);
-        if (version < FirstVersionWithMaxTimestamp && requested.Exists(partition => specs[partition] == OffsetSpec.MaxTimestamp))
+        foreach ((OffsetSpec spec, short firstVersion, string name) in LaterSpecs)
         {
-            throw new UnsupportedApiException(ApiKey.ListOffsets, "the broker does not support the look-up of the largest timestamp");
+            if (version < firstVersion && requested.Exists(partition => specs[partition] == spec))
+                throw new UnsupportedApiException(ApiKey.ListOffsets, $"the broker does not support the look-up of {name}");
         }
 
         ListOffsetsRequest request = Request(

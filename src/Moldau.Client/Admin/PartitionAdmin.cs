@@ -18,6 +18,15 @@ public readonly record struct OffsetSpec(long TimestampMs)
     /// <summary>The record with the largest timestamp (KIP-734).</summary>
     public static readonly OffsetSpec MaxTimestamp = new(-3);
 
+    /// <summary>The first offset on the leader's disk (KIP-405). It is the start of the log unless the topic is tiered.</summary>
+    public static readonly OffsetSpec EarliestLocal = new(-4);
+
+    /// <summary>The last offset in tiered storage (KIP-1005). The result is -1 if there is none.</summary>
+    public static readonly OffsetSpec LatestTiered = new(-5);
+
+    /// <summary>The first offset that is not in tiered storage yet (KIP-1023). The result is -1 if the topic is not tiered.</summary>
+    public static readonly OffsetSpec EarliestPendingUpload = new(-6);
+
     /// <summary>Returns the specification of the first record at or after a time.</summary>
     public static OffsetSpec At(DateTimeOffset time) => new(Math.Max(0, time.ToUnixTimeMilliseconds()));
 }
@@ -85,6 +94,21 @@ public sealed class PartitionAdmin
         IsolationLevel isolation = IsolationLevel.ReadUncommitted,
         CancellationToken cancellation = default
     ) => ListOffsetsAsync(partitions.ToDictionary(static partition => partition, _ => spec), isolation, cancellation);
+
+    /// <summary>Looks up offsets that may depend on an object store. Brokers and retries both end after the time.</summary>
+    internal Task<IReadOnlyList<ListedOffset>> ListOffsetsWithinAsync(
+        IEnumerable<TopicPartition> partitions,
+        OffsetSpec spec,
+        TimeSpan time,
+        CancellationToken cancellation
+    ) =>
+        OffsetLookup.RunAsync(
+            leaders,
+            partitions.ToDictionary(static partition => partition, _ => spec),
+            IsolationLevel.ReadUncommitted,
+            time,
+            cancellation
+        );
 
     /// <summary>Returns the producers whose state a partition has (DescribeProducers).</summary>
     /// <exception cref="KafkaException">The partition does not exist or has no leader.</exception>
