@@ -23,11 +23,26 @@ internal static class ManifestReader
         }
     }
 
+    public static bool IsEncrypted(ReadOnlyMemory<byte> json)
+    {
+        try
+        {
+            using var document = JsonDocument.Parse(json);
+            return IsEncrypted(document.RootElement);
+        }
+        catch (Exception failure) when (failure is JsonException or InvalidOperationException or InvalidDataException)
+        {
+            return false;
+        }
+    }
+
+    private static bool IsEncrypted(JsonElement root) => Optional(root, "encryption") is not null;
+
     private static SegmentManifest Read(JsonElement root)
     {
         if (Text(root, "version") != "1")
             throw new InvalidDataException("the manifest has a version other than 1");
-        if (Optional(root, "encryption") is not null)
+        if (IsEncrypted(root))
         {
             throw new InvalidDataException(
                 "the segment is encrypted (rsm.config.encryption.enabled), and Moldau cannot decrypt it. Read it with Apache Kafka"

@@ -21,6 +21,9 @@ public sealed record SegmentManifest(ChunkIndex Chunks, ImmutableArray<IndexRang
     /// <exception cref="InvalidDataException">The manifest is damaged, of an unknown version, or that of an encrypted segment.</exception>
     public static SegmentManifest Parse(ReadOnlyMemory<byte> json) => ManifestReader.Read(json);
 
+    /// <summary>Returns whether a manifest is that of an encrypted segment. False for a damaged one.</summary>
+    public static bool IsEncrypted(ReadOnlyMemory<byte> json) => ManifestReader.IsEncrypted(json);
+
     /// <summary>Returns where an index lies; null if it is absent.</summary>
     public IndexRange? Find(SegmentIndexKind kind) => Indexes[(int)kind];
 

@@ -1,6 +1,7 @@
 using Moldau.Broker.Configuration;
 using Moldau.Broker.Metrics;
 using Moldau.Broker.Node.Monitoring;
+using Moldau.Broker.Tiering.Objects;
 using Moldau.Metadata.Configuration;
 using Moldau.ObjectStores;
 
@@ -60,6 +61,8 @@ internal sealed class StorePart : NodePart
         try
         {
             await StoreCheck.ProbeAsync(store, either.Token);
+            if (await EncryptedSegments.FindObjectionAsync(store, either.Token) is { } objection)
+                throw new ObjectStoreException(ObjectStoreFailure.Invalid, objection);
         }
         catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
         {

@@ -20,6 +20,19 @@ public sealed class PluginObjectsTests
             Assert.Contains("is encrypted", (await Assert.ThrowsAsync<TierException>(() => cold.ReadAsync(sample, 1000).AsTask())).Message);
         });
 
+    [Fact]
+    public void A_store_with_an_encrypted_segment_is_not_taken_over() =>
+        ColdWorld.Run(async cold =>
+        {
+            SampleSegment sample = await cold.AddAsync(2);
+            Assert.Null(await EncryptedSegments.FindObjectionAsync(cold.Store, default));
+            await cold.Store.PutAsync(sample.Path + ".rsm-manifest", Golden("encrypted.rsm-manifest"), default);
+            Assert.Contains(sample.Path, await EncryptedSegments.FindObjectionAsync(cold.Store, default));
+            // A cluster that has run is not stopped by what it could not read before either.
+            await cold.Store.PutAsync(StoreClaim.Key, "id"u8.ToArray(), default);
+            Assert.Null(await EncryptedSegments.FindObjectionAsync(cold.Store, default));
+        });
+
     [Theory]
     [InlineData("plain")]
     [InlineData("compressed")]
