@@ -177,9 +177,6 @@ internal static partial class LogMessages
     )]
     public static partial void TieredTopic(this ILogger logger, string topic);
 
-    [LoggerMessage(4600, LogLevel.Warning, "{What} failed for {Partition}, and is tried again: {Reason} ({Times} failures of the tier since the last message)")]
-    public static partial void TierFailed(this ILogger logger, string what, string partition, string reason, int times);
-
     [LoggerMessage(4601, LogLevel.Debug, "Copied the offsets {First} to {Last} of {Partition} to the tier, {Bytes} bytes")]
     public static partial void SegmentCopied(this ILogger logger, RemotePartition partition, long first, long last, int bytes);
 

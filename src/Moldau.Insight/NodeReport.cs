@@ -22,8 +22,11 @@ public enum InsightParts
     /// <summary>All metrics, as text.</summary>
     Metrics = 16,
 
+    /// <summary>The object store, and what the tiered partitions have in it.</summary>
+    Tier = 32,
+
     /// <summary>Everything.</summary>
-    All = Events | Clients | Partitions | Gauges | Metrics,
+    All = Events | Clients | Partitions | Gauges | Metrics | Tier,
 }
 
 /// <summary>Represents the answer of one node. Parts that were not asked for are empty.</summary>
@@ -52,6 +55,9 @@ public sealed record NodeReport
 
     /// <summary>Gets or sets the number of the least busy partitions, which are left out to bound the report.</summary>
     public int OmittedPartitions { get; set; }
+
+    /// <summary>Gets or sets the state of tiered storage; null if it was not asked for, or the release of the node has none.</summary>
+    public TierReport? Tier { get; set; }
 
     /// <summary>Gets or sets the series of the metrics in <see cref="NodeGauge.Names"/>.</summary>
     public IReadOnlyList<NodeGauge> Gauges { get; set; } = [];

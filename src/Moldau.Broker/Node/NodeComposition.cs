@@ -51,7 +51,10 @@ internal static class NodeComposition
         }
 
         Add(new AuthorizationPart(node, quorum));
-        var reporter = new NodeReporter(node.Options.NodeId, node.Events, node.Outcomes.Clients, storage.Partitions, monitoring.Metrics);
+        var reporter = new NodeReporter(node.Options.NodeId, node.Events, node.Outcomes.Clients, storage.Partitions, monitoring.Metrics)
+        {
+            Tier = () => tiering?.Monitor,
+        };
         TopicsPart topics = Add(new TopicsPart(node, storage, quorum, reporter));
         Add(new QuotasPart(node));
         if (roles.IsBroker)

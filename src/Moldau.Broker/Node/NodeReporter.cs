@@ -2,6 +2,7 @@ using Moldau.Broker.Insight;
 using Moldau.Broker.Metrics;
 using Moldau.Broker.Node.Monitoring;
 using Moldau.Broker.Partitions;
+using Moldau.Broker.Tiering.Monitoring;
 using Moldau.Insight;
 
 namespace Moldau.Broker.Node;
@@ -27,6 +28,9 @@ internal sealed class NodeReporter(int node, EventLog events, ClientTable client
     private readonly long startedMs = clients.NowMs;
     private long? olderMs,
         newerMs;
+
+    /// <summary>Gets what returns the state of tiered storage, or null on a node without a store.</summary>
+    public Func<TierMonitor?> Tier { get; init; } = static () => null;
 
     /// <summary>Logs counted repeats of events, and takes a sample if one is due.</summary>
     public void Tick()
@@ -64,6 +68,7 @@ internal sealed class NodeReporter(int node, EventLog events, ClientTable client
                 OmittedClients = Math.Max(0, known.Count - ReportedClients),
                 Partitions = [.. busy.OrderByDescending(static each => BytesOf(each.PerSecond)).Take(ReportedPartitions)],
                 OmittedPartitions = Math.Max(0, busy.Length - ReportedPartitions),
+                Tier = parts.HasFlag(InsightParts.Tier) ? Tier()?.Report(window, ReportedPartitions) ?? new TierReport() : null,
             };
         }
     }

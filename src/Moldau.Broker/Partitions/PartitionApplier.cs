@@ -42,6 +42,9 @@ internal sealed class PartitionApplier(
     /// <summary>Gets whether the node has an object store. Without one it serves no partition of a tiered topic.</summary>
     public bool HasTier { get; init; }
 
+    /// <summary>Gets what is told the name of a tiered topic that the node does not serve for lack of a store.</summary>
+    public Action<string>? StoreMissing { get; init; }
+
     /// <inheritdoc/>
     public bool HasPostponed => postponed.Count > 0;
 
@@ -187,6 +190,7 @@ internal sealed class PartitionApplier(
         {
             tiered[change.Topic] = change.TopicId;
             logger.TieredTopic(change.Topic);
+            StoreMissing?.Invoke(change.Topic);
         }
 
         if (partitions.Remove(change.TopicId, change.Partition) is { } hosted)

@@ -1,5 +1,6 @@
 using Moldau.Broker.Partitions;
 using Moldau.Broker.Tiering;
+using Moldau.Insight;
 using Moldau.Metadata.Configuration;
 using Moldau.Protocol;
 using Moldau.Storage.Tiers;
@@ -15,8 +16,6 @@ namespace Moldau.Broker.Replication;
 /// <param name="find">Returns a tiered partition by its topic id and number; null if there is none.</param>
 internal sealed class TierStarts(Func<Uuid, int, TieredPartition?> find)
 {
-    private const string What = "Starting a replica from the tier";
-
     /// <summary>Chooses the segment, and begins the restart. The fetcher does not wait for the store: it has other partitions.</summary>
     /// <exception cref="Client.KafkaException">The leader cannot be reached, or the connection was lost.</exception>
     public async Task<FetchOutcome> BeginAsync(FollowedPartition followed, LeaderConnection leader)
@@ -108,6 +107,6 @@ internal sealed class TierStarts(Func<Uuid, int, TieredPartition?> find)
     private static void Fail(TieredPartition partition, Exception failure)
     {
         partition.Counts.Starts.Failed(failure);
-        partition.Services.Failed(What, partition.Name, failure);
+        partition.Services.Failed(TierWork.Starting, partition.Name, failure);
     }
 }

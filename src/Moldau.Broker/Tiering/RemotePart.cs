@@ -1,5 +1,6 @@
 using Moldau.Broker.Partitions;
 using Moldau.Broker.Tiering.Cache;
+using Moldau.Insight;
 using Moldau.Protocol;
 using Moldau.Storage;
 using Moldau.Storage.Indexes;
@@ -195,7 +196,7 @@ internal sealed class RemotePart(TieredPartition partition) : IRemotePart
     private ErrorCode Failed(TierException failure)
     {
         partition.Counts.Fetches.Failed(failure);
-        partition.Services.Failed("Reading from the tier", partition.Name, failure);
+        partition.Services.Failed(TierWork.Reading, partition.Name, failure);
         return ErrorCode.KafkaStorageError;
     }
 

@@ -28,7 +28,7 @@ internal sealed class SegmentCopier(TieredPartition partition)
     }
 
     // Only records below the last stable offset are copied: no election and no transaction changes what they mean.
-    private async Task<bool> IsDueAsync(long from)
+    public async Task<bool> IsDueAsync(long from)
     {
         var local = new LocalPart(partition.Log);
         LogConfig config = partition.Log.Config;

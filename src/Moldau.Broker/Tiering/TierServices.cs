@@ -1,10 +1,13 @@
 using Microsoft.Extensions.Logging;
 using Moldau.Broker.Configuration;
 using Moldau.Broker.Controllers;
+using Moldau.Broker.Insight;
 using Moldau.Broker.Tiering.Cache;
 using Moldau.Broker.Tiering.Objects;
 using Moldau.Client.Waiting;
+using Moldau.Insight;
 using Moldau.Metadata.Configuration;
+using Moldau.ObjectStores;
 using Moldau.Protocol.Transport;
 using Moldau.Tiering;
 
@@ -13,7 +16,7 @@ namespace Moldau.Broker.Tiering;
 /// <summary>Represents what the tiered partitions of a node share.</summary>
 internal sealed class TierServices(DynamicConfig config, IScheduler scheduler, ILogger logger)
 {
-    private readonly WarningLimiter warnings = new(scheduler.Time, Limits.RepeatedWarning, burst: 5);
+    public required EventLog Events { get; init; }
 
     public required IRemoteLogMetadata Metadata { get; init; }
 
@@ -56,18 +59,15 @@ internal sealed class TierServices(DynamicConfig config, IScheduler scheduler, I
     /// <summary>Returns a time that a timer can wait.</summary>
     public static TimeSpan Milliseconds(long ms) => TimeSpan.FromMilliseconds(Math.Min(ms, int.MaxValue / 2));
 
-    /// <summary>Logs a failure. Those of all partitions are limited together, since a dead store fails them all.</summary>
-    public void Failed(string what, RemotePartition partition, Exception failure)
-    {
-        int times;
-        lock (warnings)
-        {
-            if (!warnings.ShouldLog(out times))
-                return;
-        }
-
-        logger.TierFailed(what, partition.ToString(), failure.Message, times);
-    }
+    /// <summary>Reports a failure as an event. Its reason is short, so it has the store's own error without what wraps it.</summary>
+    public void Failed(string what, RemotePartition partition, Exception failure) =>
+        Events.Add(
+            EventCatalog
+                .TierFailed.Of(partition.Topic)
+                .With(EventField.Work, what)
+                .With(EventField.Partition, partition.Partition)
+                .With(EventField.Reason, (failure.InnerException as ObjectStoreException ?? failure).Message)
+        );
 
     /// <summary>Deletes a segment: first for readers, then its objects, then its metadata. Can be repeated after a failure.</summary>
     /// <exception cref="TierException">The store or the metadata topic has failed.</exception>

@@ -1,4 +1,5 @@
 using Moldau.Broker.Partitions;
+using Moldau.Insight;
 using Moldau.Protocol;
 using Moldau.Storage;
 using Moldau.Storage.Tiers;
@@ -55,6 +56,9 @@ internal sealed class TieredPartition
     /// <exception cref="TierException">The metadata could not be read in time.</exception>
     public async Task<TierView> ReadLatestAsync(CancellationToken cancellation) =>
         view = TierView.Of(await Services.Metadata.ReadLatestAsync(Name, cancellation), Log, view);
+
+    /// <summary>Returns whether the segment with an offset may be copied now.</summary>
+    public Task<bool> IsCopyDueAsync(long offset) => copier.IsDueAsync(offset);
 
     /// <summary>Runs work that may wait for the disk of the log.</summary>
     public async Task<T> OnDiskAsync<T>(Func<T> work)
@@ -155,7 +159,7 @@ internal sealed class TieredPartition
         if (!leads)
             return isConfirmed;
         bool isExpired = await TryAsync("Deleting from the tier", Counts.Deletions, () => expiry.RunAsync(epoch, cancellation));
-        bool isCopied = await TryAsync("Copying to the tier", Counts.Copies, () => copier.RunAsync(epoch, cancellation));
+        bool isCopied = await TryAsync(TierWork.Copying, Counts.Copies, () => copier.RunAsync(epoch, cancellation));
         return isConfirmed && isExpired && isCopied;
     }
 

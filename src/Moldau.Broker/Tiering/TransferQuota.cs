@@ -1,4 +1,5 @@
 using Moldau.Broker.Quotas;
+using Moldau.Broker.Tiering.Monitoring;
 using Moldau.Protocol.Transport;
 
 namespace Moldau.Broker.Tiering;
@@ -15,11 +16,15 @@ internal sealed class TransferQuota(Func<long> bytesPerSecond, int windows, Time
     /// <summary>Gets the sum of the times that transfers have waited.</summary>
     public long ThrottledMs => Volatile.Read(ref throttledMs);
 
+    /// <summary>Gets the latest waits.</summary>
+    public RecentWaits Waits { get; } = new(scheduler.Time);
+
     /// <summary>Waits until the rate is within the limit, and counts bytes that are then transferred.</summary>
     public async Task TakeAsync(int bytes, CancellationToken cancellation)
     {
         while (rate.TimeAbove(bytesPerSecond()) is { TotalMilliseconds: >= 1 } above)
         {
+            Waits.Add(above);
             TimeSpan pause = above < LongestPause ? above : LongestPause;
             await scheduler.Delay(pause, cancellation);
             Interlocked.Add(ref throttledMs, (long)pause.TotalMilliseconds);

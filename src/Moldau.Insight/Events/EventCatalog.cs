@@ -235,6 +235,29 @@ public static class EventCatalog
         "The cluster is not healthy, somebody else moves partitions, or a request has failed."
     );
 
+    public static readonly EventKind TierFailed = new(
+        1060,
+        "tier-failed",
+        SubjectTypes.Topic,
+        "{work} failed for {subject}-{partition}, and is tried again: {reason}",
+        "A copy, a deletion, a cold read or the start of a replica has failed, in the object store or in `__remote_log_metadata`."
+    )
+    {
+        IsWarning = true,
+        DistinctBy = [Work],
+    };
+
+    public static readonly EventKind StoreMissing = new(
+        1061,
+        "store-missing",
+        SubjectTypes.Topic,
+        "Topic {subject} is tiered, and is not served by this broker, which has no object store",
+        "A broker without a store has replicas of a tiered topic. It leaves their logs as they are."
+    )
+    {
+        IsWarning = true,
+    };
+
     /// <summary>Gets all kinds, by id.</summary>
     public static IReadOnlyList<EventKind> All { get; } =
     [
@@ -262,6 +285,8 @@ public static class EventCatalog
         BalanceStarted,
         BalanceEnded,
         BalancePostponed,
+        TierFailed,
+        StoreMissing,
     ];
 
     // Not distinct by member id: a consumer that is removed again and again returns with a new one each time.

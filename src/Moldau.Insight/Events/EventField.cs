@@ -63,6 +63,9 @@ public static class EventField
     /// <summary>A number of bytes.</summary>
     public const string Bytes = "bytes";
 
+    /// <summary>What the tier was doing, as a phrase, such as one of <see cref="TierWork"/>.</summary>
+    public const string Work = "work";
+
     /// <summary>What was changed, as a phrase.</summary>
     public const string Change = "change";
 }

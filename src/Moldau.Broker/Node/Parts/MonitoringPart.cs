@@ -96,6 +96,9 @@ internal sealed class MonitoringPart(NodeContext node, NodeRoles roles, LifeSign
                 Metrics.Add(new ReplicationMetrics(replication.Fetchers).Create());
                 leaders = new LeaderLookups(replication.ConnectTo, node.Scheduler);
                 break;
+            case TieringPart tiering:
+                Metrics.Add(new TierMetrics(tiering.Monitor, tiering.Services, tiering.FetchQuota).Create());
+                break;
             case CoordinatorsPart coordination:
                 var groups = new GroupLagCalculator(
                     coordination.Coordinators.Groups,

@@ -5,6 +5,7 @@ using Moldau.Broker.Partitions;
 using Moldau.Broker.Replication;
 using Moldau.Broker.Requests;
 using Moldau.Broker.Requests.Pipeline;
+using Moldau.Insight;
 using Moldau.Metadata.Configuration;
 
 namespace Moldau.Broker.Node.Parts;
@@ -111,6 +112,7 @@ internal sealed class PartitionsPart(
         )
         {
             HasTier = node.Store is not null,
+            StoreMissing = topic => node.Events.Add(EventCatalog.StoreMissing.Of(topic)),
         };
         return Task.CompletedTask;
     }

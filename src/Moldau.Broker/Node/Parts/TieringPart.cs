@@ -1,6 +1,7 @@
 using Moldau.Broker.Publishing;
 using Moldau.Broker.Tiering;
 using Moldau.Broker.Tiering.Cache;
+using Moldau.Broker.Tiering.Monitoring;
 using Moldau.Broker.Tiering.Objects;
 using Moldau.Metadata.Configuration;
 using Moldau.ObjectStores;
@@ -20,6 +21,8 @@ internal sealed class TieringPart(NodeContext node, IObjectStore store, StorageP
 
     public TierServices Services { get; private set; } = null!;
 
+    public TierMonitor Monitor { get; private set; } = null!;
+
     public TransferQuota FetchQuota { get; private set; } = null!;
 
     public override IEnumerable<IMetadataObserver> MetadataObservers => [Tier];
@@ -34,6 +37,7 @@ internal sealed class TieringPart(NodeContext node, IObjectStore store, StorageP
         var objects = new SegmentObjects(store, SegmentObjectOptions.From(node.Options.Values), node.Scheduler);
         Services = new TierServices(node.DynamicConfig, node.Scheduler, node.Logger)
         {
+            Events = node.Events,
             Metadata = node.RemoteMetadata!,
             Objects = objects,
             Reads = new ColdReads(objects, CacheOptions(), node.Files, node.Scheduler, node.Logger),
@@ -47,6 +51,7 @@ internal sealed class TieringPart(NodeContext node, IObjectStore store, StorageP
         };
         Tier = new Tier(Services, storage.Partitions, node.Metadata, node.IncarnationId);
         node.RemoteMetadata!.Changed += partition => Tier.Find(partition.TopicId, partition.Partition)?.Wake();
+        Monitor = new TierMonitor(Tier, Services, node.Metadata, store.Address);
         return Task.CompletedTask;
     }
 
@@ -54,6 +59,7 @@ internal sealed class TieringPart(NodeContext node, IObjectStore store, StorageP
     {
         if (Tier is null)
             return;
+        await Monitor.DisposeAsync();
         await Tier.StopAsync();
         await Services.Reads.DisposeAsync();
         if (clean)
