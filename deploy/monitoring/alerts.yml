@@ -90,6 +90,20 @@ groups:
         annotations:
           summary: "The disk of {{ $labels.instance }} is slow: a flush takes {{ $value }} ms"
 
+      # The backlog is a time already. Segments that a transaction or a setting holds on the disk do not count.
+      - alert: MoldauTierBehind
+        expr: moldau_tier_backlog_seconds > 900
+        labels: {severity: warning}
+        annotations:
+          summary: "Segments on {{ $labels.instance }} have waited for {{ $value | humanizeDuration }} to be copied to the object store"
+
+      - alert: MoldauTierReadsFail
+        expr: rate(kafka_server_brokertopicmetrics_remotefetcherrors_total{topic=""}[2m]) > 0
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} cannot read from the object store: consumers of older records wait"
+
       - alert: MoldauCertificateExpires
         expr: moldau_listener_certificate_remaining_seconds < 14 * 24 * 3600
         labels: {severity: warning}

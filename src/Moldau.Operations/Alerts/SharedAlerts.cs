@@ -19,6 +19,15 @@ internal static class SharedAlerts
     public static AlertRule DiskSlow { get; } =
         new("MoldauDiskSlow", NodeGauge.FlushMs, '>', 100, "The disk of {{ $labels.instance }} is slow: a flush takes {{ $value }} ms");
 
+    public static AlertRule TierBehind { get; } =
+        new(
+            "MoldauTierBehind",
+            TierReport.BacklogSeconds,
+            '>',
+            900,
+            "Segments on {{ $labels.instance }} have waited for {{ $value | humanizeDuration }} to be copied to the object store"
+        );
+
     public static AlertRule ConsumerBehind { get; } =
         new(
             "MoldauConsumerBehind",

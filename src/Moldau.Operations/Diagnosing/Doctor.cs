@@ -12,6 +12,8 @@ internal static class Doctor
     private static readonly Func<Evidence, IEnumerable<Finding>>[] Rules =
     [
         BrokerRules.Apply,
+        TierBacklogRules.Apply,
+        TierRules.Apply,
         DiskRules.Apply,
         PartitionRules.Apply,
         NodeRules.Apply,
@@ -25,6 +27,7 @@ internal static class Doctor
         ProducerRules.Apply,
         BalanceRules.Apply,
         SettingRules.Apply,
+        TierMetadataRules.Apply,
     ];
 
     /// <summary>Examines a cluster. That takes some seconds, so that a page should show the result of an earlier examination.</summary>

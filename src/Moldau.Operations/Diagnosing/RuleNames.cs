@@ -13,6 +13,12 @@ internal static class RuleNames
     public const string DiskFull = "disk-full";
     public const string DiskFilling = "disk-filling";
     public const string DiskSlow = "disk-slow";
+    public const string StoreMissing = "store-missing";
+    public const string TierBehind = "tier-behind";
+    public const string TierReadsFail = "tier-reads-fail";
+    public const string TierReplicaWaits = "tier-replica-waits";
+    public const string TierFailing = "tier-failing";
+    public const string TierMetadata = "tier-metadata";
     public const string PartitionsUnhealthy = "partitions-unhealthy";
     public const string MoveStuck = "move-stuck";
     public const string ReplicaFailed = "replica-failed";

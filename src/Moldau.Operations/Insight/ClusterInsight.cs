@@ -1,4 +1,5 @@
 using Moldau.Insight;
+using Moldau.Protocol;
 
 namespace Moldau.Operations.Insight;
 
@@ -46,12 +47,20 @@ internal sealed record ClusterInsight(IReadOnlyList<NodeReport> Reports, IReadOn
     public IReadOnlyList<PartitionActivity> Partitions =>
         field ??= ActivitySums.OfPartitions(Reports.SelectMany(static report => report.Partitions));
 
+    /// <summary>Gets the tiered partitions as their leaders report them. While a leadership moves, two brokers may report one.</summary>
+    public IReadOnlyDictionary<TopicPartition, TieredLog> TieredLogs =>
+        field ??= Reports
+            .SelectMany(static report => report.Tier?.Logs ?? [])
+            .DistinctBy(static log => (log.Topic, log.Partition))
+            .ToDictionary(static log => new TopicPartition(log.Topic, log.Partition));
+
     /// <summary>Gets a sentence for each kind of gap in the data; none if it is complete.</summary>
     public IReadOnlyList<string> Gaps =>
         [
             .. Silent.GroupBy(static node => (node.Cause, node.Detail)).Select(static same => Explain([.. same])),
             .. Omitted("clients", Reports.Sum(static report => report.OmittedClients)),
             .. Omitted("partitions", Reports.Sum(static report => report.OmittedPartitions)),
+            .. Omitted("tiered partitions", Reports.Sum(static report => report.Tier?.OmittedLogs ?? 0)),
         ];
 
     private static string[] Omitted(string what, int count) => count == 0 ? [] : [$"The {count} least busy {what} are left out."];

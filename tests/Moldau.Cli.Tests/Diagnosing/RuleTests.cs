@@ -38,6 +38,34 @@ public sealed class RuleTests
     }
 
     [Fact]
+    public void A_backlog_without_a_failure_is_found_beyond_the_threshold_and_tells_when_the_disk_is_full()
+    {
+        IReadOnlyList<Finding> With(long? dueSeconds, long freeBytes)
+        {
+            var log = new TieredLog("orders", 0)
+            {
+                BacklogBytes = 2048,
+                DueSeconds = dueSeconds,
+                BytesInPerSecond = 100,
+            };
+            var report = new NodeReport
+            {
+                Node = 1,
+                Tier = new TierReport { Store = "/store", Logs = [log] },
+            };
+            LogDirDescription directory = new("/data", ErrorCode.None, freeBytes, freeBytes, [new LogDirReplica(Orders, 2048, 0, false)]);
+            return Doctor.Diagnose(Of([], directory) with { Insight = new ClusterInsight([report], []) }).Findings;
+        }
+
+        Assert.Empty(With(null, 1000));
+        Assert.Empty(With(900, 1000));
+        Finding finding = Assert.Single(With(901, 720_000));
+        Assert.Equal((RuleNames.TierBehind, Severity.Warning), (finding.Rule, finding.Severity));
+        Assert.Matches("^2 KiB of orders-0 .* 15 min. No copy has failed.* /data of broker 1 is full in 2 h.$", finding.Text);
+        Assert.Equal(Severity.Critical, Assert.Single(With(901, 300_000)).Severity);
+    }
+
+    [Fact]
     public void The_gauges_of_each_broker_are_compared_with_the_thresholds_of_the_alerts()
     {
         NodeGauge[] gauges =

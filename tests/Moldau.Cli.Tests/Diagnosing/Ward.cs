@@ -8,12 +8,16 @@ using Moldau.Hosting;
 using Moldau.Processes;
 using Moldau.Protocol;
 using Moldau.Protocol.Transport;
+using Moldau.Simulation;
 
 namespace Moldau.Cli.Tests.Diagnosing;
 
 /// <summary>Runs a cluster in this process whose nodes have settings and disks of their own. Only the first node is a voter.</summary>
 internal sealed class Ward : IAsyncDisposable
 {
+    /// <summary>The setting that gives a node <see cref="Store"/>.</summary>
+    public const string WithStore = "remote.log.storage.system.enable=true";
+
     private readonly string folder = Directory.CreateTempSubdirectory("moldau-ward-").FullName;
     private readonly NodeAddress[] addresses;
     private readonly Func<Ward, int, string[]> settings;
@@ -40,6 +44,8 @@ internal sealed class Ward : IAsyncDisposable
     public AilingDisk[] Disks { get; }
 
     public KafkaClient Client { get; }
+
+    public SimulatedObjectStore Store { get; } = new(new ThreadPoolScheduler(TimeProvider.System, static (_, _) => { }));
 
     /// <summary>Gets the address of node 1.</summary>
     public string Bootstrap => AddressOf(1);
@@ -92,6 +98,7 @@ internal sealed class Ward : IAsyncDisposable
         foreach (AilingDisk disk in Disks)
             disk.FlushTime = TimeSpan.Zero;
         await Task.WhenAll(Enumerable.Range(1, Nodes.Count).Select(Nodes.CrashAsync));
+        Store.Dispose();
         Directory.Delete(folder, recursive: true);
     }
 
@@ -141,6 +148,7 @@ internal sealed class Ward : IAsyncDisposable
         return node = new BrokerNode(OptionsOf(id), new SocketTransport(), Disks[id - 1], scheduler, NullLoggerFactory.Instance)
         {
             RequestFilter = isKafka ? new OtherBrokerTests.IgnoringTags() : null,
+            Store = settings(this, id).Contains(WithStore) ? Store : null,
         };
     }
 }

@@ -36,7 +36,7 @@ internal sealed record Evidence(ClusterStatus Status, DoctorOptions Options)
     public IReadOnlyDictionary<TopicPartition, WatchedPartition> Partitions { get; init; } =
         new Dictionary<TopicPartition, WatchedPartition>();
 
-    /// <summary>Gets the size of the largest replica of each partition.</summary>
+    /// <summary>Gets the size of the largest replica of each partition on its disk.</summary>
     public IReadOnlyDictionary<TopicPartition, long> Sizes { get; } = Status.View.Sizes();
 
     public IReadOnlyList<WatchedGroup> Groups { get; init; } = [];
@@ -72,6 +72,19 @@ internal sealed record Evidence(ClusterStatus Status, DoctorOptions Options)
     /// <summary>Returns the time since one that a broker has reported: <c>3 s ago</c>.</summary>
     public string Ago(long ms) => $"{Phrases.Time(Insight.NowMs - ms)} ago";
 
+    /// <summary>Returns whether a topic is known to be tiered.</summary>
+    public bool IsTiered(string topic) => bool.TryParse(Settings.GetValueOrDefault((topic, TopicTier.Key)), out bool isOn) && isOn;
+
+    /// <summary>Returns the size of a watched partition with what only the store has. Without a report, that is extrapolated.</summary>
+    public long WholeSize(TopicPartition id)
+    {
+        WatchedPartition log = Partitions[id];
+        long local = Sizes.GetValueOrDefault(id);
+        return log.LocalStart <= log.Start ? local
+            : Insight.TieredLogs.GetValueOrDefault(id) is { RemoteBytes: { } remote } tiered ? remote + tiered.OnlyLocalBytes
+            : (long)((double)local * (log.End - log.Start) / Math.Max(1, log.End - log.LocalStart));
+    }
+
     /// <summary>Returns a setting of a topic that is a number; null if it is unknown.</summary>
     public long? Number(string topic, string key) =>
         long.TryParse(Settings.GetValueOrDefault((topic, key)), out long number) ? number : null;
@@ -88,7 +101,7 @@ internal static class TopicKeys
         Throttled = "follower.replication.throttled.replicas";
 
     public static IReadOnlyCollection<string> All { get; } =
-    [MinIsr, CleanupPolicy, RetentionMs, RetentionBytes, UncleanElection, Throttled];
+    [MinIsr, CleanupPolicy, RetentionMs, RetentionBytes, UncleanElection, Throttled, TopicTier.Key];
 }
 
 /// <summary>Represents the offsets of a partition at the end of an examination, and how they have changed.</summary>
@@ -96,6 +109,9 @@ internal static class TopicKeys
 /// <param name="End">The high watermark.</param>
 internal sealed record WatchedPartition(long Start, long End)
 {
+    /// <summary>Gets the offset below which records are only in the object store; 0 if there are none.</summary>
+    public long LocalStart { get; init; }
+
     /// <summary>Gets the number of records that were written during the examination.</summary>
     public long Written { get; init; }
 

@@ -133,7 +133,7 @@ internal static class Examination
 
     private static async Task<ClusterInsight> InsightAsync(Probe probe)
     {
-        const InsightParts Parts = InsightParts.Events | InsightParts.Clients | InsightParts.Gauges;
+        const InsightParts Parts = InsightParts.Events | InsightParts.Clients | InsightParts.Gauges | InsightParts.Tier;
         ClusterInsight insight = await InsightReader.ReadAsync(probe.Cluster, probe.Reached, Parts, probe.Cluster.Timeout);
         foreach (string gap in insight.Gaps)
             probe.Skip("clients, the reasons of rebalances, and the speed of disks", gap);

@@ -71,8 +71,8 @@ internal sealed class GroupWatch(Probe probe, DoctorOptions options)
             partitions.ToDictionary(static each => each.Key, static each => each.Value.End)
         );
         // Without the permission to read, or if there was no time for it, a search by time tells whether the record is old.
-        Dictionary<TopicPartition, long> young = await probe.OffsetsAsync(
-            OffsetSpec.At(Cluster.Time.GetUtcNow() - options.Behind),
+        Dictionary<TopicPartition, long> young = await probe.SearchAsync(
+            Cluster.Time.GetUtcNow() - options.Behind,
             backlogs.Where(static each => each.Value.Seconds is null).Select(static each => each.Key.Partition).Distinct()
         );
         return await WithoutUnreadableAsync(

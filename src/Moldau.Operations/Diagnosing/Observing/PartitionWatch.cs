@@ -36,6 +36,7 @@ internal sealed class PartitionWatch(Probe probe)
             firstStable.Keys.Where(id => firstStable[id] < ends.GetValueOrDefault(id)),
             IsolationLevel.ReadCommitted
         );
+        Dictionary<TopicPartition, long> localStarts = await probe.FindColdAsync(starts.Keys);
         Dictionary<TopicPartition, long> recent = await RecentAsync([.. starts.Keys.Where(id => starts[id] < ends[id])]);
         return ends.ToDictionary(static end => end.Key, end => Describe(end.Key, end.Value));
 
@@ -44,6 +45,7 @@ internal sealed class PartitionWatch(Probe probe)
             long written = Math.Max(0, end - firstEnds.GetValueOrDefault(id, end));
             return new WatchedPartition(starts.GetValueOrDefault(id), end)
             {
+                LocalStart = localStarts.GetValueOrDefault(id),
                 Written = written,
                 PerSecond = written / seconds,
                 RecentStart = recent.GetValueOrDefault(id, -1) is >= 0 and var first && first < end ? first : null,
@@ -61,6 +63,6 @@ internal sealed class PartitionWatch(Probe probe)
             filled.Clear();
         }
 
-        return probe.OffsetsAsync(OffsetSpec.At(probe.Cluster.Time.GetUtcNow() - Recent), filled);
+        return probe.SearchAsync(probe.Cluster.Time.GetUtcNow() - Recent, filled);
     }
 }

@@ -1,6 +1,7 @@
 using Moldau.Client;
 using Moldau.Client.Admin;
 using Moldau.Client.Clusters;
+using Moldau.Operations.Clusters;
 using Moldau.Operations.Health;
 using Moldau.Protocol;
 
@@ -12,10 +13,14 @@ namespace Moldau.Operations.Diagnosing.Observing;
 /// </summary>
 internal sealed class Probe
 {
+    // The doctor is needed most when the object store is dead.
+    private static readonly TimeSpan StoreWait = TimeSpan.FromSeconds(2);
+
     private readonly Lock gate = new();
     private readonly List<Gap> gaps = [];
     private readonly HashSet<TopicPartition> usable;
     private readonly Dictionary<int, string> silent = [];
+    private Dictionary<TopicPartition, long> cold = [];
 
     public Probe(IClusterAccess cluster, ClusterStatus status)
     {
@@ -137,6 +142,31 @@ internal sealed class Probe
                 await Task.WhenAll(Reached.Brokers.Select(each => TryAsync(each.Id, $"{what} of broker {each.Id}", () => ask(each.Id))))
             ).SelectMany(static items => items ?? []),
         ];
+
+    /// <summary>Returns the first local offset of those partitions whose earlier records are only in the object store.</summary>
+    public async Task<Dictionary<TopicPartition, long>> FindColdAsync(IReadOnlyCollection<TopicPartition> partitions) =>
+        cold = await TierOffsets.FindColdAsync(Cluster, partitions, StoreWait);
+
+    /// <summary>Returns the first offsets at or after a time. A search that needs the object store gets little time, and may be omitted.</summary>
+    public async Task<Dictionary<TopicPartition, long>> SearchAsync(DateTimeOffset time, IEnumerable<TopicPartition> partitions)
+    {
+        ILookup<bool, TopicPartition> byPlace = partitions.ToLookup(cold.ContainsKey);
+        Dictionary<TopicPartition, long> found = await OffsetsAsync(OffsetSpec.At(time), byPlace[false]);
+        if (!byPlace.Contains(true))
+            return found;
+        IReadOnlyList<ListedOffset>? tiered = await TryAsync("the age of tiered records", () =>
+            Cluster.Admin.Partitions.ListOffsetsWithinAsync(byPlace[true], OffsetSpec.At(time), StoreWait, Cluster.Cancellation)
+        );
+        foreach (ListedOffset each in tiered ?? [])
+        {
+            if (each.Error == ErrorCode.None)
+                found[each.Partition] = each.Offset;
+            else
+                Skip($"the age of the records of {each.Partition}", "the object store has not answered in time");
+        }
+
+        return found;
+    }
 
     /// <summary>Returns the offsets of partitions, or of all. One that fails is omitted, from then on without being asked.</summary>
     public async Task<Dictionary<TopicPartition, long>> OffsetsAsync(

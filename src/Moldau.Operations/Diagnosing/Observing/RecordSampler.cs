@@ -49,7 +49,7 @@ internal static class RecordSampler
     {
         await using var consumer = new Consumer(cluster.Client, Options);
         consumer.Assign([id]);
-        consumer.Seek(id, Math.Max(log.Start, log.End - RecordsMax));
+        consumer.Seek(id, Math.Max(Math.Max(log.Start, log.LocalStart), log.End - RecordsMax));
         List<SampledRecord> sample = [];
         long bytes = 0,
             begun = cluster.Time.GetTimestamp();

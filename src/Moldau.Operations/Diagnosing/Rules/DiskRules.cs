@@ -16,7 +16,7 @@ internal static class DiskRules
         [
             .. from broker in evidence.View.Directories.OrderBy(static each => each.Key)
             from directory in broker.Value
-            let finding = OfDirectory(evidence.Status, broker.Key, directory)
+            let finding = OfDirectory(evidence, broker.Key, directory)
             where finding is not null
             select finding,
             .. from report in evidence.Insight.Reports
@@ -58,8 +58,9 @@ internal static class DiskRules
         };
     }
 
-    private static Finding? OfDirectory(ClusterStatus status, int broker, LogDirDescription directory)
+    private static Finding? OfDirectory(Evidence evidence, int broker, LogDirDescription directory)
     {
+        ClusterStatus status = evidence.Status;
         if (directory.Error != ErrorCode.None)
             return Failed(
                 status,
@@ -82,7 +83,7 @@ internal static class DiskRules
                 Severity.Critical,
                 Subject.Broker(broker),
                 $"The volume of {directory.Path} on broker {broker} is full, and records are refused.{Contents(directory)}{Harm.Describe(Harm.By(status, broker))}",
-                MakeRoom(status.View, directory)
+                MakeRoom(evidence, directory)
             );
         double free = (double)directory.UsableBytes / directory.TotalBytes;
         AlertRule alert = SharedAlerts.DiskFillsUp;
@@ -92,7 +93,7 @@ internal static class DiskRules
                 Severity.Warning,
                 Subject.Broker(broker),
                 $"{alert.Describe(free, $"broker {broker}", directory.Path)} ({ByteSize.Text(directory.UsableBytes)}).{Contents(directory)}",
-                MakeRoom(status.View, directory)
+                MakeRoom(evidence, directory)
             )
             : null;
     }
@@ -149,20 +150,27 @@ internal static class DiskRules
             ) + (others > directory.TotalBytes / 2 ? $" Other files take {ByteSize.Text(others)} of the volume." : "");
     }
 
-    private static Remedy[] MakeRoom(ClusterView view, LogDirDescription directory) =>
+    private static Remedy[] MakeRoom(Evidence evidence, LogDirDescription directory) =>
         [
             new Remedy(
                 "Enlarge the volume, or delete what is no longer needed. No restart is needed.",
                 ShellCommand.Of("cluster logs").With("--by-topic")
             ),
-            .. from topic in Largest(directory).Take(1)
-            where !TopicOrder.IsInternal(topic.Key)
-            select new Remedy(
-                $"Or keep less of {topic.Key}, with retention.ms or retention.bytes. That deletes its oldest records.",
-                ShellCommand.Of("config describe", "topic").With("--name", topic.Key).With("--all")
-            ),
-            .. view.Cluster.Brokers.Count > 1
+            .. from topic in Largest(directory).Take(1) where !TopicOrder.IsInternal(topic.Key) select KeepLess(evidence, topic.Key),
+            .. evidence.View.Cluster.Brokers.Count > 1
                 ? [new Remedy("Or move replicas to brokers with more room.", ShellCommand.Of("cluster rebalance").With("--dry-run"))]
                 : Array.Empty<Remedy>(),
         ];
+
+    private static Remedy KeepLess(Evidence evidence, string topic) =>
+        evidence.IsTiered(topic)
+            ? new Remedy(
+                $"Or keep less of {topic} on the disks, with local.retention.ms or local.retention.bytes. That deletes no records, and "
+                    + "frees only what has been copied to the object store.",
+                ShellCommand.Of("topic describe", topic)
+            )
+            : new Remedy(
+                $"Or keep less of {topic}, with retention.ms or retention.bytes. That deletes its oldest records.",
+                ShellCommand.Of("config describe", "topic").With("--name", topic).With("--all")
+            );
 }

@@ -81,13 +81,13 @@ internal static class HotPartitionRules
 
     // The average of what is stored, which Apache Kafka tells too.
     private static double RecordBytes(Evidence evidence, TopicPartition id) =>
-        (double)evidence.Sizes.GetValueOrDefault(id) / Math.Max(1, evidence.Partitions[id].End - evidence.Partitions[id].Start);
+        (double)evidence.WholeSize(id) / Math.Max(1, evidence.Partitions[id].End - evidence.Partitions[id].Start);
 
     // Without keys, only what the topic has stored tells a lasting skew from the turn of a partition.
     private static bool IsLasting(Evidence evidence, Hot hot)
     {
         TopicPartition[] ids = [.. Enumerable.Range(0, hot.Partitions).Select(number => new TopicPartition(hot.Partition.Topic, number))];
-        return evidence.Sizes.GetValueOrDefault(hot.Partition) >= StickyBytes
+        return evidence.WholeSize(hot.Partition) >= StickyBytes
             && Busiest(evidence, ids, id => Recent(evidence, id), "") is { IsMost: true } recent
             && recent.Partition == hot.Partition;
     }

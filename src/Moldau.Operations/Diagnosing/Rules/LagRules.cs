@@ -69,7 +69,9 @@ internal static class LagRules
         // The console consumer of Kafka never commits.
         WatchedPosition[] stuck =
         [
-            .. causes[Cause.Stuck].Where(each => each.IsCommitted || !group.Id.StartsWith("console-consumer-", StringComparison.Ordinal)),
+            .. causes[Cause.Stuck]
+                .Where(each => each.IsCommitted || !group.Id.StartsWith("console-consumer-", StringComparison.Ordinal))
+                .Where(each => !TierRules.WaitsForStore(evidence, each)),
         ];
         if (stuck.Length > 0)
             yield return Stuck(group, stuck);

@@ -1,6 +1,7 @@
 using Moldau.Operations.Clusters;
 using Moldau.Operations.Diagnosing.Observing;
 using Moldau.Operations.Health;
+using Moldau.Protocol;
 
 namespace Moldau.Operations.Diagnosing.Rules;
 
@@ -14,7 +15,8 @@ internal static class PartitionRules
         [
             .. BrokerRules.Troubled(status).Union(DiskRules.Troubled(status)).SelectMany(id => Harm.By(status, id)),
         ];
-        PartitionStatus[] others = [.. status.Partitions.Where(each => !explained.Contains(each))];
+        HashSet<TopicPartition> ofTier = [.. TierRules.Hindered(evidence)];
+        PartitionStatus[] others = [.. status.Partitions.Where(each => !explained.Contains(each) && !ofTier.Contains(each.Partition))];
         if (others.Length > 0)
             yield return UnreachedLeader(status.View, others) ?? Unhealthy(evidence, others);
         ClusterView view = status.View;

@@ -88,9 +88,7 @@ internal static class RetentionRules
     private static long UnreadBytes(Evidence evidence, WatchedPosition position)
     {
         WatchedPartition log = evidence.Partitions[position.Partition];
-        return (long)(
-            evidence.Sizes.GetValueOrDefault(position.Partition) * Math.Min(1, (double)position.Lag / Math.Max(1, log.End - log.Start))
-        );
+        return (long)(evidence.WholeSize(position.Partition) * Math.Min(1, (double)position.Lag / Math.Max(1, log.End - log.Start)));
     }
 
     private static Finding Found(WatchedGroup group, WatchedPosition position, string why, (string Key, long Value, long Larger) limit) =>

@@ -8,7 +8,7 @@ namespace Moldau.Operations.Diagnosing.Rules;
 /// <summary>Finds topics that lose records, or stop, when one broker or rack fails. A cluster of one broker has no choice.</summary>
 internal static class SettingRules
 {
-    private const int UsualReplicas = 3;
+    public const int UsualReplicas = 3;
 
     public static IEnumerable<Finding> Apply(Evidence evidence)
     {
@@ -32,6 +32,8 @@ internal static class SettingRules
     {
         PartitionMetadata fewest = topic.Partitions.MinBy(static each => each.Replicas.Count)!;
         int replicas = fewest.Replicas.Count;
+        if (replicas == 1 && topic.Name == TopicTier.MetadataTopic)
+            return null;
         if (replicas == 1)
             return Found(
                 RuleNames.OneReplica,
@@ -60,7 +62,8 @@ internal static class SettingRules
             : null;
     }
 
-    private static Remedy MoreReplicas(
+    /// <summary>Returns the move that gives a topic the usual number of replicas.</summary>
+    public static Remedy MoreReplicas(
         Evidence evidence,
         TopicMetadata topic,
         PartitionMetadata fewest,
