@@ -1,6 +1,7 @@
 using Moldau.Client.Admin;
 using Moldau.Client.Clusters;
 using Moldau.Operations;
+using Moldau.Operations.Insight;
 using Moldau.Protocol;
 using Moldau.Web.Markup;
 
@@ -31,14 +32,15 @@ internal static class BrokerPage
                 $"<p class=\"health bad\">✗ It is down, or still starting. Only a broker that runs tells its directories and settings.</p>"
             );
         else
-            await WriteDetailsAsync(page, html, id);
+            await WriteDetailsAsync(page, html, broker);
         PageFrame.End(html);
     }
 
     // Directories and settings need different permissions.
-    private static async Task WriteDetailsAsync(PageRequest page, Html html, int id)
+    private static async Task WriteDetailsAsync(PageRequest page, Html html, BrokerEndpoint broker)
     {
-        IClusterAccess cluster = page.Cluster;
+        (IClusterAccess cluster, int id) = (page.Cluster, broker.Id);
+        Task<ClusterInsight> tier = TierFigures.ReadAsync(cluster, [broker]);
         var resource = new ConfigResource(ConfigResourceType.Broker, $"{id}");
         Task<IReadOnlyList<ConfigEntry>> settings = cluster.Admin.Configs.DescribeAsync(
             resource,
@@ -49,6 +51,7 @@ internal static class BrokerPage
         await html.TryAsync(async () =>
             BrokersPage.WriteDirectories(html, [new(id, await cluster.Admin.Cluster.DescribeLogDirsAsync(id, cluster.Cancellation))])
         );
+        TierFigures.Write(html, await tier);
         html.Write($"<h2>Settings</h2>");
         await html.TryAsync(async () => WriteSettings(html, page, id, await settings));
     }

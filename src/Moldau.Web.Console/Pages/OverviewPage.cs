@@ -36,6 +36,8 @@ internal static class OverviewPage
         WriteHealth(html, status);
         FindingList.Write(html, page.Checkup.Read(status.Problems.Count));
         WriteFigures(html, page, status);
+        if (status.View.Topics.Any(static topic => topic.Name == TopicTier.MetadataTopic))
+            TierFigures.Write(html, await TierFigures.ReadAsync(page.Cluster, status.View.Answered.Brokers));
         html.Write($"<h2>Brokers</h2>");
         HtmlTable.Write(html, StatusTables.Brokers(status), "There are no brokers.", static id => $"broker?id={id}");
         if (status.Quorum is { } quorum)

@@ -2,6 +2,7 @@ using System.Globalization;
 using Moldau.Client.Admin;
 using Moldau.Client.Clusters;
 using Moldau.Operations;
+using Moldau.Operations.Clusters;
 using Moldau.Operations.Formats;
 using Moldau.Protocol;
 using Moldau.Security;
@@ -14,6 +15,9 @@ namespace Moldau.Web.Pages;
 internal sealed class RecordSelection(PageRequest page)
 {
     private const string Uncommitted = "uncommitted";
+
+    // A broker that waits for the object store answers before the page takes it for silent.
+    private const double SearchShare = 0.65;
 
     private static readonly string[] Fields = ["topic", "q", "key", "partition", Uncommitted];
 
@@ -61,24 +65,34 @@ internal sealed class RecordSelection(PageRequest page)
         bool isBackwards = page["order"] != "oldest";
         OffsetArgument? from = page["from"] is { Length: > 0 } text ? OffsetArgument.Parse("Start at", text, page.Cluster.Time) : null;
         Dictionary<TopicPartition, long> found = [];
+        TopicPartition[] cold = [];
         if (from?.Spec is { } spec)
         {
             TopicPartition[] asked = [.. Answering(errors).Where(each => Positions?[each.Partition] is null)];
-            AdminClient admin = page.Cluster.Admin;
-            foreach (ListedOffset listed in await admin.Partitions.ListOffsetsAsync(asked, spec, cancellation: page.Cluster.Cancellation))
+            IReadOnlyList<ListedOffset> all = await page.Cluster.Admin.Partitions.ListOffsetsWithinAsync(
+                asked,
+                spec,
+                page.Cluster.Timeout * SearchShare,
+                page.Cluster.Cancellation
+            );
+            foreach (ListedOffset listed in all)
             {
                 errors[listed.Partition] = listed.Error;
                 if (listed.Offset >= 0)
                     found[listed.Partition] = listed.Offset;
             }
+
+            cold = await FindColdAsync(all);
         }
 
-        return await BeginAsync(options with { IsBackwards = isBackwards }, errors, (partition, log) =>
+        RecordScan scan = await BeginAsync(options with { IsBackwards = isBackwards }, errors, (partition, log) =>
         {
             long start = Positions?[partition.Partition]
                 ?? (from is null ? (isBackwards ? log.End : log.First) : from.Value.Offset ?? found.GetValueOrDefault(partition, log.End));
             return isBackwards ? (log.First, start) : (start, log.End);
         });
+        Array.ForEach(cold, scan.LeaveOutCold);
+        return scan;
     }
 
     /// <summary>Begins to read the partitions without an error. The others count as unread.</summary>
@@ -120,6 +134,20 @@ internal sealed class RecordSelection(PageRequest page)
     /// <summary>Writes a link to the same page with the records of open and aborted transactions.</summary>
     public static void WriteLinkToUncommitted(Html html) =>
         html.Write($"<a href=\"{html.Query?.With((Uncommitted, "1"), ("at", ""))}\">Show them</a>");
+
+    // A leader that fails a search, and still tells its offsets, has failed because of the store.
+    private async Task<TopicPartition[]> FindColdAsync(IReadOnlyList<ListedOffset> searches)
+    {
+        TopicPartition[] failed =
+        [
+            .. searches
+                .Where(static each =>
+                    each.Error is ErrorCode.KafkaStorageError or ErrorCode.RequestTimedOut or ErrorCode.ReplicaNotAvailable
+                )
+                .Select(static each => each.Partition),
+        ];
+        return [.. (await TierOffsets.FindColdAsync(page.Cluster, failed, ShownSizes.LongestWait)).Keys];
+    }
 
     private static TopicPartition[] Answering(Dictionary<TopicPartition, ErrorCode> errors) =>
         [.. errors.Where(static each => each.Value == ErrorCode.None).Select(static each => each.Key)];

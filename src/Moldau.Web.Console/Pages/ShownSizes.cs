@@ -15,7 +15,8 @@ internal static class ShownSizes
     public const string WhyUnknown =
         "A size is shown if all brokers with a replica report it in time, and only to users who may describe the cluster.";
 
-    private static readonly TimeSpan LongestWait = TimeSpan.FromMilliseconds(500);
+    /// <summary>How long a page waits for figures that it can do without.</summary>
+    public static readonly TimeSpan LongestWait = TimeSpan.FromMilliseconds(500);
 
     /// <summary>Returns the bytes of all replicas by topic. A topic is omitted if the size of one of its replicas is unknown.</summary>
     /// <param name="cluster">The cluster.</param>

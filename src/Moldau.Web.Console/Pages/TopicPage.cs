@@ -4,6 +4,7 @@ using Moldau.Client.Admin;
 using Moldau.Client.Clusters;
 using Moldau.Client.Schemas;
 using Moldau.Operations;
+using Moldau.Operations.Clusters;
 using Moldau.Operations.Formats;
 using Moldau.Operations.Registries;
 using Moldau.Web.Markup;
@@ -26,6 +27,7 @@ internal static class TopicPage
         Task<RegisteredSchema?[]> schemas = page.Schemas.FindLatestAsync($"{topic.Name}-key", $"{topic.Name}-value");
         var resource = new ConfigResource(ConfigResourceType.Topic, topic.Name);
         Task<IReadOnlyList<ConfigEntry>> reading = cluster.Admin.Configs.DescribeAsync(resource, documentation: true, cluster.Cancellation);
+        Task<TopicTier?> tier = TierFigures.ReadAsync(cluster, topic, OrNullAsync(reading));
         TopicPartitionTable partitions = await TopicPartitionTable.ReadAsync(cluster, topic);
         IReadOnlyList<ConfigEntry> settings = await OrNullAsync(reading) ?? [];
         var health = new TopicHealth(MinIsrOf(settings), page.SilentBrokers);
@@ -40,6 +42,7 @@ internal static class TopicPage
         await html.TryAsync(async () => WriteSchemas(html, page, topic.Name, await schemas));
         html.Write($"<h2>Partitions</h2>");
         partitions.Write(html, health);
+        TierFigures.Write(html, await tier);
         html.Write($"<h2>Settings of this topic</h2>");
         await html.TryAsync(async () => WriteSettings(html, await reading));
         WriteForms(html, topic, settings, EncodingOf(await OrNullAsync(schemas)));

@@ -2,6 +2,7 @@ using Moldau.Client;
 using Moldau.Client.Admin;
 using Moldau.Client.Consuming;
 using Moldau.Operations;
+using Moldau.Operations.Clusters;
 using Moldau.Operations.Records;
 using Moldau.Protocol;
 using Moldau.Web.Schemas;
@@ -30,6 +31,7 @@ internal sealed class RecordScan : IAsyncDisposable
     private readonly TransactionLookup transactions;
     private readonly SortedSet<string> hidden = new(StringComparer.Ordinal);
     private readonly BatchSkipper skipper;
+    private readonly ColdRanges cold;
 
     // The records between the two are left to read.
     private readonly Dictionary<TopicPartition, (long From, long To)> left = [];
@@ -37,8 +39,9 @@ internal sealed class RecordScan : IAsyncDisposable
     // A partition whose bounds are unknown has no entry in the ranges above.
     private readonly OrderedDictionary<TopicPartition, ErrorCode> unread = [];
 
-    private RecordScan(ScanOptions options)
+    private RecordScan(ScanOptions options, ColdRanges cold)
     {
+        this.cold = cold;
         (cluster, lookups, schemas) = (options.Reader, options.Cluster, options.Schemas);
         (isBackwards, showsUncommitted) = (options.IsBackwards, options.ShowsUncommitted);
         pace = new SearchPace(cluster);
@@ -93,10 +96,16 @@ internal sealed class RecordScan : IAsyncDisposable
         PartitionAdmin logs = options.Cluster.Admin.Partitions;
         CancellationToken cancellation = options.Cluster.Cancellation;
         Task<IReadOnlyList<ListedOffset>> firsts = logs.ListOffsetsAsync(partitions, OffsetSpec.Earliest, cancellation: cancellation);
+        Task<Dictionary<TopicPartition, long>> localStarts = TierOffsets.ListAsync(
+            options.Cluster,
+            partitions,
+            OffsetSpec.EarliestLocal,
+            options.Cluster.Timeout
+        );
         Dictionary<TopicPartition, ListedOffset> ends = (
             await logs.ListOffsetsAsync(partitions, OffsetSpec.Latest, options.Ends, cancellation)
         ).ToDictionary(static end => end.Partition);
-        var scan = new RecordScan(options);
+        var scan = new RecordScan(options, new ColdRanges(await localStarts));
         foreach (ListedOffset first in await firsts)
         {
             ListedOffset end = ends[first.Partition];
@@ -122,6 +131,13 @@ internal sealed class RecordScan : IAsyncDisposable
 
     /// <summary>Adds a partition to <see cref="Unread"/>. It is not asked again.</summary>
     public void LeaveOut(TopicPartition partition, ErrorCode reason) => unread[partition] = reason;
+
+    /// <summary>Adds a partition to <see cref="Unread"/> because the object store does not answer.</summary>
+    public void LeaveOutCold(TopicPartition partition)
+    {
+        cold.Miss(partition);
+        LeaveOut(partition, ErrorCode.RequestTimedOut);
+    }
 
     /// <summary>Reads growing ranges of all partitions, and returns the selected records of each, in the order of the scan.</summary>
     /// <param name="filter">Selects records.</param>
@@ -185,6 +201,8 @@ internal sealed class RecordScan : IAsyncDisposable
 
         if (scan.consumer.Position(partition) > offset)
             return null;
+        if (offset < scan.cold.LocalStartOf(partition))
+            scan.cold.Miss(partition);
         throw Silent();
 
         KafkaTimeoutException Silent() => new($"{scan.Describe([partition])}. Try again later.");
@@ -193,8 +211,11 @@ internal sealed class RecordScan : IAsyncDisposable
     /// <inheritdoc/>
     public ValueTask DisposeAsync() => consumer.DisposeAsync();
 
+    private string Describe(TopicPartition[] partitions) =>
+        string.Join(". ", partitions.GroupBy(cold.IsMissed).Select(same => Describe([.. same], isCold: same.Key)));
+
     // Without a leader, a partition waits for its replicas.
-    private string Describe(TopicPartition[] partitions)
+    private string Describe(TopicPartition[] partitions, bool isCold)
     {
         int[] brokers =
         [
@@ -206,6 +227,8 @@ internal sealed class RecordScan : IAsyncDisposable
         ];
         string numbers = string.Join(", ", partitions.Select(static each => each.Partition).Order()),
             where = brokers.Length == 0 ? "" : $" (broker {string.Join(", ", brokers)})";
+        if (isCold)
+            return $"The object store does not answer for the older records of partition{(partitions.Length == 1 ? "" : "s")} {numbers}{where}";
         return partitions.Length == 1 ? $"Partition {numbers} does not answer{where}" : $"Partitions {numbers} do not answer{where}";
     }
 
@@ -214,33 +237,62 @@ internal sealed class RecordScan : IAsyncDisposable
     // Reads the next range of each partition. The range after it begins with the selected records beyond the limit.
     private async Task<IReadOnlyList<FoundRecord>> NextAsync(long span, ContentFilter filter, int limit)
     {
+        bool wasStoreSilent = cold.IsStoreSilent;
+        Dictionary<TopicPartition, RangeRecords> ranges = SeekRanges(span, limit);
+        await ReadAsync(ranges.ToDictionary(static each => each.Key, static each => each.Value.End), filter, record =>
+        {
+            ranges[record.Partition].Add(FoundRecord.Of(record));
+            return Task.CompletedTask;
+        });
+        if (cold.IsStoreSilent && !wasStoreSilent)
+        {
+            // Once more, for what those partitions have on the disks.
+            foreach (TopicPartition partition in ranges.Keys.Where(cold.IsMissed))
+                unread.Remove(partition);
+            return await NextAsync(span, filter, limit);
+        }
+
+        // The part of a range that has arrived is dropped: backwards, the missing records come before it.
+        foreach (TopicPartition partition in unread.Keys)
+            ranges.Remove(partition);
+        List<FoundRecord> found = Merge(ranges, limit);
+        foreach ((TopicPartition partition, RangeRecords range) in ranges)
+        {
+            left[partition] = isBackwards ? (left[partition].From, range.Next) : (range.Next, left[partition].To);
+            if (cold.IsMissed(partition))
+                LeaveOutCold(partition);
+        }
+
+        return found;
+    }
+
+    private Dictionary<TopicPartition, RangeRecords> SeekRanges(long span, int limit)
+    {
         Dictionary<TopicPartition, RangeRecords> ranges = [];
         foreach ((TopicPartition partition, (long from, long to)) in left)
         {
+            (long begin, long end) = isBackwards ? (Math.Max(from, to - span), to) : (from, Math.Min(to, from + span));
+            if (IsOpen(partition) && cold.IsStoreSilent && begin < cold.LocalStartOf(partition))
+            {
+                begin = cold.LocalStartOf(partition);
+                if (isBackwards && begin < end)
+                    cold.Miss(partition);
+                else
+                    LeaveOutCold(partition);
+            }
+
             if (!IsOpen(partition))
             {
                 consumer.Pause(partition);
                 continue;
             }
 
-            (long begin, long end) = isBackwards ? (Math.Max(from, to - span), to) : (from, Math.Min(to, from + span));
             ranges[partition] = new RangeRecords(begin, end, isBackwards, limit);
             consumer.Resume(partition);
             consumer.Seek(partition, begin);
         }
 
-        await ReadAsync(ranges.ToDictionary(static each => each.Key, static each => each.Value.End), filter, record =>
-        {
-            ranges[record.Partition].Add(FoundRecord.Of(record));
-            return Task.CompletedTask;
-        });
-        // The part of a range that has arrived is dropped: backwards, the missing records come before it.
-        foreach (TopicPartition partition in unread.Keys)
-            ranges.Remove(partition);
-        List<FoundRecord> found = Merge(ranges, limit);
-        foreach ((TopicPartition partition, RangeRecords range) in ranges)
-            left[partition] = isBackwards ? (left[partition].From, range.Next) : (range.Next, left[partition].To);
-        return found;
+        return ranges;
     }
 
     // Takes the selected records before an end of each partition.
@@ -276,7 +328,11 @@ internal sealed class RecordScan : IAsyncDisposable
         }
 
         foreach (TopicPartition partition in open)
+        {
+            if (consumer.Position(partition) < cold.LocalStartOf(partition))
+                cold.Miss(partition);
             LeaveOut(partition, ErrorCode.RequestTimedOut);
+        }
     }
 
     private async ValueTask<PrintedRecord?> SelectAsync(ConsumedRecord record, ContentFilter filter)
