@@ -31,8 +31,17 @@ internal sealed class LastRecords(Session session, Consumer consumer, IsolationL
                 partition => Math.Max(startOffsets[partition], ends[partition] - span)
             );
             List<ConsumedRecord> found = await ReadAsync(from, ends, count);
+            TopicPartition[] stalled = Array.FindAll(partitions, each =>
+                from[each] < ends[each] && !(consumer.Position(each) >= ends[each])
+            );
+            if (stalled.Length > 0 && !session.Cancellation.IsCancellationRequested)
+                await lookedUp.LeaveOutLostAsync(consumer, stalled);
+            // Records written in the meantime are read again by the caller.
+            foreach ((TopicPartition partition, long end) in ends)
+                consumer.Seek(partition, end);
             if (
                 found.Count >= count
+                || stalled.Length == partitions.Length
                 || session.Cancellation.IsCancellationRequested
                 || Array.TrueForAll(partitions, partition => from[partition] == startOffsets[partition])
             )
@@ -71,9 +80,6 @@ internal sealed class LastRecords(Session session, Consumer consumer, IsolationL
                 found = Newest(found, count);
         }
 
-        // Records written in the meantime are read again by the caller.
-        foreach ((TopicPartition partition, long end) in ends)
-            consumer.Seek(partition, end);
         return Newest(found, count);
     }
 

@@ -1,5 +1,6 @@
 using Moldau.Client.Admin;
 using Moldau.Client.Consuming;
+using Moldau.Operations.Clusters;
 using Moldau.Operations.Formats;
 using Moldau.Output;
 using Moldau.Protocol;
@@ -8,17 +9,19 @@ namespace Moldau.Commands.Records;
 
 /// <summary>
 /// Represents the ends of partitions at which a command stops reading. A partition without a leader has none, and cannot be read: it is
-/// left out and reported.
+/// left out and reported, as is one whose next records are in an object store that does not answer.
 /// </summary>
 internal sealed class PartitionEnds
 {
     // A longer list would hide the rest of the message.
     private const int NamedPartitions = 5;
 
+    private const string StoreIsSilent = "the object store does not answer";
+
     private readonly Session session;
     private readonly IsolationLevel isolation;
     private readonly Dictionary<TopicPartition, long> ends = [];
-    private readonly Dictionary<TopicPartition, ErrorCode> unreadable = [];
+    private readonly Dictionary<TopicPartition, string> unreadable = [];
     private long progressAt;
 
     private PartitionEnds(Session session, IsolationLevel isolation)
@@ -52,18 +55,13 @@ internal sealed class PartitionEnds
             if (end.Error == ErrorCode.None)
                 ends.ends[end.Partition] = end.Offset;
             else
-                ends.unreadable[end.Partition] = end.Error;
+                ends.LeaveOut(end.Partition, end.Error.KafkaName());
         }
 
         if (to?.Offset is { } offset)
             ends.Lower(ends.ends.Keys.Select(partition => (partition, offset)));
         else if (to?.Spec is { } spec && spec != OffsetSpec.Latest)
-            ends.Lower(
-                (await session.Admin.Partitions.ListOffsetsAsync(ends.ends.Keys, spec, isolation, session.Cancellation))
-                    // There is no offset if all records are older.
-                    .Where(static found => found.Error == ErrorCode.None && found.Offset >= 0)
-                    .Select(static found => (found.Partition, found.Offset))
-            );
+            ends.Lower(await session.Admin.Partitions.ListOffsetsAsync(ends.ends.Keys, spec, isolation, session.Cancellation));
         return ends;
     }
 
@@ -72,7 +70,7 @@ internal sealed class PartitionEnds
 
     /// <summary>
     /// Returns whether a consumer has read everything. Without progress for the time of <c>--timeout</c>, partitions that have lost their
-    /// leader meanwhile are left out: the consumer would wait for them for ever.
+    /// leader or their store meanwhile are left out: the consumer would wait for them for ever.
     /// </summary>
     /// <param name="consumer">The consumer.</param>
     /// <param name="hasProgressed">Whether it has received records since the last call.</param>
@@ -85,14 +83,22 @@ internal sealed class PartitionEnds
             progressAt = session.Time.GetTimestamp();
         if (session.Time.GetElapsedTime(progressAt) < session.Timeout)
             return false;
-        foreach (ListedOffset lost in (await LookUpAsync(left)).Where(static end => end.Error != ErrorCode.None))
-        {
-            ends.Remove(lost.Partition);
-            unreadable[lost.Partition] = lost.Error;
-        }
-
+        await LeaveOutLostAsync(consumer, left);
         progressAt = session.Time.GetTimestamp();
         return left.All(unreadable.ContainsKey);
+    }
+
+    /// <summary>Leaves out those of the partitions without progress that have lost their leader, or wait for the object store.</summary>
+    public async Task LeaveOutLostAsync(Consumer consumer, TopicPartition[] stalled)
+    {
+        foreach (ListedOffset lost in (await LookUpAsync(stalled)).Where(static end => end.Error != ErrorCode.None))
+            LeaveOut(lost.Partition, lost.Error.KafkaName());
+        TopicPartition[] led = Array.FindAll(stalled, ends.ContainsKey);
+        foreach ((TopicPartition partition, long localStart) in await TierOffsets.FindColdAsync(session, led, session.Timeout))
+        {
+            if ((consumer.Position(partition) ?? 0) < localStart)
+                LeaveOut(partition, StoreIsSilent);
+        }
     }
 
     /// <summary>Prints which partitions could not be read.</summary>
@@ -100,10 +106,29 @@ internal sealed class PartitionEnds
     {
         if (IsComplete)
             return;
-        string[] names = [.. unreadable.Select(static each => $"{each.Key} ({each.Value.KafkaName()})").Order(StringComparer.Ordinal)];
+        string[] names = [.. unreadable.Select(static each => $"{each.Key} ({each.Value})").Order(StringComparer.Ordinal)];
         string others = names.Length > NamedPartitions ? $" and {names.Length - NamedPartitions} more" : "";
-        Terminal.Error(
-            $"not read: {string.Join(", ", names.Take(NamedPartitions))}{others}. 'moldau cluster status' shows partitions without a leader"
+        string advice = unreadable.ContainsValue(StoreIsSilent)
+            ? "'moldau doctor' names the cause"
+            : "'moldau cluster status' shows partitions without a leader";
+        Terminal.Error($"not read: {string.Join(", ", names.Take(NamedPartitions))}{others}. {advice}");
+    }
+
+    private void LeaveOut(TopicPartition partition, string reason)
+    {
+        ends.Remove(partition);
+        unreadable[partition] = reason;
+    }
+
+    // A search fails if it needs an object store that does not answer. It finds no offset if all records are older.
+    private void Lower(IReadOnlyList<ListedOffset> searches)
+    {
+        foreach (ListedOffset failed in searches.Where(static each => each.Error != ErrorCode.None))
+            LeaveOut(failed.Partition, failed.Error.KafkaName());
+        Lower(
+            searches
+                .Where(static each => each is { Error: ErrorCode.None, Offset: >= 0 })
+                .Select(static each => (each.Partition, each.Offset))
         );
     }
 

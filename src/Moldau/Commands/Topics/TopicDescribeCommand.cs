@@ -2,11 +2,15 @@ using System.CommandLine;
 using System.Text.Json.Nodes;
 using Moldau.Client.Admin;
 using Moldau.Client.Clusters;
+using Moldau.Commands.Insight;
+using Moldau.Insight;
 using Moldau.Operations.Clusters;
 using Moldau.Operations.Formats;
+using Moldau.Operations.Insight;
 using Moldau.Output;
 using Moldau.Protocol;
 using Moldau.Security;
+using Moldau.Security.Sasl;
 
 namespace Moldau.Commands.Topics;
 
@@ -19,6 +23,9 @@ internal static class TopicDescribeCommand
         Arity = ArgumentArity.OneOrMore,
     };
 
+    // The leaders have just answered. One that has not read the metadata of its tier yet is not waited for.
+    private static readonly TimeSpan TierWait = TimeSpan.FromSeconds(3);
+
     public static Command Create() =>
         Session
             .SetAction(new Command("describe", "Show the partitions, leaders, offsets and configuration of topics.") { Names }, RunAsync)
@@ -28,6 +35,7 @@ internal static class TopicDescribeCommand
     {
         int code = ExitCode.Success;
         var descriptions = new JsonArray();
+        Task<ClusterInsight>? reports = null;
         string[] names = await NamePatterns.ExpandAsync(session, session.Parsed.GetValue(Names)!);
         foreach (TopicMetadata topic in await session.Admin.Topics.DescribeAsync(names, session.Cancellation))
         {
@@ -39,19 +47,14 @@ internal static class TopicDescribeCommand
             }
 
             Listing partitions = await TopicTables.PartitionsAsync(session, topic);
-            List<ConfigEntry> configs =
-            [
-                .. (
-                    await session.Admin.Configs.DescribeAsync(
-                        new ConfigResource(ConfigResourceType.Topic, topic.Name),
-                        cancellation: session.Cancellation
-                    )
-                ).Where(static entry => entry.Source == ConfigSource.DynamicTopic),
-            ];
+            List<ConfigEntry> configs = await OwnSettingsAsync(session, topic.Name);
+            TopicTier? tier = TopicTier.IsEnabled(configs)
+                ? await TopicTier.ReadAsync(session, topic, reports ??= InsightReading.ReadAsync(session, InsightParts.Tier), TierWait)
+                : null;
             if (session.Json)
-                descriptions.Add((JsonNode)ToJson(topic, partitions, configs));
+                descriptions.Add((JsonNode)ToJson(topic, partitions, configs, tier));
             else
-                Write(topic, partitions, configs);
+                Write(topic, partitions, configs, tier);
         }
 
         if (session.Json)
@@ -59,20 +62,33 @@ internal static class TopicDescribeCommand
         return code;
     }
 
-    private static void Write(TopicMetadata topic, Listing partitions, List<ConfigEntry> configs)
+    private static async Task<List<ConfigEntry>> OwnSettingsAsync(Session session, string topic)
+    {
+        var resource = new ConfigResource(ConfigResourceType.Topic, topic);
+        IReadOnlyList<ConfigEntry> all = await session.Admin.Configs.DescribeAsync(resource, cancellation: session.Cancellation);
+        return [.. all.Where(static entry => entry.Source == ConfigSource.DynamicTopic)];
+    }
+
+    private static void Write(TopicMetadata topic, Listing partitions, List<ConfigEntry> configs, TopicTier? tier)
     {
         Console.Out.WriteLine($"Topic {topic.Name}  id {topic.Id}{(topic.IsInternal ? "  internal" : "")}");
         foreach (ConfigEntry entry in configs)
             Console.Out.WriteLine($"  {entry.Name}={entry.Value}");
         partitions.WriteText();
+        if (tier is null)
+            return;
+        Console.Out.WriteLine(SafeText.OneLine($"Tiered storage{(tier.Store is null ? "" : $"  {tier.Store}")}"));
+        tier.Partitions.WriteNames();
+        foreach (string gap in tier.Gaps)
+            Terminal.Warning(SafeText.OneLine(gap));
     }
 
-    private static JsonObject ToJson(TopicMetadata topic, Listing partitions, List<ConfigEntry> configs)
+    private static JsonObject ToJson(TopicMetadata topic, Listing partitions, List<ConfigEntry> configs, TopicTier? tier)
     {
         var values = new JsonObject();
         foreach (ConfigEntry entry in configs)
             values.Add(entry.Name, entry.Value);
-        return new JsonObject
+        var description = new JsonObject
         {
             ["name"] = topic.Name,
             ["id"] = topic.Id.ToString(),
@@ -80,5 +96,8 @@ internal static class TopicDescribeCommand
             ["configs"] = values,
             ["partitions"] = partitions.ToJson(),
         };
+        if (tier is not null)
+            description["tier"] = new JsonObject { ["store"] = tier.Store, ["partitions"] = tier.Partitions.ToJson() };
+        return description;
     }
 }
