@@ -54,7 +54,10 @@ internal static class NodeComposition
         }
 
         Add(new AuthorizationPart(node, quorum));
-        var reporter = new NodeReporter(node.Options.NodeId, node.Events, node.Outcomes.Clients, storage.Partitions, monitoring.Metrics);
+        var reporter = new NodeReporter(node.Options.NodeId, node.Events, node.Outcomes.Clients, storage.Partitions, monitoring.Metrics)
+        {
+            Tier = () => tiering?.Monitor,
+        };
         TopicsPart topics = Add(new TopicsPart(node, storage, quorum, reporter, backup));
         Add(new QuotasPart(node));
         if (roles.IsBroker)

@@ -48,6 +48,9 @@ internal sealed class PartitionApplier(
     /// <summary>Gets or sets an action that is called before the log of a deleted topic is closed.</summary>
     public Action<HostedPartition>? TopicDeleting { get; set; }
 
+    /// <summary>Gets what is told the name of a tiered topic that the node does not serve for lack of a store.</summary>
+    public Action<string>? StoreMissing { get; init; }
+
     /// <inheritdoc/>
     public bool HasPostponed => postponed.Count > 0;
 
@@ -198,6 +201,7 @@ internal sealed class PartitionApplier(
         {
             tiered[change.Topic] = change.TopicId;
             logger.TieredTopic(change.Topic);
+            StoreMissing?.Invoke(change.Topic);
         }
 
         if (partitions.Remove(change.TopicId, change.Partition) is { } hosted)

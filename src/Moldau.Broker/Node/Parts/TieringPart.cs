@@ -2,6 +2,7 @@ using Moldau.Broker.Configuration;
 using Moldau.Broker.Publishing;
 using Moldau.Broker.Tiering;
 using Moldau.Broker.Tiering.Cache;
+using Moldau.Broker.Tiering.Monitoring;
 using Moldau.Broker.Tiering.Objects;
 using Moldau.Metadata.Configuration;
 using Moldau.ObjectStores;
@@ -19,6 +20,8 @@ internal sealed class TieringPart(NodeContext node, IObjectStore store, StorageP
 
     public TierServices Services { get; private set; } = null!;
 
+    public TierMonitor Monitor { get; private set; } = null!;
+
     public TransferQuota FetchQuota { get; private set; } = null!;
 
     public override IEnumerable<IMetadataObserver> MetadataObservers => [Tier];
@@ -35,6 +38,7 @@ internal sealed class TieringPart(NodeContext node, IObjectStore store, StorageP
         var objects = new SegmentObjects(store, SegmentObjectOptions.From(node.Options.Values), node.Scheduler);
         Services = new TierServices(node.DynamicConfig, node.Scheduler, node.Logger)
         {
+            Events = node.Events,
             Metadata = node.RemoteMetadata!,
             Objects = objects,
             Reads = new ColdReads(objects, CacheOptions(), node.Files, node.Scheduler, node.Logger),
@@ -49,12 +53,14 @@ internal sealed class TieringPart(NodeContext node, IObjectStore store, StorageP
         };
         Tier = new Tier(Services, storage.Partitions, node.Metadata, node.IncarnationId);
         node.RemoteMetadata!.Changed += partition => Tier.Find(partition.TopicId, partition.Partition)?.Wake();
+        Monitor = new TierMonitor(Tier, Services, node.Metadata, store.Address);
     }
 
     public override async Task StopAsync(bool clean)
     {
         if (Tier is null)
             return;
+        await Monitor.DisposeAsync();
         await Tier.StopAsync();
         await Services.Reads.DisposeAsync();
     }
