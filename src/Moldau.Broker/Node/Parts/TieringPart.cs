@@ -26,10 +26,8 @@ internal sealed class TieringPart(NodeContext node, IObjectStore store, StorageP
 
     public override IEnumerable<IMetadataObserver> MetadataObservers => [Tier];
 
-    public override async Task StartAsync(CancellationToken cancellation)
+    public override Task StartAsync(CancellationToken cancellation)
     {
-        // The last run may have had its cache in any of the directories.
-        await node.Scheduler.RunBlocking(RemoveCacheFolders);
         FetchQuota = Quota(
             RemoteStorageKeys.RemoteLogManagerFetchMaxBytesPerSecond,
             RemoteStorageKeys.RemoteLogManagerFetchQuotaWindowNum,
@@ -54,6 +52,7 @@ internal sealed class TieringPart(NodeContext node, IObjectStore store, StorageP
         Tier = new Tier(Services, storage.Partitions, node.Metadata, node.IncarnationId);
         node.RemoteMetadata!.Changed += partition => Tier.Find(partition.TopicId, partition.Partition)?.Wake();
         Monitor = new TierMonitor(Tier, Services, node.Metadata, store.Address);
+        return Task.CompletedTask;
     }
 
     public override async Task StopAsync(bool clean)
