@@ -17,6 +17,9 @@ internal sealed record ColdReadOptions
     /// </summary>
     public long MaxBytes { get; init; } = 1L << 30;
 
+    /// <summary>Gets how much the cache keeps of what was downloaded and read to its end within the last half minute.</summary>
+    public long FinishedBytes { get; init; } = 256 << 20;
+
     /// <summary>Gets the number of files in the cache. Each is open.</summary>
     public int MaxFiles { get; init; } = 1024;
 
