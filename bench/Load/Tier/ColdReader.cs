@@ -8,6 +8,9 @@ namespace Moldau.Load.Tier;
 /// <summary>Reads the tiered partition with a consumer that has its defaults.</summary>
 internal static class ColdReader
 {
+    // The node keeps so much of an earlier read from the start. The pace applies to what follows.
+    private const long CachedBytes = 256 << 20;
+
     /// <summary>Reads a range of offsets. Returns the bytes of the values, and the time.</summary>
     public static async Task<(long Bytes, TimeSpan Time)> ReadAsync(
         string bootstrap,
@@ -27,7 +30,7 @@ internal static class ColdReader
         while ((consumer.Position(partition) ?? from) < to && watch.Elapsed < longest)
         {
             bytes += (await consumer.PollAsync(TimeSpan.FromMilliseconds(100))).Count * (long)TierCluster.ValueBytes;
-            if (TimeSpan.FromSeconds(bytes / bytesPerSecond) - watch.Elapsed is { TotalMilliseconds: >= 5 } ahead)
+            if (TimeSpan.FromSeconds(Math.Max(0, bytes - CachedBytes) / bytesPerSecond) - watch.Elapsed is { TotalMilliseconds: >= 5 } ahead)
                 await Task.Delay(ahead);
         }
 

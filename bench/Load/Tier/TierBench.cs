@@ -136,7 +136,9 @@ internal sealed class TierBench(TierOptions options, NodeProgram program, string
             TaskCreationOptions.LongRunning,
             TaskScheduler.Default
         );
-        latenciesMs.AddRange(await Task.WhenAll(sent));
+        double[] measured = [.. (await Task.WhenAll(sent)).Order()];
+        latenciesMs.AddRange(measured);
+        Console.WriteLine($"  p50 {measured[measured.Length / 2]:0.0} ms, p99 {measured[measured.Length * 99 / 100]:0.0} ms, most {measured[^1]:0.0} ms");
 
         async Task<double> SendAsync()
         {

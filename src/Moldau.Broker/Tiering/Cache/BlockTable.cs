@@ -11,9 +11,6 @@ internal sealed class BlockTable(CacheFolder folder, ColdReadOptions options, Ti
     // A reader that has stopped waiting comes again within this time, and must find its block: otherwise it would never get one.
     private const long DemandMs = 5000;
 
-    // Linux writes a file to the disk at this age, or when much is unwritten. One that is deleted before costs the disk nothing.
-    private const long UnwrittenMs = 30_000;
-
     private readonly Dictionary<Uuid, List<CachedBlock>> segments = [];
     private readonly LinkedList<CachedBlock> byUse = [];
     private int files;
@@ -39,7 +36,7 @@ internal sealed class BlockTable(CacheFolder folder, ColdReadOptions options, Ti
             segments[block.Segment] = blocks = [];
         blocks.Insert(Sorted.Floor(blocks, block.Start, static other => other.Start) + 1, block);
         block.Node = byUse.AddLast(block);
-        block.UsedMs = block.AddedMs = time.MonotonicMs;
+        block.UsedMs = time.MonotonicMs;
     }
 
     public void Touch(CachedBlock block, BlockInterest interest)
@@ -57,7 +54,7 @@ internal sealed class BlockTable(CacheFolder folder, ColdReadOptions options, Ti
     public bool TryReserve(CachedBlock block, long budget, BlockInterest evicts)
     {
         int size = block.End - block.Start;
-        EvictFinished();
+        EvictScanned();
         // A read gets its block even if the whole cache is smaller.
         if (!MakeRoom(budget - size, options.MaxFiles - 1, evicts) && (files > 0 || evicts == BlockInterest.None))
             return false;
@@ -125,17 +122,16 @@ internal sealed class BlockTable(CacheFolder folder, ColdReadOptions options, Ti
             folder.Discard(file);
     }
 
-    // Otherwise a fast reader has all its bytes written to the disk, and the flushes of producers wait behind them.
-    private void EvictFinished()
+    // A file that is deleted soon never reaches the disk. Otherwise a long scan has all its bytes written there, the flushes of producers
+    // wait behind them, and what others read again is evicted.
+    private void EvictScanned()
     {
-        long nowMs = time.MonotonicMs,
-            kept = 0;
+        long kept = 0;
         for (LinkedListNode<CachedBlock>? node = byUse.Last; node is not null; )
         {
             CachedBlock block = node.Value;
             node = node.Previous;
-            bool isFinished = block is { Holds: 0, Interest: BlockInterest.None } && nowMs - block.AddedMs < UnwrittenMs;
-            if (isFinished && (kept += block.ReservedBytes) > options.FinishedBytes)
+            if (block is { IsScanned: true, Holds: 0, Interest: BlockInterest.None } && (kept += block.ReservedBytes) > options.BehindScanBytes)
                 Evict(block);
         }
     }

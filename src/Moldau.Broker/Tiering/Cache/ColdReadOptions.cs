@@ -17,8 +17,11 @@ internal sealed record ColdReadOptions
     /// </summary>
     public long MaxBytes { get; init; } = 1L << 30;
 
-    /// <summary>Gets how much the cache keeps of what was downloaded and read to its end within the last half minute.</summary>
-    public long FinishedBytes { get; init; } = 256 << 20;
+    /// <summary>Gets after how many bytes a sequential reader counts as a scan, whose blocks are not kept for others.</summary>
+    public long ScanBytes { get; init; } = 256 << 20;
+
+    /// <summary>Gets how much the cache keeps of what scans have read, for readers that are close behind them.</summary>
+    public long BehindScanBytes { get; init; } = 32 << 20;
 
     /// <summary>Gets the number of files in the cache. Each is open.</summary>
     public int MaxFiles { get; init; } = 1024;

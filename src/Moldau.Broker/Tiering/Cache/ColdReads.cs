@@ -23,6 +23,7 @@ internal sealed class ColdReads : IAsyncDisposable
 {
     private static readonly TimeSpan SweepInterval = TimeSpan.FromSeconds(1);
 
+    private readonly long scanBytes;
     private readonly Downloader downloader;
     private readonly IndexCache indexes;
     private readonly BlockCache blocks;
@@ -37,6 +38,7 @@ internal sealed class ColdReads : IAsyncDisposable
         Invariant.That(options is { MaxPendingReads: > 0, MaxFiles: > 0 });
         options = options.With(objects.Options);
         var folder = new CacheFolder(options, files, scheduler, logger);
+        scanBytes = options.ScanBytes;
         downloader = new Downloader(options, scheduler, logger);
         indexes = new IndexCache(objects, downloader, options, scheduler.Time);
         blocks = new BlockCache(new BlockLoader(objects, downloader, folder, options), downloader, folder, options, scheduler.Time, logger);
@@ -99,6 +101,7 @@ internal sealed class ColdReads : IAsyncDisposable
             CachedBlock block = blocks.Hold(map, position, size);
             try
             {
+                block.IsScanned = reader.ReadBytes > scanBytes;
                 ReadAhead(reader, map, position, plan, next);
                 found = await ReadBlockAsync(block, wanted, cancellation);
                 (position, size) = (Math.Max(position, block.End), blocks.Grow(size));

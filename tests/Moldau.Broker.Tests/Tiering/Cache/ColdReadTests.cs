@@ -42,11 +42,11 @@ public sealed class ColdReadTests
         });
 
     [Fact]
-    public void Redpanda_11168_What_a_fast_reader_has_finished_leaves_the_cache_before_the_disk_has_to_write_it() =>
+    public void Redpanda_11168_What_a_long_scan_has_finished_leaves_the_cache_before_the_disk_has_to_write_it() =>
         ColdWorld.Run(async cold =>
         {
             SampleSegment segment = await cold.AddAsync(2048);
-            cold.Options = cold.Options with { FinishedBytes = segment.Log.Length / 16 };
+            cold.Options = cold.Options with { ScanBytes = segment.Log.Length / 8, BehindScanBytes = segment.Log.Length / 16 };
             await cold.ConsumeAsync([segment]);
             Assert.InRange(cold.Reads.CachedBytes, 1, segment.Log.Length / 2);
         });
