@@ -27,7 +27,8 @@ public readonly record struct RestoredTopicId(Uuid TopicId, int LeaderEpoch)
     /// Checks that a client may restore a topic: create it, and alter the cluster, because it brings back records that were deleted on purpose.
     /// </summary>
     public static ApiError Authorize(Access access, string topic) =>
-        access.Check(ApiKey.CreateTopics, ResourceType.Topic, topic) != ErrorCode.None ? ApiError.Refused(ErrorCode.TopicAuthorizationFailed, ApiKey.CreateTopics, topic)
+        access.Check(ApiKey.CreateTopics, ResourceType.Topic, topic) != ErrorCode.None
+            ? ApiError.Refused(ErrorCode.TopicAuthorizationFailed, ApiKey.CreateTopics, topic)
         : access.AllowsOnCluster(AclOperation.Alter) ? ApiError.None
         : new ApiError(ErrorCode.ClusterAuthorizationFailed, "Restoring a topic needs the permission Alter on the cluster.");
 

@@ -17,7 +17,11 @@ public sealed class ReadThroughStore(IObjectStore? own, IReadOnlyList<IObjectSto
     public string Address => own?.Address ?? $"{origins[0].Address} (read-only)";
 
     private IObjectStore Writable =>
-        own ?? throw new ObjectStoreException(ObjectStoreFailure.Denied, $"a restored cluster does not write to {origins[0].Address}; give it a store of its own");
+        own
+        ?? throw new ObjectStoreException(
+            ObjectStoreFailure.Denied,
+            $"a restored cluster does not write to {origins[0].Address}; give it a store of its own"
+        );
 
     /// <inheritdoc/>
     public async Task PutAsync(string key, ReadOnlyMemory<byte> content, CancellationToken cancellation) =>
@@ -66,10 +70,12 @@ public sealed class ReadThroughStore(IObjectStore? own, IReadOnlyList<IObjectSto
         own?.ListAsync(prefix, cancellation) ?? AsyncEnumerable.Empty<ObjectInfo>();
 
     /// <inheritdoc/>
-    public Task DeleteAsync(IReadOnlyList<string> keys, CancellationToken cancellation) => own?.DeleteAsync(keys, cancellation) ?? Task.CompletedTask;
+    public Task DeleteAsync(IReadOnlyList<string> keys, CancellationToken cancellation) =>
+        own?.DeleteAsync(keys, cancellation) ?? Task.CompletedTask;
 
     /// <inheritdoc/>
-    public Task AbortUploadsAsync(string key, CancellationToken cancellation) => own?.AbortUploadsAsync(key, cancellation) ?? Task.CompletedTask;
+    public Task AbortUploadsAsync(string key, CancellationToken cancellation) =>
+        own?.AbortUploadsAsync(key, cancellation) ?? Task.CompletedTask;
 
     /// <inheritdoc/>
     public void Dispose() { }

@@ -56,7 +56,11 @@ public sealed class RestoreTests : IAsyncDisposable
         Finished refused = await RunAsync(old, null, "start", "--data", copy.DataFolder, "--listen", copy.Bootstrap);
         Assert.Contains("moldau storage detach", refused.Errors, StringComparison.Ordinal);
         (await RunAsync(old, null, "storage", "detach", copy.DataFolder, "--yes")).Succeeded();
-        Assert.Contains("may be cut", (await RunAsync(old, null, "restore", "--from", Store, "--data", drill.DataFolder)).Succeeded().Output, StringComparison.Ordinal);
+        Assert.Contains(
+            "may be cut",
+            (await RunAsync(old, null, "restore", "--from", Store, "--data", drill.DataFolder)).Succeeded().Output,
+            StringComparison.Ordinal
+        );
         foreach (NodeProcess other in await StartAsync(copy, drill))
             Assert.Equal(["a", "b"], await ConsumeAsync(other));
         Assert.Equal(1, (await RunAsync(old, null, "restore", "--from", Store, "--data", old.Setup.DataFolder)).ExitCode);
@@ -68,7 +72,11 @@ public sealed class RestoreTests : IAsyncDisposable
     {
         string registry = $"127.0.0.1:{FreePorts.NextPair()}";
         Dictionary<string, string> withRegistry = new() { ["moldau.registry.listener"] = registry };
-        NodeProcess[] old = await StartAsync([.. NodeSetup.OfCluster(Path.Combine(folder, "old"), 3).Select((each, i) => each with { Settings = i > 0 ? BackupSettings : BackupSettings.Concat(withRegistry).ToDictionary() })]);
+        NodeProcess[] old = await StartAsync([
+            .. NodeSetup
+                .OfCluster(Path.Combine(folder, "old"), 3)
+                .Select((each, i) => each with { Settings = i > 0 ? BackupSettings : BackupSettings.Concat(withRegistry).ToDictionary() }),
+        ]);
         string schema = Path.Combine(folder, "order.avsc");
         await File.WriteAllTextAsync(schema, """{"type":"record","name":"Order","fields":[{"name":"id","type":"long"}]}""", Cancellation);
         (await RunAsync(old[0], null, "schema", "register", "orders-value", schema, "--registry", $"http://{registry}")).Succeeded();
@@ -78,15 +86,38 @@ public sealed class RestoreTests : IAsyncDisposable
 
         IReadOnlyList<NodeSetup> setups = NodeSetup.OfCluster(Path.Combine(folder, "new"), 3);
         string made = Path.Combine(folder, "made");
-        Finished restore = await RunAsync(old[0], null, "restore", "--from", Store, "--data", made, "--cluster", setups[0].Seat!.Addresses, "--take-over", "--download", "0", "--set", $"moldau.backup.secret={Secret}", "--json");
+        Finished restore = await RunAsync(
+            old[0],
+            null,
+            "restore",
+            "--from",
+            Store,
+            "--data",
+            made,
+            "--cluster",
+            setups[0].Seat!.Addresses,
+            "--take-over",
+            "--download",
+            "0",
+            "--set",
+            $"moldau.backup.secret={Secret}",
+            "--json"
+        );
         using JsonDocument report = JsonDocument.Parse(restore.Succeeded().Output);
         long completeMs = report.RootElement.GetProperty("completeUpTo").GetDateTimeOffset().ToUnixTimeMilliseconds();
         Assert.InRange(lostAtMs - completeMs, 0, AgeMs);
         foreach (NodeSetup setup in setups)
-            Directory.Move(Path.Combine(made, $"node{setup.Seat!.Node}"), Path.Combine(Directory.CreateDirectory(setup.Folder).FullName, "data"));
+            Directory.Move(
+                Path.Combine(made, $"node{setup.Seat!.Node}"),
+                Path.Combine(Directory.CreateDirectory(setup.Folder).FullName, "data")
+            );
         NodeProcess[] restored = await StartAsync([setups[0] with { Settings = withRegistry }, .. setups.Skip(1)]);
         await load.CheckAsync(restored, completeMs);
-        Assert.Contains("Order", (await RunAsync(restored[0], null, "schema", "show", "orders-value", "--registry", $"http://{registry}")).Succeeded().Output, StringComparison.Ordinal);
+        Assert.Contains(
+            "Order",
+            (await RunAsync(restored[0], null, "schema", "show", "orders-value", "--registry", $"http://{registry}")).Succeeded().Output,
+            StringComparison.Ordinal
+        );
         (await RunAsync(restored[0], null, "schema", "register", "other-value", schema, "--registry", $"http://{registry}")).Succeeded();
     }
 
@@ -98,7 +129,14 @@ public sealed class RestoreTests : IAsyncDisposable
     }
 
     private static Task<Finished> RunAsync(NodeProcess node, string? input, params string[] arguments) =>
-        ChildProcess.RunAsync(MoldauCli.Executable, arguments, input, new Dictionary<string, string> { ["MOLDAU_BOOTSTRAP"] = node.Setup.Bootstrap }, TimeSpan.FromMinutes(1), Cancellation);
+        ChildProcess.RunAsync(
+            MoldauCli.Executable,
+            arguments,
+            input,
+            new Dictionary<string, string> { ["MOLDAU_BOOTSTRAP"] = node.Setup.Bootstrap },
+            TimeSpan.FromMinutes(1),
+            Cancellation
+        );
 
     private static async Task<string[]> ConsumeAsync(NodeProcess node) =>
         (await RunAsync(node, null, "consume", "lines", "--from", "beginning", "--exit-at-end")).Succeeded().Lines;
@@ -126,7 +164,13 @@ public sealed class RestoreTests : IAsyncDisposable
             node.Start();
         }
 
-        await Task.WhenAll(nodes.Select(static node => node.ServingAsync(Cancellation)));
+        using var pace = new PeriodicTimer(TimeSpan.FromMilliseconds(50));
+        while (Array.Find(nodes, static node => !node.Log.Contains("Moldau is ready", StringComparison.Ordinal)) is { } late)
+        {
+            Assert.True(late.IsRunning && late.SinceStart < TimeSpan.FromMinutes(2), late.Log);
+            await pace.WaitForNextTickAsync(Cancellation);
+        }
+
         return nodes;
     }
 
@@ -159,7 +203,8 @@ public sealed class RestoreTests : IAsyncDisposable
             long lostAtMs = NowMs;
             await lost.CancelAsync();
             await client.DisposeAsync();
-            await Task.WhenAll(work).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+            await Task.WhenAll(work)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
             return lostAtMs;
         }
 
@@ -184,7 +229,8 @@ public sealed class RestoreTests : IAsyncDisposable
             Assert.Empty(resumed.Select(Place).Intersect(inTime.Select(Place)));
             Assert.Subset(before.Concat(resumed).Select(Place).ToHashSet(), consumed.Select(Place).ToHashSet());
 
-            static (int, TopicPartition, long) Place((int Number, TopicPartition Partition, long Offset, long AtMs) each) => (each.Number, each.Partition, each.Offset);
+            static (int, TopicPartition, long) Place((int Number, TopicPartition Partition, long Offset, long AtMs) each) =>
+                (each.Number, each.Partition, each.Offset);
         }
 
         private static KafkaClient ClientOf(NodeProcess[] nodes) => KafkaClient.Create(nodes[0].Setup.Seat!.Addresses);
@@ -197,7 +243,10 @@ public sealed class RestoreTests : IAsyncDisposable
                 Transaction transaction = await producer.BeginTransactionAsync(cancellation: cancellation);
                 bool aborts = number / PerTransaction % 3 == 2;
                 for (int i = 0; i < PerTransaction; i++, number++)
-                    await transaction.ProduceAsync(new ProducerRecord(Topic, Encoding.UTF8.GetBytes($"{number}".PadRight(200))) { Partition = i % Partitions }, cancellation);
+                    await transaction.ProduceAsync(
+                        new ProducerRecord(Topic, Encoding.UTF8.GetBytes($"{number}".PadRight(200))) { Partition = i % Partitions },
+                        cancellation
+                    );
                 await (aborts ? transaction.AbortAsync() : transaction.CommitAsync(cancellation));
             }
         }
@@ -205,7 +254,14 @@ public sealed class RestoreTests : IAsyncDisposable
         // A record gets its time after its offset was committed.
         private async Task ConsumeAsync(KafkaClient client, Func<bool> isDone, CancellationToken cancellation, string group = "billing")
         {
-            var options = new ConsumerOptions { GroupId = group, AutoCommit = false, OffsetReset = OffsetReset.Earliest, IsolationLevel = IsolationLevel.ReadCommitted, CloseTimeout = TimeSpan.FromSeconds(1) };
+            var options = new ConsumerOptions
+            {
+                GroupId = group,
+                AutoCommit = false,
+                OffsetReset = OffsetReset.Earliest,
+                IsolationLevel = IsolationLevel.ReadCommitted,
+                CloseTimeout = TimeSpan.FromSeconds(1),
+            };
             await using var consumer = new Consumer(client, options);
             consumer.Subscribe([Topic]);
             for (long begin = Stopwatch.GetTimestamp(); !isDone(); Assert.InRange(Stopwatch.GetElapsedTime(begin).TotalMinutes, 0, 3))
@@ -221,7 +277,14 @@ public sealed class RestoreTests : IAsyncDisposable
                 finally
                 {
                     foreach (ConsumedRecord record in records)
-                        consumed.Enqueue((int.Parse(Encoding.UTF8.GetString(record.Value.Span), CultureInfo.InvariantCulture), record.Partition, record.Offset, atMs));
+                        consumed.Enqueue(
+                            (
+                                int.Parse(Encoding.UTF8.GetString(record.Value.Span), CultureInfo.InvariantCulture),
+                                record.Partition,
+                                record.Offset,
+                                atMs
+                            )
+                        );
                 }
             }
         }

@@ -41,7 +41,9 @@ internal sealed class BackupCollector(BackupServices services)
     private async Task SweepAsync(BackupGarbage garbage, List<string> lists, long nowMs, CancellationToken cancellation)
     {
         foreach (PublishedLog[] some in garbage.Logs.Where(static each => each.Log.Catalog is not null).Chunk(BackupReader.RequestsAtOnce))
-            Array.ForEach(await Task.WhenAll(some.Select(each => services.Reader.ReadCatalogAsync(each.Log, cancellation))), catalog => garbage.Keep(catalog));
+            Array.ForEach(await Task.WhenAll(some.Select(each => services.Reader.ReadCatalogAsync(each.Log, cancellation))), catalog =>
+                garbage.Keep(catalog)
+            );
         HashSet<string> listed = [];
         foreach (string list in lists)
         {

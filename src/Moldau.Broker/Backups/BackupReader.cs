@@ -44,7 +44,9 @@ internal sealed class BackupReader(IObjectStore store)
 
     /// <summary>Returns the segments of a log.</summary>
     public async Task<ImmutableArray<SavedSegment>> ReadCatalogAsync(SavedLog log, CancellationToken cancellation) =>
-        log.Catalog is { } key ? BackupCodec.DecodeCatalog(key, await GetAsync(key, cancellation) ?? throw Missing(key), log.Partition) : [];
+        log.Catalog is { } key
+            ? BackupCodec.DecodeCatalog(key, await GetAsync(key, cancellation) ?? throw Missing(key), log.Partition)
+            : [];
 
     /// <summary>Returns the batches of a piece.</summary>
     public async Task<byte[]> ReadAsync(TailPiece piece, CancellationToken cancellation)
@@ -64,7 +66,8 @@ internal sealed class BackupReader(IObjectStore store)
     }
 
     /// <summary>Returns a whole object; null if it is missing.</summary>
-    public Task<byte[]?> GetAsync(string key, CancellationToken cancellation) => store.GetAsync(key, BackupCodec.ObjectBytesMax, cancellation);
+    public Task<byte[]?> GetAsync(string key, CancellationToken cancellation) =>
+        store.GetAsync(key, BackupCodec.ObjectBytesMax, cancellation);
 
     /// <summary>Runs an operation for each item, some at a time. After a failure no further one begins.</summary>
     public static async Task ForEachAsync<T>(IEnumerable<T> items, int atOnce, Func<T, Task> operation, CancellationToken cancellation)
@@ -95,7 +98,10 @@ internal sealed class BackupReader(IObjectStore store)
     )
     {
         string? missing = null;
-        string[] rounds = [.. keys.Where(key => key.StartsWith(BackupKeys.Rounds, StringComparison.Ordinal) && !state.Rounds.ContainsKey(key))];
+        string[] rounds =
+        [
+            .. keys.Where(key => key.StartsWith(BackupKeys.Rounds, StringComparison.Ordinal) && !state.Rounds.ContainsKey(key)),
+        ];
         foreach (string[] some in rounds.Chunk(RequestsAtOnce))
         {
             foreach ((string key, byte[]? content) in some.Zip(await Task.WhenAll(some.Select(key => GetAsync(key, cancellation)))))

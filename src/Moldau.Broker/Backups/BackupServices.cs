@@ -50,7 +50,8 @@ internal sealed class BackupServices(BackupOptions options, IObjectStore store, 
     public long WrittenBytes => Volatile.Read(ref writtenBytes);
 
     /// <summary>Returns whether an exception is a failure of the store, its content or the disk, and not a bug.</summary>
-    public static bool IsFailure(Exception exception) => exception is ObjectStoreException or TierException or BackupException or IOException;
+    public static bool IsFailure(Exception exception) =>
+        exception is ObjectStoreException or TierException or BackupException or IOException;
 
     /// <summary>Returns a random number for the name of an object.</summary>
     public long Random()

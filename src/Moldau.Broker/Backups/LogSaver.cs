@@ -76,9 +76,15 @@ internal sealed class LogSaver(HostedPartition hosted, BackupServices services)
         while (Describe() is { } log)
         {
             SavePlan plan = isAnew ? SavePlan.Anew(log) : SavePlan.Continue(last?.Log, last?.Catalog ?? [], log);
-            var step = new SaveStep(name, log, plan, cut, LogVersion.After(last?.Log.Version, cut.Epoch), services) { IsBacklog = hasBacklog };
+            var step = new SaveStep(name, log, plan, cut, LogVersion.After(last?.Log.Version, cut.Epoch), services)
+            {
+                IsBacklog = hasBacklog,
+            };
             if (!step.IsIdle(sparse))
-                await services.Tails.RunAsync(() => services.Scheduler.RunBlockingOn(Log.Directory.Path, () => step.Open(Log, sparse)), cancellation);
+                await services.Tails.RunAsync(
+                    () => services.Scheduler.RunBlockingOn(Log.Directory.Path, () => step.Open(Log, sparse)),
+                    cancellation
+                );
             SaveResult? next = await step.RunAsync(last, bundles, Log.Directory.Path, cancellation);
             isAnew = step.HasMissedCleaning;
             // Only a follower truncates, so that what was read within one epoch is the leader's.
@@ -107,7 +113,10 @@ internal sealed class LogSaver(HostedPartition hosted, BackupServices services)
             return null;
         LogVersion next = LogVersion.After(last?.Log.Version, cut.Epoch);
         SavePlan plan = SavePlan.Continue(last?.Log, last?.Catalog ?? [], log);
-        var step = new SaveStep(name, log, plan, cut, next with { Sequence = next.Sequence + FinalSequenceStep }, services) { IsFinal = true };
+        var step = new SaveStep(name, log, plan, cut, next with { Sequence = next.Sequence + FinalSequenceStep }, services)
+        {
+            IsFinal = true,
+        };
         step.Open(Log, FrozenSet<BundleName>.Empty);
         return new FinalSave(step, last, Log.Directory.Path);
     }
@@ -146,7 +155,11 @@ internal sealed class LogSaver(HostedPartition hosted, BackupServices services)
     private LeaderLog? Describe()
     {
         long start = Log.LogStartOffset;
-        var log = new LeaderLog(start, Log.LogEndOffset, [.. Log.Epochs.Select(static each => new SegmentEpoch(each.Epoch.Value, each.StartOffset))])
+        var log = new LeaderLog(
+            start,
+            Log.LogEndOffset,
+            [.. Log.Epochs.Select(static each => new SegmentEpoch(each.Epoch.Value, each.StartOffset))]
+        )
         {
             CompactedBytes = Log.Config.Compact ? Log.SizeInBytes : null,
         };
@@ -156,7 +169,9 @@ internal sealed class LogSaver(HostedPartition hosted, BackupServices services)
             return null;
         long end = Math.Max(start, tier.CopiedEnd(Log));
         bool IsNeeded(RemoteSegment each) =>
-            each.State == RemoteSegmentState.CopyFinished && each.StartOffset < end && tier.Lineage.MatchingEnd(each) > Math.Max(start, each.StartOffset);
+            each.State == RemoteSegmentState.CopyFinished
+            && each.StartOffset < end
+            && tier.Lineage.MatchingEnd(each) > Math.Max(start, each.StartOffset);
         return log with { Tier = [.. tier.Remote.Segments.Where(IsNeeded)], TierEnd = end };
     }
 }
@@ -167,7 +182,8 @@ internal sealed class FinalSave(SaveStep step, SaveResult? last, string director
     public RemotePartition Name => step.Name;
 
     /// <summary>Saves the records, and releases them also if that fails.</summary>
-    public Task<SaveResult?> RunAsync(BundleWriter bundles, CancellationToken cancellation) => step.RunAsync(last, bundles, directory, cancellation);
+    public Task<SaveResult?> RunAsync(BundleWriter bundles, CancellationToken cancellation) =>
+        step.RunAsync(last, bundles, directory, cancellation);
 
     /// <inheritdoc/>
     public void Dispose() => step.Dispose();

@@ -37,15 +37,23 @@ internal sealed class MetadataSaver(BackupServices services, TopicSettings setti
     public void Settle(BackupState state, MetadataImage image)
     {
         long expiredMs = services.NowMs - services.Options.DeletedTopicMs;
-        HashSet<Uuid> saved = [.. state.Metadata?.Topics.Where(static topic => topic.DeletedAtMs is not null).Select(static topic => topic.Id) ?? []];
+        HashSet<Uuid> saved =
+        [
+            .. state.Metadata?.Topics.Where(static topic => topic.DeletedAtMs is not null).Select(static topic => topic.Id) ?? [],
+        ];
         lock (deleted)
         {
-            foreach (SavedTopic topic in deleted.Values.Where(each => saved.Contains(each.Id) || each.DeletedAtMs < expiredMs || IsBack(each)).ToArray())
+            foreach (
+                SavedTopic topic in deleted
+                    .Values.Where(each => saved.Contains(each.Id) || each.DeletedAtMs < expiredMs || IsBack(each))
+                    .ToArray()
+            )
                 deleted.Remove(topic.Id);
         }
 
         // An image from before the deletion has the topic too.
-        bool IsBack(SavedTopic topic) => image.Topics.Find(topic.Id) is not null && services.NowMs - topic.DeletedAtMs > services.Options.AgeMs;
+        bool IsBack(SavedTopic topic) =>
+            image.Topics.Find(topic.Id) is not null && services.NowMs - topic.DeletedAtMs > services.Options.AgeMs;
     }
 
     /// <summary>Returns the state with the metadata of an image, unless it has newer ones.</summary>
@@ -74,7 +82,9 @@ internal sealed class MetadataSaver(BackupServices services, TopicSettings setti
 
     private SavedMetadata Describe(SavedMetadata? saved, MetadataImage image, long nowMs)
     {
-        ILookup<bool, MetadataRecord> bySecrecy = PortableMetadata.RecordsOf(image, settings.Of(image, "").Log).ToLookup(PortableMetadata.IsSecret);
+        ILookup<bool, MetadataRecord> bySecrecy = PortableMetadata
+            .RecordsOf(image, settings.Of(image, "").Log)
+            .ToLookup(PortableMetadata.IsSecret);
         BackupOptions options = services.Options;
         ImmutableArray<SavedTopic> before = saved?.Topics ?? [];
         lock (deleted)
@@ -90,7 +100,12 @@ internal sealed class MetadataSaver(BackupServices services, TopicSettings setti
             Offset = image.Provenance.LastContainedOffset,
             Origins = [.. origins],
             // Longer than it can be restored, so that a topic that returns at the last moment finds its objects.
-            Topics = SavedMetadata.NextTopics(before, PortableMetadata.TopicsOf(image, image.Topics.All), nowMs, options.DeletedTopicMs + options.AgeMs),
+            Topics = SavedMetadata.NextTopics(
+                before,
+                PortableMetadata.TopicsOf(image, image.Topics.All),
+                nowMs,
+                options.DeletedTopicMs + options.AgeMs
+            ),
             Records = PortableMetadata.Encode(bySecrecy[false]),
             Secrets = options.Secret is { } secret ? Seal(PortableMetadata.Encode(bySecrecy[true]), secret, saved?.Secrets ?? []) : [],
             SecretCount = bySecrecy[true].Count(),

@@ -12,7 +12,8 @@ namespace Moldau.Broker.Backups;
 /// Runs the backup of a broker. Rounds begin at multiples of the interval, so that all nodes cut their partitions at about the same time.
 /// Between two rounds the node reads what the others have written, and the first node collects garbage.
 /// </summary>
-internal sealed class NodeBackup(BackupServices services, RoundWriter writer, MetadataSaver topics, BrokerSession session, int nodeId) : IMetadataObserver
+internal sealed class NodeBackup(BackupServices services, RoundWriter writer, MetadataSaver topics, BrokerSession session, int nodeId)
+    : IMetadataObserver
 {
     // How long a node that stops takes for its last round.
     private static readonly TimeSpan StopTime = TimeSpan.FromSeconds(5);
@@ -111,7 +112,8 @@ internal sealed class NodeBackup(BackupServices services, RoundWriter writer, Me
                 nextMs = (beganMs / intervalMs + 1) * intervalMs;
             TimeSpan patience = isDone ? StopTime / 2 : TimeSpan.FromMilliseconds(intervalMs * 2.0 / 3);
             // Without a session the node may no longer lead what it would confirm.
-            bool isWritten = !session.HasEnded && await TryAsync("A round of the backup", () => writer.WriteAsync(observed, patience, stopping.Token));
+            bool isWritten =
+                !session.HasEnded && await TryAsync("A round of the backup", () => writer.WriteAsync(observed, patience, stopping.Token));
             Review();
             if (isWritten && !isDone && await WaitAsync(nextMs - intervalMs / 6))
                 await LookAsync();
@@ -140,7 +142,9 @@ internal sealed class NodeBackup(BackupServices services, RoundWriter writer, Me
         long aliveMs = services.NowMs - services.Options.AgeMs;
         bool isFirst = !state.LastRounds.Values.Any(round => round.NodeId < nodeId && round.TimeMs > aliveMs);
         if (isFirst && collecting.IsCompleted && state.Metadata is not null)
-            collecting = services.Scheduler.Start("backup garbage", () => TryAsync("Deleting from the backup", () => collector.RunAsync(state, stopping.Token)));
+            collecting = services.Scheduler.Start("backup garbage", () =>
+                TryAsync("Deleting from the backup", () => collector.RunAsync(state, stopping.Token))
+            );
     }
 
     private async Task<bool> TryAsync(string what, Func<Task> work)

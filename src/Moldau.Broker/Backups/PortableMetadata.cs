@@ -48,8 +48,10 @@ internal static class PortableMetadata
         record.Message switch
         {
             UserScramCredentialRecord or DelegationTokenRecord => true,
-            ConfigRecord { ResourceType: (sbyte)ConfigResourceType.Broker } config => !ConfigCatalog.Broker.TryGet(config.Name, out ConfigKey? key)
-                || key.IsSensitive,
+            ConfigRecord { ResourceType: (sbyte)ConfigResourceType.Broker } config => !ConfigCatalog.Broker.TryGet(
+                config.Name,
+                out ConfigKey? key
+            ) || key.IsSensitive,
             _ => false,
         };
 
@@ -105,7 +107,8 @@ internal static class PortableMetadata
     // this cluster keeps.
     private static KeyValuePair<string, string>[] DeletionDefaults(LogConfig log)
     {
-        static KeyValuePair<string, string> Number(ConfigKey key, long value) => new(key.BrokerKeys[0], value.ToString(CultureInfo.InvariantCulture));
+        static KeyValuePair<string, string> Number(ConfigKey key, long value) =>
+            new(key.BrokerKeys[0], value.ToString(CultureInfo.InvariantCulture));
         string?[] policies = [log.Compact ? "compact" : null, log.Delete ? "delete" : null];
         return
         [

@@ -46,14 +46,17 @@ internal sealed class RoundWriter(BackupServices services, MetadataSaver metadat
         state = await metadata.SaveAsync(state, image, header, cancellation);
         metadata.Settle(state, image);
         var bundles = new BundleWriter(services, header.TimeMs);
-        await Task.WhenAll([.. BeginFinals(bundles, cancellation), .. Begin(cuts, bundles, cancellation)]).EndsWithinAsync(patience, services.Scheduler);
+        await Task.WhenAll([.. BeginFinals(bundles, cancellation), .. Begin(cuts, bundles, cancellation)])
+            .EndsWithinAsync(patience, services.Scheduler);
         await bundles.CloseAsync(cancellation);
         SaveResult[] ended;
         lock (gate)
             ended = [.. finished];
         var round = new BackupRound(header, [.. Changes(cuts, ended, header).Values]);
         if (services.NowMs - header.TimeMs > services.Options.RoundMsMax)
-            throw new BackupException($"a round has taken more than {services.Options.RoundMsMax} ms, after which its objects may be deleted");
+            throw new BackupException(
+                $"a round has taken more than {services.Options.RoundMsMax} ms, after which its objects may be deleted"
+            );
         await services.PutAsync(header.Key, BackupCodec.Encode(round), cancellation);
         state = state.With(round);
         lock (gate)
@@ -148,20 +151,18 @@ internal sealed class RoundWriter(BackupServices services, MetadataSaver metadat
             finals.Clear();
         }
 
-        Task[] begun = Array.ConvertAll(held, rest =>
-            Start($"Saving the last records of the deleted {rest.Name}", async () =>
+        Task[] begun = Array.ConvertAll(held, rest => Start($"Saving the last records of the deleted {rest.Name}", async () =>
             {
-                SaveResult result = await rest.RunAsync(bundles, cancellation) ?? throw new BackupException("they could not be read in time");
+                SaveResult result = await rest.RunAsync(bundles, cancellation)
+                    ?? throw new BackupException("they could not be read in time");
                 lock (gate)
                     finished.Add(result);
-            })
-        );
+            }));
         leftBehind.AddRange(begun);
         return begun;
     }
 
-    private Task Start(string what, Func<Task> work) =>
-        services.Scheduler.Start("backup of a partition", async () =>
+    private Task Start(string what, Func<Task> work) => services.Scheduler.Start("backup of a partition", async () =>
         {
             try
             {

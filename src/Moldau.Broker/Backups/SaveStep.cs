@@ -43,7 +43,10 @@ internal sealed class SaveStep(RemotePartition name, LeaderLog log, SavePlan pla
         long end = Math.Max(plan.From, cut.HighWatermark);
         plan = plan.Merge(source.BytesBetween((Offset)plan.From, (Offset)end), services.Options.SegmentBytes, sparse, log);
         // A part of a compacted log is no state that the partition ever had.
-        long? enoughBytes = log.CompactedBytes is not null ? null : IsFinal ? long.MaxValue : SegmentBytesMax;
+        long? enoughBytes =
+            log.CompactedBytes is not null ? null
+            : IsFinal ? long.MaxValue
+            : SegmentBytesMax;
         extract = LogExtract.Open(source, plan.From, end, plan.OpenTransactions, enoughBytes);
     }
 
@@ -109,7 +112,8 @@ internal sealed class SaveStep(RemotePartition name, LeaderLog log, SavePlan pla
             run.TimeIndex(),
             BatchRun.SnapshotFile(run.OpenAtEnd),
             BatchRun.EpochFile(
-                log.Epochs.Where(each => each.StartOffset < run.EndOffset).Select(static each => new EpochStart((LeaderEpoch)each.Epoch, each.StartOffset))
+                log.Epochs.Where(each => each.StartOffset < run.EndOffset)
+                    .Select(static each => new EpochStart((LeaderEpoch)each.Epoch, each.StartOffset))
             ),
             run.TransactionIndex()
         );
@@ -150,7 +154,9 @@ internal sealed class SaveStep(RemotePartition name, LeaderLog log, SavePlan pla
             && last?.Log is { } before
             && before.Version.LeaderEpoch == version.LeaderEpoch
             && (before.StartOffset, before.EndOffset, before.Catalog) == (plan.StartOffset, plan.From, catalog)
-            && before.Tail.Select(static piece => (piece.Bundle, piece.Position)).SequenceEqual(plan.Tail.Select(static piece => (piece.Bundle, piece.Position)));
+            && before
+                .Tail.Select(static piece => (piece.Bundle, piece.Position))
+                .SequenceEqual(plan.Tail.Select(static piece => (piece.Bundle, piece.Position)));
         return new SavedLog
         {
             Partition = name,

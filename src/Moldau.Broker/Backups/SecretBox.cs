@@ -46,5 +46,11 @@ internal static class SecretBox
     }
 
     private static byte[] Derive(string secret, byte[] box) =>
-        HKDF.DeriveKey(HashAlgorithmName.SHA256, Encoding.UTF8.GetBytes(secret), KeyBytes + NonceBytes, box[..SaltBytes], "moldau backup"u8.ToArray());
+        HKDF.DeriveKey(
+            HashAlgorithmName.SHA256,
+            Encoding.UTF8.GetBytes(secret),
+            KeyBytes + NonceBytes,
+            box[..SaltBytes],
+            "moldau backup"u8.ToArray()
+        );
 }

@@ -77,8 +77,7 @@ internal sealed class TierStarts(Func<Uuid, int, TieredPartition?> find)
     {
         try
         {
-            byte[] epochs =
-                await partition.Services.Objects.ReadIndexAsync(segment, SegmentIndexKind.LeaderEpochs, cancellation)
+            byte[] epochs = await partition.Services.Objects.ReadIndexAsync(segment, SegmentIndexKind.LeaderEpochs, cancellation)
                 ?? throw new TierException($"the remote segment at offset {segment.StartOffset} has no leader epochs");
             byte[]? producers = await partition.Services.Objects.ReadIndexAsync(segment, SegmentIndexKind.ProducerSnapshot, cancellation);
             var start = new TieredStart(logStart, segment.EndOffset + 1, epochs, producers);

@@ -127,7 +127,11 @@ internal sealed class TopicCreation(ControllerOptions options, ControllerState s
         {
             error = configs.Alter(
                 ConfigResource.Topic(topic.Name),
-                [.. topic.Configs.Where(c => c.Name != RestoredTopicId.Key).Select(c => new ConfigChange(c.Name, ConfigOperation.Set, c.Value))],
+                [
+                    .. topic
+                        .Configs.Where(c => c.Name != RestoredTopicId.Key)
+                        .Select(c => new ConfigChange(c.Name, ConfigOperation.Set, c.Value)),
+                ],
                 true,
                 configRecords
             );
@@ -151,16 +155,23 @@ internal sealed class TopicCreation(ControllerOptions options, ControllerState s
         return ApiError.None;
     }
 
-    private ApiError CheckRestore(ControllerContext context, CreateTopicsRequest.CreatableTopic topic, bool isFirst, out RestoredTopicId? restored)
+    private ApiError CheckRestore(
+        ControllerContext context,
+        CreateTopicsRequest.CreatableTopic topic,
+        bool isFirst,
+        out RestoredTopicId? restored
+    )
     {
         restored = null;
         if (topic.Configs.FirstOrDefault(static config => config.Name == RestoredTopicId.Key) is not { } given)
             return ApiError.None;
         restored = RestoredTopicId.Parse(given.Value);
         return RestoredTopicId.Authorize(context.Access, topic.Name) is { IsFailure: true } refused ? refused
-            : restored is not { } found ? new ApiError(ErrorCode.InvalidConfig, "A deleted topic is restored through a broker that keeps a backup.")
+            : restored is not { } found
+                ? new ApiError(ErrorCode.InvalidConfig, "A deleted topic is restored through a broker that keeps a backup.")
             : !isFirst ? new ApiError(ErrorCode.InvalidRequest, "A topic is restored alone.")
-            : state.Topics.Find(found.TopicId) is { } other ? new ApiError(ErrorCode.TopicAlreadyExists, $"Topic '{other.Name}' has the id.")
+            : state.Topics.Find(found.TopicId) is { } other
+                ? new ApiError(ErrorCode.TopicAlreadyExists, $"Topic '{other.Name}' has the id.")
             : ApiError.None;
     }
 

@@ -65,16 +65,14 @@ public sealed class BatchRun : IRegionFile
     public static byte[] EpochFile(IEnumerable<EpochStart> epochs) => Encoding.UTF8.GetBytes(LeaderEpochCheckpointFile.Format([.. epochs]));
 
     /// <summary>Returns the offset index.</summary>
-    public byte[] OffsetIndex() =>
-        Encode(offsets, static (writer, entry) =>
+    public byte[] OffsetIndex() => Encode(offsets, static (writer, entry) =>
         {
             writer.WriteInt32(entry.Offset);
             writer.WriteInt32(entry.Position);
         });
 
     /// <summary>Returns the time index.</summary>
-    public byte[] TimeIndex() =>
-        Encode(times, static (writer, entry) =>
+    public byte[] TimeIndex() => Encode(times, static (writer, entry) =>
         {
             writer.WriteInt64(entry.TimestampMs);
             writer.WriteInt32(entry.Offset);

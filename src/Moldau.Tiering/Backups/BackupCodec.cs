@@ -20,8 +20,7 @@ public static class BackupCodec
     private delegate T Read<T>(ref WireReader reader);
 
     /// <summary>Encodes a round.</summary>
-    public static byte[] Encode(BackupRound round) =>
-        Seal('R', writer =>
+    public static byte[] Encode(BackupRound round) => Seal('R', writer =>
         {
             writer.WriteVarint(round.Header.NodeId);
             writer.WriteUuid(round.Header.Run);
@@ -43,8 +42,7 @@ public static class BackupCodec
         Open('C', key, content, (ref all) => ReadAll(ref all, (ref r) => ReadSegment(ref r, partition)));
 
     /// <summary>Encodes metadata.</summary>
-    public static byte[] Encode(SavedMetadata metadata) =>
-        Seal('M', writer =>
+    public static byte[] Encode(SavedMetadata metadata) => Seal('M', writer =>
         {
             WriteText(writer, metadata.ClusterId);
             writer.WriteVarlong(metadata.Offset);
@@ -56,9 +54,7 @@ public static class BackupCodec
         });
 
     /// <summary>Decodes metadata.</summary>
-    public static SavedMetadata DecodeMetadata(string key, byte[] content) =>
-        Open('M', key, content, static (ref r) =>
-            new SavedMetadata
+    public static SavedMetadata DecodeMetadata(string key, byte[] content) => Open('M', key, content, static (ref r) => new SavedMetadata
             {
                 ClusterId = ReadText(ref r),
                 Offset = r.ReadVarlong(),
@@ -67,8 +63,7 @@ public static class BackupCodec
                 Records = r.ReadBytes(compact: true),
                 Secrets = r.ReadBytes(compact: true),
                 SecretCount = r.ReadVarint(),
-            }
-        );
+            });
 
     /// <summary>Encodes the keys of objects that are no longer needed.</summary>
     public static byte[] EncodeGarbage(ImmutableArray<string> keys) => Seal('G', writer => WriteAll(writer, keys, WriteText));

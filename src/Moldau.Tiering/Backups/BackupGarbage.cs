@@ -57,7 +57,8 @@ public sealed class BackupGarbage
         if (BackupKeys.ParseOwn(key) is not { } own || segments.Contains(own.Id))
             return false;
         // An upload for a later version may take any time.
-        return !topics.Contains(own.TopicId) || (state.Find(own.TopicId, own.Partition) is { } log && !own.Version.IsAfter(log.Log.Version));
+        return !topics.Contains(own.TopicId)
+            || (state.Find(own.TopicId, own.Partition) is { } log && !own.Version.IsAfter(log.Log.Version));
     }
 
     /// <summary>

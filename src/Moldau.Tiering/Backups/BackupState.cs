@@ -27,7 +27,8 @@ public sealed record BackupState
         ImmutableSortedDictionary<(Uuid, int), PublishedLog>.Empty;
 
     /// <summary>Gets the newest round of each run.</summary>
-    public ImmutableSortedDictionary<Uuid, RoundHeader> LastRounds { get; private init; } = ImmutableSortedDictionary<Uuid, RoundHeader>.Empty;
+    public ImmutableSortedDictionary<Uuid, RoundHeader> LastRounds { get; private init; } =
+        ImmutableSortedDictionary<Uuid, RoundHeader>.Empty;
 
     /// <summary>Returns the newest description of a partition; null if there is none.</summary>
     public PublishedLog? Find(Uuid topicId, int partition) => Logs.GetValueOrDefault((topicId, partition));

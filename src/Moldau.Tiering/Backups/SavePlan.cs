@@ -59,12 +59,18 @@ public sealed record SavePlan(
         bool hasDiverged = common < saved.EndOffset && start < saved.EndOffset;
         SavedSegment[] own = [.. catalog.Where(each => !each.IsTiered && each.EndOffset > needed && each.EndOffset <= common)];
         TailPiece[] tail = [.. saved.Tail.Where(piece => piece.EndOffset > needed && piece.EndOffset <= common)];
-        long first = own is [var oldest, ..] ? oldest.StartOffset : tail is [var piece, ..] ? piece.StartOffset : needed;
+        long first =
+            own is [var oldest, ..] ? oldest.StartOffset
+            : tail is [var piece, ..] ? piece.StartOffset
+            : needed;
         long ownBytes = own.Sum(static each => (long)each.Segment.SizeBytes) + tail.Sum(static each => (long)each.SizeBytes);
         // The backup is not compacted: it takes the compacted log again when that is much smaller.
         if (start > log.LogEndOffset || first > needed || ownBytes > log.CompactedBytes * 3 / 2 + SmallPieceBytes)
             return Anew(log) with { HasDiverged = hasDiverged };
-        long from = tail is [.., var last] ? last.EndOffset : own is [.., var newest] ? newest.EndOffset : needed;
+        long from =
+            tail is [.., var last] ? last.EndOffset
+            : own is [.., var newest] ? newest.EndOffset
+            : needed;
         byte[]? open = from == saved.EndOffset && common == from ? saved.OpenTransactions : null;
         return new SavePlan(start, [.. Tiered(log, start), .. own], [.. tail], from, open) { HasDiverged = hasDiverged };
     }
@@ -79,9 +85,10 @@ public sealed record SavePlan(
     /// <param name="log">The leader's log.</param>
     public SavePlan Merge(long newBytes, int segmentBytes, IReadOnlySet<BundleName> sparse, LeaderLog log)
     {
-        int keep = newBytes + Tail.Sum(static piece => (long)piece.SizeBytes) >= segmentBytes
-            ? 0
-            : Tail.TakeWhile(piece => !sparse.Contains(piece.Bundle)).Count();
+        int keep =
+            newBytes + Tail.Sum(static piece => (long)piece.SizeBytes) >= segmentBytes
+                ? 0
+                : Tail.TakeWhile(piece => !sparse.Contains(piece.Bundle)).Count();
         long merged = newBytes + Tail.Skip(keep).Sum(static piece => (long)piece.SizeBytes);
         while (merged > 0 && keep > 0 && Tail[keep - 1].SizeBytes <= Math.Max(2 * merged, SmallPieceBytes))
             merged += Tail[--keep].SizeBytes;

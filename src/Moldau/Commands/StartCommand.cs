@@ -127,7 +127,12 @@ internal static class StartCommand
                     WebConsole = parsed.GetValue(WebConsole),
                     Registry = parsed.GetValue(Registry),
                 };
-                return NodeRun.RunAsync(settings.LoadWithRestored(new PhysicalFileSystem()), parsed.GetValue(Level), parsed.GetValue(Format), parsed.GetValue(Quiet));
+                return NodeRun.RunAsync(
+                    settings.LoadWithRestored(new PhysicalFileSystem()),
+                    parsed.GetValue(Level),
+                    parsed.GetValue(Format),
+                    parsed.GetValue(Quiet)
+                );
             }
         );
         return command.WithExamples(

@@ -21,7 +21,7 @@ namespace Moldau.Starting;
 /// </summary>
 internal sealed class CopyGuard(NodeOptions options, IFileSystem files)
 {
-    private const string FileName = ".moldau_address";
+    private const string FileName = "moldau-address";
     private const int FileBytesMax = 1024;
     private const sbyte Brokers = 1,
         Controllers = 2;
@@ -33,7 +33,11 @@ internal sealed class CopyGuard(NodeOptions options, IFileSystem files)
     /// <exception cref="NodeStartException">It does.</exception>
     public async Task CheckAsync()
     {
-        if (ReadLast() is not var (host, port, clusterId) || AddressIn(options.Listeners) == $"{host}:{port}" || !await AnswersAsync(host, port, clusterId))
+        if (
+            ReadLast() is not var (host, port, clusterId)
+            || AddressIn(options.Listeners) == $"{host}:{port}"
+            || !await AnswersAsync(host, port, clusterId)
+        )
             return;
         throw new NodeStartException(
             $"{options.MetadataLogDir} is a copy: node {options.NodeId} of its cluster runs at {host}:{port}. 'moldau storage detach' makes copies "
@@ -84,26 +88,36 @@ internal sealed class CopyGuard(NodeOptions options, IFileSystem files)
 
     private async Task<bool> AnswersAsync(string host, int port, string clusterId)
     {
-        var peer = new PeerConnection(new SocketTransport(), OfflineNode.Scheduler, () =>
-            new ClientOptions
+        var peer = new PeerConnection(new SocketTransport(), OfflineNode.Scheduler, () => new ClientOptions
             {
                 BootstrapServers = [],
                 ClientId = $"copy-check-{options.NodeId}",
                 ConnectTimeout = Patience,
                 RequestTimeout = Patience,
                 Security = IsBroker ? NodeSecurity.ToBrokers(options.Values) : NodeSecurity.ToControllers(options.Values),
-            }
-        );
+            });
         try
         {
             KafkaConnection connection = await peer.ToAsync(host, port);
-            DescribeClusterResponse answer = await connection.SendAsync(new DescribeClusterRequest { EndpointType = IsBroker ? Brokers : Controllers });
+            DescribeClusterResponse answer = await connection.SendAsync(
+                new DescribeClusterRequest { EndpointType = IsBroker ? Brokers : Controllers }
+            );
             // Another node of the cluster may have got the address.
             return answer.ClusterId == clusterId
-                && answer.Brokers.Where(each => each.Host == host && each.Port == port).Select(static each => each.BrokerId).SequenceEqual([options.NodeId]);
+                && answer
+                    .Brokers.Where(each => each.Host == host && each.Port == port)
+                    .Select(static each => each.BrokerId)
+                    .SequenceEqual([options.NodeId]);
         }
         catch (Exception silent)
-            when (silent is KafkaException or ConfigException or UnsupportedApiException or MessageVersionException or WireFormatException or OperationCanceledException)
+            when (silent
+                    is KafkaException
+                        or ConfigException
+                        or UnsupportedApiException
+                        or MessageVersionException
+                        or WireFormatException
+                        or OperationCanceledException
+            )
         {
             return false;
         }

@@ -44,10 +44,16 @@ internal sealed record StartSettings(string? ConfigFile, string? DataDirectory, 
         // Options that lack the addresses of a restored cluster are valid too, so that they can name the directory.
         NodeConfiguration plain = Load();
         string[] directories = [plain.Options.MetadataLogDir, .. plain.Options.LogDirs];
-        if (directories.Select(directory => ReadRestored(files, directory)).FirstOrDefault(static found => found is not null) is not { } restored)
+        if (
+            directories.Select(directory => ReadRestored(files, directory)).FirstOrDefault(static found => found is not null)
+            is not { } restored
+        )
             return plain;
         string[] given = [.. plain.Options.Values.Given.Keys, .. plain.Options.Values.Others.Keys];
-        StartSettings settings = this with { Sets = [.. restored.Besides(given).Select(static each => $"{each.Key}={each.Value}"), .. Sets] };
+        StartSettings settings = this with
+        {
+            Sets = [.. restored.Besides(given).Select(static each => $"{each.Key}={each.Value}"), .. Sets],
+        };
         if (ConfigFile is null && Cluster is null && restored.Cluster is not null)
             settings = settings with { Cluster = restored.Cluster, Node = restored.Node };
         return settings.Load();
@@ -86,7 +92,9 @@ internal sealed record StartSettings(string? ConfigFile, string? DataDirectory, 
             sets.Add(new("moldau.registry.listener", Registry));
         // An empty shell variable must not start a node without its store.
         if (Store is not null)
-            sets.Add(new("moldau.store", Store.Trim().Length > 0 ? Store : throw new UsageException("the folder or URL of the store is empty")));
+            sets.Add(
+                new("moldau.store", Store.Trim().Length > 0 ? Store : throw new UsageException("the folder or URL of the store is empty"))
+            );
         sets.AddRange(Sets.Select(NodeConfiguration.ParseSet));
         return sets;
     }

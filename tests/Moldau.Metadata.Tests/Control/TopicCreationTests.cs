@@ -372,7 +372,9 @@ public sealed class TopicCreationTests
             CreateTopicsRequest.CreatableTopic topic = request.Topics.Add();
             (topic.Name, topic.NumPartitions, topic.ReplicationFactor) = (name, 1, 3);
             topic.Configs = [new() { Name = RestoredTopicId.Key, Value = value }];
-            ControllerContext context = cluster.Context(allows: (operation, _) => mayAlter || operation != AclOperation.Alter);
+            ControllerContext context = mayAlter
+                ? cluster.Context()
+                : cluster.Context(allows: static (operation, _) => operation == AclOperation.Create);
             return (ErrorCode)cluster.Run(cluster.Controller.CreateTopics(context, request)).Topics[0].ErrorCode;
         }
 

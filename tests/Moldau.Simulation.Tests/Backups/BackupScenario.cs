@@ -35,7 +35,11 @@ internal sealed class BackupScenario
     {
         this.world = world;
         random = world.Random.Fork();
-        store = new SimulatedObjectStore(world.Driver.Scheduler, world.Seed) { Latency = TimeSpan.FromMilliseconds(10), Jitter = TimeSpan.FromMilliseconds(random.Pick([1, 30])) };
+        store = new SimulatedObjectStore(world.Driver.Scheduler, world.Seed)
+        {
+            Latency = TimeSpan.FromMilliseconds(10),
+            Jitter = TimeSpan.FromMilliseconds(random.Pick([1, 30])),
+        };
     }
 
     /// <summary>Plays it and returns the trace hash.</summary>
@@ -83,7 +87,11 @@ internal sealed class BackupScenario
         long downloadBytes = random.Pick([0L, 1 << 30]);
         string[] before = [.. store.Memory.Keys];
         SavedCluster restored = await SavedCluster.RestoreAsync(world, store, "new", random.Pick([1, 2, 4]), options =>
-            options with { TakesOver = takesOver, DownloadBytes = downloadBytes }
+            options with
+            {
+                TakesOver = takesOver,
+                DownloadBytes = downloadBytes,
+            }
         );
         await CheckAsync(restored);
         await GoOnAsync(restored, takesOver);
@@ -140,13 +148,18 @@ internal sealed class BackupScenario
         return writes[^1];
     }
 
-    private static ProducerRecord RecordOf(Write write) => SavedCluster.RecordOf(write.Log.Topic, write.Log.Partition, write.Key, write.Value);
+    private static ProducerRecord RecordOf(Write write) =>
+        SavedCluster.RecordOf(write.Log.Topic, write.Log.Partition, write.Key, write.Value);
 
-    private static Task RestAsync(SimulatedProcess process, int msMax) => process.Scheduler.Delay(TimeSpan.FromMilliseconds(process.Random.Below(msMax)));
+    private static Task RestAsync(SimulatedProcess process, int msMax) =>
+        process.Scheduler.Delay(TimeSpan.FromMilliseconds(process.Random.Below(msMax)));
 
     private async Task WriteAsync(SimulatedProcess process, KafkaClient client)
     {
-        var producer = new Producer(client, new ProducerOptions { DeliveryTimeout = ManagedClient.Patience, BlockTimeout = ManagedClient.Patience });
+        var producer = new Producer(
+            client,
+            new ProducerOptions { DeliveryTimeout = ManagedClient.Patience, BlockTimeout = ManagedClient.Patience }
+        );
         for (; ; await RestAsync(process, 100))
         {
             TopicPartition log = process.Random.Pick(Logs);
@@ -160,7 +173,15 @@ internal sealed class BackupScenario
     {
         while (true)
         {
-            var producer = new Producer(client, new ProducerOptions { TransactionalId = "writer", DeliveryTimeout = ManagedClient.Patience, BlockTimeout = ManagedClient.Patience });
+            var producer = new Producer(
+                client,
+                new ProducerOptions
+                {
+                    TransactionalId = "writer",
+                    DeliveryTimeout = ManagedClient.Patience,
+                    BlockTimeout = ManagedClient.Patience,
+                }
+            );
             try
             {
                 for (; ; await RestAsync(process, 200))
@@ -205,14 +226,24 @@ internal sealed class BackupScenario
     {
         for (; ; await RestAsync(process, 600))
         {
-            long EndOf(TopicPartition log) => writes.Where(write => write.Log == log).Select(static write => write.Offset + 1).Append(0).Max();
+            long EndOf(TopicPartition log) =>
+                writes.Where(write => write.Log == log).Select(static write => write.Offset + 1).Append(0).Max();
             var position = new CommittedOffset(Logs[0], EndOf(Logs[0]));
-            if ((await ManagedClient.AskAsync(process, () => client.Admin.Groups.AlterOffsetsAsync(Group, [position])))[0].Error == ErrorCode.None)
+            if (
+                (await ManagedClient.AskAsync(process, () => client.Admin.Groups.AlterOffsetsAsync(Group, [position])))[0].Error
+                == ErrorCode.None
+            )
                 commits.Add((position.Offset, old.NowMs));
             if (trimmed > 0 || !process.Random.Chance(50))
                 continue;
             trimmed = EndOf(Logs[1]) / 2;
-            if ((await ManagedClient.AskAsync(process, () => client.Admin.Partitions.DeleteRecordsAsync(new Dictionary<TopicPartition, long> { [Logs[1]] = trimmed })))[0].Error == ErrorCode.None)
+            if (
+                (
+                    await ManagedClient.AskAsync(process, () =>
+                        client.Admin.Partitions.DeleteRecordsAsync(new Dictionary<TopicPartition, long> { [Logs[1]] = trimmed })
+                    )
+                )[0].Error == ErrorCode.None
+            )
                 trimmedAtMs = old.NowMs;
         }
     }
@@ -229,7 +260,9 @@ internal sealed class BackupScenario
             Check(log, await restored.ReadAsync(log.Topic, log.Partition), start, end, cover.CompleteAtMs);
         }
 
-        IReadOnlyList<CommittedOffset> offsets = await ManagedClient.AskAsync(world.Driver, () => restored.Client.Admin.Groups.OffsetsAsync(Group));
+        IReadOnlyList<CommittedOffset> offsets = await ManagedClient.AskAsync(world.Driver, () =>
+            restored.Client.Admin.Groups.OffsetsAsync(Group)
+        );
         long offset = offsets is [var only] ? only.Offset : 0,
             least = commits.LastOrDefault(commit => commit.AtMs < cover.CompleteAtMs).Offset,
             most = await restored.OffsetAsync(Plain, 0, OffsetSpec.Latest);
@@ -242,16 +275,22 @@ internal sealed class BackupScenario
         Write[] own = [.. writes.Where(write => write.Log == log)];
         foreach ((long offset, string key, string? value) in read)
         {
-            if (!own.Any(write => (write.Offset == offset || write.Offset < 0) && write.Key == key && write.Value == value && !write.IsAborted))
+            if (
+                !own.Any(write =>
+                    (write.Offset == offset || write.Offset < 0) && write.Key == key && write.Value == value && !write.IsAborted
+                )
+            )
                 throw new BrokenPromiseException($"{log} has {key}={value} at {offset}, which was not committed there");
         }
 
         if (own.FirstOrDefault(write => write.CommittedAtMs < completeAtMs && write.Offset >= end) is { } late)
             throw new BrokenPromiseException($"{log} ends at {end}, and lacks {late}");
         // Of a compacted log the last record of each key is needed, unless it is a tombstone; then no earlier one may be left without it.
-        IEnumerable<Write> needed = log.Topic == Table
-            ? own.Where(write => write.Offset >= 0 && write.Offset < end).GroupBy(static write => write.Key, static (_, same) => same.Last())
-            : own.Where(write => write.CommittedAtMs < completeAtMs && write.Offset >= start);
+        IEnumerable<Write> needed =
+            log.Topic == Table
+                ? own.Where(write => write.Offset >= 0 && write.Offset < end)
+                    .GroupBy(static write => write.Key, static (_, same) => same.Last())
+                : own.Where(write => write.CommittedAtMs < completeAtMs && write.Offset >= start);
         foreach (Write write in needed.Where(write => !read.Exists(each => each.Offset == write.Offset)))
         {
             bool isReplaced = log.Topic == Table && own[^1] is { Offset: < 0 } unanswered && unanswered.Key == write.Key;
@@ -268,7 +307,12 @@ internal sealed class BackupScenario
         {
             await restored.ProduceAsync(log.Topic, 1_000_000, 30, log.Partition);
             expected[log] = await restored.ReadAsync(log.Topic, log.Partition);
-            if (!expected[log].TakeLast(30).Select(static each => each.Item3).SequenceEqual(Enumerable.Range(1_000_000, 30).Select(static each => $"{each}")))
+            if (
+                !expected[log]
+                    .TakeLast(30)
+                    .Select(static each => each.Item3)
+                    .SequenceEqual(Enumerable.Range(1_000_000, 30).Select(static each => $"{each}"))
+            )
                 throw new BrokenPromiseException($"{log} lacks records that the restored cluster has acknowledged");
         }
 

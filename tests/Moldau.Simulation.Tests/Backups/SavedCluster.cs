@@ -32,7 +32,12 @@ internal sealed class SavedCluster
         this.world = world;
         string[] hosts = [.. Enumerable.Range(1, nodes).Select(id => $"{name}{id}")];
         Servers = [.. hosts.Select(static host => $"{host}:{SimulatedNode.Port}")];
-        Nodes = [.. hosts.Select((host, index) => new SimulatedNode(world, host) { NeedsOthers = true, Properties = PropertiesOf(hosts, index) })];
+        Nodes =
+        [
+            .. hosts.Select(
+                (host, index) => new SimulatedNode(world, host) { NeedsOthers = true, Properties = PropertiesOf(hosts, index) }
+            ),
+        ];
     }
 
     /// <summary>The settings of a topic whose segments are small, and leave the disk at once.</summary>
@@ -88,7 +93,9 @@ internal sealed class SavedCluster
             node.Host.PowerCut();
         string[] settings = [.. cluster.Report.Settings.Select(static each => $"{each.Key}={each.Value}")];
         return await cluster.StartAsync(
-            options.TakesOver ? origin : settings.Length > 0 || own is not null ? new ReadThroughStore(own, [origin]) : null,
+            options.TakesOver ? origin
+                : settings.Length > 0 || own is not null ? new ReadThroughStore(own, [origin])
+                : null,
             own is null ? settings : [.. settings, "moldau.store=own", "moldau.backup.enable=true"]
         );
     }
@@ -135,7 +142,10 @@ internal sealed class SavedCluster
 
     /// <summary>Returns a record of about 100 bytes, or a tombstone.</summary>
     public static ProducerRecord RecordOf(string topic, int partition, string key, string? value) =>
-        new(topic, Encoding.UTF8.GetBytes(key), value is null ? null : Encoding.UTF8.GetBytes(value.PadRight(100))) { Partition = partition };
+        new(topic, Encoding.UTF8.GetBytes(key), value is null ? null : Encoding.UTF8.GetBytes(value.PadRight(100)))
+        {
+            Partition = partition,
+        };
 
     /// <summary>Writes numbered records, each in a batch of its own.</summary>
     public async Task ProduceAsync(string topic, int first, int count, int partition = 0)
@@ -149,7 +159,11 @@ internal sealed class SavedCluster
     {
         while (true)
         {
-            ListedOffset listed = (await ManagedClient.AskAsync(world.Driver, () => Client.Admin.Partitions.ListOffsetsAsync([new TopicPartition(topic, partition)], which)))[0];
+            ListedOffset listed = (
+                await ManagedClient.AskAsync(world.Driver, () =>
+                    Client.Admin.Partitions.ListOffsetsAsync([new TopicPartition(topic, partition)], which)
+                )
+            )[0];
             if (listed.Error == ErrorCode.None)
                 return listed.Offset;
             await PauseAsync(TimeSpan.FromMilliseconds(200));
@@ -161,13 +175,22 @@ internal sealed class SavedCluster
     {
         var name = new TopicPartition(topic, partition);
         long end = await OffsetAsync(topic, partition, OffsetSpec.Latest);
-        await using var consumer = new Consumer(Client, new ConsumerOptions { OffsetReset = OffsetReset.Earliest, IsolationLevel = IsolationLevel.ReadCommitted });
+        await using var consumer = new Consumer(
+            Client,
+            new ConsumerOptions { OffsetReset = OffsetReset.Earliest, IsolationLevel = IsolationLevel.ReadCommitted }
+        );
         consumer.Assign([name]);
         List<(long, string, string?)> records = [];
         while (!(consumer.Position(name) >= end))
         {
             foreach (ConsumedRecord each in await ManagedClient.PollAsync(consumer, TimeSpan.FromMilliseconds(100)))
-                records.Add((each.Offset, Encoding.UTF8.GetString(each.Key.Span), each.Value.HasValue ? Encoding.UTF8.GetString(each.Value.Span).Trim() : null));
+                records.Add(
+                    (
+                        each.Offset,
+                        Encoding.UTF8.GetString(each.Key.Span),
+                        each.Value.HasValue ? Encoding.UTF8.GetString(each.Value.Span).Trim() : null
+                    )
+                );
         }
 
         return records;
@@ -187,7 +210,11 @@ internal sealed class SavedCluster
     {
         long nowMs = NowMs;
         return UntilAsync(() =>
-            Nodes.Any(node => node.IsServing && node.Running?.Part<BackupPart>().Backup.State.Cover() is { UnsavedPartitions: 0 } cover && cover.CompleteAtMs > nowMs)
+            Nodes.Any(node =>
+                node.IsServing
+                && node.Running?.Part<BackupPart>().Backup.State.Cover() is { UnsavedPartitions: 0 } cover
+                && cover.CompleteAtMs > nowMs
+            )
         );
     }
 
@@ -238,7 +265,10 @@ internal sealed class SavedCluster
         properties["process.roles"] = isVoter ? SimulatedCluster.Both : SimulatedCluster.Broker;
         properties["listeners"] += isVoter ? $",CONTROLLER://{hosts[index]}:{SimulatedCluster.ControllerPort}" : "";
         properties["controller.listener.names"] = "CONTROLLER";
-        properties["controller.quorum.voters"] = string.Join(',', hosts.Take(3).Select(static (host, i) => $"{i + 1}@{host}:{SimulatedCluster.ControllerPort}"));
+        properties["controller.quorum.voters"] = string.Join(
+            ',',
+            hosts.Take(3).Select(static (host, i) => $"{i + 1}@{host}:{SimulatedCluster.ControllerPort}")
+        );
         return properties;
     }
 

@@ -19,14 +19,31 @@ public sealed class BackupRuleTests
         Topics = [new SavedTopic("lines", Lines.TopicId, 1, 3, [new("retention.ms", "1")]) { GrownAtMs = 50 }],
     };
 
-    private static readonly BackupState WithMetadata = BackupState.Empty with { Metadata = Metadata, MetadataKey = BackupKeys.Metadata(5, 0, 1) };
+    private static readonly BackupState WithMetadata = BackupState.Empty with
+    {
+        Metadata = Metadata,
+        MetadataKey = BackupKeys.Metadata(5, 0, 1),
+    };
 
     [Fact]
     public void A_round_has_the_bytes_of_format_1()
     {
-        BackupRound round = Round(RunA, 100, Log(3, 1) with { Tail = [Piece(0, 10)], Epochs = [new(3, 0)], Status = SavedLogStatus.Current });
+        BackupRound round = Round(
+            RunA,
+            100,
+            Log(3, 1) with
+            {
+                Tail = [Piece(0, 10)],
+                Epochs = [new(3, 0)],
+                Status = SavedLogStatus.Current,
+            }
+        );
         byte[] bytes = BackupCodec.Encode(round);
-        Assert.Equal("52010200000000000000010000000000000001C8010200000000000000070000000000000007066C696E6573000602001402" + "0600000200000000000000000A00C80100000000001401010001520228F5", Convert.ToHexString(bytes));
+        Assert.Equal(
+            "52010200000000000000010000000000000001C8010200000000000000070000000000000007066C696E6573000602001402"
+                + "0600000200000000000000000A00C80100000000001401010001520228F5",
+            Convert.ToHexString(bytes)
+        );
         Assert.Equal(bytes, BackupCodec.Encode(BackupCodec.DecodeRound("key", bytes)));
     }
 
@@ -60,7 +77,10 @@ public sealed class BackupRuleTests
     public void Only_later_rounds_of_its_own_run_confirm_a_current_description()
     {
         Assert.Equal(new Coverage(50, 90, 1, Lines), WithMetadata.With(Round(RunA, 90)).Cover());
-        BackupState state = WithMetadata.With(Round(RunA, 100, Log(1, 0) with { Status = SavedLogStatus.Current })).With(Round(RunA, 200)).With(Round(RunB, 300));
+        BackupState state = WithMetadata
+            .With(Round(RunA, 100, Log(1, 0) with { Status = SavedLogStatus.Current }))
+            .With(Round(RunA, 200))
+            .With(Round(RunB, 300));
         Assert.Equal(new Coverage(200, 300, 0, Lines), state.Cover());
         Assert.Equal(200, state.With(Round(RunA, 400, Log(1, 0) with { SavedAtMs = 200 })).Cover()!.CompleteAtMs);
     }
@@ -78,7 +98,14 @@ public sealed class BackupRuleTests
     [Fact]
     public void A_new_leader_with_an_earlier_start_continues_at_the_end()
     {
-        SavedLog saved = Log(1, 0) with { StartOffset = 15, EndOffset = 30, Epochs = [new(1, 15)], Tail = [Piece(10, 30)], OpenTransactions = [9] };
+        SavedLog saved = Log(1, 0) with
+        {
+            StartOffset = 15,
+            EndOffset = 30,
+            Epochs = [new(1, 15)],
+            Tail = [Piece(10, 30)],
+            OpenTransactions = [9],
+        };
         SavePlan plan = SavePlan.Continue(saved, [], new LeaderLog(0, 30, [new(1, 0), new(2, 30)]));
         Assert.Equal((15L, 30L, false, (byte)9), (plan.StartOffset, plan.From, plan.HasDiverged, plan.OpenTransactions![0]));
     }
@@ -126,7 +153,9 @@ public sealed class BackupRuleTests
     public void Garbage_is_only_what_the_backup_has_written_and_no_later_state_can_need()
     {
         SavedSegment kept = Own(0, 10, new LogVersion(2, 1));
-        var garbage = new BackupGarbage(WithMetadata.With(Round(RunA, 90, Log(1, 0))).With(Round(RunB, 100, Log(2, 5) with { Tail = [Piece(10, 20)] })));
+        var garbage = new BackupGarbage(
+            WithMetadata.With(Round(RunA, 90, Log(1, 0))).With(Round(RunB, 100, Log(2, 5) with { Tail = [Piece(10, 20)] }))
+        );
         garbage.Keep([kept]);
         bool IsGarbage(string key) => garbage.Contains(key, openSinceMs: 1000);
         static string KeyOf(RemoteSegment segment) => SegmentKey.Of(segment).Path + SegmentKey.LogSuffix;

@@ -36,7 +36,9 @@ internal sealed class ClusterRestore
     private ClusterRestore(RestoreOptions options, BackupState state, IScheduler scheduler)
     {
         (this.options, this.state, this.scheduler, saved) = (options, state, scheduler, state.Metadata!);
-        IObjectStore store = saved.Origins.IsEmpty ? options.Store : new ReadThroughStore(options.Store, [.. saved.Origins.Select(options.OpenOrigin)]);
+        IObjectStore store = saved.Origins.IsEmpty
+            ? options.Store
+            : new ReadThroughStore(options.Store, [.. saved.Origins.Select(options.OpenOrigin)]);
         reader = new BackupReader(options.Store);
         objects = new SegmentObjects(store, new SegmentObjectOptions(), scheduler);
         directories = new NewDirectories(options.Nodes, scheduler);
@@ -85,11 +87,21 @@ internal sealed class ClusterRestore
         long offset = saved.Offset + NewMetadataLog.OffsetJump;
         var settings = new RestoredSettings(1, options.Cluster, [.. StoreSettings(topics.Exists(static each => each.IsTiered))]);
         IEnumerable<ImmutableArray<Uuid>> ids = directories.Ids.Select(static id => ImmutableArray.Create(id));
-        await directories.WriteMetadataAsync(NewMetadataLog.Records(image, ids, topics.SelectMany(each => RecordsOf(each, image)), nowMs), offset, settings, nowMs);
+        await directories.WriteMetadataAsync(
+            NewMetadataLog.Records(image, ids, topics.SelectMany(each => RecordsOf(each, image)), nowMs),
+            offset,
+            settings,
+            nowMs
+        );
         if (options.TakesOver)
             await TakeOverAsync(clusterId, offset, cancellation);
         await directories.FormatAsync(clusterId);
-        return new RestoreReport(clusterId, saved.ClusterId, state.Cover()!, [.. topics.Where(static each => SavedTopic.HasSavedRecords(each.Topic.Name)).Select(Summarize)])
+        return new RestoreReport(
+            clusterId,
+            saved.ClusterId,
+            state.Cover()!,
+            [.. topics.Where(static each => SavedTopic.HasSavedRecords(each.Topic.Name)).Select(Summarize)]
+        )
         {
             ClampedOffsets = clamped,
             Secrets = secrets.Count,
@@ -99,7 +111,10 @@ internal sealed class ClusterRestore
     }
 
     private static TopicSource EmptySource(SavedTopic topic) =>
-        new(topic, [.. Enumerable.Range(0, topic.Partitions).Select(number => LogSource.Empty(new RemotePartition(topic.Id, topic.Name, number)))]);
+        new(
+            topic,
+            [.. Enumerable.Range(0, topic.Partitions).Select(number => LogSource.Empty(new RemotePartition(topic.Id, topic.Name, number)))]
+        );
 
     private List<MetadataRecord> OpenSecrets() =>
         saved.Secrets.Length == 0 || options.Secret is null
@@ -119,7 +134,12 @@ internal sealed class ClusterRestore
     // The owner of the store may restore a deleted topic, and has to delete its segments in the end.
     private async Task<List<TopicSource>> DeletedAsync(CancellationToken cancellation) =>
         options.TakesOver
-            ? await new RestorePlanner(state, reader, objects, static (_, _) => { }).PlanAsync([.. saved.Topics.Except(saved.LiveTopics)], MetadataImage.Empty, long.MaxValue, cancellation)
+            ? await new RestorePlanner(state, reader, objects, static (_, _) => { }).PlanAsync(
+                [.. saved.Topics.Except(saved.LiveTopics)],
+                MetadataImage.Empty,
+                long.MaxValue,
+                cancellation
+            )
             : [];
 
     // Returns the number of clamped offsets.
@@ -141,7 +161,9 @@ internal sealed class ClusterRestore
             GroupStateRewriter? rewriter = null;
             foreach (bool isOfGroups in (bool[])[false, true])
             {
-                rewriter = isOfGroups ? new GroupStateRewriter(filled.ToDictionary(static each => each.Key, static each => each.Value.EndOffset), nowMs) : null;
+                rewriter = isOfGroups
+                    ? new GroupStateRewriter(filled.ToDictionary(static each => each.Key, static each => each.Value.EndOffset), nowMs)
+                    : null;
                 await BackupReader.ForEachAsync(
                     all.Where(each => GroupStateRewriter.Rewrites(each.Topic.Topic.Name) == isOfGroups),
                     PartitionsAtOnce,
@@ -203,7 +225,11 @@ internal sealed class ClusterRestore
         IEnumerable<PartitionRegistration> partitions =
             from log in source.Logs
             let replicas = filled[log.Log.Partition].Replicas
-            select NewMetadataLog.Partition([.. replicas.Select(node => (node, directories.Ids[node - 1]))], [.. replicas], log.LeaderEpoch);
+            select NewMetadataLog.Partition(
+                [.. replicas.Select(node => (node, directories.Ids[node - 1]))],
+                [.. replicas],
+                log.LeaderEpoch
+            );
         IEnumerable<KeyValuePair<string, string>> configs =
             source.IsTiered == source.WasTiered ? topic.Configs : topic.Configs.Add(new(TopicKeys.RemoteStorageEnable.Name, "true"));
         return NewMetadataLog

@@ -73,7 +73,9 @@ internal sealed class CopyDetachment(IFileSystem files, IReadOnlyList<IReadOnlyL
     private MetaProperties ReadProperties(string directory) =>
         MetaProperties.Read(files, directory) is { DirectoryId: not null } found
             ? found
-            : throw new BackupException($"{directory} is not the directory of a node: it has no {MetaProperties.FileName} with a directory.id");
+            : throw new BackupException(
+                $"{directory} is not the directory of a node: it has no {MetaProperties.FileName} with a directory.id"
+            );
 
     private MetadataImage ReadMetadata(string directory)
     {
@@ -84,7 +86,9 @@ internal sealed class CopyDetachment(IFileSystem files, IReadOnlyList<IReadOnlyL
         if (delta.InTransaction)
             delta.Replay(new AbortTransactionRecord());
         MetadataImage image = delta.Apply(MetadataProvenance.Empty);
-        return image.Features.MetadataVersion is null ? throw new BackupException($"{folder} has no metadata: its node has never run") : image;
+        return image.Features.MetadataVersion is null
+            ? throw new BackupException($"{folder} has no metadata: its node has never run")
+            : image;
     }
 
     private IEnumerable<KeyValuePair<string, string>> OriginsOf(MetadataImage image, string? origin)
@@ -94,13 +98,20 @@ internal sealed class CopyDetachment(IFileSystem files, IReadOnlyList<IReadOnlyL
         IReadOnlyList<KeyValuePair<string, string>> inherited = RestoredSettings.Read(files, nodes[0][0])?.Keys ?? [];
         string[] origins =
         [
-            .. inherited.Where(each => each.Key == MoldauKeys.Store.Name || each.Key == key).SelectMany(static each => each.Value.Split(',')).Prepend(origin).OfType<string>().Distinct(),
+            .. inherited
+                .Where(each => each.Key == MoldauKeys.Store.Name || each.Key == key)
+                .SelectMany(static each => each.Value.Split(','))
+                .Prepend(origin)
+                .OfType<string>()
+                .Distinct(),
         ];
         if (image.Topics.All.FirstOrDefault(topic => Configuration.TopicSettings.IsTiered(image, topic.Name)) is not { } tiered)
             return [];
         return origins.Length > 0
             ? [new(key, string.Join(',', origins))]
-            : throw new BackupException($"the topic {tiered.Name} is tiered: name the store of the original with --from. The copy only reads from it");
+            : throw new BackupException(
+                $"the topic {tiered.Name} is tiered: name the store of the original with --from. The copy only reads from it"
+            );
     }
 
     private List<MetadataRecord> Detach(MetadataImage image, MetaProperties[][] properties, long nowMs)
@@ -116,11 +127,16 @@ internal sealed class CopyDetachment(IFileSystem files, IReadOnlyList<IReadOnlyL
                 throw new BackupException($"{nodes[index][0]} is not the directory of another broker in the cluster of {nodes[0][0]}");
         }
 
-        ImmutableArray<Uuid>[] directories = [.. properties.Select(static own => own.Select(static one => one.DirectoryId!.Value).ToImmutableArray())];
+        ImmutableArray<Uuid>[] directories =
+        [
+            .. properties.Select(static own => own.Select(static one => one.DirectoryId!.Value).ToImmutableArray()),
+        ];
         MetadataImage portable = NewMetadataLog.Replay(PortableMetadata.RecordsOf(image, LogConfig.Default));
         IEnumerable<MetadataRecord> topics =
             from saved in PortableMetadata.TopicsOf(image, image.Topics.All)
-            let partitions = image.Topics.Find(saved.Id)!.Partitions.Select(each => Detach($"{saved.Name}-{each.Key}", each.Value, numbers, directories))
+            let partitions = image
+                .Topics.Find(saved.Id)!
+                .Partitions.Select(each => Detach($"{saved.Name}-{each.Key}", each.Value, numbers, directories))
             from record in NewMetadataLog
                 .Topic(saved.Name, saved.Id, partitions, image.Features.MetadataVersion!.Value)
                 .Concat(saved.Configs.Select(config => PortableMetadata.Config(ConfigResource.Topic(saved.Name), config.Key, config.Value)))
@@ -129,7 +145,12 @@ internal sealed class CopyDetachment(IFileSystem files, IReadOnlyList<IReadOnlyL
     }
 
     // Copies are made at different times, so that only one replica counts as being in sync: the leader if it was copied.
-    private PartitionRegistration Detach(string name, PartitionRegistration before, Dictionary<int, int> numbers, ImmutableArray<Uuid>[] directories)
+    private PartitionRegistration Detach(
+        string name,
+        PartitionRegistration before,
+        Dictionary<int, int> numbers,
+        ImmutableArray<Uuid>[] directories
+    )
     {
         (int Node, Uuid Directory)[] replicas =
         [
@@ -141,7 +162,11 @@ internal sealed class CopyDetachment(IFileSystem files, IReadOnlyList<IReadOnlyL
             empty.Add(name);
         int[] preferred = [before.Leader, .. before.Isr, .. before.Elr, .. before.LastKnownElr, .. before.Replicas];
         int leader = preferred.Where(numbers.ContainsKey).Select(old => numbers[old]).FirstOrDefault(1);
-        return NewMetadataLog.Partition(replicas.Length > 0 ? replicas : [(1, Uuid.UnassignedDirectory)], [leader], before.LeaderEpoch + LogSource.EpochJump);
+        return NewMetadataLog.Partition(
+            replicas.Length > 0 ? replicas : [(1, Uuid.UnassignedDirectory)],
+            [leader],
+            before.LeaderEpoch + LogSource.EpochJump
+        );
     }
 
     private void ReplaceMetadata(string directory, List<MetadataRecord> records, Uuid? onlyVoter, long nowMs)

@@ -19,8 +19,14 @@ internal sealed class GroupStateRewriter(IReadOnlyDictionary<RemotePartition, lo
     private const short FirstShareType = 10,
         LastShareType = 15;
 
-    private readonly Dictionary<(string, int), long> byName = ends.ToDictionary(static each => (each.Key.Topic, each.Key.Partition), static each => each.Value);
-    private readonly Dictionary<(Uuid, int), long> byId = ends.ToDictionary(static each => (each.Key.TopicId, each.Key.Partition), static each => each.Value);
+    private readonly Dictionary<(string, int), long> byName = ends.ToDictionary(
+        static each => (each.Key.Topic, each.Key.Partition),
+        static each => each.Value
+    );
+    private readonly Dictionary<(Uuid, int), long> byId = ends.ToDictionary(
+        static each => (each.Key.TopicId, each.Key.Partition),
+        static each => each.Value
+    );
     private readonly HashSet<(string Group, string Topic, int Partition)> clamped = [];
 
     /// <summary>Gets the number of positions whose last record was beyond the end.</summary>
@@ -54,7 +60,11 @@ internal sealed class GroupStateRewriter(IReadOnlyDictionary<RemotePartition, lo
             while (records.MoveNext())
             {
                 Record record = records.Current;
-                if (!record.Key.HasValue || codec.Decode(record.Key.Memory, record.Value) is not { } decoded || !Fit(decoded, topic, record))
+                if (
+                    !record.Key.HasValue
+                    || codec.Decode(record.Key.Memory, record.Value) is not { } decoded
+                    || !Fit(decoded, topic, record)
+                )
                     continue;
                 RecordBatchOptions options = header.IsLegacy ? new() { BaseOffset = record.Offset } : RecordBatchOptions.Of(header);
                 builder ??= new RecordBatchBuilder(options with { LeaderEpoch = (LeaderEpoch)leaderEpoch });

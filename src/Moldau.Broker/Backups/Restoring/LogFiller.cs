@@ -47,19 +47,27 @@ internal sealed class LogFiller(LogSource source, IReadOnlyList<PartitionLog> re
         {
             foreach (SavedSegment segment in source.Downloads)
                 await DownloadAsync(segment, objects, cancellation);
-            foreach (Task<byte[]>[] reads in source.Log.Tail.Chunk(4).Select(some => Array.ConvertAll(some, piece => reader.ReadAsync(piece, cancellation))))
+            foreach (
+                Task<byte[]>[] reads in source
+                    .Log.Tail.Chunk(4)
+                    .Select(some => Array.ConvertAll(some, piece => reader.ReadAsync(piece, cancellation)))
+            )
             {
                 // All are awaited first, so that none outlives a failure.
-                await ((Task)Task.WhenAll(reads)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+                await ((Task)Task.WhenAll(reads)).ConfigureAwait(
+                    ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext
+                );
                 foreach (Task<byte[]> read in reads)
                     await AppendAsync(await read);
             }
         }
-        catch (TierException failure) when (failure.InnerException is ObjectStoreException { Failure: not ObjectStoreFailure.NoSuchObject } store)
+        catch (TierException failure)
+            when (failure.InnerException is ObjectStoreException { Failure: not ObjectStoreFailure.NoSuchObject } store)
         {
             throw new ObjectStoreException(store.Failure, failure.Message, failure);
         }
-        catch (Exception damaged) when (damaged is TierException or RecordFormatException or WireFormatException or UnexpectedAppendOffsetException)
+        catch (Exception damaged)
+            when (damaged is TierException or RecordFormatException or WireFormatException or UnexpectedAppendOffsetException)
         {
             throw new BackupException(damaged.Message, damaged);
         }
@@ -79,12 +87,26 @@ internal sealed class LogFiller(LogSource source, IReadOnlyList<PartitionLog> re
         {
             Begin(StartOffset);
             EndOffset = replicas[0].LogEndOffset;
-            foreach (ProducerInfo open in replicas[0].ActiveProducers().Where(static producer => producer.CurrentTransactionStartOffset.Value >= 0))
+            foreach (
+                ProducerInfo open in replicas[0]
+                    .ActiveProducers()
+                    .Where(static producer => producer.CurrentTransactionStartOffset.Value >= 0)
+            )
             {
                 // The next epoch fences the producer, should it still run.
                 short epoch = (short)Math.Min(open.ProducerEpoch + 1, short.MaxValue);
                 int coordinator = Math.Max(0, open.CoordinatorEpoch);
-                Write(ControlBatch.EndTxnMarker(open.ProducerId, epoch, false, coordinator, nowMs, replicas[0].LogEndOffset, (LeaderEpoch)source.LeaderEpoch));
+                Write(
+                    ControlBatch.EndTxnMarker(
+                        open.ProducerId,
+                        epoch,
+                        false,
+                        coordinator,
+                        nowMs,
+                        replicas[0].LogEndOffset,
+                        (LeaderEpoch)source.LeaderEpoch
+                    )
+                );
                 Aborted++;
             }
 
@@ -133,7 +155,12 @@ internal sealed class LogFiller(LogSource source, IReadOnlyList<PartitionLog> re
             RecordBatchHeader batch = walk.Current;
             bool isSkipped = batch.LastOffset.Value < StartOffset;
             // One append must fit the relative offsets of one segment.
-            if (isSkipped || Rewrite is not null || walk.Position - from >= AppendBytes || batch.LastOffset.Value - firstOffset > int.MaxValue)
+            if (
+                isSkipped
+                || Rewrite is not null
+                || walk.Position - from >= AppendBytes
+                || batch.LastOffset.Value - firstOffset > int.MaxValue
+            )
             {
                 Write(batches[from..walk.Position]);
                 from = walk.Position;

@@ -23,11 +23,16 @@ internal sealed record LogSource(SavedLog Log, ImmutableArray<SavedSegment> Remo
     public int LeaderEpoch => Log.Version.LeaderEpoch + EpochJump;
 
     /// <summary>Gets the first offset on the disk.</summary>
-    public long LocalStart => Downloads is [var first, ..] ? first.StartOffset : Log.Tail is [var piece, ..] ? piece.StartOffset : Log.EndOffset;
+    public long LocalStart =>
+        Downloads is [var first, ..] ? first.StartOffset
+        : Log.Tail is [var piece, ..] ? piece.StartOffset
+        : Log.EndOffset;
 
     /// <summary>Gets the transactions that are open there.</summary>
     public byte[] OpenAtLocalStart =>
-        Downloads is [var first, ..] ? first.OpenTransactions : Log.Tail is [var piece, ..] ? piece.OpenTransactions : Log.OpenTransactions;
+        Downloads is [var first, ..] ? first.OpenTransactions
+        : Log.Tail is [var piece, ..] ? piece.OpenTransactions
+        : Log.OpenTransactions;
 
     /// <summary>Returns the source of a partition that the backup lacks.</summary>
     public static LogSource Empty(RemotePartition partition) =>
@@ -45,9 +50,11 @@ internal sealed record LogSource(SavedLog Log, ImmutableArray<SavedSegment> Remo
 
     /// <summary>Returns the source of a log whose own segments are downloaded, or stay in the store like those of the tier.</summary>
     public static LogSource Of(SavedLog log, ImmutableArray<SavedSegment> catalog, bool downloads) =>
-        new LogSource(log, [.. catalog.Where(each => each.IsTiered || !downloads)], [.. catalog.Where(each => !each.IsTiered && downloads)]).From(
-            log.StartOffset
-        );
+        new LogSource(
+            log,
+            [.. catalog.Where(each => each.IsTiered || !downloads)],
+            [.. catalog.Where(each => !each.IsTiered && downloads)]
+        ).From(log.StartOffset);
 
     /// <summary>Returns the source without what the store no longer has, and the last missing segment if it is not one that expired.</summary>
     /// <param name="objects">Reads the manifests.</param>
@@ -94,6 +101,10 @@ internal sealed record LogSource(SavedLog Log, ImmutableArray<SavedSegment> Remo
     {
         SavedSegment[] remote = start < LocalStart ? [.. Remote.Where(each => each.EndOffset > start)] : [];
         long first = remote.Select(static each => each.StartOffset).Append(LocalStart).Min();
-        return this with { Log = Log with { StartOffset = Math.Max(Math.Max(Log.StartOffset, first), Math.Min(start, LocalStart)) }, Remote = [.. remote] };
+        return this with
+        {
+            Log = Log with { StartOffset = Math.Max(Math.Max(Log.StartOffset, first), Math.Min(start, LocalStart)) },
+            Remote = [.. remote],
+        };
     }
 }

@@ -32,8 +32,13 @@ internal sealed class NewDirectories(IReadOnlyList<NewNode> nodes, IScheduler sc
     {
         foreach ((IFileSystem files, string directory) in nodes)
         {
-            if (files.DirectoryExists(directory) && files.ListFiles(directory).Concat(files.ListDirectories(directory)).Any(static name => name != "lost+found"))
-                throw new BackupException($"{directory} is not empty. A restore makes a new cluster: name a new directory, or empty this one");
+            if (
+                files.DirectoryExists(directory)
+                && files.ListFiles(directory).Concat(files.ListDirectories(directory)).Any(static name => name != "lost+found")
+            )
+                throw new BackupException(
+                    $"{directory} is not empty. A restore makes a new cluster: name a new directory, or empty this one"
+                );
         }
     }
 
@@ -45,7 +50,12 @@ internal sealed class NewDirectories(IReadOnlyList<NewNode> nodes, IScheduler sc
             await scheduler.RunBlocking(() =>
             {
                 files.CreateDirectory(directory);
-                AtomicFile.Write(files, directory, Unfinished, "'moldau restore' has not finished. Empty this directory and run it again.\n");
+                AtomicFile.Write(
+                    files,
+                    directory,
+                    Unfinished,
+                    "'moldau restore' has not finished. Empty this directory and run it again.\n"
+                );
             });
             // Closing flushes everything.
             var options = new LogStoreOptions
@@ -94,7 +104,14 @@ internal sealed class NewDirectories(IReadOnlyList<NewNode> nodes, IScheduler sc
         {
             foreach ((int index, (IFileSystem files, string directory)) in nodes.Index())
             {
-                NewMetadataLog.Write(files, NewMetadataLog.FolderIn(directory), records, offset, settings.Cluster is null ? ids[0] : null, nowMs);
+                NewMetadataLog.Write(
+                    files,
+                    NewMetadataLog.FolderIn(directory),
+                    records,
+                    offset,
+                    settings.Cluster is null ? ids[0] : null,
+                    nowMs
+                );
                 (settings with { Node = index + 1 }).Write(files, directory);
             }
         });

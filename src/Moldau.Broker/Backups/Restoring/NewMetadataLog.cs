@@ -40,7 +40,12 @@ internal static class NewMetadataLog
     }
 
     /// <summary>Returns the records of a topic without its settings.</summary>
-    public static IEnumerable<MetadataRecord> Topic(string name, Uuid id, IEnumerable<PartitionRegistration> partitions, MetadataVersion version) =>
+    public static IEnumerable<MetadataRecord> Topic(
+        string name,
+        Uuid id,
+        IEnumerable<PartitionRegistration> partitions,
+        MetadataVersion version
+    ) =>
         partitions
             .Select((partition, number) => partition.ToRecord(id, number, version))
             .Prepend(new MetadataRecord(new TopicRecord { Name = name, TopicId = id }, 0));
@@ -49,7 +54,11 @@ internal static class NewMetadataLog
     /// <param name="replicas">The nodes with their directories.</param>
     /// <param name="inSync">The nodes that have all records. The first leads if none of them can prove that when it registers.</param>
     /// <param name="leaderEpoch">The leader epoch.</param>
-    public static PartitionRegistration Partition(IReadOnlyList<(int Node, Uuid Directory)> replicas, ImmutableArray<int> inSync, int leaderEpoch) =>
+    public static PartitionRegistration Partition(
+        IReadOnlyList<(int Node, Uuid Directory)> replicas,
+        ImmutableArray<int> inSync,
+        int leaderEpoch
+    ) =>
         new()
         {
             Replicas = [.. replicas.Select(static replica => replica.Node)],
@@ -103,8 +112,18 @@ internal static class NewMetadataLog
     {
         files.CreateDirectory(folder);
         // The node corrects its address when it starts.
-        VoterSet? voters = onlyVoter is { } id ? new VoterSet([new InitialController((BrokerId)1, "127.0.0.1", 9092, id).ToVoter("PLAINTEXT")]) : null;
-        using var writer = new SnapshotWriter(files, folder, new OffsetAndEpoch(offset, 1), nowMs, (short)(voters is null ? 0 : 1), voters, nowMs);
+        VoterSet? voters = onlyVoter is { } id
+            ? new VoterSet([new InitialController((BrokerId)1, "127.0.0.1", 9092, id).ToVoter("PLAINTEXT")])
+            : null;
+        using var writer = new SnapshotWriter(
+            files,
+            folder,
+            new OffsetAndEpoch(offset, 1),
+            nowMs,
+            (short)(voters is null ? 0 : 1),
+            voters,
+            nowMs
+        );
         records.ForEach(writer.Append);
         writer.Complete();
         files.FlushDirectory(Path.GetDirectoryName(folder)!);

@@ -28,14 +28,24 @@ internal sealed record TopicSource(SavedTopic Topic, ImmutableArray<LogSource> L
 /// <param name="reader">Reads it.</param>
 /// <param name="objects">Reads its segments.</param>
 /// <param name="damaged">Called for a partition that lacks objects. It throws unless the rest is to be restored.</param>
-internal sealed class RestorePlanner(BackupState state, BackupReader reader, SegmentObjects objects, Action<RemotePartition, string> damaged)
+internal sealed class RestorePlanner(
+    BackupState state,
+    BackupReader reader,
+    SegmentObjects objects,
+    Action<RemotePartition, string> damaged
+)
 {
     /// <summary>Returns the sources of topics.</summary>
     /// <param name="topics">The topics.</param>
     /// <param name="image">The metadata with the defaults of the cluster.</param>
     /// <param name="downloadBytes">How many bytes of segments are downloaded although they could stay in the store.</param>
     /// <param name="cancellation">Ends the reads.</param>
-    public async Task<List<TopicSource>> PlanAsync(SavedTopic[] topics, MetadataImage image, long downloadBytes, CancellationToken cancellation)
+    public async Task<List<TopicSource>> PlanAsync(
+        SavedTopic[] topics,
+        MetadataImage image,
+        long downloadBytes,
+        CancellationToken cancellation
+    )
     {
         ConcurrentDictionary<RemotePartition, (SavedLog Log, ImmutableArray<SavedSegment> Catalog)> logs = new();
         await BackupReader.ForEachAsync(
@@ -45,7 +55,10 @@ internal sealed class RestorePlanner(BackupState state, BackupReader reader, Seg
             cancellation
         );
         long OwnBytes(SavedTopic topic) =>
-            PartitionsOf(topic).SelectMany(each => logs[each].Catalog).Where(static each => !each.IsTiered).Sum(static each => (long)each.Segment.SizeBytes);
+            PartitionsOf(topic)
+                .SelectMany(each => logs[each].Catalog)
+                .Where(static each => !each.IsTiered)
+                .Sum(static each => (long)each.Segment.SizeBytes);
         HashSet<Uuid> downloaded = [.. topics.Where(topic => NeedsDisk(topic, image)).Select(static topic => topic.Id)];
         foreach (SavedTopic topic in topics.Where(topic => !NeedsDisk(topic, image)).OrderBy(OwnBytes))
         {
@@ -59,7 +72,11 @@ internal sealed class RestorePlanner(BackupState state, BackupReader reader, Seg
             BackupReader.RequestsAtOnce,
             async each =>
             {
-                LogSource[] all = [.. PartitionsOf(each.Item).Select(one => LogSource.Of(logs[one].Log, logs[one].Catalog, downloaded.Contains(one.TopicId)))];
+                LogSource[] all =
+                [
+                    .. PartitionsOf(each.Item)
+                        .Select(one => LogSource.Of(logs[one].Log, logs[one].Catalog, downloaded.Contains(one.TopicId))),
+                ];
                 sources[each.Index] = new TopicSource(each.Item, await CheckAsync(all, TopicFolderOf(all[0].Log.Partition), cancellation));
             },
             cancellation
@@ -82,8 +99,10 @@ internal sealed class RestorePlanner(BackupState state, BackupReader reader, Seg
     // Coordinators and the cleaner read only from the disk.
     private static bool NeedsDisk(SavedTopic topic, MetadataImage image) =>
         TopicNames.IsInternal(topic.Name)
-        || (topic.Config(TopicKeys.CleanupPolicy.Name) ?? image.Configs.Of(ConfigResource.ClusterDefault).GetValueOrDefault(TopicKeys.CleanupPolicy.BrokerKeys[0]))
-            ?.Contains("compact", StringComparison.Ordinal) == true;
+        || (
+            topic.Config(TopicKeys.CleanupPolicy.Name)
+            ?? image.Configs.Of(ConfigResource.ClusterDefault).GetValueOrDefault(TopicKeys.CleanupPolicy.BrokerKeys[0])
+        )?.Contains("compact", StringComparison.Ordinal) == true;
 
     private async Task<(SavedLog, ImmutableArray<SavedSegment>)> ReadAsync(RemotePartition partition, CancellationToken cancellation)
     {

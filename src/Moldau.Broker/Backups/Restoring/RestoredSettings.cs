@@ -46,7 +46,10 @@ internal sealed record RestoredSettings(int Node, string? Cluster, IReadOnlyList
     public IEnumerable<KeyValuePair<string, string>> Besides(IReadOnlyCollection<string> given) =>
         Keys.Where(each =>
             !given.Contains(each.Key)
-            && !(each.Key == MoldauKeys.Store.Name && given.Any(static key => key.EndsWith("storage.backend.class", StringComparison.Ordinal)))
+            && !(
+                each.Key == MoldauKeys.Store.Name
+                && given.Any(static key => key.EndsWith("storage.backend.class", StringComparison.Ordinal))
+            )
         );
 
     /// <summary>Writes the file. Blocking.</summary>

@@ -42,10 +42,16 @@ internal static class TierMetadataTopic
         long offset = 0;
         foreach (RemoteSegment[] some in segments.Chunk(SegmentsPerBatch))
         {
-            using var builder = new RecordBatchBuilder(new RecordBatchOptions { BaseOffset = (Offset)offset, LeaderEpoch = (LeaderEpoch)leaderEpoch });
+            using var builder = new RecordBatchBuilder(
+                new RecordBatchOptions { BaseOffset = (Offset)offset, LeaderEpoch = (LeaderEpoch)leaderEpoch }
+            );
             foreach (RemoteSegment segment in some.Select(each => each with { BrokerId = 1, EventTimeMs = nowMs }))
             {
-                builder.Append(nowMs, NullableBytes.Null, SegmentRecords.Encode(segment with { State = RemoteSegmentState.CopyStarted, CustomMetadata = null }));
+                builder.Append(
+                    nowMs,
+                    NullableBytes.Null,
+                    SegmentRecords.Encode(segment with { State = RemoteSegmentState.CopyStarted, CustomMetadata = null })
+                );
                 builder.Append(nowMs, NullableBytes.Null, SegmentRecords.Encode(segment));
             }
 

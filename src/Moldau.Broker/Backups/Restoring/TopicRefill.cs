@@ -24,7 +24,8 @@ internal sealed class TopicRefill(BackupServices services, Func<BackupState> kno
 
     /// <inheritdoc/>
     public bool IsFor(PartitionRegistration partition, int node) =>
-        partition.LeaderEpoch >= LogSource.EpochJump && partition.Isr.Concat(partition.Elr).Concat(partition.LastKnownElr).Distinct().SequenceEqual([node]);
+        partition.LeaderEpoch >= LogSource.EpochJump
+        && partition.Isr.Concat(partition.Elr).Concat(partition.LastKnownElr).Distinct().SequenceEqual([node]);
 
     /// <inheritdoc/>
     public bool IsRunning(PartitionLog log)
@@ -77,7 +78,13 @@ internal sealed class TopicRefill(BackupServices services, Func<BackupState> kno
         }
     }
 
-    private async Task FillAsync(PartitionLog log, RemotePartition name, int leaderEpoch, Func<bool> isWanted, CancellationToken cancellation)
+    private async Task FillAsync(
+        PartitionLog log,
+        RemotePartition name,
+        int leaderEpoch,
+        Func<bool> isWanted,
+        CancellationToken cancellation
+    )
     {
         BackupState state = await services.Reader.RefreshAsync(known(), cancellation);
         // Waiting does not bring back a damaged object: the partition gets what can be read.
@@ -85,7 +92,11 @@ internal sealed class TopicRefill(BackupServices services, Func<BackupState> kno
         LogSource source = await new RestorePlanner(state, services.Reader, services.Objects, Damaged).PlanAsync(name, cancellation);
         // The markers of open transactions get the epoch in which the partition returns.
         source = source with { Log = source.Log with { Version = new LogVersion(leaderEpoch - LogSource.EpochJump, 0) } };
-        var filler = new LogFiller(log.Config.IsTiered ? source : LogSource.Of(source.Log, source.Downloads, downloads: true), [log], services.Scheduler);
+        var filler = new LogFiller(
+            log.Config.IsTiered ? source : LogSource.Of(source.Log, source.Downloads, downloads: true),
+            [log],
+            services.Scheduler
+        );
         try
         {
             await filler.DownloadAsync(services.Reader, services.Objects, cancellation);

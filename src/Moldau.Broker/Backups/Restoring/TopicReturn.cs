@@ -21,18 +21,32 @@ internal sealed class TopicReturn(BackupServices services, NodeBackup backup, Me
     public async Task<ApiError> CompleteAsync(CreateTopicsRequest.CreatableTopic topic, string wantedId, CancellationToken cancellation)
     {
         if (metadata.Image.Topics.Find(topic.Name) is not null)
-            return new ApiError(ErrorCode.TopicAlreadyExists, $"Topic '{topic.Name}' exists. Delete it to restore an earlier one by its id.");
+            return new ApiError(
+                ErrorCode.TopicAlreadyExists,
+                $"Topic '{topic.Name}' exists. Delete it to restore an earlier one by its id."
+            );
         try
         {
             (BackupState state, SavedTopic? found) = await FindAsync(topic.Name, wantedId, cancellation);
             if (found is null)
-                return new ApiError(ErrorCode.UnknownTopicOrPartition, $"The backup has no such topic that was deleted within the last {services.Options.DeletedTopicMs} ms.");
+                return new ApiError(
+                    ErrorCode.UnknownTopicOrPartition,
+                    $"The backup has no such topic that was deleted within the last {services.Options.DeletedTopicMs} ms."
+                );
             BrokerRegistration[] brokers = [.. metadata.Image.Cluster.Brokers.Values.Where(static broker => broker.IsActive)];
             long aliveMs = services.NowMs - services.Options.AgeMs;
             // Such a leader would begin with an empty log.
-            if (Array.Find(brokers, broker => !state.LastRounds.Values.Any(round => round.NodeId == broker.Id && round.TimeMs > aliveMs)) is { } without)
-                return new ApiError(ErrorCode.InvalidRequest, $"Broker {without.Id} takes no part in the backup, and could not restore its partitions.");
-            int epoch = Enumerable.Range(0, found.Partitions).Max(number => state.Find(found.Id, number)?.Log.Version.LeaderEpoch ?? 0) + LogSource.EpochJump;
+            if (
+                Array.Find(brokers, broker => !state.LastRounds.Values.Any(round => round.NodeId == broker.Id && round.TimeMs > aliveMs)) is
+                { } without
+            )
+                return new ApiError(
+                    ErrorCode.InvalidRequest,
+                    $"Broker {without.Id} takes no part in the backup, and could not restore its partitions."
+                );
+            int epoch =
+                Enumerable.Range(0, found.Partitions).Max(number => state.Find(found.Id, number)?.Log.Version.LeaderEpoch ?? 0)
+                + LogSource.EpochJump;
             (topic.NumPartitions, topic.ReplicationFactor) = (found.Partitions, (short)Math.Clamp(brokers.Length, 1, found.Replicas));
             topic.Assignments = [];
             topic.Configs =

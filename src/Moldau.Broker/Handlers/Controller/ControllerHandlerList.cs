@@ -15,8 +15,12 @@ internal static class ControllerHandlerList
     /// <param name="configs">Changes the configuration of this node.</param>
     /// <param name="topics">Delays responses until this node has published changes of topics.</param>
     /// <param name="restores">Completes the requests that restore a deleted topic.</param>
-    public static IEnumerable<ApiHandler> ForClients(ControllerRoutes controller, NodeConfigChanges configs, TopicPublication topics, TopicRestoreFilter restores) =>
-        [.. ForClients(controller, topics, restores), .. Configs(controller, configs)];
+    public static IEnumerable<ApiHandler> ForClients(
+        ControllerRoutes controller,
+        NodeConfigChanges configs,
+        TopicPublication topics,
+        TopicRestoreFilter restores
+    ) => [.. ForClients(controller, topics, restores), .. Configs(controller, configs)];
 
     private static IEnumerable<ApiHandler> ForClients(ControllerRoutes controller, TopicPublication topics, TopicRestoreFilter restores) =>
         [

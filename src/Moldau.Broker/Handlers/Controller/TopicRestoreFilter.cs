@@ -15,7 +15,10 @@ internal sealed class TopicRestoreFilter(TopicReturn? returns)
     public async Task<bool> PassAsync(RequestContext<CreateTopicsRequest, CreateTopicsResponse> context)
     {
         CreateTopicsRequest request = context.Request;
-        if (context.IsForwarded || !request.Topics.Any(static topic => topic.Configs.Any(static config => config.Name == RestoredTopicId.Key)))
+        if (
+            context.IsForwarded
+            || !request.Topics.Any(static topic => topic.Configs.Any(static config => config.Name == RestoredTopicId.Key))
+        )
             return true;
         CreateTopicsRequest.CreatableTopic first = request.Topics[0];
         // Before the backup is asked, whose answers tell which topics there were.
@@ -23,8 +26,13 @@ internal sealed class TopicRestoreFilter(TopicReturn? returns)
         if (!error.IsFailure)
         {
             error =
-                request.Topics.Count > 1 || first.Configs.Count > 1 ? new ApiError(ErrorCode.InvalidRequest, "A topic is restored alone, and with the settings that it had.")
-                : returns is null ? new ApiError(ErrorCode.InvalidConfig, $"This node keeps no backup: deleted topics can be restored only with {BackupConfigKeys.Enable.Name}=true.")
+                request.Topics.Count > 1 || first.Configs.Count > 1
+                    ? new ApiError(ErrorCode.InvalidRequest, "A topic is restored alone, and with the settings that it had.")
+                : returns is null
+                    ? new ApiError(
+                        ErrorCode.InvalidConfig,
+                        $"This node keeps no backup: deleted topics can be restored only with {BackupConfigKeys.Enable.Name}=true."
+                    )
                 : await returns.CompleteAsync(first, first.Configs[0].Value ?? "", context.Cancellation);
         }
 

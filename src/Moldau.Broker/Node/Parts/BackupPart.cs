@@ -7,8 +7,13 @@ using Moldau.Metadata.Configuration;
 namespace Moldau.Broker.Node.Parts;
 
 /// <summary>Keeps a backup in the store of a broker, and restores deleted topics from it. The properties are set by the start.</summary>
-internal sealed class BackupPart(NodeContext node, BackupOptions options, StoragePart storage, PartitionsPart partitions, TieringPart tiering)
-    : NodePart
+internal sealed class BackupPart(
+    NodeContext node,
+    BackupOptions options,
+    StoragePart storage,
+    PartitionsPart partitions,
+    TieringPart tiering
+) : NodePart
 {
     private TopicRefill? refill;
 
@@ -31,7 +36,13 @@ internal sealed class BackupPart(NodeContext node, BackupOptions options, Storag
         int nodeId = node.Options.NodeId;
         IReadOnlyList<string> origins = node.Options.Values.Get(BackupConfigKeys.Origins) ?? [];
         var metadata = new MetadataSaver(Services, new TopicSettings(node.DynamicConfig), storage.Identity.ClusterId, origins);
-        Backup = new NodeBackup(Services, new RoundWriter(Services, metadata, storage.Partitions, nodeId, node.IncarnationId), metadata, node.Session, nodeId);
+        Backup = new NodeBackup(
+            Services,
+            new RoundWriter(Services, metadata, storage.Partitions, nodeId, node.IncarnationId),
+            metadata,
+            node.Session,
+            nodeId
+        );
         Returns = new TopicReturn(Services, Backup, node.Metadata);
         partitions.Changes.Refill = refill = new TopicRefill(Services, () => Backup.State);
         partitions.Changes.TopicDeleting = Backup.Deleting;

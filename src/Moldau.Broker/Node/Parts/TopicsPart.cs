@@ -6,7 +6,8 @@ using Moldau.Metadata.Configuration;
 namespace Moldau.Broker.Node.Parts;
 
 /// <summary>Serves the APIs that read and change the metadata, and creates topics automatically.</summary>
-internal sealed class TopicsPart(NodeContext node, StoragePart storage, QuorumPart quorum, NodeReporter reporter, BackupPart? backup) : NodePart
+internal sealed class TopicsPart(NodeContext node, StoragePart storage, QuorumPart quorum, NodeReporter reporter, BackupPart? backup)
+    : NodePart
 {
     /// <summary>Gets the automatic creation of topics. Set by the start.</summary>
     public TopicAutoCreation AutoCreation { get; private set; } = null!;

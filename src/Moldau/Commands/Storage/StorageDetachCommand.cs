@@ -13,7 +13,8 @@ internal static class StorageDetachCommand
 {
     private static readonly Argument<string[]> Directories = new("DIR")
     {
-        Description = "The copied directory of each broker; they become the nodes 1, 2 and so on. Join several of one broker with commas, that of the metadata log first.",
+        Description =
+            "The copied directory of each broker; they become the nodes 1, 2 and so on. Join several of one broker with commas, that of the metadata log first.",
         Arity = ArgumentArity.OneOrMore,
     };
 
@@ -31,7 +32,10 @@ internal static class StorageDetachCommand
 
     public static Command Create()
     {
-        var command = new Command("detach", "Make copies of the directories of brokers a cluster of their own, which cannot disturb the original.")
+        var command = new Command(
+            "detach",
+            "Make copies of the directories of brokers a cluster of their own, which cannot disturb the original."
+        )
         {
             Directories,
             Cluster,
@@ -39,7 +43,10 @@ internal static class StorageDetachCommand
             Confirmation.Yes,
         };
         command.SetAction(static (parsed, _) => RunAsync(parsed));
-        return command.WithExamples("moldau storage detach copy", "moldau storage detach copy1 copy2 copy3 --cluster host1:9092,host2:9092,host3:9092");
+        return command.WithExamples(
+            "moldau storage detach copy",
+            "moldau storage detach copy1 copy2 copy3 --cluster host1:9092,host2:9092,host3:9092"
+        );
     }
 
     private static async Task<int> RunAsync(ParseResult parsed)
@@ -52,17 +59,27 @@ internal static class StorageDetachCommand
         if (origin is not null)
             StoreSettings.Parse(origin);
         using var signals = new StopSignals();
-        if (!await Confirmation.AskAsync(parsed, "These directories can never join their old cluster again. Are they copies?", signals.Token))
+        if (
+            !await Confirmation.AskAsync(
+                parsed,
+                "These directories can never join their old cluster again. Are they copies?",
+                signals.Token
+            )
+        )
             return ExitCode.Failure;
         var detachment = new CopyDetachment(OfflineNode.Files, nodes, OfflineNode.Scheduler);
         Console.Out.WriteLine($"The copies are the cluster {detachment.Run(cluster, origin)} now. Start it with:");
         foreach (string[] node in nodes)
             Console.Out.WriteLine(Terminal.Printable($"  moldau start --data {string.Join(',', node)}"));
         if (detachment.EmptyPartitions.Count > 0)
-            Terminal.Warning($"these partitions are empty, because none of their replicas was copied: {string.Join(", ", detachment.EmptyPartitions)}");
+            Terminal.Warning(
+                $"these partitions are empty, because none of their replicas was copied: {string.Join(", ", detachment.EmptyPartitions)}"
+            );
         return ExitCode.Success;
     }
 
     private static string FullPath(string directory) =>
-        directory.Length > 0 ? Path.TrimEndingDirectorySeparator(Path.GetFullPath(directory)) : throw new UsageException("the name of a directory is empty");
+        directory.Length > 0
+            ? Path.TrimEndingDirectorySeparator(Path.GetFullPath(directory))
+            : throw new UsageException("the name of a directory is empty");
 }

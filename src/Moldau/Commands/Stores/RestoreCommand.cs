@@ -55,7 +55,8 @@ internal static class RestoreCommand
 
     private static readonly Option<string?> Config = new("--config", "-c")
     {
-        Description = $"A node's properties file, for the credentials of the store and {BackupConfigKeys.Secret.Name}. That may also be in {SecretVariable}.",
+        Description =
+            $"A node's properties file, for the credentials of the store and {BackupConfigKeys.Secret.Name}. That may also be in {SecretVariable}.",
         HelpName = "FILE",
     };
 
@@ -116,7 +117,10 @@ internal static class RestoreCommand
             var options = new RestoreOptions(Open(url), url, [.. directories.Select(static each => new NewNode(OfflineNode.Files, each))])
             {
                 Cluster = cluster,
-                Secret = (values.Get(BackupConfigKeys.Secret) ?? Environment.GetEnvironmentVariable(SecretVariable))?.Trim() is { Length: > 0 } secret ? secret : null,
+                Secret = (values.Get(BackupConfigKeys.Secret) ?? Environment.GetEnvironmentVariable(SecretVariable))?.Trim()
+                    is { Length: > 0 } secret
+                    ? secret
+                    : null,
                 DownloadBytes = DownloadBytesOf(parsed.GetValue(Download)!),
                 TakesOver = parsed.GetValue(TakeOver),
                 Salvages = parsed.GetValue(Salvage),

@@ -52,7 +52,15 @@ internal static class RestoreOutput
         );
         JsonNode Size(long bytes) => json ? (JsonNode)bytes : (JsonNode)ByteSize.Text(bytes);
         foreach (RestoredTopic topic in report.Topics)
-            listing.Add(topic.Name, topic.Partitions, topic.Replicas, topic.Offsets, Size(topic.DiskBytes), Size(topic.StoreBytes), topic.SavedAtMs > 0 ? Time(topic.SavedAtMs) : null);
+            listing.Add(
+                topic.Name,
+                topic.Partitions,
+                topic.Replicas,
+                topic.Offsets,
+                Size(topic.DiskBytes),
+                Size(topic.StoreBytes),
+                topic.SavedAtMs > 0 ? Time(topic.SavedAtMs) : null
+            );
         return listing;
     }
 
@@ -64,13 +72,18 @@ internal static class RestoreOutput
         yield return $"It has everything up to {Time(report.Coverage.CompleteAtMs)}{others}. Topics, users, permissions and settings are those of {Time(report.Coverage.NewestAtMs)}.";
         yield return $"Open transactions aborted: {report.Topics.Sum(static topic => topic.AbortedTransactions)}. Offsets of groups moved back to the end of their partition: {report.ClampedOffsets}. Secrets restored: {report.Secrets}.";
         yield return "A transaction over several partitions that ended at about that time may be cut: committed in some, and missing in others.";
-        yield return options.TakesOver ? $"The new cluster owns {options.Store.Address} now, and continues the backup. The old one can no longer write there."
-            : report.Settings.Count > 0 ? $"The new cluster reads old records from {options.Store.Address}, and never writes there. It has no backup."
-            : "The new cluster needs nothing more from the store. It has no backup.";
-        yield return options.Nodes.Count == 1 ? "Start it with:" : "Copy each directory to the machine of its node, and start the nodes with:";
+        yield return options.TakesOver
+            ? $"The new cluster owns {options.Store.Address} now, and continues the backup. The old one can no longer write there."
+        : report.Settings.Count > 0
+            ? $"The new cluster reads old records from {options.Store.Address}, and never writes there. It has no backup."
+        : "The new cluster needs nothing more from the store. It has no backup.";
+        yield return options.Nodes.Count == 1
+            ? "Start it with:"
+            : "Copy each directory to the machine of its node, and start the nodes with:";
         foreach (NewNode node in options.Nodes)
             yield return $"  moldau start --data {node.Directory}";
     }
 
-    private static string Time(long ms) => DateTimeOffset.FromUnixTimeMilliseconds(ms).ToString("yyyy-MM-dd'T'HH:mm:ss.fff'Z'", CultureInfo.InvariantCulture);
+    private static string Time(long ms) =>
+        DateTimeOffset.FromUnixTimeMilliseconds(ms).ToString("yyyy-MM-dd'T'HH:mm:ss.fff'Z'", CultureInfo.InvariantCulture);
 }

@@ -20,7 +20,12 @@ internal static class TopicRestoreCommand
     public static Command Create() =>
         Session
             .SetAction(
-                new Command("restore", "Bring back a deleted topic from the backup, with its records and settings.") { Name, Id, DryRun.Option },
+                new Command("restore", "Bring back a deleted topic from the backup, with its records and settings.")
+                {
+                    Name,
+                    Id,
+                    DryRun.Option,
+                },
                 RunAsync
             )
             .WithExamples("moldau topic restore lines", "moldau topic restore lines --dry-run");
@@ -30,7 +35,10 @@ internal static class TopicRestoreCommand
         string? id = session.Parsed.GetValue(Id);
         if (id is not null && !Uuid.TryParse(id, out _))
             throw new UsageException($"--id {id}: expected the id of a topic, 22 characters");
-        var topic = new NewTopic(session.Parsed.GetValue(Name)!, -1, -1) { Configs = new Dictionary<string, string> { [RestoredTopicId.Key] = id ?? "" } };
+        var topic = new NewTopic(session.Parsed.GetValue(Name)!, -1, -1)
+        {
+            Configs = new Dictionary<string, string> { [RestoredTopicId.Key] = id ?? "" },
+        };
         var report = new ResultReport(session.Json, DryRun.Verb(session, "restored", "restore"));
         foreach (TopicCreation result in await session.Admin.Topics.CreateAsync([topic], DryRun.IsRequested(session), session.Cancellation))
             report.Add(result.Name, result.Error, result.Message);
