@@ -48,6 +48,8 @@ public static class KafkaHostingExtensions
         );
         services.AddKeyedSingleton(name, static (provider, key) => provider.GetRequiredKeyedService<KafkaSource>(key).Client);
         services.AddKeyedSingleton(name, static (provider, key) => provider.GetRequiredKeyedService<KafkaSource>(key).Producer);
+        services.AddKeyedSingleton(name, static (provider, key) => provider.GetRequiredKeyedService<KafkaSource>(key).Serdes);
+        services.AddKeyedSingleton(name, static (provider, key) => provider.GetRequiredKeyedService<KafkaSource>(key).Properties);
         services.TryAddSingleton(provider => provider.GetRequiredKeyedService<KafkaClient>(name));
         services.TryAddSingleton(provider => provider.GetRequiredKeyedService<Producer>(name));
         services.AddSingleton<IHostedService>(provider => new KafkaClosing(provider.GetRequiredKeyedService<KafkaSource>(name)));

@@ -103,6 +103,8 @@ internal sealed class KafkaSource : IAsyncDisposable
 
     public SerdeSet Serdes => registration.Serdes;
 
+    public KafkaProperties Properties => properties;
+
     private ProducerOptions SafeOptions => ProducerOptions with { Acks = Acks.All, TransactionalId = null, TraceHeaders = false };
 
     private IEnumerable<Producer> CreatedProducers =>
