@@ -154,6 +154,33 @@ public sealed class GroupAdmin
         CancellationToken cancellation = default
     ) => offsets.FetchAsync(group, partitions, cancellation);
 
+    /// <summary>
+    /// Returns the committed offsets of a group when no open transaction has offsets for the partitions (OffsetFetch, KIP-447). The new owner
+    /// of a partition continues there: the last transaction of its predecessor has ended. Needs brokers from Kafka 2.5 on.
+    /// </summary>
+    /// <param name="group">The group.</param>
+    /// <param name="partitions">The partitions.</param>
+    /// <param name="cancellation">Stops waiting.</param>
+    /// <exception cref="KafkaException">UNSTABLE_OFFSET_COMMIT: a transaction is still open after
+    /// <see cref="ClientOptions.OperationTimeout"/>.</exception>
+    public Task<IReadOnlyList<CommittedOffset>> StableOffsetsAsync(
+        string group,
+        IReadOnlyCollection<TopicPartition> partitions,
+        CancellationToken cancellation = default
+    ) =>
+        cluster.Retries.RunAsync(
+            $"stable offsets of group '{group}'",
+            cluster.Options.OperationTimeout,
+            async token =>
+            {
+                IReadOnlyList<CommittedOffset> found = await offsets.FetchAsync(group, partitions, token, requireStable: true);
+                return found.FirstOrDefault(static each => each.Error == ErrorCode.UnstableOffsetCommit) is { } open
+                    ? throw KafkaException.Of(open.Error, $"group '{group}': an open transaction has an offset for {open.Partition}")
+                    : found;
+            },
+            cancellation
+        );
+
     /// <summary>Sets committed offsets of a group without members (OffsetCommit).</summary>
     public Task<IReadOnlyList<CommittedOffset>> AlterOffsetsAsync(
         string group,
@@ -211,8 +238,7 @@ public sealed class GroupAdmin
     }
 
     private static IReadOnlyList<TopicPartition> AssignmentOf(string protocolType, byte[] assignment) =>
-        protocolType == ConsumerProtocol.Type
-        && ConsumerProtocol.TryReadAssignment(assignment, out IReadOnlyList<TopicPartition>? partitions)
-            ? partitions
+        protocolType == ConsumerProtocol.Type && ConsumerProtocol.TryReadAssignment(assignment, out MemberAssignment? share)
+            ? share.Partitions
             : [];
 }

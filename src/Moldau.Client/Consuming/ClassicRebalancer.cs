@@ -66,7 +66,16 @@ internal sealed class ClassicRebalancer(
         changes.Revoke(membership.IsCooperative ? assigned.Names.FindAll(partition => !topics.Contains(partition.Topic)) : assigned.Names);
         // The listener may have unsubscribed.
         if (await changes.ApplyAsync(cancellation) && topics.Count > 0)
-            membership.Begin(topics, assigned.Names);
+            membership.Begin(new JoinOffer(topics, assigned.Names, CollectUserData()));
+    }
+
+    private Dictionary<string, byte[]> CollectUserData()
+    {
+        Dictionary<string, byte[]> data = new(StringComparer.Ordinal);
+        // A copy, because the join reads it in the background.
+        foreach (IStatefulAssignor assignor in options.Assignors.OfType<IStatefulAssignor>())
+            data.TryAdd(assignor.Name, assignor.GetUserData().ToArray());
+        return data;
     }
 
     private void ApplyResult(JoinResult result)
@@ -74,14 +83,17 @@ internal sealed class ClassicRebalancer(
         assignedCounts = result.PartitionCounts;
         ClientGauges.Rebalanced(options.GroupId);
         meter.Rebalances.Add(cluster.Scheduler.Time.GetElapsedTime(beganAt));
-        cluster.Logger.GroupJoined(options.GroupId!, result.Generation.Id, result.Partitions.Count);
-        HashSet<TopicPartition> assignedNow = [.. result.Partitions];
+        cluster.Logger.GroupJoined(options.GroupId!, result.Generation.Id, result.Assignment.Partitions.Count);
+        HashSet<TopicPartition> assignedNow = [.. result.Assignment.Partitions];
         List<TopicPartition> gone = assigned.Names.FindAll(partition => !assignedNow.Contains(partition));
         changes.Revoke(gone);
-        changes.Assign([.. result.Partitions.Where(partition => !assigned.Has(partition))]);
+        changes.Assign([.. result.Assignment.Partitions.Where(partition => !assigned.Has(partition))]);
         // The leader assigns revoked partitions in another rebalance (KIP-429).
         if (gone.Count > 0)
             membership.Rejoin("partitions were revoked");
+        // Last, so that the changes are applied also if it throws.
+        if (options.Assignors.FirstOrDefault(each => each.Name == result.Generation.Protocol) is IStatefulAssignor stateful)
+            stateful.OnAssigned(result.Assignment);
     }
 
     private static bool SameCounts(IReadOnlyDictionary<string, int> left, Dictionary<string, int> right) =>

@@ -170,6 +170,21 @@ public sealed class Consumer : IConsumer, IAsyncDisposable
         }
     }
 
+    /// <summary>
+    /// Begins a rebalance of the group at the next poll, or after the one in progress. For an <see cref="IStatefulAssignor"/> whose data has
+    /// changed.
+    /// </summary>
+    /// <param name="reason">The reason, for the log of the coordinator.</param>
+    /// <exception cref="InvalidOperationException">The consumer is not subscribed, or has <see cref="GroupProtocol.Consumer"/>.</exception>
+    public void RequestRebalance(string reason)
+    {
+        ArgumentException.ThrowIfNullOrEmpty(reason);
+        using CallGuard.Scope call = calls.Enter();
+        if (!subscription.IsActive)
+            throw new InvalidOperationException("only a member of a group can request a rebalance: call Subscribe first");
+        group!.RequestRebalance(reason);
+    }
+
     /// <summary>Sets the position of a partition to an offset.</summary>
     /// <exception cref="InvalidOperationException">The partition is not assigned.</exception>
     public void Seek(TopicPartition partition, long offset)
@@ -473,13 +488,28 @@ public sealed class Consumer : IConsumer, IAsyncDisposable
                 $"{lost}: the consumer has lost the partition since it returned records of it; their next reader gets them again"
             );
         List<CommittedOffset> offsets = assigned.Unsettled;
-        if (offsets.Count > 0)
-            await group!.Commits.CommitInTransactionAsync(
-                offsets,
-                (generation, token) => send(new CommittingMember(options.GroupId!, generation, options.GroupInstanceId), offsets, token),
-                cancellation
-            );
+        await SendInTransactionAsync(offsets, send, cancellation);
         return offsets;
+    }
+
+    /// <summary>Commits offsets that the caller has chosen with a transaction, which leaves the positions to the caller.</summary>
+    /// <exception cref="InvalidOperationException">A transaction cannot commit the offsets of the consumer.</exception>
+    /// <exception cref="KafkaException">The consumer does not have a partition, or the group refuses the offsets.</exception>
+    internal async Task AddToTransactionAsync(
+        IReadOnlyCollection<CommittedOffset> offsets,
+        Func<CommittingMember, IReadOnlyCollection<CommittedOffset>, CancellationToken, Task> send,
+        CancellationToken cancellation
+    )
+    {
+        using CallGuard.Scope call = calls.Enter();
+        CheckTransactional();
+        // The coordinator checks the generation only, and not who owns a partition in it.
+        if (subscription.IsActive && offsets.FirstOrDefault(each => !assigned.Has(each.Partition)) is { } foreign)
+            throw new KafkaException(
+                ErrorCode.IllegalGeneration,
+                $"{foreign.Partition}: the group has not assigned the partition to this consumer, or has taken it away"
+            );
+        await SendInTransactionAsync(offsets, send, cancellation);
     }
 
     /// <summary>Continues after the records of a committed transaction, and otherwise returns them again.</summary>
@@ -501,6 +531,17 @@ public sealed class Consumer : IConsumer, IAsyncDisposable
             assigned.LookUpUnsettled();
         work.Set();
     }
+
+    private Task SendInTransactionAsync(
+        IReadOnlyCollection<CommittedOffset> offsets,
+        Func<CommittingMember, IReadOnlyCollection<CommittedOffset>, CancellationToken, Task> send,
+        CancellationToken cancellation
+    ) =>
+        group!.Commits.CommitInTransactionAsync(
+            offsets,
+            (generation, token) => send(new CommittingMember(options.GroupId!, generation, options.GroupInstanceId), offsets, token),
+            cancellation
+        );
 
     private async Task<PolledRecords> NextForLoopAsync(CancellationToken cancellation)
     {

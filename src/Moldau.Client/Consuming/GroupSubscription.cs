@@ -64,6 +64,17 @@ internal sealed class GroupSubscription : IDisposable
         rebalancer.Subscribe(wanted);
     }
 
+    /// <summary>Joins the group again at the next poll.</summary>
+    /// <exception cref="InvalidOperationException">The group has the consumer protocol.</exception>
+    public void RequestRebalance(string reason)
+    {
+        if (membership is not ClassicMembership classic)
+            throw new InvalidOperationException(
+                "with GroupProtocol.Consumer the coordinator decides on rebalances: only a member of a classic group can request one"
+            );
+        classic.Rejoin(reason);
+    }
+
     /// <summary>Gets whether <see cref="ConfirmAsync"/> is due before further records are returned.</summary>
     public bool IsUnconfirmed => !subscription.IsEmpty && membership.IsUnconfirmed;
 

@@ -152,7 +152,7 @@ internal sealed class ClassicMembership : IGroupMembership
     /// <see cref="NeedsJoin"/>: the consumer would claim them in the new generation, and could commit their offsets although they belong to
     /// other members.
     /// </summary>
-    public void Begin(IReadOnlyCollection<string> topics, IReadOnlyCollection<TopicPartition> owned)
+    public void Begin(JoinOffer offer)
     {
         var started = new Rebalance();
         string reason;
@@ -169,7 +169,7 @@ internal sealed class ClassicMembership : IGroupMembership
             rebalance = started;
         }
 
-        started.Running = cluster.Scheduler.Start("group join", () => JoinAsync(started, was, topics, owned, reason));
+        started.Running = cluster.Scheduler.Start("group join", () => JoinAsync(started, was, offer, reason));
     }
 
     /// <summary>Returns the result of a rebalance that has ended; null if there is none.</summary>
@@ -257,15 +257,9 @@ internal sealed class ClassicMembership : IGroupMembership
         await leave.RunAsync(memberId, reason, cancellation);
     }
 
-    private async Task JoinAsync(
-        Rebalance started,
-        Generation was,
-        IReadOnlyCollection<string> topics,
-        IReadOnlyCollection<TopicPartition> owned,
-        string reason
-    )
+    private async Task JoinAsync(Rebalance started, Generation was, JoinOffer offer, string reason)
     {
-        Task<JoinResult?> run = join.RunAsync(was, topics, owned, reason, started.Stop.Token);
+        Task<JoinResult?> run = join.RunAsync(was, offer, reason, started.Stop.Token);
         // The next poll throws the exception. It can be of any type, because assignors are the caller's code.
         await ((Task)run).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
         lock (gate)

@@ -12,12 +12,14 @@ internal static class ConsumerProtocol
     /// <summary>The latest version. Clients with an older one ignore the fields that they do not know.</summary>
     private const short Version = 3;
 
-    public static byte[] WriteSubscription(IEnumerable<string> topics, IEnumerable<TopicPartition> owned, int generation, string? rack)
+    public static byte[] WriteSubscription(JoinOffer offer, string assignor, int generation, string? rack)
     {
         var subscription = new ConsumerProtocolSubscription { GenerationId = generation, RackId = rack };
-        foreach (string topic in topics.Order(StringComparer.Ordinal))
+        if (offer.UserData.GetValueOrDefault(assignor) is { Length: > 0 } data)
+            subscription.UserData = data;
+        foreach (string topic in offer.Topics.Order(StringComparer.Ordinal))
             subscription.Topics.Add(topic);
-        foreach (IGrouping<string, TopicPartition> topic in ByTopic(owned))
+        foreach (IGrouping<string, TopicPartition> topic in ByTopic(offer.Owned))
         {
             ConsumerProtocolSubscription.TopicPartition entry = subscription.OwnedPartitions.Add();
             entry.Topic = topic.Key;
@@ -37,10 +39,12 @@ internal static class ConsumerProtocol
         return subscription;
     }
 
-    public static byte[] WriteAssignment(IEnumerable<TopicPartition> partitions)
+    public static byte[] WriteAssignment(MemberAssignment share)
     {
         var assignment = new ConsumerProtocolAssignment();
-        foreach (IGrouping<string, TopicPartition> topic in ByTopic(partitions))
+        if (!share.UserData.IsEmpty)
+            assignment.UserData = share.UserData.ToArray();
+        foreach (IGrouping<string, TopicPartition> topic in ByTopic(share.Partitions))
         {
             ConsumerProtocolAssignment.TopicPartition entry = assignment.AssignedPartitions.Add();
             entry.Topic = topic.Key;
@@ -52,12 +56,12 @@ internal static class ConsumerProtocol
     }
 
     /// <summary>Reads an assignment. No bytes mean an empty one. Returns false if the bytes are not an assignment.</summary>
-    public static bool TryReadAssignment(byte[] bytes, [NotNullWhen(true)] out IReadOnlyList<TopicPartition>? partitions)
+    public static bool TryReadAssignment(byte[] bytes, [NotNullWhen(true)] out MemberAssignment? share)
     {
-        partitions = null;
+        share = null;
         if (bytes.Length == 0)
         {
-            partitions = [];
+            share = new MemberAssignment([]);
             return true;
         }
 
@@ -71,12 +75,13 @@ internal static class ConsumerProtocol
             return false;
         }
 
-        partitions =
+        List<TopicPartition> partitions =
         [
             .. from topic in assignment.AssignedPartitions
             from partition in topic.Partitions
             select new TopicPartition(topic.Topic, partition),
         ];
+        share = new MemberAssignment(partitions, assignment.UserData);
         return true;
     }
 

@@ -17,13 +17,19 @@ internal sealed record Generation(int Id, string MemberId, string Protocol)
 /// <param name="InstanceId">The name of a static member; null for a dynamic one.</param>
 internal sealed record CommittingMember(string Group, Generation Generation, string? InstanceId);
 
+/// <summary>Represents what a member tells the leader in a rebalance.</summary>
+/// <param name="Topics">The subscribed topics.</param>
+/// <param name="Owned">The partitions that the member keeps during the rebalance.</param>
+/// <param name="UserData">The data of its stateful assignors, by their names.</param>
+internal sealed record JoinOffer(
+    IReadOnlyCollection<string> Topics,
+    IReadOnlyCollection<TopicPartition> Owned,
+    IReadOnlyDictionary<string, byte[]> UserData
+);
+
 /// <summary>Represents the result of a rebalance for one member.</summary>
 /// <param name="Generation">The new generation.</param>
-/// <param name="Partitions">The assigned partitions.</param>
+/// <param name="Assignment">The assigned partitions, and the data of the assignor.</param>
 /// <param name="PartitionCounts">The partition counts on which the assignment is based, if the member is the leader; otherwise null.
 /// Includes the topics of all members, with 0 for a topic that does not exist.</param>
-internal sealed record JoinResult(
-    Generation Generation,
-    IReadOnlyList<TopicPartition> Partitions,
-    IReadOnlyDictionary<string, int>? PartitionCounts
-);
+internal sealed record JoinResult(Generation Generation, MemberAssignment Assignment, IReadOnlyDictionary<string, int>? PartitionCounts);

@@ -52,18 +52,11 @@ internal sealed class GroupJoin(
     /// Joins the group and returns the assignment; null if the coordinator has removed the member, so that its partitions are lost.
     /// </summary>
     /// <param name="was">The previous membership.</param>
-    /// <param name="topics">The subscribed topics.</param>
-    /// <param name="owned">The partitions that the member keeps during the rebalance.</param>
+    /// <param name="offer">The subscription.</param>
     /// <param name="reason">The reason for the coordinator's log.</param>
     /// <param name="cancellation">Stops the attempts.</param>
     /// <exception cref="KafkaException">The group refuses the member.</exception>
-    public async Task<JoinResult?> RunAsync(
-        Generation was,
-        IReadOnlyCollection<string> topics,
-        IReadOnlyCollection<TopicPartition> owned,
-        string reason,
-        CancellationToken cancellation
-    )
+    public async Task<JoinResult?> RunAsync(Generation was, JoinOffer offer, string reason, CancellationToken cancellation)
     {
         memberId = was.MemberId;
         generation = was.Id;
@@ -73,11 +66,11 @@ internal sealed class GroupJoin(
         {
             try
             {
-                return await TryAsync(topics, owned, reason, cancellation);
+                return await TryAsync(offer, reason, cancellation);
             }
             catch (KafkaException e) when (CanRetry(e))
             {
-                if (e.Code is ErrorCode.UnknownMemberId or ErrorCode.IllegalGeneration && owned.Count > 0)
+                if (e.Code is ErrorCode.UnknownMemberId or ErrorCode.IllegalGeneration && offer.Owned.Count > 0)
                     return null;
                 // The coordinator waits for all members to join again, so that the first retry needs no pause.
                 bool isExpected = e.Code is ErrorCode.MemberIdRequired or ErrorCode.RebalanceInProgress && e.Code != last;
@@ -124,15 +117,10 @@ internal sealed class GroupJoin(
         return e.Code is ErrorCode.MemberIdRequired or ErrorCode.RebalanceInProgress || e.IsRetriable;
     }
 
-    private async Task<JoinResult> TryAsync(
-        IReadOnlyCollection<string> topics,
-        IReadOnlyCollection<TopicPartition> owned,
-        string reason,
-        CancellationToken cancellation
-    )
+    private async Task<JoinResult> TryAsync(JoinOffer offer, string reason, CancellationToken cancellation)
     {
         joining();
-        JoinGroupResponse response = await SendJoinAsync(topics, owned, reason, cancellation);
+        JoinGroupResponse response = await SendJoinAsync(offer, reason, cancellation);
         memberId = response.MemberId;
         generation = response.GenerationId;
         var joinedAs = new Generation(response.GenerationId, response.MemberId, response.ProtocolName ?? "");
@@ -152,7 +140,7 @@ internal sealed class GroupJoin(
             List<GroupMember> members = [.. response.Members.Select(Read)];
             partitionCounts = await RefreshPartitionCountsAsync(members, cancellation);
             if (!response.SkipAssignment)
-                AddAssignments(sync, joinedAs.Protocol, members, partitionCounts);
+                AddAssignments(sync, await AssignAsync(joinedAs.Protocol, members, partitionCounts, cancellation));
         }
         else
         {
@@ -167,20 +155,15 @@ internal sealed class GroupJoin(
             options.PollIntervalMax + Grace,
             cancellation
         );
-        return ConsumerProtocol.TryReadAssignment(synced.Assignment, out IReadOnlyList<TopicPartition>? partitions)
-            ? new JoinResult(joinedAs, partitions, partitionCounts)
+        return ConsumerProtocol.TryReadAssignment(synced.Assignment, out MemberAssignment? share)
+            ? new JoinResult(joinedAs, share, partitionCounts)
             : throw new KafkaException(
                 ErrorCode.InconsistentGroupProtocol,
                 $"group '{group}': the assignment from the group leader cannot be decoded"
             );
     }
 
-    private async Task<JoinGroupResponse> SendJoinAsync(
-        IReadOnlyCollection<string> topics,
-        IReadOnlyCollection<TopicPartition> owned,
-        string reason,
-        CancellationToken cancellation
-    )
+    private async Task<JoinGroupResponse> SendJoinAsync(JoinOffer offer, string reason, CancellationToken cancellation)
     {
         try
         {
@@ -188,7 +171,7 @@ internal sealed class GroupJoin(
                 version =>
                 {
                     awaitsMemberId = memberId.Length == 0 && version >= FirstVersionWithReservedIds;
-                    return JoinRequest(topics, owned, version >= FirstVersionWithReason ? reason : null);
+                    return JoinRequest(offer, version >= FirstVersionWithReason ? reason : null);
                 },
                 ApiKey.JoinGroup,
                 short.MaxValue,
@@ -205,7 +188,7 @@ internal sealed class GroupJoin(
         }
     }
 
-    private JoinGroupRequest JoinRequest(IReadOnlyCollection<string> topics, IReadOnlyCollection<TopicPartition> owned, string? reason)
+    private JoinGroupRequest JoinRequest(JoinOffer offer, string? reason)
     {
         var request = new JoinGroupRequest
         {
@@ -221,7 +204,7 @@ internal sealed class GroupJoin(
         {
             JoinGroupRequest.JoinGroupRequestProtocol protocol = request.Protocols.Add();
             protocol.Name = assignor.Name;
-            protocol.Metadata = ConsumerProtocol.WriteSubscription(topics, owned, generation, options.Rack);
+            protocol.Metadata = ConsumerProtocol.WriteSubscription(offer, assignor.Name, generation, options.Rack);
         }
 
         return request;
@@ -263,7 +246,10 @@ internal sealed class GroupJoin(
             from partition in topic.Partitions
             select new TopicPartition(topic.Topic, partition),
         ];
-        return new GroupMember(member.MemberId, member.GroupInstanceId, [.. subscription.Topics], owned, subscription.GenerationId);
+        return new GroupMember(member.MemberId, member.GroupInstanceId, [.. subscription.Topics], owned, subscription.GenerationId)
+        {
+            UserData = subscription.UserData,
+        };
     }
 
     private async Task<Dictionary<string, int>> RefreshPartitionCountsAsync(List<GroupMember> members, CancellationToken cancellation)
@@ -287,7 +273,12 @@ internal sealed class GroupJoin(
         );
     }
 
-    private void AddAssignments(SyncGroupRequest sync, string protocol, List<GroupMember> members, Dictionary<string, int> partitions)
+    private async Task<IReadOnlyDictionary<string, MemberAssignment>> AssignAsync(
+        string protocol,
+        List<GroupMember> members,
+        Dictionary<string, int> partitions,
+        CancellationToken cancellation
+    )
     {
         IPartitionAssignor assignor = options.Assignors.FirstOrDefault(each => each.Name == protocol)
             ?? throw new KafkaException(
@@ -295,7 +286,14 @@ internal sealed class GroupJoin(
                 $"group '{group}' has chosen the assignor '{protocol}', which this consumer does not support"
             );
         Dictionary<string, int> existing = new(partitions.Where(static topic => topic.Value > 0), StringComparer.Ordinal);
-        foreach ((string member, List<TopicPartition> share) in assignor.Assign(existing, members))
+        return assignor is IStatefulAssignor stateful
+            ? await stateful.AssignAsync(existing, members, cancellation)
+            : assignor.Assign(existing, members).ToDictionary(static each => each.Key, static each => new MemberAssignment(each.Value));
+    }
+
+    private static void AddAssignments(SyncGroupRequest sync, IReadOnlyDictionary<string, MemberAssignment> shares)
+    {
+        foreach ((string member, MemberAssignment share) in shares)
         {
             SyncGroupRequest.SyncGroupRequestAssignment assignment = sync.Assignments.Add();
             assignment.MemberId = member;

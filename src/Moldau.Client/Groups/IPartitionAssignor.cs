@@ -4,7 +4,7 @@ namespace Moldau.Client.Groups;
 
 /// <summary>
 /// Assigns the partitions of a group's topics to its members. The member that the coordinator has chosen as the leader calls it.
-/// Implementations are stateless.
+/// Implementations are stateless, unless they are an <see cref="IStatefulAssignor"/>.
 /// </summary>
 public interface IPartitionAssignor
 {
@@ -41,6 +41,9 @@ public sealed record GroupMember(
     int Generation
 )
 {
+    /// <summary>Gets the data from <see cref="IStatefulAssignor.GetUserData"/> of the member; empty if it has sent none.</summary>
+    public ReadOnlyMemory<byte> UserData { get; init; }
+
     // Static members come first and are ordered by their instance id, which survives a restart, so that a restart does not change the
     // assignment.
     internal static int Compare(GroupMember left, GroupMember right) =>

@@ -75,6 +75,48 @@ public sealed class Transaction : IAsyncDisposable
     }
 
     /// <summary>
+    /// Adds offsets of a consumer's group, with their metadata, to a transaction that was begun without a consumer. For a caller that keeps
+    /// polled records for later, and has to commit less than it has polled. The positions of the consumer do not change, also after an abort:
+    /// continue at <see cref="GroupAdmin.StableOffsetsAsync"/> with <c>Seek</c>.
+    /// </summary>
+    /// <param name="consumer">The consumer, with <see cref="ConsumerOptions.AutoCommit"/> set to false. The group accepts the offsets only
+    /// while it is a member (KIP-447). No other call of it may be in progress, except the poll that has called a rebalance listener.</param>
+    /// <param name="offsets">The offsets, each of which is that of the next record to read.</param>
+    /// <param name="cancellation">Stops waiting.</param>
+    /// <exception cref="InvalidOperationException">The transaction has ended or was begun with a consumer, or the consumer has no group or
+    /// commits automatically.</exception>
+    /// <exception cref="TransactionFailedException">The offsets were refused, for example because the consumer has lost a partition. The
+    /// transaction cannot be committed, as after any other exception.</exception>
+    public async Task AddOffsetsAsync(
+        Consumer consumer,
+        IReadOnlyCollection<CommittedOffset> offsets,
+        CancellationToken cancellation = default
+    )
+    {
+        if (!calls.TryEnter())
+            throw Ended();
+        try
+        {
+            if (this.consumer is not null)
+                throw new InvalidOperationException(
+                    "the transaction commits all records that its consumer has returned: to choose the offsets, begin it without a consumer"
+                );
+            ThrowIfFailed();
+            using var either = CancellationTokenSource.CreateLinkedTokenSource(aborted, cancellation);
+            await consumer.AddToTransactionAsync(offsets, transactions.CommitOffsetsAsync, either.Token);
+        }
+        catch (Exception e)
+        {
+            ExitWith(e);
+            if (e is KafkaException refusal and not (ProducerFencedException or TransactionFailedException))
+                throw transactions.ToFailure(refusal);
+            throw;
+        }
+
+        calls.Exit();
+    }
+
+    /// <summary>
     /// Delivers all records and commits them, together with the offsets of the consumer that was passed to
     /// <see cref="Producer.BeginTransactionAsync"/>.
     /// </summary>
