@@ -37,6 +37,7 @@ public sealed class DependencyRuleTests
         ["Moldau.Client.Hosting"] = ["Moldau.Client"],
         ["Moldau.Client.Schemas"] = ["Moldau.Client", "Moldau.Schemas"],
         ["Moldau.Client.ApacheAvro"] = ["Moldau.Client.Schemas"],
+        ["Moldau.Streams"] = ["Moldau.Client"],
         ["Moldau.Registry.Hosting"] = ["Moldau.Client", "Moldau.Registry"],
         ["Moldau.Operations"] = ["Moldau.Client", "Moldau.Client.Schemas", "Moldau.Insight", "Moldau.Registry.Hosting"],
         ["Moldau.Broker"] =

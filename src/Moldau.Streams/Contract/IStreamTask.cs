@@ -1,0 +1,127 @@
+using Moldau.Client.Consuming;
+using Moldau.Protocol;
+
+namespace Moldau.Streams.Contract;
+
+/// <summary>Identifies one partition of one sub-topology. The numbers of sub-topologies can change with the topology; names of stores do not.</summary>
+internal readonly record struct TaskId(int SubTopology, int Partition)
+{
+    public override string ToString() => $"{SubTopology}_{Partition}";
+}
+
+/// <summary>Represents the next offset to read in a partition, and the clocks of the task in the format of Kafka Streams.</summary>
+internal readonly record struct TaskOffset(TopicPartition Partition, long Offset, string? Metadata);
+
+/// <summary>
+/// Processes one partition of each source topic of a sub-topology. It has no thread, clock or I/O, and is called by one thread at a time,
+/// never from within a call of its <see cref="ITaskHost"/>.
+/// </summary>
+/// <remarks>
+/// <para>
+/// The shell restores the stores, reads the committed offsets and calls <see cref="Topology.CreateTask"/>. Then it repeats: <see cref="Add"/>
+/// what it has polled, <see cref="SetPosition"/> for each partition, <see cref="AdvanceWallTime"/>, <see cref="Complete"/> for calls that have
+/// ended, and <see cref="Process"/>.
+/// </para>
+/// <para>
+/// To commit, it calls <see cref="Flush"/>, and while that returns false waits for a call, completes it and flushes again. It commits
+/// <see cref="TakeOffsets"/> with all that was sent, and then the stores. Between the last flush and the commit of the stores it calls only
+/// <see cref="Add"/> and <see cref="SetPosition"/>, unless it keeps later writes and records apart for the next transaction.
+/// </para>
+/// <para>
+/// After an abort, or any exception, the task is void: the shell drops it with its uncommitted writes and running calls, and creates another
+/// one from the committed offsets. A task holds nothing that must be closed. It throws <see cref="ProcessingException"/>,
+/// <see cref="SerdeNotReadyException"/>, and unchanged whatever its host and stores throw.
+/// </para>
+/// </remarks>
+internal interface IStreamTask
+{
+    TaskId Id { get; }
+
+    /// <summary>Gets the input partitions. A source topic with fewer partitions than the sub-topology has tasks is missing in some.</summary>
+    IReadOnlyList<TopicPartition> Partitions { get; }
+
+    TaskCounters Counters { get; }
+
+    /// <summary>Gets the highest event time that was processed, in milliseconds since 1970; -1 before the first record.</summary>
+    long StreamTimeMs { get; }
+
+    /// <summary>Gets whether offsets, clocks, state or output have changed since <see cref="TakeOffsets"/>, also by timers alone.</summary>
+    bool NeedsCommit { get; }
+
+    /// <summary>Gets the wall time at which <see cref="AdvanceWallTime"/> has work; <see cref="long.MaxValue"/> if it has none.</summary>
+    long NextWakeMs { get; }
+
+    /// <summary>Gets the number of calls that were started and not completed.</summary>
+    int RunningCalls { get; }
+
+    /// <summary>Buffers a record; those of a partition come in their order. The shell bounds the buffer by pausing the partition.</summary>
+    void Add(in ConsumedRecord record);
+
+    /// <summary>Returns the number of records of a partition that wait to be processed.</summary>
+    int Buffered(TopicPartition partition);
+
+    /// <summary>Tells how far a partition has been read, after its records were added.</summary>
+    /// <param name="partition">An input partition.</param>
+    /// <param name="position">The position of the consumer, which is also behind markers and aborted records; null if it is unknown.</param>
+    /// <param name="atEnd">
+    /// Whether the broker had no more records to read; false at first. Records are processed in the order of their times, so the task waits
+    /// while a partition has no buffered record and is not at its end. Windows close by idleness only when all partitions are at their end.
+    /// </param>
+    void SetPosition(TopicPartition partition, long? position, bool atEnd);
+
+    /// <summary>Processes buffered records.</summary>
+    /// <returns>Their number; below the maximum if the task waits for records or for calls.</returns>
+    int Process(int recordsMax);
+
+    /// <summary>Sets the wall time in milliseconds since 1970, fires timers and closes idle windows. Cheap if nothing is due.</summary>
+    void AdvanceWallTime(long nowMs);
+
+    /// <summary>Continues with the outcome of a call whose <see cref="AsyncCall.RunAsync"/> has ended. This may start other calls.</summary>
+    void Complete(AsyncCall call);
+
+    /// <summary>Writes the caches to the stores, the changelogs and the operators after them.</summary>
+    /// <returns>True if the task can be committed; false if calls are running.</returns>
+    bool Flush();
+
+    /// <summary>
+    /// Returns what to commit, directly after <see cref="Flush"/> has returned true: each partition whose position is known, without the records
+    /// that are still buffered. Once they are committed, a repartition topic may be purged below these offsets.
+    /// </summary>
+    IReadOnlyList<TaskOffset> TakeOffsets();
+}
+
+/// <summary>Represents asynchronous work that a task hands out: a delegate of the application, or a serializer that asks its registry.</summary>
+internal abstract class AsyncCall
+{
+    /// <summary>Gets the name of the operator, for logs.</summary>
+    public abstract string Operator { get; }
+
+    /// <summary>Gets whether the call takes services, so that a host should give it a scope of its own.</summary>
+    public virtual bool NeedsServices => false;
+
+    /// <summary>Runs the call, on any thread and beside the task. Never throws: the call keeps its result or exception for the task.</summary>
+    /// <param name="services">The services of the application; null if it has none.</param>
+    /// <param name="cancellation">Cancelled only when the task is dropped; the call is not completed then.</param>
+    public abstract Task RunAsync(IServiceProvider? services, CancellationToken cancellation);
+}
+
+/// <summary>Counts what a task has done since it was created, committed or not. Written by the thread of the task.</summary>
+internal sealed class TaskCounters
+{
+    /// <summary>Gets or sets the input records that were processed.</summary>
+    public long Processed { get; set; }
+
+    /// <summary>Gets or sets the records that were sent to output and repartition topics.</summary>
+    public long Produced { get; set; }
+
+    public long ChangelogRecords { get; set; }
+
+    public long TimersFired { get; set; }
+
+    public long CacheHits { get; set; }
+
+    public long CacheMisses { get; set; }
+
+    /// <summary>Gets the number of incidents of each <see cref="IncidentKind"/>, by its number.</summary>
+    public long[] Incidents { get; } = new long[Enum.GetValues<IncidentKind>().Length];
+}

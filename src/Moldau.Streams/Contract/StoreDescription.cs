@@ -1,0 +1,72 @@
+using Moldau.Client.Consuming;
+
+namespace Moldau.Streams.Contract;
+
+internal enum StoreKind
+{
+    KeyValue,
+    Window,
+    Session,
+}
+
+/// <summary>Describes a store and its changelog. Immutable and thread-safe.</summary>
+internal abstract class StoreDescription
+{
+    /// <summary>Gets the name: unique in the topology, and made of the characters of topic names.</summary>
+    public abstract string Name { get; }
+
+    public abstract StoreKind Kind { get; }
+
+    /// <summary>Gets the topic from which the store is restored: its changelog, or for a global store the topic of the application.</summary>
+    public abstract string Topic { get; }
+
+    /// <summary>Gets the configuration with which the changelog is created; empty for a global store.</summary>
+    public abstract IReadOnlyDictionary<string, string> TopicConfigs { get; }
+
+    /// <summary>
+    /// Gets a text that changes when the layout of the bytes in the store does. The shell keeps it with the files of the store, and restores
+    /// the store from its start if it differs.
+    /// </summary>
+    public abstract string Layout { get; }
+
+    /// <summary>Applies a record of <see cref="Topic"/>, for restoration, standbys and global stores. Only writes, and calls no serializer.</summary>
+    /// <exception cref="InvalidDataException">The record is not in the format of this kind of store.</exception>
+    public abstract void Restore(IOrderedStore store, in ConsumedRecord record);
+
+    /// <summary>Returns the queries of a table, an aggregate without windows, or the state of a processor.</summary>
+    /// <exception cref="InvalidOperationException">The store is of another kind, or has other types; the message names them.</exception>
+    public abstract IKeyValueQuery<TKey, TValue> QueryKeyValues<TKey, TValue>();
+
+    /// <summary>Returns the queries of an aggregate in windows or sessions.</summary>
+    /// <exception cref="InvalidOperationException">The store is of another kind, or has other types; the message names them.</exception>
+    public abstract IWindowQuery<TKey, TValue> QueryWindows<TKey, TValue>();
+}
+
+/// <summary>
+/// Reads a store with its types. Thread-safe and without state: the shell passes the committed view of a partition, and guards it. All
+/// methods can throw <see cref="SerdeNotReadyException"/>.
+/// </summary>
+internal interface IStoreQuery<in TKey>
+{
+    /// <summary>Returns the partition of the store that has a key.</summary>
+    int PartitionOf(TKey key, int partitions);
+}
+
+internal interface IKeyValueQuery<TKey, TValue> : IStoreQuery<TKey>
+{
+    bool TryGet(IOrderedReader store, TKey key, [System.Diagnostics.CodeAnalysis.MaybeNullWhen(false)] out TValue value);
+
+    /// <summary>Returns a page of all entries, in the order of their serialized keys.</summary>
+    /// <param name="store">The store.</param>
+    /// <param name="position">Null for the first page. Is set for the next one, and to null after the last.</param>
+    /// <param name="entriesMax">The size of the page.</param>
+    IReadOnlyList<KeyValuePair<TKey, TValue>> ReadPage(IOrderedReader store, ref byte[]? position, int entriesMax);
+}
+
+internal interface IWindowQuery<TKey, TValue> : IStoreQuery<TKey>
+{
+    /// <summary>
+    /// Returns the windows of a key that start between two times, both inclusive, or the sessions that overlap that range; the earliest first.
+    /// </summary>
+    IReadOnlyList<KeyValuePair<Windowed<TKey>, TValue>> Fetch(IOrderedReader store, TKey key, DateTimeOffset from, DateTimeOffset to);
+}

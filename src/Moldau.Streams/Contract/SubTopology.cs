@@ -1,0 +1,48 @@
+namespace Moldau.Streams.Contract;
+
+/// <summary>Describes operators that are connected without a topic between them. Each partition of its sources is a task.</summary>
+/// <param name="Id">Its index in <see cref="Topology.SubTopologies"/>.</param>
+/// <param name="SourceTopics">The topics that it reads, repartition topics included. No other sub-topology reads them.</param>
+/// <param name="SinkTopics">The topics that it writes, repartition topics included, changelogs and dead letters not.</param>
+/// <param name="CopartitionGroups">Sets of source topics that must have the same number of partitions.</param>
+/// <param name="Stores">Its stores. A changelog has as many partitions as the sub-topology has tasks.</param>
+internal sealed record SubTopology(
+    int Id,
+    IReadOnlyList<string> SourceTopics,
+    IReadOnlyList<string> SinkTopics,
+    IReadOnlyList<IReadOnlyList<string>> CopartitionGroups,
+    IReadOnlyList<StoreDescription> Stores
+);
+
+/// <summary>Describes an internal topic that brings records with new keys to their task. Always read from its start.</summary>
+/// <param name="Name">The full name.</param>
+/// <param name="Partitions">The number that the application has chosen, if any.</param>
+internal sealed record RepartitionTopic(string Name, int? Partitions)
+{
+    /// <summary>Gets the configuration that Kafka Streams gives such topics: they are purged after commits, not by time.</summary>
+    public IReadOnlyDictionary<string, string> Configs { get; } =
+        new Dictionary<string, string>
+        {
+            ["cleanup.policy"] = "delete",
+            ["segment.bytes"] = "52428800",
+            ["retention.ms"] = "-1",
+            ["message.timestamp.type"] = "CreateTime",
+        };
+}
+
+/// <summary>Holds the numbers that follow from the partitions of the source topics.</summary>
+/// <param name="Tasks">The number of tasks of each sub-topology, by its id.</param>
+/// <param name="Partitions">The partitions of each source, repartition and changelog topic.</param>
+internal sealed record TaskLayout(IReadOnlyList<int> Tasks, IReadOnlyDictionary<string, int> Partitions);
+
+/// <summary>Holds what a task needs at its start.</summary>
+/// <param name="Id">The task.</param>
+/// <param name="Committed">The committed offsets of those of its partitions that have one.</param>
+/// <param name="WallTimeMs">The wall time in milliseconds since 1970.</param>
+internal sealed record TaskStart(TaskId Id, IReadOnlyList<TaskOffset> Committed, long WallTimeMs)
+{
+    /// <summary>
+    /// Gets the estimated memory at which the caches of this task are flushed and emptied. With 0 every update of an aggregate is passed on.
+    /// </summary>
+    public long CacheBytes { get; init; } = 8 << 20;
+}
