@@ -1,4 +1,7 @@
 using Moldau.Streams.Contract;
+using Moldau.Streams.Formats;
+using Moldau.Streams.Stores;
+using Moldau.Streams.Tasks;
 using Moldau.Streams.Topologies;
 
 namespace Moldau.Streams;
@@ -6,17 +9,29 @@ namespace Moldau.Streams;
 /// <summary>Represents the operators, topics and stores of an application, as <see cref="TopologyBuilder"/> has built them. Immutable.</summary>
 public sealed class Topology
 {
-    internal Topology(string applicationId) => ApplicationId = applicationId;
+    private readonly TaskPlan[] plans;
+
+    internal Topology(Graph graph, IReadOnlySet<string> forgotten)
+    {
+        (Graph, Forgotten) = (graph, forgotten);
+        plans = TaskPlan.Split(graph);
+        SubTopologies = [.. plans.Select(static plan => plan.Description)];
+        IEnumerable<string> parts =
+            from sub in SubTopologies
+            let names = sub.SourceTopics.Concat(sub.Stores.Cast<StoreDefinition>().Select(static store => $"{store.Name} ({store.Shape})"))
+            select string.Join(',', names.Order(StringComparer.Ordinal));
+        Fingerprint = Murmur3.Hash(string.Join(';', parts));
+    }
 
     /// <summary>Gets the name of the application: its consumer group, and the prefix of its internal topics.</summary>
-    public string ApplicationId { get; }
+    public string ApplicationId => Graph.ApplicationId;
 
-    internal IReadOnlyList<SubTopology> SubTopologies { get; init; } = [];
+    internal IReadOnlyList<SubTopology> SubTopologies { get; }
 
-    internal IReadOnlyList<RepartitionTopic> RepartitionTopics { get; init; } = [];
+    internal IReadOnlyList<RepartitionTopic> RepartitionTopics => Graph.RepartitionTopics;
 
     /// <summary>Gets the stores that each instance fills from all partitions of their topics, before it processes records.</summary>
-    internal IReadOnlyList<StoreDescription> GlobalStores { get; init; } = [];
+    internal IReadOnlyList<StoreDescription> GlobalStores => Graph.GlobalStores;
 
     /// <summary>Gets the topic for records that fail; null if they stop the application.</summary>
     internal string? DeadLetterTopic { get; init; }
@@ -25,10 +40,14 @@ public sealed class Topology
     /// Gets a hash of the sub-topologies with their sources and stores. Instances with the same fingerprint mean the same by a
     /// <see cref="TaskId"/>. Operators without state do not change it.
     /// </summary>
-    internal long Fingerprint { get; init; }
+    internal long Fingerprint { get; }
 
-    internal Func<TaskStart, ITaskHost, IStreamTask> TaskFactory { get; init; } =
-        static (start, _) => throw new ArgumentException($"the topology has no task {start.Id}");
+    internal Graph Graph { get; }
+
+    /// <summary>Gets the stores and repartition topics that earlier versions may have had.</summary>
+    internal IReadOnlySet<string> Forgotten { get; }
+
+    internal long FutureToleranceMs { get; init; }
 
     /// <summary>Gets the topics that the sub-topologies read and that are not internal.</summary>
     internal IEnumerable<string> ExternalSourceTopics =>
@@ -41,8 +60,11 @@ public sealed class Topology
 
     /// <summary>Creates a task on restored stores. It continues with the clocks in the metadata of the committed offsets.</summary>
     /// <exception cref="TopologyException">That metadata names state which this topology has lost, or would misread.</exception>
-    internal IStreamTask CreateTask(TaskStart start, ITaskHost host) => TaskFactory(start, host);
+    internal IStreamTask CreateTask(TaskStart start, ITaskHost host) => new StreamTask(this, plans[start.Id.SubTopology], start, host);
 
-    /// <summary>Returns the sub-topologies with their topics and stores as text.</summary>
-    public override string ToString() => string.Join('\n', SubTopologies.Select(static sub => string.Join(", ", sub.SourceTopics)));
+    /// <summary>Returns the operators of each sub-topology with their inputs, topics and stores, one in a line.</summary>
+    public override string ToString() => TopologyText.Describe(plans, Graph);
+
+    /// <summary>Returns the topology as a flowchart in the language of Mermaid, which Markdown viewers draw.</summary>
+    public string ToMermaid() => TopologyText.Draw(plans, Graph);
 }

@@ -1,4 +1,8 @@
 using Moldau.Client.Serialization;
+using Moldau.Streams.Formats;
+using Moldau.Streams.Operators;
+using Moldau.Streams.Stores;
+using Moldau.Streams.Topologies;
 
 namespace Moldau.Streams;
 
@@ -7,9 +11,85 @@ namespace Moldau.Streams;
 /// <param name="serdes">The serializers of keys and values; by default <see cref="SerdeSet.Default"/>.</param>
 public sealed class TopologyBuilder(string applicationId, SerdeSet? serdes = null)
 {
-    internal SerdeSet Serdes { get; } = serdes ?? SerdeSet.Default;
+    private readonly Graph graph = new(Graph.CheckName(applicationId, "the name of an application"), serdes ?? SerdeSet.Default);
+    private readonly HashSet<string> forgotten = [];
+    private string? deadLetterTopic;
+    private long futureToleranceMs = 60_000;
 
-    /// <summary>Returns the topology.</summary>
-    /// <exception cref="TopologyException">The topology is invalid.</exception>
-    public Topology Build() => new(applicationId);
+    /// <summary>Reads a topic as a stream.</summary>
+    /// <param name="topic">The topic.</param>
+    /// <param name="time">Returns the event time of a value; by default, and for tombstones, it is the timestamp of the record.</param>
+    public RecordStream<TKey, TValue> Stream<TKey, TValue>(string topic, Func<TValue, DateTimeOffset>? time = null)
+    {
+        (SerdeChoice<TKey> keys, SerdeChoice<TValue> values) = (new(topic), new(topic));
+        return new(graph.Source(topic, keys, values, time), keys, values);
+    }
+
+    /// <summary>Reads a topic as a table: each record replaces the row of its key, and a tombstone deletes it.</summary>
+    /// <param name="topic">The topic.</param>
+    /// <param name="name">The name of the store; by default that of the topic.</param>
+    /// <param name="time">Returns the event time of a value; by default, and for tombstones, it is the timestamp of the record.</param>
+    public Table<TKey, TValue> Table<TKey, TValue>(string topic, string? name = null, Func<TValue, DateTimeOffset>? time = null)
+    {
+        (SerdeChoice<TKey> keys, SerdeChoice<TValue> values) = (new(topic), new(topic));
+        return new(TableSteps.Latest(graph.Source(topic, keys, values, time, isTable: true), name ?? topic, keys, values));
+    }
+
+    /// <summary>Reads a topic as a table of which each instance has all rows. The topic should be compacted.</summary>
+    /// <param name="topic">The topic.</param>
+    /// <param name="name">The name of the store; by default that of the topic.</param>
+    public GlobalTable<TKey, TValue> GlobalTable<TKey, TValue>(string topic, string? name = null)
+    {
+        if (graph.GlobalStores.Exists(store => store.Topic == topic))
+            throw new TopologyException($"the topic '{topic}' is read twice: keep its global table in a variable, which many joins can use");
+        TypedStore<TKey, TValue> store = graph.KeyValueStore(name ?? topic, new SerdeChoice<TKey>(), new SerdeChoice<TValue>(), topic);
+        graph.GlobalStores.Add(store.Definition);
+        return new(graph, store);
+    }
+
+    /// <summary>
+    /// Writes input records that cannot be deserialized, or for which a delegate throws, to a topic, and goes on. Without it they stop the
+    /// application. What other operators have done with such a record stays.
+    /// </summary>
+    public TopologyBuilder DeadLetters(string topic)
+    {
+        graph.CheckOpen();
+        deadLetterTopic = Graph.CheckName(topic, "a topic");
+        return this;
+    }
+
+    /// <summary>
+    /// Sets how far the time of a record may be ahead of the wall clock; by default one minute. A record beyond that gets the current time of its
+    /// partition and is reported, so that it does not close the windows of all others.
+    /// </summary>
+    /// <param name="tolerance">The duration; <see cref="TimeSpan.MaxValue"/> accepts all times.</param>
+    public TopologyBuilder AcceptFutureTimes(TimeSpan tolerance)
+    {
+        graph.CheckOpen();
+        futureToleranceMs = EpochTime.ToMs(tolerance, nameof(tolerance));
+        return this;
+    }
+
+    /// <summary>
+    /// Confirms that stores or repartition topics of an earlier version were removed or moved on purpose. Without it the application refuses
+    /// to start, because a changed name loses state. Their topics are not deleted.
+    /// </summary>
+    public TopologyBuilder Forget(params IEnumerable<string> names)
+    {
+        graph.CheckOpen();
+        forgotten.UnionWith(names);
+        return this;
+    }
+
+    /// <summary>Returns the topology. The builder and its streams and tables cannot be changed afterwards.</summary>
+    /// <exception cref="TopologyException">The topology is invalid, or a type has no serializer.</exception>
+    public Topology Build()
+    {
+        if (graph.Steps.Count == 0 && graph.GlobalStores.Count == 0)
+            throw new TopologyException($"the application '{graph.ApplicationId}' reads no topic: call Stream, Table or GlobalTable");
+        if (deadLetterTopic is not null && graph.Steps.Exists(step => step.SourceTopic == deadLetterTopic))
+            throw new TopologyException($"the application reads its own dead letters, which could fail for ever: read '{deadLetterTopic}' in another");
+        graph.Seal();
+        return new Topology(graph, forgotten) { DeadLetterTopic = deadLetterTopic, FutureToleranceMs = futureToleranceMs };
+    }
 }

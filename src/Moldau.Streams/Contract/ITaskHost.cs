@@ -45,7 +45,7 @@ internal enum IncidentKind
     /// <summary>A record was dropped because its time is negative.</summary>
     InvalidTime,
 
-    /// <summary>A record was processed but moved no clock, because its time is too far ahead of the wall time.</summary>
+    /// <summary>A record was processed with the time of its partition, because its own is too far ahead of the wall time.</summary>
     FutureTime,
 
     /// <summary>An input of a join has a key in another partition than Java's partitioner chooses. It was processed, and may miss its partner.</summary>

@@ -45,4 +45,7 @@ internal sealed record TaskStart(TaskId Id, IReadOnlyList<TaskOffset> Committed,
     /// Gets the estimated memory at which the caches of this task are flushed and emptied. With 0 every update of an aggregate is passed on.
     /// </summary>
     public long CacheBytes { get; init; } = 8 << 20;
+
+    /// <summary>Gets whether times are compared with the wall time. False in a test whose clock has nothing to do with its records.</summary>
+    public bool ChecksFutureTimes { get; init; } = true;
 }

@@ -1,0 +1,59 @@
+using System.Runtime.CompilerServices;
+using Moldau.Client.Serialization;
+using Moldau.Streams.Contract;
+
+namespace Moldau.Streams.Formats;
+
+/// <summary>
+/// Serializes the keys or values of a store in the middle of an operator, where nothing can wait. A failure is never a dead letter, because
+/// the cache and the store would differ afterwards. Used by one thread.
+/// </summary>
+internal sealed class StateCodec<T>(BoundSerde<T> bound, string operatorName)
+{
+    private readonly ByteWriter buffer = new();
+    private readonly ISerde<T> serde = bound.Serde;
+    private readonly SerializationContext place = bound.Place;
+
+    // A deserializer may keep a slice of its input, which the store reuses.
+    private readonly bool mayKeepBytes = RuntimeHelpers.IsReferenceOrContainsReferences<T>() && typeof(T) != typeof(string);
+
+    /// <summary>Returns the buffer of this codec, with the value at its start. Valid until the next write.</summary>
+    public ByteWriter Write(T value)
+    {
+        try
+        {
+            Require(serde.PrepareAsync(value, place, CancellationToken.None));
+            serde.Serialize(value, buffer.Reset(), place);
+            return buffer;
+        }
+        catch (Exception e) when (e is not SerdeNotReadyException)
+        {
+            throw new ProcessingException(operatorName, null, null, e);
+        }
+    }
+
+    public T Read(ReadOnlyMemory<byte> bytes)
+    {
+        try
+        {
+            if (mayKeepBytes)
+                bytes = bytes.ToArray();
+            Require(((IDeserializer<T>)serde).PrepareAsync(bytes, place, CancellationToken.None));
+            return serde.Deserialize(bytes, place);
+        }
+        catch (Exception e) when (e is not SerdeNotReadyException)
+        {
+            throw new ProcessingException(operatorName, null, null, e);
+        }
+    }
+
+    /// <summary>Returns a value that an accumulator can change without changing the original.</summary>
+    public T Copy(T value) => mayKeepBytes && value is not null ? Read(Write(value).Memory) : value;
+
+    private void Require(ValueTask prepared)
+    {
+        if (!prepared.IsCompletedSuccessfully)
+            throw new SerdeNotReadyException(place.Topic, prepared.AsTask());
+        prepared.GetAwaiter().GetResult();
+    }
+}

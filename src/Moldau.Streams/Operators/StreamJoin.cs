@@ -1,0 +1,211 @@
+using Moldau.Streams.Contract;
+using Moldau.Streams.Formats;
+using Moldau.Streams.Stores;
+using Moldau.Streams.Tasks;
+using Moldau.Streams.Topologies;
+
+namespace Moldau.Streams.Operators;
+
+/// <summary>A stream while the topology is built.</summary>
+internal sealed record StreamDefinition<TKey, TValue>(Port<Message<TKey, TValue>> Port, SerdeChoice<TKey> Keys, SerdeChoice<TValue> Values);
+
+/// <summary>
+/// Joins two streams in a window of time. Each side keeps its records for the other one. In left and outer joins a record without a partner
+/// also waits in <see cref="UnmatchedStore"/>, and is sent alone only when its window has closed (KAFKA-10847).
+/// </summary>
+internal sealed class StreamJoin<TKey, TLeft, TRight, TResult> : IWaitsForTime
+{
+    private readonly Node node;
+    private readonly JoinWindow window;
+    private readonly Outlet<Message<TKey, TResult>> output;
+    private readonly StateCodec<TKey> keys;
+    private readonly Func<TLeft, TRight, TResult> joiner;
+    private readonly Side<TLeft> left;
+    private readonly Side<TRight> right;
+    private readonly UnmatchedStore? unmatched;
+    private readonly Mark clock;
+    private readonly IdleAlarm? idle;
+
+    private StreamJoin(Node node, Definition join)
+    {
+        (this.node, window, joiner, output) = (node, join.Window, join.Joiner, node.Outlet(join.Output));
+        keys = join.Left.NewKeyCodec();
+        left = new Side<TLeft>(node.Task, join.Left, true, join.Kind != JoinKind.Inner);
+        right = new Side<TRight>(node.Task, join.Right, false, join.Kind == JoinKind.Outer);
+        if (join.Unmatched is null)
+        {
+            clock = new Mark(-1);
+            return;
+        }
+
+        unmatched = new UnmatchedStore(new LoggedStore(node.Task, join.Unmatched), window);
+        clock = node.Task.Memory.Clock(join.Unmatched.Name);
+        idle = IdleAlarm.Add(node.Task, clock, join.IdleMs, this);
+    }
+
+    /// <summary>Adds the step. Its stores have the names that Kafka Streams derives from the name of a join's stores.</summary>
+    public static Port<Message<TKey, TResult>> Add(
+        (StreamDefinition<TKey, TLeft> Left, StreamDefinition<TKey, TRight> Right) streams,
+        JoinKind kind,
+        JoinWindow window,
+        Func<TLeft, TRight, TResult> joiner,
+        string name,
+        long? idleMs
+    )
+    {
+        Graph graph = streams.Left.Port.Graph;
+        Step step = graph.Add("join-streams", Graph.CheckName(name, "the name of a join"), streams.Left.Port.Step, streams.Right.Port.Step);
+        streams.Left.Keys.AgreeWith(streams.Right.Keys);
+        var layout = new WindowLayout(WindowOrder.ByKey, isSession: false, window.RetentionMs);
+        StoreDefinition own = graph.Store($"{name}{(kind == JoinKind.Outer ? "-outer" : "")}-this-join-store", layout, "records of a join");
+        StoreDefinition other = graph.Store($"{name}{(kind == JoinKind.Inner ? "" : "-outer")}-other-join-store", layout, "records of a join");
+        string sharedName = $"{name}-{(kind == JoinKind.Left ? "left" : "outer")}-shared-join-store";
+        var join = new Definition(
+            kind,
+            window,
+            joiner,
+            graph.Typed(own, streams.Left.Keys, streams.Left.Values),
+            graph.Typed(other, streams.Left.Keys, streams.Right.Values),
+            kind == JoinKind.Inner ? null : graph.Store(sharedName, KeyValueLayout.Instance, "records without a partner"),
+            idleMs,
+            new Port<Message<TKey, TResult>>(step)
+        );
+        step.Stores.AddRange(join.Unmatched is null ? [own, other] : [own, other, join.Unmatched]);
+        step.Wire = node =>
+        {
+            var self = new StreamJoin<TKey, TLeft, TRight, TResult>(node, join);
+            Func<TRight, TLeft, TResult> swapped = (second, first) => joiner(first, second);
+            node.Listen(streams.Left.Port, message => self.Receive(message, self.left, self.right, joiner));
+            node.Listen(streams.Right.Port, message => self.Receive(message, self.right, self.left, swapped));
+        };
+        return join.Output;
+    }
+
+    public long? CatchUp()
+    {
+        if (unmatched!.DueMs > clock.Value)
+            return unmatched.DueMs == long.MaxValue ? null : unmatched.DueMs;
+        Origin? current = node.Task.Capture();
+        node.Task.Resume(null);
+        foreach (UnmatchedRecord record in unmatched.TakeClosed(clock.Value))
+            SendAlone(record);
+        node.Task.Resume(current);
+        return CatchUp();
+    }
+
+    private void SendAlone(UnmatchedRecord record)
+    {
+        TKey key = keys.Read(record.Key);
+        (TLeft first, TRight second) = record.IsLeft ? (left.Values.Read(record.Value), default(TRight)!) : (default(TLeft)!, right.Values.Read(record.Value));
+        TResult result;
+        try
+        {
+            result = joiner(first, second);
+        }
+        catch (Exception e)
+        {
+            // Not the fault of the record that has moved the clock.
+            throw new ProcessingException(node.Name, null, null, e);
+        }
+
+        output.Send(new(new(key), new(result), record.TimeMs));
+    }
+
+    private void Receive<TOwn, TOther>(Message<TKey, TOwn> message, Side<TOwn> own, Side<TOther> other, Func<TOwn, TOther, TResult> join)
+    {
+        clock.Raise(message.TimeMs);
+        idle?.Reset();
+        if (unmatched is not null)
+            CatchUp();
+        if (message.Key.HasValue && message.Value.HasValue)
+            Join(message, own, other, join);
+        else if (message.Value.HasValue && own.StandsAlone)
+            output.Send(message.With(join(message.Value.Value, default!)));
+        else
+            node.Report(IncidentKind.NullKeyOrValue);
+    }
+
+    private void Join<TOwn, TOther>(Message<TKey, TOwn> message, Side<TOwn> own, Side<TOther> other, Func<TOwn, TOther, TResult> join)
+    {
+        ByteWriter key = keys.Write(message.Key.Value);
+        ByteWriter value = own.Values.Write(message.Value.Value);
+        long fromMs = message.TimeMs - (own.IsLeft ? window.BeforeMs : window.AfterMs);
+        long toMs = message.TimeMs + (own.IsLeft ? window.AfterMs : window.BeforeMs);
+        if (!own.TryKeep(key, value.Memory, message.TimeMs))
+            node.Report(IncidentKind.Late);
+        List<(long TimeMs, TOther Value)> partners = other.Find(key.Span, fromMs, toMs);
+        foreach ((long timeMs, TOther partner) in partners)
+        {
+            if (other.StandsAlone)
+                unmatched!.Remove(other.IsLeft, key.Span, timeMs, message.TimeMs);
+            output.Send(new(message.Key, new(join(message.Value.Value, partner)), Math.Max(message.TimeMs, timeMs)));
+        }
+
+        if (partners.Count > 0 || !own.StandsAlone)
+            return;
+        if (toMs < clock.Value)
+            output.Send(message.With(join(message.Value.Value, default!)));
+        else
+            unmatched!.Add(own.IsLeft, key.Span, value.Span, message.TimeMs);
+    }
+
+    private sealed record Definition(
+        JoinKind Kind,
+        JoinWindow Window,
+        Func<TLeft, TRight, TResult> Joiner,
+        TypedStore<TKey, TLeft> Left,
+        TypedStore<TKey, TRight> Right,
+        StoreDefinition? Unmatched,
+        long? IdleMs,
+        Port<Message<TKey, TResult>> Output
+    );
+
+    /// <summary>The records of one side. As in Kafka Streams they expire by the times of this side alone.</summary>
+    private sealed class Side<T>(TaskContext task, TypedStore<TKey, T> typed, bool isLeft, bool standsAlone)
+    {
+        private readonly LoggedStore store = new(task, typed.Definition);
+        private readonly WindowLayout layout = (WindowLayout)typed.Definition.Entries;
+        private readonly Mark clock = task.Memory.Clock(typed.Definition.Name);
+
+        // Tells records with the same key and time apart. It is committed, or a restart would overwrite some.
+        private readonly Mark sequence = task.Memory.Open($"n:{typed.Definition.Name}", task.Memory.InheritedTimeMs < 0 ? 0 : 1 << 30);
+        private readonly List<(long TimeMs, T Value)> found = [];
+
+        public StateCodec<T> Values { get; } = typed.NewValueCodec();
+
+        public bool IsLeft => isLeft;
+
+        /// <summary>Gets whether a record of this side gives a result without a partner.</summary>
+        public bool StandsAlone => standsAlone;
+
+        private long RetainedFromMs => clock.Value - layout.RetentionMs + 1;
+
+        /// <summary>Stores a record, unless it has expired already.</summary>
+        public bool TryKeep(ByteWriter key, ReadOnlyMemory<byte> value, long timeMs)
+        {
+            clock.Raise(timeMs);
+            if (timeMs < RetainedFromMs)
+                return false;
+            store.Expire(RetainedFromMs);
+            sequence.Raise(sequence.Value + 1);
+            int keyBytes = key.Length;
+            store.Write(key.Int64(timeMs).Int32((int)(sequence.Value & int.MaxValue)).Memory, value, timeMs);
+            key.Reset(keyBytes);
+            return true;
+        }
+
+        /// <summary>Returns the records of a key between two times, in a list that the next call reuses.</summary>
+        public List<(long TimeMs, T Value)> Find(ReadOnlySpan<byte> key, long fromMs, long toMs)
+        {
+            found.Clear();
+            layout.ReadKey(
+                store.Reader,
+                key,
+                (Math.Max(fromMs, RetainedFromMs), Math.Min(toMs, clock.Value)),
+                this,
+                static (side, entry, stored) => side.found.Add((side.layout.TimeOf(entry.Span), side.Values.Read(stored.Value)))
+            );
+            return found;
+        }
+    }
+}

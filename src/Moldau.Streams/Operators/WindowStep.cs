@@ -1,0 +1,39 @@
+using Moldau.Streams.Formats;
+using Moldau.Streams.Stores;
+using Moldau.Streams.Tasks;
+using Moldau.Streams.Topologies;
+
+namespace Moldau.Streams.Operators;
+
+/// <summary>An aggregate in windows while the topology is built, with its outputs: updates and final results.</summary>
+internal sealed class WindowStep<TKey, TResult>
+{
+    public WindowStep(Step step, string name, WindowDefinition windows, SerdeChoice<TKey> keys, SerdeChoice<TResult> results)
+    {
+        Windows = windows;
+        Layout = windows.NewLayout();
+        Store = step.Graph.Typed(step.Graph.Store(name, Layout, windows.Shape), keys, results);
+        Store.Definition.Query = new WindowQuery<TKey, TResult>(Store, windows.SizeMs);
+        var windowedKeys = new WrappedChoice<TKey, Windowed<TKey>>(keys, windows.KeySerde);
+        Stored = new(step, Store.Definition, (windowedKeys, results), Store.NewValueCodec, NewKeyWriter);
+        Closed = new(step);
+    }
+
+    public WindowDefinition Windows { get; }
+
+    public WindowLayout Layout { get; }
+
+    public TypedStore<TKey, TResult> Store { get; }
+
+    public StoredTable<Windowed<TKey>, TResult> Stored { get; }
+
+    public Port<Message<Windowed<TKey>, TResult>> Closed { get; }
+
+    public long? IdleMs { get; set; }
+
+    private Func<Windowed<TKey>, ByteWriter> NewKeyWriter()
+    {
+        StateCodec<TKey> codec = Store.NewKeyCodec();
+        return key => Layout.AppendWindow(codec.Write(key.Key), key.Start.ToUnixTimeMilliseconds(), key.End.ToUnixTimeMilliseconds());
+    }
+}

@@ -1,0 +1,393 @@
+using System.Runtime.CompilerServices;
+using Moldau.Streams.Contract;
+using Moldau.Streams.Formats;
+using Moldau.Streams.Operators;
+using Moldau.Streams.Stores;
+using Moldau.Streams.Tasks;
+using Moldau.Streams.Topologies;
+
+namespace Moldau.Streams;
+
+/// <summary>Represents records that flow through an application. A stream can feed any number of operators.</summary>
+/// <remarks>
+/// No delegate is called for a tombstone, a record without a value: each operator says what it does with one. Delegates of different partitions
+/// run at the same time, and must not change the keys and values that they get.
+/// </remarks>
+/// <typeparam name="TKey">The type of the keys. If records have none, make it nullable: delegates get its default then.</typeparam>
+/// <typeparam name="TValue">The type of the values.</typeparam>
+public sealed class RecordStream<TKey, TValue>
+{
+    private readonly StreamDefinition<TKey, TValue> stream;
+
+    // Whether the keys have changed since the records were partitioned.
+    private readonly bool hasNewKeys;
+
+    internal RecordStream(Port<Message<TKey, TValue>> port, SerdeChoice<TKey> keys, SerdeChoice<TValue> values, bool hasNewKeys = false) =>
+        (stream, this.hasNewKeys) = (new(port, keys, values), hasNewKeys);
+
+    private Graph Graph => stream.Port.Graph;
+
+    /// <summary>Keeps the records whose values meet a condition. Drops tombstones.</summary>
+    public RecordStream<TKey, TValue> Where(Func<TValue, bool> predicate) => Where((_, value) => predicate(value));
+
+    /// <summary>Keeps the records whose keys and values meet a condition. Drops tombstones.</summary>
+    public RecordStream<TKey, TValue> Where(Func<TKey, TValue, bool> predicate) =>
+        Filter("where", message => message.Value.HasValue && predicate(message.Key.Value, message.Value.Value));
+
+    /// <summary>Replaces each value. A tombstone stays one, and a null result becomes one.</summary>
+    public RecordStream<TKey, TResult> Select<TResult>(Func<TValue, TResult> selector) => Select((_, value) => selector(value));
+
+    /// <summary>Replaces each value, knowing its key. A tombstone stays one, and a null result becomes one.</summary>
+    public RecordStream<TKey, TResult> Select<TResult>(Func<TKey, TValue, TResult> selector) =>
+        Then<TResult>(
+            "select",
+            output =>
+                message =>
+                    output.Send(message.Value.HasValue ? message.With(selector(message.Key.Value, message.Value.Value)) : message.AsTombstone<TResult>())
+        );
+
+    /// <summary>Replaces each record by any number of records with its key. Drops tombstones.</summary>
+    public RecordStream<TKey, TResult> SelectMany<TResult>(Func<TValue, IEnumerable<TResult>> selector) =>
+        SelectMany((_, value) => selector(value));
+
+    /// <summary>Replaces each record by any number of records with its key, knowing that key. Drops tombstones.</summary>
+    public RecordStream<TKey, TResult> SelectMany<TResult>(Func<TKey, TValue, IEnumerable<TResult>> selector) =>
+        Then<TResult>(
+            "select-many",
+            output =>
+                message =>
+                {
+                    if (!message.Value.HasValue)
+                        return;
+                    foreach (TResult result in selector(message.Key.Value, message.Value.Value))
+                        output.Send(message.With(result));
+                }
+        );
+
+    /// <summary>Replaces each value by the result of an asynchronous call. A tombstone stays one.</summary>
+    /// <remarks>
+    /// Calls for equal keys run one after the other, and all results keep the order of their records. A commit waits for running calls. After a
+    /// crash the calls since the last commit are repeated.
+    /// </remarks>
+    /// <param name="selector">The call. Its token is cancelled when its result is no longer needed.</param>
+    /// <param name="parallel">The most calls at a time for each partition.</param>
+    [OverloadResolutionPriority(1)]
+    public RecordStream<TKey, TResult> SelectAsync<TResult>(Func<TValue, CancellationToken, Task<TResult>> selector, int parallel = 1) =>
+        Call<TResult>(new((value, _, cancellation) => new(selector(value, cancellation)), null, parallel));
+
+    /// <inheritdoc cref="SelectAsync{TResult}(Func{TValue, CancellationToken, Task{TResult}}, int)"/>
+    public RecordStream<TKey, TResult> SelectAsync<TResult>(Func<TValue, CancellationToken, ValueTask<TResult>> selector, int parallel = 1) =>
+        Call<TResult>(new((value, _, cancellation) => selector(value, cancellation), null, parallel));
+
+    /// <summary>Replaces each value by the result of an asynchronous call with a service of the application. A tombstone stays one.</summary>
+    /// <inheritdoc cref="SelectAsync{TResult}(Func{TValue, CancellationToken, Task{TResult}}, int)"/>
+    [OverloadResolutionPriority(1)]
+    public RecordStream<TKey, TResult> SelectAsync<TService, TResult>(
+        Func<TValue, TService, CancellationToken, Task<TResult>> selector,
+        int parallel = 1
+    )
+        where TService : notnull =>
+        Call<TResult>(new((value, service, cancellation) => new(selector(value, (TService)service!, cancellation)), typeof(TService), parallel));
+
+    /// <inheritdoc cref="SelectAsync{TService, TResult}(Func{TValue, TService, CancellationToken, Task{TResult}}, int)"/>
+    public RecordStream<TKey, TResult> SelectAsync<TService, TResult>(
+        Func<TValue, TService, CancellationToken, ValueTask<TResult>> selector,
+        int parallel = 1
+    )
+        where TService : notnull =>
+        Call<TResult>(new((value, service, cancellation) => selector(value, (TService)service!, cancellation), typeof(TService), parallel));
+
+    /// <summary>Gives each tombstone a value, so that the delegates after it are called for it.</summary>
+    public RecordStream<TKey, TValue> ReplaceTombstones(Func<TKey, TValue> selector) =>
+        Then<TValue>("replace-tombstones", output => message => output.Send(message.Value.HasValue ? message : message.With(selector(message.Key.Value))));
+
+    /// <summary>Calls an action for each record with a value, and passes all records on. After a crash calls are repeated.</summary>
+    public RecordStream<TKey, TValue> Peek(Action<TKey, TValue> action) =>
+        Filter(
+            "peek",
+            message =>
+            {
+                if (message.Value.HasValue)
+                    action(message.Key.Value, message.Value.Value);
+                return true;
+            }
+        );
+
+    /// <summary>Splits the stream into the records that meet a condition, and all others with the tombstones.</summary>
+    public (RecordStream<TKey, TValue> Matching, RecordStream<TKey, TValue> Others) Branch(Func<TValue, bool> predicate) =>
+        Branch((_, value) => predicate(value));
+
+    /// <inheritdoc cref="Branch(Func{TValue, bool})"/>
+    public (RecordStream<TKey, TValue> Matching, RecordStream<TKey, TValue> Others) Branch(Func<TKey, TValue, bool> predicate)
+    {
+        Step step = Graph.Add("branch", null, stream.Port.Step);
+        (Port<Message<TKey, TValue>> matching, Port<Message<TKey, TValue>> others) = (new(step), new(step));
+        step.Wire = node =>
+        {
+            var (yes, no) = (node.Outlet(matching), node.Outlet(others));
+            node.Listen(stream.Port, message => (message.Value.HasValue && predicate(message.Key.Value, message.Value.Value) ? yes : no).Send(message));
+        };
+        return (With(matching), With(others));
+    }
+
+    /// <summary>Returns the records of this stream and another one, in the order in which they are processed.</summary>
+    public RecordStream<TKey, TValue> Merge(RecordStream<TKey, TValue> other)
+    {
+        var merged = new Port<Message<TKey, TValue>>(Graph.Add("merge", null, stream.Port.Step, other.stream.Port.Step));
+        merged.Step.Wire = node =>
+        {
+            node.Listen(stream.Port, node.Outlet(merged).Send);
+            node.Listen(other.stream.Port, node.Outlet(merged).Send);
+        };
+        stream.Keys.AgreeWith(other.stream.Keys);
+        return new(merged, stream.Keys, stream.Values, hasNewKeys || other.hasNewKeys);
+    }
+
+    /// <summary>Gives each record a new key. Drops tombstones.</summary>
+    /// <param name="keySelector">Returns the key.</param>
+    /// <param name="name">
+    /// The name of a repartition topic, which brings the records to the partitions of their new keys. Joins, aggregates and processors need
+    /// that; <see cref="To"/> does not.
+    /// </param>
+    public RecordStream<TNewKey, TValue> KeyBy<TNewKey>(Func<TValue, TNewKey> keySelector, string? name = null) =>
+        KeyBy((_, value) => keySelector(value), name);
+
+    /// <inheritdoc cref="KeyBy{TNewKey}(Func{TValue, TNewKey}, string)"/>
+    public RecordStream<TNewKey, TValue> KeyBy<TNewKey>(Func<TKey, TValue, TNewKey> keySelector, string? name = null)
+    {
+        RecordStream<TNewKey, TValue> keyed = Rekey(keySelector, needsKey: false);
+        return name is null ? keyed : keyed.Repartition(name);
+    }
+
+    /// <summary>Brings the records to the partitions of their keys, through an internal topic.</summary>
+    /// <param name="name">The name of the topic, between the name of the application and <c>-repartition</c>.</param>
+    /// <param name="partitions">Its partitions; by default those of the topics that it is joined with, or else of its input.</param>
+    public RecordStream<TKey, TValue> Repartition(string name, int? partitions = null)
+    {
+        ArgumentOutOfRangeException.ThrowIfLessThan(partitions ?? 1, 1, nameof(partitions));
+        string topic = Graph.RepartitionTopic(name, partitions: partitions);
+        return new(Graph.Through(stream.Port, topic, stream.Keys, stream.Values), stream.Keys, stream.Values);
+    }
+
+    /// <summary>Groups the records by their keys, for an aggregate.</summary>
+    public GroupedStream<TKey, TValue> GroupByKey() => new(Partitioned(nameof(GroupByKey)));
+
+    /// <summary>Groups the records by a new key, for an aggregate. Drops tombstones, and records whose new key is null.</summary>
+    /// <param name="keySelector">Returns the key.</param>
+    /// <param name="name">The name of the repartition topic.</param>
+    public GroupedStream<TNewKey, TValue> GroupBy<TNewKey>(Func<TValue, TNewKey?> keySelector, string name) =>
+        GroupBy<TNewKey>((_, value) => keySelector(value), name);
+
+    /// <inheritdoc cref="GroupBy{TNewKey}(Func{TValue, TNewKey}, string)"/>
+    public GroupedStream<TNewKey, TValue> GroupBy<TNewKey>(Func<TKey, TValue, TNewKey?> keySelector, string name) =>
+        Rekey<TNewKey>(keySelector!, needsKey: true).Repartition(name).GroupByKey();
+
+    /// <summary>Keeps the latest value of each key. A tombstone deletes its key.</summary>
+    /// <param name="name">The name of the store.</param>
+    public Table<TKey, TValue> ToTable(string name) => new(TableSteps.Latest(Partitioned(nameof(ToTable)).Port, name, stream.Keys, stream.Values));
+
+    /// <summary>Joins each record with the row of its key. Drops records without a row, a key or a value. Changes of the table give no result.</summary>
+    public RecordStream<TKey, TResult> Join<TRow, TResult>(Table<TKey, TRow> table, Func<TValue, TRow, TResult> resultSelector) =>
+        Look(table.Definition, JoinKind.Inner, resultSelector);
+
+    /// <summary>Joins each record with the row of its key, or with the default of its type if there is none. Drops tombstones.</summary>
+    public RecordStream<TKey, TResult> LeftJoin<TRow, TResult>(Table<TKey, TRow> table, Func<TValue, TRow?, TResult> resultSelector) =>
+        Look(table.Definition, JoinKind.Left, resultSelector);
+
+    /// <summary>Joins each record with a row of a global table. Needs no repartitioning. Drops records without a row or a value.</summary>
+    public RecordStream<TKey, TResult> Join<TRowKey, TRow, TResult>(
+        GlobalTable<TRowKey, TRow> table,
+        Func<TValue, TRowKey?> keySelector,
+        Func<TValue, TRow, TResult> resultSelector
+    ) => Look(table, JoinKind.Inner, (_, value) => keySelector(value), resultSelector);
+
+    /// <inheritdoc cref="Join{TRowKey, TRow, TResult}(GlobalTable{TRowKey, TRow}, Func{TValue, TRowKey}, Func{TValue, TRow, TResult})"/>
+    public RecordStream<TKey, TResult> Join<TRowKey, TRow, TResult>(
+        GlobalTable<TRowKey, TRow> table,
+        Func<TKey, TValue, TRowKey?> keySelector,
+        Func<TValue, TRow, TResult> resultSelector
+    ) => Look(table, JoinKind.Inner, keySelector, resultSelector);
+
+    /// <summary>Joins each record with a row of a global table, or with the default of its type if there is none. Drops tombstones.</summary>
+    public RecordStream<TKey, TResult> LeftJoin<TRowKey, TRow, TResult>(
+        GlobalTable<TRowKey, TRow> table,
+        Func<TValue, TRowKey?> keySelector,
+        Func<TValue, TRow?, TResult> resultSelector
+    ) => Look(table, JoinKind.Left, (_, value) => keySelector(value), resultSelector);
+
+    /// <inheritdoc cref="LeftJoin{TRowKey, TRow, TResult}(GlobalTable{TRowKey, TRow}, Func{TValue, TRowKey}, Func{TValue, TRow, TResult})"/>
+    public RecordStream<TKey, TResult> LeftJoin<TRowKey, TRow, TResult>(
+        GlobalTable<TRowKey, TRow> table,
+        Func<TKey, TValue, TRowKey?> keySelector,
+        Func<TValue, TRow?, TResult> resultSelector
+    ) => Look(table, JoinKind.Left, keySelector, resultSelector);
+
+    /// <summary>Joins each pair of records that have the same key and are within a window. Drops records without a key or a value.</summary>
+    /// <param name="other">The other stream.</param>
+    /// <param name="window">How far apart the records may be.</param>
+    /// <param name="resultSelector">Returns the result of a pair.</param>
+    /// <param name="name">The name from which those of the stores are derived.</param>
+    public RecordStream<TKey, TResult> Join<TOther, TResult>(
+        RecordStream<TKey, TOther> other,
+        JoinWindow window,
+        Func<TValue, TOther, TResult> resultSelector,
+        string name
+    ) => Pair(other, JoinKind.Inner, window, resultSelector, name, null);
+
+    /// <summary>Joins like an inner join. A record of this stream that has no partner when its window closes gives a result of its own.</summary>
+    /// <param name="other">The other stream.</param>
+    /// <param name="window">How far apart the records may be.</param>
+    /// <param name="resultSelector">Returns the result. It gets the default of the type for a missing partner.</param>
+    /// <param name="name">The name from which those of the stores are derived.</param>
+    /// <param name="idle">The time without records after which windows close by the wall clock; by default they wait for the next record.</param>
+    public RecordStream<TKey, TResult> LeftJoin<TOther, TResult>(
+        RecordStream<TKey, TOther> other,
+        JoinWindow window,
+        Func<TValue, TOther?, TResult> resultSelector,
+        string name,
+        TimeSpan? idle = null
+    ) => Pair(other, JoinKind.Left, window, resultSelector, name, idle);
+
+    /// <summary>Joins like an inner join. A record of either stream that has no partner when its window closes gives a result of its own.</summary>
+    /// <inheritdoc cref="LeftJoin{TOther, TResult}(RecordStream{TKey, TOther}, JoinWindow, Func{TValue, TOther, TResult}, string, TimeSpan?)"/>
+    public RecordStream<TKey, TResult> OuterJoin<TOther, TResult>(
+        RecordStream<TKey, TOther> other,
+        JoinWindow window,
+        Func<TValue?, TOther?, TResult> resultSelector,
+        string name,
+        TimeSpan? idle = null
+    ) => Pair(other, JoinKind.Outer, window, resultSelector, name, idle);
+
+    /// <summary>Processes each record with a state and timers for its key. Drops records without a key or a value.</summary>
+    /// <typeparam name="TState">The type of the state of a key.</typeparam>
+    /// <typeparam name="TResult">The type of the results.</typeparam>
+    /// <param name="name">The name of the store. Timers are in a second one, whose name ends with <c>-timers</c>.</param>
+    /// <param name="onRecord">Called for each record.</param>
+    /// <param name="onTimer">Called for each timer that fires.</param>
+    /// <param name="idle">The time without records after which event time passes by the wall clock; by default it waits for the next record.</param>
+    public RecordStream<TKey, TResult> Process<TState, TResult>(
+        string name,
+        Action<TValue, ProcessorContext<TKey, TState, TResult>> onRecord,
+        Action<ProcessorContext<TKey, TState, TResult>>? onTimer = null,
+        TimeSpan? idle = null
+    )
+    {
+        if (idle is not null && onTimer is null)
+            throw new ArgumentException("an idle time only concerns timers: pass 'onTimer' too", nameof(idle));
+        var input = Partitioned(nameof(Process)).Port;
+        var definition = new ProcessorDefinition<TKey, TState, TResult>(
+            Graph.KeyValueStore(name, stream.Keys, new SerdeChoice<TState>(stream.Values.Origin)),
+            onTimer is null ? null : Graph.Store($"{name}-timers", KeyValueLayout.Instance, "timers"),
+            onTimer,
+            EpochTime.ToIdleMs(idle)
+        );
+        var results = input.Then<Message<TKey, TResult>>(
+            "process",
+            name,
+            (node, output) =>
+            {
+                var processor = new KeyedProcessor<TKey, TState, TResult>(node, definition, output);
+                return message => processor.Receive(message, onRecord);
+            }
+        );
+        results.Step.Stores.AddRange(definition.Timers is null ? [definition.States.Definition] : [definition.States.Definition, definition.Timers]);
+        return With(results);
+    }
+
+    /// <summary>Writes the records to a topic, with their times and headers, in the partitions that Java's partitioner chooses.</summary>
+    public void To(string topic) => Graph.Sink(stream.Port, topic, stream.Keys, stream.Values);
+
+    private RecordStream<TKey, TResult> With<TResult>(Port<Message<TKey, TResult>> port) =>
+        new(port, stream.Keys, stream.Values as SerdeChoice<TResult> ?? new(), hasNewKeys);
+
+    private RecordStream<TKey, TResult> Then<TResult>(string kind, Func<Outlet<Message<TKey, TResult>>, Action<Message<TKey, TValue>>> create) =>
+        With(stream.Port.Then(kind, create));
+
+    private RecordStream<TKey, TValue> Filter(string kind, Func<Message<TKey, TValue>, bool> keeps) =>
+        Then<TValue>(
+            kind,
+            output =>
+                message =>
+                {
+                    if (keeps(message))
+                        output.Send(message);
+                }
+        );
+
+    private RecordStream<TKey, TResult> Call<TResult>(AsyncDelegate<TValue, TResult> work)
+    {
+        ArgumentOutOfRangeException.ThrowIfLessThan(work.Parallel, 1, "parallel");
+        return With(
+            stream.Port.Then<Message<TKey, TResult>>("select-async", null, (node, output) => new AsyncSelect<TKey, TValue, TResult>(node, output, work).Receive)
+        );
+    }
+
+    private RecordStream<TNewKey, TValue> Rekey<TNewKey>(Func<TKey, TValue, TNewKey> keySelector, bool needsKey)
+    {
+        var keyed = stream.Port.Then<Message<TNewKey, TValue>>(
+            "key-by",
+            null,
+            (node, output) =>
+                message =>
+                {
+                    Maybe<TNewKey> key = message.Value.HasValue ? new(keySelector(message.Key.Value, message.Value.Value)) : default;
+                    if (message.Value.HasValue && (key.HasValue || !needsKey))
+                        output.Send(new(key, message.Value, message.TimeMs));
+                    else
+                        node.Report(IncidentKind.NullKeyOrValue);
+                }
+        );
+        return new(keyed, new(), stream.Values, hasNewKeys: true);
+    }
+
+    private StreamDefinition<TKey, TValue> Partitioned(string what) =>
+        hasNewKeys
+            ? throw new TopologyException(
+                $"{what} after '{stream.Port.Step.Name}' needs all records of a key in one partition, but KeyBy has changed the keys: "
+                    + "give KeyBy a name, or call Repartition"
+            )
+            : stream;
+
+    private RecordStream<TKey, TResult> Look<TRow, TResult>(TableDefinition<TKey, TRow> table, JoinKind kind, Func<TValue, TRow, TResult> joiner)
+    {
+        Graph.CheckOwn(table.Graph);
+        var input = Partitioned("a join").Port;
+        var joined = LookupJoin.Add(input, kind, static message => message.Key, task => table.Lookup(task, TableView.Latest), joiner);
+        joined.Step.Reads.Add(table.Step);
+        joined.Step.JoinsKeys = true;
+        stream.Keys.AgreeWith(table.Keys);
+        return With(joined);
+    }
+
+    private RecordStream<TKey, TResult> Look<TRowKey, TRow, TResult>(
+        GlobalTable<TRowKey, TRow> table,
+        JoinKind kind,
+        Func<TKey, TValue, TRowKey?> keySelector,
+        Func<TValue, TRow, TResult> joiner
+    )
+    {
+        Graph.CheckOwn(table.Graph);
+        var joined = LookupJoin.Add<TKey, TValue, TRowKey, TRow, TResult>(
+            stream.Port,
+            kind,
+            message => new(keySelector(message.Key.Value, message.Value.Value)),
+            table.Lookup,
+            joiner
+        );
+        joined.Step.GlobalReads.Add(table.Store.Definition);
+        return With(joined);
+    }
+
+    private RecordStream<TKey, TResult> Pair<TOther, TResult>(
+        RecordStream<TKey, TOther> other,
+        JoinKind kind,
+        JoinWindow window,
+        Func<TValue, TOther, TResult> joiner,
+        string name,
+        TimeSpan? idle
+    )
+    {
+        var streams = (Partitioned("a join"), other.Partitioned("a join"));
+        return With(StreamJoin<TKey, TValue, TOther, TResult>.Add(streams, kind, window, joiner, name, EpochTime.ToIdleMs(idle)));
+    }
+}

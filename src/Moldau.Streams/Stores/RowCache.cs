@@ -1,0 +1,198 @@
+using Moldau.Protocol.Batches;
+using Moldau.Streams.Formats;
+using Moldau.Streams.Tasks;
+
+namespace Moldau.Streams.Stores;
+
+/// <summary>
+/// Keeps the rows of a store as objects. A changed row is serialized, stored, logged and passed on in one step, at the next flush or at once,
+/// so the store always has what the operators after it have seen. Rows are evicted only between records, and all together.
+/// </summary>
+internal sealed class RowCache<TKey, TValue> : ICache
+{
+    // The row, its key as an array and as an object, and its slot in the dictionary.
+    private const int RowOverheadBytes = 200;
+
+    private readonly Dictionary<byte[], CachedRow>.AlternateLookup<ReadOnlySpan<byte>> rows = BytesComparer.NewDictionary<CachedRow>();
+    private readonly List<CachedRow> changed = [];
+    private readonly TaskContext task;
+    private readonly Outlet<Update<TKey, TValue>>? updates;
+    private readonly bool sendsOld;
+    private int typicalValueBytes;
+
+    /// <summary>Initializes a cache, which the task flushes and clears.</summary>
+    /// <param name="task">The task.</param>
+    /// <param name="store">The store.</param>
+    /// <param name="values">The codec of the values.</param>
+    /// <param name="updates">Where changes go, if anywhere.</param>
+    /// <param name="sendsOld">Whether changes have the previous value.</param>
+    public RowCache(TaskContext task, StoreDefinition store, StateCodec<TValue> values, Outlet<Update<TKey, TValue>>? updates, bool sendsOld)
+    {
+        this.task = task;
+        this.updates = updates;
+        this.sendsOld = sendsOld;
+        Store = new LoggedStore(task, store);
+        Values = values;
+        task.Caches.Add(this);
+    }
+
+    public LoggedStore Store { get; }
+
+    public StateCodec<TValue> Values { get; }
+
+    /// <summary>Returns the row of a key, which has no value if the key has none. It is valid until the end of the record.</summary>
+    /// <param name="bytes">The key in the changelog.</param>
+    /// <param name="key">The key for the operators after the store.</param>
+    /// <param name="isNew">Whether the caller knows that the store does not have the key.</param>
+    public CachedRow Find(ReadOnlySpan<byte> bytes, TKey key, bool isNew = false)
+    {
+        if (rows.TryGetValue(bytes, out CachedRow? row))
+        {
+            task.Counters.CacheHits++;
+            return row;
+        }
+
+        task.Counters.CacheMisses++;
+        row = new CachedRow(bytes.ToArray(), key);
+        if (!isNew && Store.TryGet(bytes, out StoredValue stored))
+        {
+            (row.TimeMs, row.IsStored) = (stored.TimeMs, true);
+            typicalValueBytes = stored.Value.Length;
+            row.Value = new(Values.Read(stored.Value));
+        }
+
+        rows.Dictionary.Add(row.Bytes, row);
+        task.CachedBytes += RowOverheadBytes + (3 * bytes.Length);
+        Weigh(row, typicalValueBytes);
+        return row;
+    }
+
+    /// <summary>Returns the value of a key: the latest, or the one that the operators after the store have seen.</summary>
+    public Row<TValue> Get(ReadOnlySpan<byte> bytes, TKey key, TableView view)
+    {
+        CachedRow row = Find(bytes, key);
+        return view == TableView.PassedOn && row.IsChanged ? ReadStored(bytes) : new Row<TValue>(row.Value, row.TimeMs);
+    }
+
+    /// <summary>Changes a row. Several changes between two flushes become one.</summary>
+    public void Set(CachedRow row, Maybe<TValue> value, long timeMs)
+    {
+        (row.Value, row.TimeMs) = (value, timeMs);
+        if (!task.IsCaching)
+        {
+            Write(row);
+            return;
+        }
+
+        row.Origin = task.CaptureIfUsed();
+        if (row.IsChanged)
+            return;
+        (row.IsChanged, row.Order) = (true, changed.Count);
+        changed.Add(row);
+    }
+
+    /// <summary>Changes a row and passes it on at once. A row that nobody has read does not enter the cache.</summary>
+    public void WriteThrough(ReadOnlyMemory<byte> bytes, TKey key, Maybe<TValue> value, long timeMs)
+    {
+        if (rows.TryGetValue(bytes.Span, out CachedRow? row))
+        {
+            (row.Value, row.TimeMs) = (value, timeMs);
+            Write(row);
+        }
+        else
+        {
+            Write(bytes, new Update<TKey, TValue>(key, value, default, timeMs));
+        }
+    }
+
+    /// <summary>Writes the changed rows in the order of their times, so that the flush makes none of them late for a later window.</summary>
+    public void Flush()
+    {
+        if (changed.Count == 0)
+            return;
+        Origin? current = task.Capture();
+        changed.RemoveAll(DropIfNeverStored);
+        if (updates is { IsUsed: true })
+            changed.Sort(static (a, b) => a.TimeMs != b.TimeMs ? a.TimeMs.CompareTo(b.TimeMs) : a.Order.CompareTo(b.Order));
+        foreach (CachedRow row in changed)
+        {
+            task.Resume(row.Origin);
+            (row.IsChanged, row.Origin) = (false, null);
+            Write(row);
+        }
+
+        changed.Clear();
+        task.Resume(current);
+    }
+
+    public void Clear() => rows.Dictionary.Clear();
+
+    private bool DropIfNeverStored(CachedRow row)
+    {
+        if (row.Value.HasValue || row.IsStored)
+            return false;
+        rows.Dictionary.Remove(row.Bytes);
+        row.IsChanged = false;
+        return true;
+    }
+
+    private Row<TValue> ReadStored(ReadOnlySpan<byte> bytes) =>
+        Store.TryGet(bytes, out StoredValue stored) ? new Row<TValue>(new(Values.Read(stored.Value)), stored.TimeMs) : default;
+
+    private void Write(CachedRow row)
+    {
+        row.IsStored = row.Value.HasValue;
+        Weigh(row, Write(row.Bytes, new Update<TKey, TValue>(row.Key, row.Value, default, row.TimeMs)));
+    }
+
+    private int Write(ReadOnlyMemory<byte> bytes, Update<TKey, TValue> update)
+    {
+        // From the store, because an accumulator may have changed the cached object in place.
+        if (sendsOld)
+            update = update with { Old = ReadStored(bytes.Span).Value };
+        NullableBytes value = update.New.HasValue ? Values.Write(update.New.Value).Memory : NullableBytes.Null;
+        if (value.HasValue)
+            typicalValueBytes = value.Length;
+        Store.Write(bytes, value, update.TimeMs);
+        updates?.Send(update);
+        return value.Length;
+    }
+
+    // An object takes about twice the memory of its serialized form.
+    private void Weigh(CachedRow row, int valueBytes)
+    {
+        task.CachedBytes += 2L * (valueBytes - row.ValueBytes);
+        row.ValueBytes = valueBytes;
+    }
+
+    internal sealed class CachedRow(byte[] bytes, TKey key)
+    {
+        public byte[] Bytes => bytes;
+
+        public TKey Key => key;
+
+        public Maybe<TValue> Value { get; set; }
+
+        public long TimeMs { get; set; } = -1;
+
+        public bool IsStored { get; set; }
+
+        public bool IsChanged { get; set; }
+
+        public int Order { get; set; }
+
+        public int ValueBytes { get; set; }
+
+        /// <summary>Gets or sets the last record that changed the row.</summary>
+        public Origin? Origin { get; set; }
+    }
+}
+
+internal enum TableView
+{
+    /// <summary>With the changes that wait in a cache: for joins of a stream with the table.</summary>
+    Latest,
+
+    /// <summary>Without them: for joins of tables, which get these changes later and must not count them twice.</summary>
+    PassedOn,
+}

@@ -1,0 +1,86 @@
+using System.Buffers.Binary;
+using Moldau.Client.Consuming;
+using Moldau.Protocol.Batches;
+using Moldau.Streams.Contract;
+
+namespace Moldau.Streams.Stores;
+
+/// <summary>A store of the topology.</summary>
+/// <param name="name">The name.</param>
+/// <param name="topic">The changelog, or the topic of a global table.</param>
+/// <param name="entries">How its entries are kept.</param>
+/// <param name="shape">What the entries mean. A topology with another shape under the same name would misread them.</param>
+internal sealed class StoreDefinition(string name, string topic, StoreLayout entries, string shape) : StoreDescription
+{
+    /// <summary>
+    /// The header by which a changelog tells that windows before a time have expired. Expired windows get no tombstones, and standbys have no
+    /// clock of their own.
+    /// </summary>
+    public static readonly byte[] ExpiredHeader = "moldau.expired"u8.ToArray();
+
+    // Kafka's windowstore.changelog.additional.retention.ms.
+    private const long AdditionalRetentionMs = 86_400_000;
+
+    public override string Name => name;
+
+    public override string Topic => topic;
+
+    public StoreLayout Entries => entries;
+
+    public string Shape => shape;
+
+    public bool IsGlobal { get; init; }
+
+    /// <summary>Gets or sets the typed queries; null for the stores of joins and timers.</summary>
+    public object? Query { get; set; }
+
+    public override string Layout => entries.ToString();
+
+    public override StoreKind Kind =>
+        entries switch
+        {
+            WindowLayout { IsSession: true } => StoreKind.Session,
+            WindowLayout => StoreKind.Window,
+            _ => StoreKind.KeyValue,
+        };
+
+    public override IReadOnlyDictionary<string, string> TopicConfigs
+    {
+        get
+        {
+            Dictionary<string, string> configs = [];
+            if (IsGlobal)
+                return configs;
+            configs["message.timestamp.type"] = "CreateTime";
+            configs["cleanup.policy"] = entries is WindowLayout ? "compact,delete" : "compact";
+            if (entries is WindowLayout windows)
+                configs["retention.ms"] = $"{windows.RetentionMs + AdditionalRetentionMs}";
+            return configs;
+        }
+    }
+
+    public override void Restore(IOrderedStore store, in ConsumedRecord record)
+    {
+        if (!record.Key.HasValue)
+            return;
+        if (entries is WindowLayout windows)
+        {
+            foreach (RecordHeader header in record.Headers)
+            {
+                if (header.Key.Span.SequenceEqual(ExpiredHeader) && BinaryPrimitives.TryReadInt64BigEndian(header.Value.Span, out long before))
+                    windows.Expire(store, before);
+            }
+        }
+
+        entries.Apply(store, record.Key.Span, record.Value, record.TimestampMs);
+    }
+
+    public override IKeyValueQuery<TKey, TValue> QueryKeyValues<TKey, TValue>() =>
+        Query as IKeyValueQuery<TKey, TValue> ?? throw Mismatch($"{typeof(TValue)} by {typeof(TKey)}");
+
+    public override IWindowQuery<TKey, TValue> QueryWindows<TKey, TValue>() =>
+        Query as IWindowQuery<TKey, TValue> ?? throw Mismatch($"windows of {typeof(TValue)} by {typeof(TKey)}");
+
+    private InvalidOperationException Mismatch(string wanted) =>
+        new(Query is null ? $"the store '{name}' ({shape}) cannot be queried" : $"the store '{name}' has {Query}, not {wanted}");
+}

@@ -1,0 +1,78 @@
+using System.Diagnostics.CodeAnalysis;
+using Moldau.Streams.Contract;
+using Moldau.Streams.Formats;
+
+namespace Moldau.Streams.Stores;
+
+/// <summary>A store with the serializers of its keys and values.</summary>
+internal sealed record TypedStore<TKey, TValue>(StoreDefinition Definition, BoundSerde<TKey> Keys, BoundSerde<TValue> Values)
+{
+    public StateCodec<TKey> NewKeyCodec() => new(Keys, $"store {Definition.Name}");
+
+    public StateCodec<TValue> NewValueCodec() => new(Values, $"store {Definition.Name}");
+
+    public int PartitionOf(TKey key, int partitions) => Keys.PartitionOf(NewKeyCodec().Write(key).Span, partitions);
+}
+
+internal sealed class KeyValueQuery<TKey, TValue>(TypedStore<TKey, TValue> typed) : IKeyValueQuery<TKey, TValue>
+{
+    public int PartitionOf(TKey key, int partitions) => typed.PartitionOf(key, partitions);
+
+    public bool TryGet(IOrderedReader store, TKey key, [MaybeNullWhen(false)] out TValue value)
+    {
+        bool found = KeyValueLayout.Instance.TryGet(store, typed.NewKeyCodec().Write(key).Span, out StoredValue stored);
+        value = found ? typed.NewValueCodec().Read(stored.Value) : default;
+        return found;
+    }
+
+    public IReadOnlyList<KeyValuePair<TKey, TValue>> ReadPage(IOrderedReader store, ref byte[]? position, int entriesMax)
+    {
+        (StateCodec<TKey> keys, StateCodec<TValue> values) = (typed.NewKeyCodec(), typed.NewValueCodec());
+        List<StoredEntry> page = KeyValueLayout.ReadPage(store, [], position, entriesMax);
+        var entries = page.ConvertAll(entry => KeyValuePair.Create(keys.Read(entry.Key), values.Read(entry.Stored.Value)));
+        position = page.Count < entriesMax ? null : KeyValueLayout.After(page[^1].Key.Span);
+        return entries;
+    }
+
+    public override string ToString() => $"{typeof(TValue)} by {typeof(TKey)}";
+}
+
+internal sealed class WindowQuery<TKey, TValue>(TypedStore<TKey, TValue> typed, long sizeMs) : IWindowQuery<TKey, TValue>
+{
+    private readonly WindowLayout layout = (WindowLayout)typed.Definition.Entries;
+
+    public int PartitionOf(TKey key, int partitions) => typed.PartitionOf(key, partitions);
+
+    public IReadOnlyList<KeyValuePair<Windowed<TKey>, TValue>> Fetch(IOrderedReader store, TKey key, DateTimeOffset from, DateTimeOffset to)
+    {
+        StateCodec<TValue> values = typed.NewValueCodec();
+        ByteWriter bytes = typed.NewKeyCodec().Write(key);
+        int keyBytes = bytes.Length;
+        long toMs = to.ToUnixTimeMilliseconds();
+        List<KeyValuePair<Windowed<TKey>, TValue>> found = [];
+        long? time = WindowLayout.FindTime(store, from.ToUnixTimeMilliseconds());
+        if (layout.IsByKey && time is not null)
+        {
+            long lastMs = WindowLayout.FindTime(store, 0, last: true)!.Value;
+            layout.ReadKey(store, bytes.Span, (time.Value, lastMs), layout, (_, entry, stored) => Add(entry.Span, stored));
+            return found;
+        }
+
+        for (; time <= toMs; time = WindowLayout.FindTime(store, time.Value + 1))
+        {
+            if (layout.TryGet(store, layout.AppendWindow(bytes.Reset(keyBytes), time.Value, 0).Span, out StoredValue stored))
+                Add(bytes.Span, stored);
+        }
+
+        return found;
+
+        void Add(ReadOnlySpan<byte> entry, StoredValue stored)
+        {
+            (long startMs, long endMs) = (layout.StartOf(entry), layout.TimeOf(entry) + sizeMs);
+            if (startMs <= toMs)
+                found.Add(new(new Windowed<TKey>(key, EpochTime.ToTime(startMs), EpochTime.ToTime(endMs)), values.Read(stored.Value)));
+        }
+    }
+
+    public override string ToString() => $"windows of {typeof(TValue)} by {typeof(TKey)}";
+}

@@ -1,0 +1,161 @@
+using Moldau.Client.Consuming;
+using Moldau.Protocol;
+using Moldau.Streams.Contract;
+using Moldau.Streams.Topologies;
+
+namespace Moldau.Streams.Tasks;
+
+/// <summary>Takes the records of its partitions in the order of their times, and passes each through the operators, depth first.</summary>
+internal sealed class StreamTask : IStreamTask
+{
+    private readonly TaskPlan plan;
+    private readonly ITaskHost host;
+    private readonly TaskContext task;
+    private readonly SourceQueue[] sources;
+    private readonly long cacheBytesMax;
+
+    public StreamTask(Topology topology, TaskPlan plan, TaskStart start, ITaskHost host)
+    {
+        (this.plan, this.host, cacheBytesMax) = (plan, host, start.CacheBytes);
+        var memory = new TaskMemory(start.Committed);
+        foreach ((string topic, StateCheck check) in plan.Checks)
+            check.Verify(topic, memory.Of(topic), topology.Forgotten);
+        task = new TaskContext(topology, start, host, memory);
+        foreach (Step step in plan.Steps)
+            step.Wire(new Node(task, step.Name));
+        sources = [.. task.Sources.OrderByDescending(static source => source.IsTable)];
+        Partitions = [.. sources.Select(static source => source.Partition)];
+        foreach (TaskOffset committed in start.Committed)
+            Source(committed.Partition).MoveTo(committed.Offset);
+    }
+
+    public TaskId Id => task.Id;
+
+    public IReadOnlyList<TopicPartition> Partitions { get; }
+
+    public TaskCounters Counters => task.Counters;
+
+    public long StreamTimeMs => sources.Select(static source => source.TimeMs).Append(-1).Max();
+
+    public bool NeedsCommit => task.NeedsCommit;
+
+    public int RunningCalls => task.RunningCalls;
+
+    public long NextWakeMs => task.Alarms.Count == 0 ? long.MaxValue : task.Alarms.Min(static alarm => alarm.WakeMs);
+
+    public void Add(in ConsumedRecord record) => Source(record.Partition).Add(record);
+
+    public int Buffered(TopicPartition partition) => Source(partition).Count;
+
+    public void SetPosition(TopicPartition partition, long? position, bool atEnd)
+    {
+        SourceQueue source = Source(partition);
+        source.IsAtEnd = atEnd;
+        if (position is null)
+            return;
+        long? before = source.NextOffset;
+        source.MoveTo(position.Value);
+        task.NeedsCommit |= source.NextOffset != before;
+    }
+
+    public int Process(int recordsMax)
+    {
+        int processed = 0;
+        for (; processed < recordsMax && task.FullOperators == 0 && Choose() is { } source; processed++)
+        {
+            task.NeedsCommit = true;
+            source.ProcessFirst(host);
+            task.Counters.Processed++;
+            EndStep();
+        }
+
+        return processed;
+    }
+
+    public void AdvanceWallTime(long nowMs)
+    {
+        task.WallTimeMs = nowMs;
+        foreach (IAlarm alarm in task.Alarms)
+        {
+            if (alarm.WakeMs > nowMs)
+                continue;
+            alarm.Ring();
+            EndStep();
+        }
+    }
+
+    public void Complete(AsyncCall call)
+    {
+        task.RunningCalls--;
+        ((OperatorCall)call).Finish();
+        EndStep();
+    }
+
+    public bool Flush()
+    {
+        // The results of running calls would change the caches again.
+        if (task.RunningCalls == 0)
+            FlushCaches();
+        return task.RunningCalls == 0;
+    }
+
+    public IReadOnlyList<TaskOffset> TakeOffsets()
+    {
+        Invariant.That(task.RunningCalls == 0);
+        task.NeedsCommit = false;
+        return
+        [
+            .. from source in sources
+            where source.NextOffset is not null
+            let state = plan.Checks[source.Partition.Topic].Entries
+            select new TaskOffset(source.Partition, source.NextOffset!.Value, task.Memory.Encode(source.TimeMs, state)),
+        ];
+    }
+
+    private SourceQueue Source(TopicPartition partition)
+    {
+        foreach (SourceQueue source in sources)
+        {
+            if (source.Partition == partition)
+                return source;
+        }
+
+        throw new ArgumentException($"the task {Id} does not read {partition}", nameof(partition));
+    }
+
+    /// <summary>Returns the partition with the earliest record; null if an earlier one may still come.</summary>
+    private SourceQueue? Choose()
+    {
+        SourceQueue? earliest = null;
+        long earliestMs = 0;
+        foreach (SourceQueue source in sources)
+        {
+            if (source.Count == 0 && source.IsAtEnd)
+                continue;
+            if (source.Count == 0 || source.PeekTime() is not { } timeMs)
+                return null;
+            if (earliest is null || timeMs < earliestMs)
+                (earliest, earliestMs) = (source, timeMs);
+        }
+
+        return earliest;
+    }
+
+    private void EndStep()
+    {
+        task.Resume(null);
+        if (task.CachedBytes >= cacheBytesMax)
+            FlushCaches();
+    }
+
+    private void FlushCaches()
+    {
+        foreach (ICache cache in task.Caches)
+            cache.Flush();
+        if (task.CachedBytes < cacheBytesMax)
+            return;
+        foreach (ICache cache in task.Caches)
+            cache.Clear();
+        task.CachedBytes = 0;
+    }
+}

@@ -1,0 +1,164 @@
+using System.Text;
+using Moldau.Client;
+using Moldau.Client.Consuming;
+using Moldau.Client.Producing;
+using Moldau.Protocol.Batches;
+using Moldau.Streams.Contract;
+using Moldau.Streams.Formats;
+using Moldau.Streams.Topologies;
+
+namespace Moldau.Streams.Tasks;
+
+/// <summary>Holds back work until the task is flushed.</summary>
+internal interface ICache
+{
+    void Flush();
+
+    /// <summary>Frees the memory, after all caches were flushed.</summary>
+    void Clear();
+}
+
+/// <summary>A call that knows how its operator continues.</summary>
+internal abstract class OperatorCall : AsyncCall
+{
+    public abstract void Finish();
+}
+
+/// <summary>An input record whose results are passed on later.</summary>
+internal sealed record Origin(ConsumedRecord Record, ReadOnlyMemory<RecordHeader> Headers);
+
+/// <summary>What the operators of a task share: the current record, the clocks, the host, and the handling of failures.</summary>
+internal sealed class TaskContext(Topology topology, TaskStart start, ITaskHost host, TaskMemory memory)
+{
+    private const int MessageCharsMax = 1000;
+
+    private readonly Dictionary<object, object> shared = new(ReferenceEqualityComparer.Instance);
+    private ConsumedRecord record;
+    private bool hasRecord;
+    private Origin? captured;
+
+    public TaskId Id => start.Id;
+
+    public GuardedHost Host { get; } = new(host);
+
+    public TaskMemory Memory => memory;
+
+    public TaskCounters Counters { get; } = new();
+
+    public List<SourceQueue> Sources { get; } = [];
+
+    /// <summary>Gets the caches in the order of their operators, so that one pass flushes all of them.</summary>
+    public List<ICache> Caches { get; } = [];
+
+    public List<IAlarm> Alarms { get; } = [];
+
+    public bool IsCaching { get; } = start.CacheBytes > 0;
+
+    public long CachedBytes { get; set; }
+
+    public long WallTimeMs { get; set; } = start.WallTimeMs;
+
+    /// <summary>Gets how far the time of a record may be ahead of the wall time.</summary>
+    public long FutureToleranceMs { get; } = start.ChecksFutureTimes ? topology.FutureToleranceMs : EpochTime.MaxMs;
+
+    public bool NeedsCommit { get; set; }
+
+    public int RunningCalls { get; set; }
+
+    /// <summary>Gets or sets the number of operators that can take no more records until a call has ended.</summary>
+    public int FullOperators { get; set; }
+
+    /// <summary>Gets whether all records that the brokers have are processed.</summary>
+    public bool IsCaughtUp => RunningCalls == 0 && Sources.TrueForAll(static source => source.IsAtEnd && source.Count == 0);
+
+    public ReadOnlyMemory<RecordHeader> Headers { get; private set; }
+
+    /// <summary>Returns this task's instance of something that the topology defines once.</summary>
+    public T Shared<T>(object definition, Func<T> create)
+        where T : class
+    {
+        if (!shared.TryGetValue(definition, out object? instance))
+            shared[definition] = instance = create();
+        return (T)instance;
+    }
+
+    public Outlet<T> Outlet<T>(Port<T> port) => Shared(port, () => new Outlet<T>(this));
+
+    /// <summary>Makes a record the current one.</summary>
+    public void Begin(in ConsumedRecord next)
+    {
+        (record, hasRecord, captured) = (next, true, null);
+        Headers = default;
+        if (next.Headers.Count == 0)
+            return;
+        var headers = new RecordHeader[next.Headers.Count];
+        int index = 0;
+        foreach (RecordHeader header in next.Headers)
+            headers[index++] = header;
+        Headers = headers;
+    }
+
+    public Origin? Capture() => hasRecord ? captured ??= new Origin(record, Headers) : null;
+
+    /// <summary>Returns the current record if results need it, for their headers or for a dead letter.</summary>
+    public Origin? CaptureIfUsed() => Headers.IsEmpty && topology.DeadLetterTopic is null ? null : Capture();
+
+    /// <summary>Makes a captured record the current one, or none.</summary>
+    public void Resume(Origin? origin) =>
+        (record, hasRecord, captured, Headers) = (origin?.Record ?? default, origin is not null, origin, origin?.Headers ?? default);
+
+    public void Start(OperatorCall call)
+    {
+        RunningCalls++;
+        Host.Start(call);
+    }
+
+    /// <summary>Sends a record to a sink or repartition topic, with the current headers.</summary>
+    public void Produce(string topic, int? partition, NullableBytes key, NullableBytes value, long timeMs)
+    {
+        var produced = new ProducerRecord(topic, key, value)
+        {
+            Partition = partition,
+            Timestamp = EpochTime.ToTime(timeMs),
+            Headers = Headers,
+        };
+        Host.Send(produced, null);
+        Counters.Produced++;
+        NeedsCommit = true;
+    }
+
+    public void Report(IncidentKind kind, string name, int expectedPartition = -1, Exception? exception = null)
+    {
+        Counters.Incidents[(int)kind]++;
+        Host.Report(new Incident(kind, name, record.Partition, hasRecord ? record.Offset : -1, expectedPartition, exception));
+    }
+
+    public bool IsFailureOfOperator(Exception e) => !Host.HasFailed && e is not (ProcessingException or SerdeNotReadyException);
+
+    /// <summary>Sends the current record to the dead letters, or throws.</summary>
+    public void Fail(string name, Exception failure)
+    {
+        if (!hasRecord)
+            throw new ProcessingException(name, null, null, failure);
+        if (topology.DeadLetterTopic is null || failure is OutOfMemoryException or KafkaException { IsRetriable: true })
+            throw new ProcessingException(name, record.Partition, record.Offset, failure);
+        string message = $"{failure.GetType().FullName}: {failure.Message}";
+        RecordHeader[] headers =
+        [
+            .. Headers.ToArray().Where(static header => !header.Key.Span.StartsWith("__dlq.errors."u8)),
+            Header("topic", record.Partition.Topic),
+            Header("partition", $"{record.Partition.Partition}"),
+            Header("offset", $"{record.Offset}"),
+            Header("timestamp", $"{record.TimestampMs}"),
+            Header("group", topology.ApplicationId),
+            Header("delivery.count", "1"),
+            Header("operator", name),
+            Header("message", message[..Math.Min(message.Length, MessageCharsMax)]),
+        ];
+        Host.Send(new ProducerRecord(topology.DeadLetterTopic, record.Key, record.Value) { Headers = headers }, null);
+        NeedsCommit = true;
+        Report(IncidentKind.DeadLetter, name, exception: failure);
+
+        static RecordHeader Header(string key, string value) => new($"__dlq.errors.{key}", Encoding.UTF8.GetBytes(value));
+    }
+}

@@ -1,0 +1,73 @@
+using Moldau.Client.Consuming;
+using Moldau.Client.Producing;
+using Moldau.Streams.Contract;
+using Moldau.Streams.Formats;
+
+namespace Moldau.Streams.Testing;
+
+/// <summary>Holds the topics, offsets and tasks of an application in memory. Its caller decides which task reads, commits or crashes next.</summary>
+internal sealed class MemoryApplication
+{
+    public MemoryApplication(Topology topology, TopologyDriverOptions options)
+    {
+        Options = options;
+        Now = options.Start ?? DateTimeOffset.UnixEpoch;
+        Start(topology);
+    }
+
+    public TopologyDriverOptions Options { get; }
+
+    public Topology Topology { get; private set; } = null!;
+
+    public MemoryTopics Topics { get; } = new();
+
+    public Dictionary<Protocol.TopicPartition, TaskOffset> Committed { get; } = [];
+
+    public Dictionary<StoreDescription, MemoryStore> GlobalStores { get; private set; } = [];
+
+    public List<MemoryTask> Tasks { get; } = [];
+
+    public List<Incident> Incidents { get; } = [];
+
+    public DateTimeOffset Now { get; set; }
+
+    public long NowMs => Now.ToUnixTimeMilliseconds();
+
+    private TaskLayout Layout { get; set; } = null!;
+
+    public int PartitionCount(string topic) => Layout.Partitions.TryGetValue(topic, out int count) ? count : Configured(topic);
+
+    /// <summary>Drops all tasks, and creates those of a topology from the changelogs and the committed offsets.</summary>
+    public void Start(Topology topology)
+    {
+        Layout = topology.Layout(topology.ExternalSourceTopics.ToDictionary(static topic => topic, Configured));
+        Topology = topology;
+        GlobalStores = topology.GlobalStores.ToDictionary(static store => store, store => Restore(store, Topics.Of(store.Topic)));
+        Tasks.Clear();
+        foreach (SubTopology sub in topology.SubTopologies)
+        {
+            for (int partition = 0; partition < Layout.Tasks[sub.Id]; partition++)
+                Tasks.Add(new MemoryTask(this, new TaskId(sub.Id, partition)));
+        }
+    }
+
+    public static MemoryStore Restore(StoreDescription description, IEnumerable<ConsumedRecord> changelog)
+    {
+        var store = new MemoryStore();
+        foreach (ConsumedRecord record in changelog)
+            description.Restore(store, record);
+        return store;
+    }
+
+    public void Append(in ProducerRecord record)
+    {
+        ConsumedRecord appended = Topics.Append(record, EpochTime.ToTime(NowMs));
+        foreach ((StoreDescription description, MemoryStore store) in GlobalStores)
+        {
+            if (description.Topic == record.Topic)
+                description.Restore(store, appended);
+        }
+    }
+
+    private int Configured(string topic) => Options.TopicPartitions.GetValueOrDefault(topic, Options.Partitions);
+}

@@ -1,0 +1,176 @@
+using System.Buffers;
+using Moldau.Client.Serialization;
+using Moldau.Streams.Contract;
+using Moldau.Streams.Formats;
+using Moldau.Streams.Operators;
+using Moldau.Streams.Stores;
+using Moldau.Streams.Tasks;
+
+namespace Moldau.Streams.Topologies;
+
+/// <summary>Collects the steps, stores and topics of an application, and gives internal topics the names that Kafka Streams gives them.</summary>
+internal sealed class Graph(string applicationId, SerdeSet serdes)
+{
+    private const int TopicCharsMax = 249;
+
+    private static readonly SearchValues<char> TopicChars = SearchValues.Create(
+        "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789._-"
+    );
+
+    private readonly List<Action> bindings = [];
+    private readonly HashSet<string> storeNames = [];
+    private bool isBuilt;
+
+    public string ApplicationId => applicationId;
+
+    public SerdeSet Serdes => serdes;
+
+    public List<Step> Steps { get; } = [];
+
+    public List<StoreDefinition> GlobalStores { get; } = [];
+
+    public List<RepartitionTopic> RepartitionTopics { get; } = [];
+
+    /// <summary>Gets the name that the application has given to each repartition topic.</summary>
+    public Dictionary<string, string> RepartitionNames { get; } = [];
+
+    /// <summary>Gets the serializers of the topics of the application, for the test driver.</summary>
+    public Dictionary<(SerializationContext Place, Type Type), object> TopicSerdes { get; } = [];
+
+    public static string CheckName(string name, string what)
+    {
+        ArgumentNullException.ThrowIfNull(name);
+        return name.Length is 0 or > TopicCharsMax || name is "." or ".." || name.AsSpan().ContainsAnyExcept(TopicChars)
+            ? throw new TopologyException($"'{name}' cannot be {what}: use 1 to {TopicCharsMax} ASCII letters, digits, '.', '_' and '-'")
+            : name;
+    }
+
+    public void CheckOpen()
+    {
+        if (isBuilt)
+            throw new InvalidOperationException("the topology is built already: add all operators before that");
+    }
+
+    /// <summary>Finds all serializers, and refuses further changes.</summary>
+    public void Seal()
+    {
+        CheckOpen();
+        foreach (Action bind in bindings)
+            bind();
+        isBuilt = true;
+    }
+
+    public Step Add(string kind, string? name, params Step[] inputs)
+    {
+        CheckOpen();
+        foreach (Step input in inputs)
+            CheckOwn(input.Graph);
+        var step = new Step(this, Steps.Count, name is null ? $"{kind}-{Steps.Count}" : $"{kind} {name}", inputs);
+        Steps.Add(step);
+        return step;
+    }
+
+    public void CheckOwn(Graph other)
+    {
+        if (other != this)
+            throw new TopologyException("streams and tables of different applications cannot be combined: connect them by a topic");
+    }
+
+    public BoundSerde<T> Bind<T>(SerdeChoice<T> choice, string topic, RecordPart part, bool isInternal)
+    {
+        var bound = new BoundSerde<T>(choice, new SerializationContext(topic, part), isInternal);
+        bindings.Add(() =>
+        {
+            bound.Resolve(serdes);
+            TopicSerdes[(bound.Place, typeof(T))] = bound;
+        });
+        return bound;
+    }
+
+    public StoreDefinition Store(string name, StoreLayout layout, string shape, string? globalTopic = null)
+    {
+        CheckOpen();
+        if (!storeNames.Add(CheckName(name, "the name of a store")))
+            throw new TopologyException($"two stores are named '{name}': give each its own name");
+        string topic = CheckName(globalTopic ?? $"{applicationId}-{name}-changelog", "a topic");
+        return new StoreDefinition(name, topic, layout, shape) { IsGlobal = globalTopic is not null };
+    }
+
+    public TypedStore<TKey, TValue> Typed<TKey, TValue>(StoreDefinition store, SerdeChoice<TKey> keys, SerdeChoice<TValue> values) =>
+        new(store, Bind(keys, store.Topic, RecordPart.Key, !store.IsGlobal), Bind(values, store.Topic, RecordPart.Value, !store.IsGlobal));
+
+    /// <summary>Returns a store with one value for each key, which can be queried.</summary>
+    public TypedStore<TKey, TValue> KeyValueStore<TKey, TValue>(
+        string name,
+        SerdeChoice<TKey> keys,
+        SerdeChoice<TValue> values,
+        string? globalTopic = null
+    )
+    {
+        TypedStore<TKey, TValue> store = Typed(Store(name, KeyValueLayout.Instance, "values by key", globalTopic), keys, values);
+        store.Definition.Query = new KeyValueQuery<TKey, TValue>(store);
+        return store;
+    }
+
+    public string RepartitionTopic(string name, string suffix = "repartition", int? partitions = null)
+    {
+        CheckOpen();
+        string topic = CheckName($"{applicationId}-{CheckName(name, "the name of a repartition topic")}-{suffix}", "a topic");
+        if (!RepartitionNames.TryAdd(topic, name))
+            throw new TopologyException($"two repartition topics are named '{name}': give each its own name");
+        RepartitionTopics.Add(new RepartitionTopic(topic, partitions));
+        return topic;
+    }
+
+    public Port<Message<TKey, TValue>> Source<TKey, TValue>(
+        string topic,
+        SerdeChoice<TKey> keys,
+        SerdeChoice<TValue> values,
+        Func<TValue, DateTimeOffset>? time = null,
+        bool isTable = false
+    )
+    {
+        if (Steps.Exists(step => step.SourceTopic == topic))
+            throw new TopologyException($"the topic '{topic}' is read twice: keep its stream in a variable, which can feed many operators");
+        bool isInternal = RepartitionNames.ContainsKey(CheckName(topic, "a topic"));
+        var output = new Port<Message<TKey, TValue>>(Add("source", topic));
+        var source = new SourceDefinition<TKey, TValue>(
+            Bind(keys, topic, RecordPart.Key, isInternal),
+            Bind(values, topic, RecordPart.Value, isInternal)
+        )
+        {
+            Time = time,
+            IsTable = isTable,
+            IsInternal = isInternal,
+        };
+        output.Step.SourceTopic = topic;
+        output.Step.Wire = node =>
+        {
+            if (node.Task.Id.Partition < node.Task.Host.PartitionCount(topic))
+                node.Task.Sources.Add(new SourceQueue<TKey, TValue>(node, source, node.Outlet(output), output.Step.IsCopartitioned));
+        };
+        return output;
+    }
+
+    public void Sink<TKey, TValue>(Port<Message<TKey, TValue>> input, string topic, SerdeChoice<TKey> keys, SerdeChoice<TValue> values)
+    {
+        bool isInternal = RepartitionNames.ContainsKey(CheckName(topic, "a topic"));
+        Step step = Add("sink", topic, input.Step);
+        BoundSerde<TKey> boundKeys = Bind(keys, topic, RecordPart.Key, isInternal);
+        BoundSerde<TValue> boundValues = Bind(values, topic, RecordPart.Value, isInternal);
+        step.SinkTopic = topic;
+        step.Wire = node => node.Listen(input, new Sink<TKey, TValue>(node, boundKeys, boundValues).Receive);
+    }
+
+    /// <summary>Passes records through a new repartition topic.</summary>
+    public Port<Message<TKey, TValue>> Through<TKey, TValue>(
+        Port<Message<TKey, TValue>> input,
+        string topic,
+        SerdeChoice<TKey> keys,
+        SerdeChoice<TValue> values
+    )
+    {
+        Sink(input, topic, keys, values);
+        return Source(topic, keys, values);
+    }
+}
