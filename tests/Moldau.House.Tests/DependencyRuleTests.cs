@@ -38,6 +38,7 @@ public sealed class DependencyRuleTests
         ["Moldau.Client.Schemas"] = ["Moldau.Client", "Moldau.Schemas"],
         ["Moldau.Client.ApacheAvro"] = ["Moldau.Client.Schemas"],
         ["Moldau.Streams"] = ["Moldau.Client"],
+        ["Moldau.Streams.Hosting"] = ["Moldau.Client.Hosting", "Moldau.Streams"],
         ["Moldau.Registry.Hosting"] = ["Moldau.Client", "Moldau.Registry"],
         ["Moldau.Operations"] = ["Moldau.Client", "Moldau.Client.Schemas", "Moldau.Insight", "Moldau.Registry.Hosting"],
         ["Moldau.Broker"] =

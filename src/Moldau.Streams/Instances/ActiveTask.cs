@@ -1,0 +1,193 @@
+using System.Runtime.ExceptionServices;
+using Moldau.Client.Admin;
+using Moldau.Client.Consuming;
+using Moldau.Client.Producing;
+using Moldau.Protocol;
+using Moldau.Streams.Contract;
+using Moldau.Streams.Disk;
+
+namespace Moldau.Streams.Instances;
+
+/// <summary>Holds a store of a running task with its uncommitted writes.</summary>
+internal sealed class TaskStore(KeptStore kept)
+{
+    public KeptStore Kept => kept;
+
+    public UncommittedStore Writes { get; } = new(kept.Disk);
+
+    public string MarkKey { get; } = ChangelogMarks.KeyOf(kept.Description.Name);
+
+    /// <summary>Gets or sets the last record of the changelog that was sent since the last commit.</summary>
+    public Delivery? LastSent { get; set; }
+
+    /// <summary>Gets or sets the offset behind the last delivered record of the changelog.</summary>
+    public long End { get; set; } = kept.Disk.Checkpoint.Progress;
+}
+
+/// <summary>Holds what the tasks of a thread share.</summary>
+internal sealed record ThreadParts(Session Session, Consumer Consumer, Outbox Outbox, CallRunner Calls, IncidentLog Incidents, Action Wake);
+
+/// <summary>
+/// Represents one life of a task on a thread, from its claim of the stores until it is dropped. After an abort another one begins. Used by the
+/// thread only, except for <see cref="Prepare"/> and <see cref="Fail"/>.
+/// </summary>
+internal sealed class ActiveTask : ITaskHost
+{
+    private readonly ThreadParts thread;
+    private readonly InstanceContext context;
+    private readonly StateClaim claim;
+    private readonly CancellationTokenSource dropped = new();
+    private readonly long createdAt;
+    private readonly TaskCounters counted = new();
+    private volatile TaskOrigin? origin;
+    private volatile ExceptionDispatchInfo? failure;
+    private bool hasUncommitted;
+
+    public ActiveTask(TaskId id, ThreadParts thread)
+    {
+        (this.thread, context) = (thread, thread.Session.Context);
+        Kept = thread.Session.State.Tasks[id];
+        Partitions = [.. thread.Session.Plan.PartitionsOf(id)];
+        createdAt = context.Time.GetTimestamp();
+        claim = new StateClaim(id, thread.Wake);
+        thread.Session.Keeper.Add(claim);
+    }
+
+    public TaskId Id => Kept.Id;
+
+    public KeptTask Kept { get; }
+
+    public TopicPartition[] Partitions { get; }
+
+    /// <summary>Gets the task; null until <see cref="TryStart"/> has succeeded.</summary>
+    public IStreamTask? Core { get; private set; }
+
+    public TaskStore[] Stores { get; private set; } = [];
+
+    public bool IsDropped => dropped.IsCancellationRequested;
+
+    /// <summary>Gets whether the task cannot start, and has to be replaced by another one.</summary>
+    public bool IsVoid => claim.IsVoid;
+
+    public bool NeedsCommit => Core is not null && (hasUncommitted || Core.NeedsCommit);
+
+    public void Prepare(TaskOrigin found, RestoreGoal[] goals)
+    {
+        origin = found;
+        claim.Goals = goals;
+        thread.Session.Keeper.Notify();
+    }
+
+    public void Fail(Exception reason)
+    {
+        failure = ExceptionDispatchInfo.Capture(reason);
+        thread.Wake();
+    }
+
+    /// <summary>Starts the task if its stores are restored, and sets the positions of its partitions.</summary>
+    /// <exception cref="Exception">Why it cannot start.</exception>
+    public bool TryStart()
+    {
+        failure?.Throw();
+        if (!claim.IsGranted)
+            return false;
+        if (origin!.Committed.Count == 0 && Kept.Stores.Any(static store => !store.Disk.IsEmpty))
+            context.Logger.StateWithoutOffsets(context.ApplicationId, Id);
+        Stores = [.. Kept.Stores.Select(static store => new TaskStore(store))];
+        var start = new TaskStart(Id, origin.Committed, context.WallTimeMs) { CacheBytes = thread.Session.TaskCacheBytes };
+        Core = context.Topology.CreateTask(start, this);
+        foreach (TopicPartition partition in Partitions)
+        {
+            thread.Consumer.Seek(partition, origin.Positions[partition]);
+            Core.SetPosition(partition, origin.Positions[partition], atEnd: false);
+        }
+
+        // Where the group begins must be committed, or the next owner would begin at a later end.
+        hasUncommitted |= origin.Committed.Count < Partitions.Length;
+        foreach (KeptStore store in Kept.Stores)
+            store.IsServing = true;
+        claim.IsInUse = true;
+        context.Logger.TaskRuns(context.ApplicationId, Id, context.Time.GetElapsedTime(createdAt));
+        return true;
+    }
+
+    /// <summary>
+    /// Returns the offsets to commit, after all records were delivered. They are committed also if only timers have run: the group checks with
+    /// them that the task still belongs to this member.
+    /// </summary>
+    public async Task<IEnumerable<CommittedOffset>> TakeOffsetsAsync()
+    {
+        IReadOnlyList<TaskOffset> offsets = Core!.TakeOffsets();
+        Invariant.That(offsets.Count == Partitions.Length);
+        foreach (TaskStore store in Stores)
+        {
+            // A broker may confirm a repeated batch without its offset. A checkpoint that is too low only restores records again.
+            if (store.LastSent is { } last)
+                store.End = Math.Max(store.End, (await last).Offset + 1);
+            store.LastSent = null;
+        }
+
+        return offsets.Select(
+            (offset, index) =>
+                new CommittedOffset(
+                    offset.Partition,
+                    offset.Offset,
+                    Metadata: index > 0 ? offset.Metadata : ChangelogMarks.Insert(offset.Metadata, Stores)
+                )
+        );
+    }
+
+    /// <summary>Makes the writes part of the committed state, after the commit has succeeded.</summary>
+    public void Committed()
+    {
+        hasUncommitted = false;
+        foreach (TaskStore store in Stores)
+            store.Writes.Commit(store.Kept.Disk.Checkpoint.With(0, store.End));
+        TaskCounters now = Core!.Counters;
+        StreamsTelemetry.Processed.Add(now.Processed - counted.Processed, context.Tag);
+        StreamsTelemetry.Produced.Add(now.Produced - counted.Produced, context.Tag);
+        (counted.Processed, counted.Produced) = (now.Processed, now.Produced);
+    }
+
+    /// <summary>Forgets the uncommitted writes, cancels the running calls and returns the stores.</summary>
+    public void Drop()
+    {
+        foreach (TaskStore store in Stores)
+            store.Kept.IsServing = false;
+        (Core, Stores) = (null, []);
+        claim.IsReleased = true;
+        thread.Session.Keeper.Notify();
+        dropped.Cancel();
+    }
+
+    IOrderedStore ITaskHost.OpenStore(StoreDescription store) => Find(store).Writes;
+
+    IOrderedReader ITaskHost.OpenGlobalStore(StoreDescription store) =>
+        thread.Session.State.Globals.First(kept => kept.Description == store);
+
+    int ITaskHost.PartitionCount(string topic) => thread.Session.Topics.ByName[topic].Partitions;
+
+    void ITaskHost.Send(in ProducerRecord record, StoreDescription? changelogOf)
+    {
+        hasUncommitted = true;
+        thread.Outbox.Add(record, changelogOf is null ? null : Find(changelogOf));
+    }
+
+    void ITaskHost.Start(AsyncCall call) => thread.Calls.Start(this, call, dropped.Token);
+
+    void ITaskHost.Report(in Incident incident) => thread.Incidents.Report(incident);
+
+    IDisposable? ITaskHost.BeginRecord(in ConsumedRecord record) =>
+        StreamsTelemetry.Source.HasListeners() ? thread.Consumer.BeginProcessing(record) : null;
+
+    private TaskStore Find(StoreDescription description)
+    {
+        foreach (TaskStore store in Stores)
+        {
+            if (store.Kept.Description == description)
+                return store;
+        }
+
+        throw new ArgumentException($"task {Id} has no store '{description.Name}'", nameof(description));
+    }
+}

@@ -1,0 +1,39 @@
+using Moldau.Client.Waiting;
+using Moldau.Streams.Contract;
+
+namespace Moldau.Streams.Instances;
+
+/// <summary>Counts records that were dropped or are suspicious, and logs some of each kind and operator. Used by one thread.</summary>
+internal sealed class IncidentLog(InstanceContext context)
+{
+    private readonly Dictionary<(IncidentKind, string), (LogThrottle Log, string Kind)> known = [];
+
+    public void Report(in Incident incident)
+    {
+        if (!known.TryGetValue((incident.Kind, incident.Operator), out (LogThrottle Log, string Kind) entry))
+            known[(incident.Kind, incident.Operator)] = entry = (new LogThrottle(context.Time), StreamsTelemetry.NameOf(incident.Kind));
+        StreamsTelemetry.Incidents.Add(1, context.Tag, new("kind", entry.Kind), new("operator", incident.Operator));
+        if (entry.Log.ShouldLog())
+            context.Logger.RecordIncident(
+                incident.Exception,
+                context.ApplicationId,
+                incident.Operator,
+                incident.Partition,
+                incident.Offset,
+                Explain(incident)
+            );
+    }
+
+    private string Explain(in Incident incident) =>
+        incident.Kind switch
+        {
+            IncidentKind.Late => "a record is too late for its window. A longer grace would include it",
+            IncidentKind.NullKeyOrValue => "a record was dropped, because it has no key or no value",
+            IncidentKind.InvalidTime => "a record was dropped, because its time is negative",
+            IncidentKind.FutureTime => "the time of a record is far in the future, and closes no windows",
+            IncidentKind.WrongPartition =>
+                $"the key belongs in partition {incident.ExpectedPartition}, so that the record may miss its partner. Its producer needs Java's partitioner (in Confluent.Kafka: partitioner=murmur2_random), or the stream needs Repartition",
+            IncidentKind.DeadLetter => $"a record has failed, and was sent to {context.Topology.DeadLetterTopic}",
+            _ => $"{incident.Kind}",
+        };
+}

@@ -1,0 +1,105 @@
+using Moldau.Client.Waiting;
+using Moldau.Streams.Assignment;
+using Moldau.Streams.Contract;
+using Moldau.Streams.Disk;
+
+namespace Moldau.Streams.Instances;
+
+/// <summary>Finds the partitions of a store for queries, and reads their committed state. Thread-safe.</summary>
+internal sealed class StoreAccess
+{
+    private const int Global = -1;
+
+    private readonly Func<Session?> current;
+    private readonly int subTopology;
+
+    /// <exception cref="ArgumentException">The topology has no such store.</exception>
+    public StoreAccess(Topology topology, string store, Func<Session?> current)
+    {
+        this.current = current;
+        (StoreDescription Store, int SubTopology)[] all =
+        [
+            .. topology.SubTopologies.SelectMany(static sub => sub.Stores, static (sub, each) => (each, sub.Id)),
+            .. topology.GlobalStores.Select(static each => (each, Global)),
+        ];
+        (Store, subTopology) = Array.Find(all, each => each.Store.Name == store);
+        if (Store is null)
+            throw new ArgumentException(
+                $"there is no store '{store}', only: {string.Join(", ", all.Select(static each => each.Store.Name))}",
+                nameof(store)
+            );
+    }
+
+    public StoreDescription Store { get; }
+
+    private Session Session =>
+        current() ?? throw new StateUnavailableException($"'{Store.Name}' cannot be read: the instance does not run");
+
+    public async ValueTask<int> PartitionOfAsync<TKey>(IStoreQuery<TKey> query, TKey key, CancellationToken cancellation) =>
+        subTopology == Global
+            ? Global
+            : await WithSchemasAsync(() => query.PartitionOf(key, Session.Topics.Layout.Tasks[subTopology]), cancellation);
+
+    public async ValueTask<KeyLocation> LocateAsync<TKey>(IStoreQuery<TKey> query, TKey key, CancellationToken cancellation) =>
+        Locate(await PartitionOfAsync(query, key, cancellation));
+
+    public List<int> LocalPartitions() =>
+        subTopology == Global
+            ? [Global]
+            : [.. Enumerable.Range(0, Session.Topics.Layout.Tasks[subTopology]).Where(partition => Locate(partition).IsLocal)];
+
+    public ValueTask<T> ReadAsync<T>(int partition, Func<IOrderedReader, T> read, CancellationToken cancellation) =>
+        WithSchemasAsync(() => Read(partition, read), cancellation);
+
+    private static async ValueTask<T> WithSchemasAsync<T>(Func<T> query, CancellationToken cancellation)
+    {
+        while (true)
+        {
+            cancellation.ThrowIfCancellationRequested();
+            try
+            {
+                return query();
+            }
+            catch (SerdeNotReadyException e)
+            {
+                await e.Ready.OrCancelled(cancellation);
+            }
+        }
+    }
+
+    private T Read<T>(int partition, Func<IOrderedReader, T> read)
+    {
+        LocalState state = Session.State;
+        KeptStore[] stores = partition == Global ? state.Globals : state.Tasks[new TaskId(subTopology, partition)].Stores;
+        StoreDamagedException? damage = null;
+        try
+        {
+            if (stores.First(store => store.Description == Store).Read(read, out T? result))
+                return result!;
+        }
+        catch (StoreDamagedException e)
+        {
+            // Its owner finds that too, and has it restored.
+            damage = e;
+        }
+
+        KeyLocation location = Locate(partition);
+        string reason = location.IsLocal ? "is being restored" : $"belongs to {location.Endpoint ?? "another instance"}";
+        throw new StateUnavailableException(
+            partition == Global ? $"'{Store.Name}' {reason}" : $"partition {partition} of '{Store.Name}' {reason}",
+            location,
+            damage
+        );
+    }
+
+    private KeyLocation Locate(int partition)
+    {
+        Session session = Session;
+        InstanceAddress owner =
+            partition == Global
+                ? session.Address
+                : session.Placement?.GetValueOrDefault(new TaskId(subTopology, partition))
+                    ?? throw new StateUnavailableException($"'{Store.Name}' cannot be read: the instance has no assignment yet");
+        return new KeyLocation(partition, owner.Id == session.Address.Id, owner.Endpoint.Length > 0 ? owner.Endpoint : null);
+    }
+}

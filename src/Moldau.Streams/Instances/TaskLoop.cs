@@ -1,0 +1,231 @@
+using Moldau.Client;
+using Moldau.Client.Consuming;
+using Moldau.Client.Waiting;
+using Moldau.Protocol;
+using Moldau.Protocol.Transport;
+using Moldau.Streams.Contract;
+using Moldau.Streams.Disk;
+
+namespace Moldau.Streams.Instances;
+
+/// <summary>
+/// Runs one thread of an instance: a member of the group with its consumer, its producer and its tasks. It polls, processes and commits.
+/// </summary>
+/// <remarks>
+/// All temporary failures have one remedy, also a fenced producer and a commit whose outcome is unknown: the tasks are dropped with their
+/// uncommitted writes, and start again as they would on another instance, from the stable offsets and the changelogs.
+/// </remarks>
+internal sealed class TaskLoop : IRebalanceListener
+{
+    // Below this, records wait for the commit, so that a transaction is open for milliseconds only.
+    private const int SendBytes = 256 * 1024;
+
+    private static readonly TimeSpan PollMin = TimeSpan.FromMilliseconds(1),
+        FetchPoll = TimeSpan.FromMilliseconds(25),
+        IdlePoll = TimeSpan.FromSeconds(1);
+
+    private readonly InstanceContext context;
+    private readonly CancellationToken ending,
+        abandon;
+    private readonly ConsumerOptions options;
+    private readonly Consumer consumer;
+    private readonly Signal work;
+    private readonly ThreadParts parts;
+    private readonly TaskSet tasks;
+    private readonly GroupMembership membership;
+    private readonly ThreadOutput output;
+    private readonly RepartitionPurge purge;
+    private readonly ThreadCommit commit;
+    private readonly Backoff backoff;
+    private bool hasMore;
+
+    /// <param name="session">The session.</param>
+    /// <param name="number">The number of the thread, from 1.</param>
+    /// <param name="ending">Ends the loop after a last commit.</param>
+    /// <param name="abandon">Gives up that commit.</param>
+    public TaskLoop(Session session, int number, CancellationToken ending, CancellationToken abandon)
+    {
+        (context, this.ending, this.abandon) = (session.Context, ending, abandon);
+        membership = new GroupMembership(session, number, () => tasks!.Ids);
+        options = context.Clients.MemberOf(session.Address.Id, number, membership);
+        consumer = new Consumer(context.Client, options);
+        work = new Signal(context.Time);
+        parts = new ThreadParts(session, consumer, new Outbox(), new CallRunner(context, Wake), new IncidentLog(context), Wake);
+        tasks = new TaskSet(parts, ending);
+        output = new ThreadOutput(context.Client, context.Clients.ProducerOf(session.Address.Id, number), consumer, parts.Outbox);
+        purge = new RepartitionPurge(context, ending);
+        commit = new ThreadCommit(parts, tasks, output, purge, work);
+        backoff = new Backoff(context.Scheduler, InstanceContext.RetryPause / 10, 5 * InstanceContext.RetryPause);
+    }
+
+    /// <inheritdoc cref="GroupMembership.Active"/>
+    public TaskId[]? Assigned => membership.Active;
+
+    public async Task RunAsync()
+    {
+        using CancellationTokenRegistration waking = ending.Register(Wake),
+            giving = abandon.Register(Wake);
+        bool isReplaced = false;
+        try
+        {
+            consumer.Subscribe(parts.Session.Plan.Sources.Select(static source => source.Topic), this);
+            while (!ending.IsCancellationRequested)
+                await TryAsync(StepAsync);
+            await TryAsync(CommitAsync);
+        }
+        catch (KafkaException e)
+            when (e.Code == ErrorCode.FencedInstanceId || e.InnerException is KafkaException { Code: ErrorCode.FencedInstanceId })
+        {
+            isReplaced = true;
+            throw new KafkaException(
+                ErrorCode.FencedInstanceId,
+                $"another instance has joined as '{options.GroupInstanceId}': it has a copy of the state in {parts.Session.Disk.Folder.Name}, or the same GroupInstanceId. Delete the file 'instance' in a copy",
+                e
+            );
+        }
+        finally
+        {
+            await AbortAsync();
+            await consumer.CloseAsync(CancellationToken.None);
+            if (!isReplaced)
+                await membership.LeaveAsync(options);
+            context.Problems.Clear(this, isSolved: false);
+        }
+    }
+
+    public ValueTask AssignedAsync(IReadOnlyList<TopicPartition> partitions, CancellationToken cancellation)
+    {
+        foreach (TopicPartition partition in partitions)
+        {
+            consumer.Pause(partition);
+            // Any position keeps the consumer from looking for one. The task sets it when it starts.
+            consumer.Seek(partition, 0);
+        }
+
+        tasks.Add((membership.Active ?? []).Except(tasks.Ids).ToList());
+        return default;
+    }
+
+    public async ValueTask RevokedAsync(IReadOnlyList<TopicPartition> partitions, CancellationToken cancellation)
+    {
+        HashSet<TopicPartition> revoked = [.. partitions];
+        try
+        {
+            await CommitAsync();
+        }
+        finally
+        {
+            // After a failure, which the poll throws, the other tasks start again too.
+            tasks.Drop(task => task.Partitions.Any(revoked.Contains));
+        }
+    }
+
+    public async ValueTask LostAsync(IReadOnlyList<TopicPartition> partitions, CancellationToken cancellation)
+    {
+        membership.Lose();
+        await AbortAsync();
+    }
+
+    private void Wake()
+    {
+        consumer.Wake();
+        work.Set();
+    }
+
+    private async Task StepAsync()
+    {
+        await output.OpenAsync(ending);
+        tasks.Feed(await consumer.PollAsync(hasMore ? TimeSpan.Zero : PollTimeout(), CancellationToken.None));
+        membership.Review(consumer);
+        tasks.StartRestored();
+        hasMore = tasks.MaintainStores() && tasks.Process();
+        tasks.LimitBuffers();
+        if ((tasks.NeedsCommit && commit.DueIn <= TimeSpan.Zero) || tasks.UncommittedBytes > context.Memory.Uncommitted)
+            await CommitAsync();
+        // Slow calls must not keep a transaction open beyond its timeout.
+        else if (output.IsTransactional ? parts.Outbox.Bytes >= SendBytes && !tasks.HasRunningCalls : parts.Outbox.Count > 0)
+            await output.SendAsync(abandon);
+        else if (membership.Active is not null && tasks.IsIdle)
+            Recovered();
+        purge.BeginIfDue();
+        // Polls complete at once while there are records, and other loops need the thread too.
+        await Task.Yield();
+    }
+
+    private TimeSpan PollTimeout()
+    {
+        TimeSpan timeout = tasks.AwaitsFetch ? FetchPoll : IdlePoll;
+        if (tasks.NeedsCommit && commit.DueIn < timeout)
+            timeout = commit.DueIn;
+        if (tasks.NextWakeMs - context.WallTimeMs is long wakeMs && wakeMs < timeout.TotalMilliseconds)
+            timeout = TimeSpan.FromMilliseconds(Math.Max(0, wakeMs));
+        return timeout > PollMin ? timeout : PollMin;
+    }
+
+    private async Task CommitAsync()
+    {
+        if (await commit.RunAsync(abandon))
+            Recovered();
+        // Calls that were completed for the commit have made room for buffered records.
+        hasMore = true;
+    }
+
+    private void Recovered()
+    {
+        backoff.Reset();
+        context.Problems.Clear(this);
+    }
+
+    private async Task TryAsync(Func<Task> step)
+    {
+        try
+        {
+            await step();
+        }
+        catch (KafkaException e) when (!tasks.Ids.Any() && membership.TryWaitFor(e))
+        {
+            await context.Scheduler.PauseAsync(InstanceContext.RetryPause, ending);
+        }
+        catch (Exception e) when (e is StoreDamagedException || (e is KafkaException failure && ProblemBoard.IsTemporary(failure)))
+        {
+            await RestartAsync(e);
+        }
+        catch (SerdeNotReadyException e)
+        {
+            await RestartTasksAsync();
+            await TryAsync(() => e.Ready.OrCancelled(ending));
+        }
+        catch (OperationCanceledException) when (ending.IsCancellationRequested)
+        {
+            if (tasks.NeedsCommit)
+                context.Logger.StepFailed(
+                    context.ApplicationId,
+                    "the last commit",
+                    $"it has not ended within {context.Options.StopTimeout} (StopTimeout)"
+                );
+            await AbortAsync();
+        }
+    }
+
+    private async Task RestartAsync(Exception reason)
+    {
+        StreamsTelemetry.Restarts.Add(1, context.Tag);
+        context.Problems.Raise(this, $"the tasks go back to their last commit: {reason.Message}");
+        await RestartTasksAsync();
+        await context.Scheduler.PauseAsync(backoff.Next(), ending);
+    }
+
+    private async Task RestartTasksAsync()
+    {
+        List<TaskId> ids = await AbortAsync();
+        if (!ending.IsCancellationRequested)
+            tasks.Add(ids);
+    }
+
+    private async Task<List<TaskId>> AbortAsync()
+    {
+        List<TaskId> ids = tasks.Drop(static _ => true);
+        await output.CloseAsync();
+        return ids;
+    }
+}

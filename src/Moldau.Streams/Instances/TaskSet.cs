@@ -1,0 +1,160 @@
+using Moldau.Client.Consuming;
+using Moldau.Protocol;
+using Moldau.Streams.Contract;
+using Moldau.Streams.Disk;
+
+namespace Moldau.Streams.Instances;
+
+/// <summary>Holds the tasks of a thread, and feeds those that run. Only partitions of running tasks are not paused.</summary>
+internal sealed class TaskSet(ThreadParts thread, CancellationToken ending)
+{
+    private const int RecordsPerTurn = 1000,
+        BufferedRecordsMax = 2000,
+        BufferedBytesMax = 1 << 20;
+
+    private readonly InstanceContext context = thread.Session.Context;
+    private readonly WriteBudget budget = new(thread.Session.Context.Memory.CommittedWrites);
+    private readonly List<ActiveTask> starting = [];
+    private readonly Dictionary<TopicPartition, Input> inputs = [];
+    private readonly Dictionary<TopicPartition, long> starts = [];
+
+    public List<ActiveTask> Running { get; } = [];
+
+    public IEnumerable<TaskId> Ids => Running.Concat(starting).Select(static task => task.Id);
+
+    public bool NeedsCommit => Running.Exists(static task => task.NeedsCommit);
+
+    /// <summary>Gets whether all tasks run, and have committed all records of their partitions.</summary>
+    public bool IsIdle => starting.Count == 0 && !NeedsCommit && inputs.Values.All(static input => input.IsAtEnd);
+
+    public bool HasRunningCalls => Running.Exists(static task => task.Core!.RunningCalls > 0);
+
+    public long UncommittedBytes => thread.Outbox.Bytes + Running.Sum(static task => task.Stores.Sum(static store => store.Writes.Bytes));
+
+    /// <summary>Gets whether a task has records, and waits to hear from its other partitions. An empty fetch does not end a poll.</summary>
+    public bool AwaitsFetch => inputs.Any(static input => input.Value.Core.RunningCalls == 0 && input.Value.Core.Buffered(input.Key) > 0);
+
+    public long NextWakeMs => Running.Count == 0 ? long.MaxValue : Running.Min(static task => task.Core!.NextWakeMs);
+
+    /// <summary>Begins to restore tasks, whose partitions are assigned and paused.</summary>
+    public void Add(IEnumerable<TaskId> ids)
+    {
+        ActiveTask[] added = [.. ids.Select(id => new ActiveTask(id, thread))];
+        if (added.Length == 0)
+            return;
+        starting.AddRange(added);
+        _ = context.Scheduler.Start("streams startup", () => new TaskStartup(context, added, starts).RunAsync(ending));
+    }
+
+    /// <summary>Drops tasks with their uncommitted work, and returns their ids.</summary>
+    public List<TaskId> Drop(Predicate<ActiveTask> which)
+    {
+        List<ActiveTask> dropped = [.. Running.FindAll(which), .. starting.FindAll(which)];
+        if (dropped.Count == 0)
+            return [];
+        HashSet<TopicPartition> assigned = [.. thread.Consumer.Assignment];
+        foreach (ActiveTask task in dropped)
+        {
+            Running.Remove(task);
+            starting.Remove(task);
+            foreach (TopicPartition partition in task.Partitions.Where(inputs.Remove).Where(assigned.Contains))
+                thread.Consumer.Pause(partition);
+            task.Drop();
+        }
+
+        return dropped.ConvertAll(static task => task.Id);
+    }
+
+    /// <summary>Starts the tasks whose stores are restored.</summary>
+    public void StartRestored()
+    {
+        if (starting.Count == 0)
+            return;
+        Add(Drop(static task => task.Core is null && task.IsVoid));
+        foreach (ActiveTask task in starting.ToArray().Where(static task => task.TryStart()))
+        {
+            starting.Remove(task);
+            Running.Add(task);
+            foreach (TopicPartition partition in task.Partitions)
+                inputs[partition] = new Input(task.Core!);
+        }
+    }
+
+    /// <summary>Gives the records of a poll, and the positions after it, to the tasks.</summary>
+    public void Feed(IReadOnlyList<ConsumedRecord> records)
+    {
+        Input? input = null;
+        TopicPartition last = default;
+        for (int i = 0; i < records.Count; i++)
+        {
+            ConsumedRecord record = records[i];
+            if (input is null || record.Partition != last)
+                input = inputs[last = record.Partition];
+            input.RecordBytes += (record.Key.Length + record.Value.Length - input.RecordBytes) / 16;
+            input.Core.Add(record);
+        }
+
+        foreach ((TopicPartition partition, Input each) in inputs)
+        {
+            long? position = thread.Consumer.Position(partition);
+            each.IsAtEnd = position >= thread.Consumer.EndOffset(partition);
+            each.Core.SetPosition(partition, position, each.IsAtEnd);
+        }
+    }
+
+    /// <summary>Lets the stores write to the disk. Returns whether they have room for more.</summary>
+    public bool MaintainStores()
+    {
+        long nowMs = context.Time.GetUtcNow().ToUnixTimeMilliseconds();
+        foreach (ActiveTask task in Running)
+        {
+            foreach (KeptStore store in task.Kept.Stores)
+            {
+                store.Touch(nowMs);
+                store.Disk.Maintain();
+            }
+        }
+
+        return budget.Apply(Running.SelectMany(static task => task.Kept.Stores, static (_, store) => store.Disk));
+    }
+
+    /// <summary>Gives each task a turn. Returns whether one of them could go on at once.</summary>
+    public bool Process()
+    {
+        bool hasMore = false;
+        long nowMs = context.WallTimeMs;
+        foreach (ActiveTask task in Running)
+            task.Core!.AdvanceWallTime(nowMs);
+        thread.Calls.CompleteEnded();
+        foreach (ActiveTask task in Running)
+            hasMore |= task.Core!.Process(RecordsPerTurn) == RecordsPerTurn;
+        return hasMore;
+    }
+
+    /// <summary>Pauses the partitions of which tasks have enough records, and resumes the others.</summary>
+    public void LimitBuffers()
+    {
+        foreach ((TopicPartition partition, Input input) in inputs)
+        {
+            int buffered = input.Core.Buffered(partition);
+            bool isFull = buffered >= BufferedRecordsMax || buffered * input.RecordBytes >= BufferedBytesMax;
+            if (isFull && !input.IsPaused)
+                thread.Consumer.Pause(partition);
+            else if (!isFull && input.IsPaused)
+                thread.Consumer.Resume(partition);
+            input.IsPaused = isFull;
+        }
+    }
+
+    private sealed class Input(IStreamTask core)
+    {
+        public IStreamTask Core => core;
+
+        public bool IsPaused { get; set; } = true;
+
+        public bool IsAtEnd { get; set; }
+
+        /// <summary>Gets or sets the mean size of the latest records.</summary>
+        public long RecordBytes { get; set; }
+    }
+}

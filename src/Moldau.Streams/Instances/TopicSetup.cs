@@ -1,0 +1,216 @@
+using System.Globalization;
+using Moldau.Client;
+using Moldau.Client.Admin;
+using Moldau.Client.Clusters;
+using Moldau.Client.Consuming;
+using Moldau.Protocol;
+using Moldau.Protocol.Transport;
+using Moldau.Streams.Contract;
+
+namespace Moldau.Streams.Instances;
+
+/// <summary>Describes a topic of the application at the start of a session.</summary>
+/// <param name="Id">The topic id; zero with brokers before Kafka 2.8.</param>
+/// <param name="Partitions">The number of partitions.</param>
+/// <param name="TombstoneMs">How long compaction keeps tombstones.</param>
+internal sealed record KnownTopic(Uuid Id, int Partitions, long TombstoneMs);
+
+/// <summary>Describes the topics of a session.</summary>
+internal sealed record SessionTopics(string ClusterId, TaskLayout Layout, IReadOnlyDictionary<string, KnownTopic> ByName);
+
+/// <summary>Waits for the topics of the application, creates its internal topics, and checks those that exist.</summary>
+internal sealed class TopicSetup(InstanceContext context)
+{
+    private const string Policy = "cleanup.policy",
+        Retention = "retention.ms",
+        TombstoneRetention = "delete.retention.ms";
+
+    private const long DefaultTombstoneMs = 24 * 3600 * 1000;
+
+    private readonly Topology topology = context.Topology;
+    private readonly AdminClient admin = context.Client.Admin;
+
+    /// <summary>Returns the changelogs and repartition topics, with the configuration that they need.</summary>
+    public static Dictionary<string, IReadOnlyDictionary<string, string>> InternalTopicsOf(Topology topology) =>
+        topology
+            .SubTopologies.SelectMany(static sub => sub.Stores)
+            .Select(static store => (store.Topic, store.TopicConfigs))
+            .Concat(topology.RepartitionTopics.Select(static topic => (Topic: topic.Name, TopicConfigs: topic.Configs)))
+            .ToDictionary(static each => each.Topic, static each => each.TopicConfigs);
+
+    /// <summary>Returns the topics once all exist; null if the instance stops before.</summary>
+    /// <exception cref="TopologyException">They do not fit the topology.</exception>
+    /// <exception cref="KafkaException">The cluster refuses a request.</exception>
+    public async Task<SessionTopics?> RunAsync(CancellationToken stopping)
+    {
+        SessionTopics? topics = null;
+        try
+        {
+            while ((topics = await TryAsync(stopping)) is null && await context.Scheduler.PauseAsync(InstanceContext.RetryPause, stopping))
+            { }
+            return topics;
+        }
+        catch (OperationCanceledException) when (stopping.IsCancellationRequested)
+        {
+            return null;
+        }
+        finally
+        {
+            context.Problems.Clear(this, isSolved: topics is not null);
+        }
+    }
+
+    private async Task<SessionTopics?> TryAsync(CancellationToken cancellation)
+    {
+        try
+        {
+            Dictionary<string, IReadOnlyDictionary<string, string>> internals = InternalTopicsOf(topology);
+            string[] inputs = [.. topology.ExternalSourceTopics.Union(topology.GlobalStores.Select(static store => store.Topic))],
+                outputs = [.. topology.SubTopologies.SelectMany(static sub => sub.SinkTopics).Except(internals.Keys)];
+            Dictionary<string, TopicMetadata> found = await DescribeAsync([.. inputs.Union(outputs).Union(internals.Keys)], cancellation);
+            if (!await HasOwnTopicsAsync([.. inputs.Except(found.Keys)], [.. outputs.Except(found.Keys)], cancellation))
+                return null;
+            TaskLayout layout = topology.Layout(found.ToDictionary(static each => each.Key, static each => each.Value.Partitions.Count));
+            foreach (TopicMetadata topic in found.Values.Where(topic => internals.ContainsKey(topic.Name)))
+                CheckPartitions(topic, layout.Partitions[topic.Name]);
+            NewTopic[] missing =
+            [
+                .. from topic in internals
+                where !found.ContainsKey(topic.Key)
+                select new NewTopic(topic.Key, layout.Partitions[topic.Key], context.Options.ReplicationFactor) { Configs = topic.Value },
+            ];
+            if (missing.Length == 0)
+                return await CompleteAsync(layout, found, internals, cancellation);
+            // The next attempt checks them, also if another instance was faster.
+            return await CreateAsync(missing, cancellation) ? await TryAsync(cancellation) : null;
+        }
+        catch (KafkaException e) when (ProblemBoard.IsTemporary(e))
+        {
+            context.Problems.Raise(this, $"waiting for the cluster: {e.Message}");
+            return null;
+        }
+    }
+
+    private async Task<Dictionary<string, TopicMetadata>> DescribeAsync(string[] topics, CancellationToken cancellation)
+    {
+        IReadOnlyList<TopicMetadata> found = await admin.Topics.DescribeAsync(topics, cancellation);
+        foreach (TopicMetadata topic in found.Where(static topic => topic.Error != ErrorCode.UnknownTopicOrPartition))
+            new ItemResult($"topic '{topic.Name}'", topic.Error, null).ThrowIfFailed();
+        return found.Where(static topic => topic.Error == ErrorCode.None).ToDictionary(static topic => topic.Name);
+    }
+
+    // Inputs are never created: their partitions decide those of the state for ever.
+    private async Task<bool> HasOwnTopicsAsync(string[] missingInputs, string[] missingOutputs, CancellationToken cancellation)
+    {
+        if (missingOutputs.Length > 0 && context.Clients.Consumer.AllowTopicCreation)
+        {
+            // Brokers create them with their defaults, if they do so for any client.
+            await using var asking = new Consumer(
+                context.Client,
+                context.Clients.Reader with
+                {
+                    AllowTopicCreation = true,
+                    OffsetReset = OffsetReset.Latest,
+                }
+            );
+            asking.Assign(missingOutputs.Select(static topic => new TopicPartition(topic, 0)));
+            await asking.PollAsync(InstanceContext.RetryPause / 2, cancellation);
+            Dictionary<string, TopicMetadata> created = await DescribeAsync(missingOutputs, cancellation);
+            if (created.Count == missingOutputs.Length && missingInputs.Length == 0)
+                return false;
+            missingOutputs = [.. missingOutputs.Except(created.Keys)];
+        }
+
+        string[] missing = [.. missingInputs.Union(missingOutputs)];
+        if (missing.Length > 0)
+            context.Problems.Raise(this, $"waiting for topics that do not exist, create them: {string.Join(", ", missing)}");
+        return missing.Length == 0;
+    }
+
+    // Returns whether this instance has created all of them.
+    private async Task<bool> CreateAsync(NewTopic[] topics, CancellationToken cancellation)
+    {
+        IReadOnlyList<TopicCreation> results = await admin.Topics.CreateAsync(topics, cancellation: cancellation);
+        foreach (TopicCreation result in results.Where(static result => result.Error != ErrorCode.TopicAlreadyExists))
+        {
+            // Also the answer while brokers are down.
+            if (result.Error == ErrorCode.InvalidReplicationFactor)
+                context.Problems.Raise(
+                    this,
+                    $"waiting for brokers for the replicas of {result.Name} (StreamsOptions.ReplicationFactor): {result.Message}"
+                );
+            else
+                result.ThrowIfFailed();
+            if (result.Error == ErrorCode.None)
+                context.Logger.TopicCreated(result.Name, topics.First(topic => topic.Name == result.Name).Partitions);
+        }
+
+        return results.All(static result => result.Error == ErrorCode.None);
+    }
+
+    private async Task<SessionTopics> CompleteAsync(
+        TaskLayout layout,
+        Dictionary<string, TopicMetadata> found,
+        Dictionary<string, IReadOnlyDictionary<string, string>> internals,
+        CancellationToken cancellation
+    )
+    {
+        string[] kept = [.. internals.Keys.Union(topology.GlobalStores.Select(static store => store.Topic))];
+        IReadOnlyDictionary<string, IReadOnlyList<ConfigEntry>> configs =
+            kept.Length == 0
+                ? new Dictionary<string, IReadOnlyList<ConfigEntry>>()
+                : await admin.Configs.DescribeTopicsAsync(kept, [Policy, Retention, TombstoneRetention], cancellation);
+        foreach ((string topic, IReadOnlyDictionary<string, string> needed) in internals)
+        {
+            if (ValueOf(topic, Policy) is { } policy)
+                CheckPolicy(topic, needed, policy, MillisecondsOf(ValueOf(topic, Retention)));
+        }
+
+        return new SessionTopics(
+            (await admin.Cluster.DescribeAsync(cancellation)).ClusterId,
+            layout,
+            found.ToDictionary(
+                static each => each.Key,
+                each => new KnownTopic(
+                    each.Value.Id,
+                    each.Value.Partitions.Count,
+                    MillisecondsOf(ValueOf(each.Key, TombstoneRetention)) ?? DefaultTombstoneMs
+                )
+            )
+        );
+
+        // Null without the permission to describe the configuration.
+        string? ValueOf(string topic, string key) => configs.GetValueOrDefault(topic)?.FirstOrDefault(entry => entry.Name == key)?.Value;
+    }
+
+    private static void CheckPartitions(TopicMetadata topic, int needed)
+    {
+        if (topic.Partitions.Count != needed)
+            throw new TopologyException(
+                $"the internal topic '{topic.Name}' has {topic.Partitions.Count} partitions, and the input of the application now needs {needed}: its keys would be in the wrong ones. Reset the application (StreamsInstance.ResetAsync), or give it another id"
+            );
+    }
+
+    private void CheckPolicy(string topic, IReadOnlyDictionary<string, string> needed, string policy, long? retentionMs)
+    {
+        string neededPolicy = needed.GetValueOrDefault(Policy, "compact");
+        bool losesRecords =
+            (Has(policy, "compact") && !Has(neededPolicy, "compact"))
+            || (Has(policy, "delete") && !Has(neededPolicy, "delete") && retentionMs >= 0);
+        if (losesRecords)
+            throw new TopologyException(
+                $"the internal topic '{topic}' has {Policy}={policy}, which drops records that the application needs: set it to {neededPolicy}. If the topology has changed, reset the application (StreamsInstance.ResetAsync)"
+            );
+        if (
+            Has(policy, "delete")
+            && retentionMs >= 0
+            && MillisecondsOf(needed.GetValueOrDefault(Retention)) is { } neededMs
+            && neededMs > retentionMs
+        )
+            context.Logger.RetentionTooShort(topic, retentionMs.Value, neededMs);
+
+        static bool Has(string policies, string one) => policies.Contains(one, StringComparison.Ordinal);
+    }
+
+    private static long? MillisecondsOf(string? text) => long.TryParse(text, CultureInfo.InvariantCulture, out long value) ? value : null;
+}

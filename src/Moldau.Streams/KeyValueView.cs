@@ -1,0 +1,65 @@
+using System.Runtime.CompilerServices;
+using Moldau.Streams.Contract;
+using Moldau.Streams.Instances;
+
+namespace Moldau.Streams;
+
+/// <summary>Reads the committed state of a table, an aggregate without windows or a processor, in one instance. Thread-safe.</summary>
+/// <typeparam name="TKey">The type of the keys.</typeparam>
+/// <typeparam name="TValue">The type of the values.</typeparam>
+public sealed class KeyValueView<TKey, TValue>
+{
+    private const int PageEntries = 256;
+
+    private readonly StoreAccess access;
+    private readonly IKeyValueQuery<TKey, TValue> query;
+
+    internal KeyValueView(StoreAccess access) => (this.access, query) = (access, access.Store.QueryKeyValues<TKey, TValue>());
+
+    /// <summary>Returns which instance has a key.</summary>
+    /// <exception cref="StateUnavailableException">This instance has no assignment.</exception>
+    public ValueTask<KeyLocation> LocateAsync(TKey key, CancellationToken cancellation = default) =>
+        access.LocateAsync(query, key, cancellation);
+
+    /// <summary>Returns whether the store has a key, and its value.</summary>
+    /// <exception cref="StateUnavailableException">Another instance has the key, or this one has not restored it yet.</exception>
+    public async ValueTask<(bool Found, TValue? Value)> TryGetAsync(TKey key, CancellationToken cancellation = default) =>
+        await access.ReadAsync(
+            await access.PartitionOfAsync(query, key, cancellation),
+            store => (query.TryGet(store, key, out TValue? value), value),
+            cancellation
+        );
+
+    /// <summary>Returns the value of a key; the default of the type if there is none.</summary>
+    /// <exception cref="StateUnavailableException">Another instance has the key, or this one has not restored it yet.</exception>
+    public async ValueTask<TValue?> GetValueOrDefaultAsync(TKey key, CancellationToken cancellation = default) =>
+        (await TryGetAsync(key, cancellation)).Value;
+
+    /// <summary>
+    /// Returns the entries of the partitions that this instance has, one partition after the other. Commits go on meanwhile: a key comes at most
+    /// once, with a value that was committed, but two keys may be of different commits.
+    /// </summary>
+    /// <exception cref="StateUnavailableException">One of the partitions is not restored yet, or has moved meanwhile.</exception>
+    public async IAsyncEnumerable<KeyValuePair<TKey, TValue>> ReadLocalAsync(
+        [EnumeratorCancellation] CancellationToken cancellation = default
+    )
+    {
+        foreach (int partition in access.LocalPartitions())
+        {
+            byte[]? position = null;
+            do
+            {
+                (IReadOnlyList<KeyValuePair<TKey, TValue>> page, position) = await access.ReadAsync(partition, ReadPage, cancellation);
+                foreach (KeyValuePair<TKey, TValue> entry in page)
+                    yield return entry;
+            } while (position is not null);
+
+            // On a copy, because a read may be repeated.
+            (IReadOnlyList<KeyValuePair<TKey, TValue>>, byte[]?) ReadPage(IOrderedReader store)
+            {
+                byte[]? next = position;
+                return (query.ReadPage(store, ref next, PageEntries), next);
+            }
+        }
+    }
+}

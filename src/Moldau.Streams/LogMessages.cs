@@ -1,0 +1,79 @@
+using Microsoft.Extensions.Logging;
+using Moldau.Protocol;
+using Moldau.Streams.Contract;
+
+namespace Moldau.Streams;
+
+/// <summary>Defines the log messages of the package. Event ids: 600-699.</summary>
+internal static partial class LogMessages
+{
+    [LoggerMessage(600, LogLevel.Information, "{Application}: instance {Instance} starts, with its state in {Folder}")]
+    public static partial void InstanceStarts(this ILogger logger, string application, Guid instance, string folder);
+
+    [LoggerMessage(601, LogLevel.Warning, "{Application}: {Problem}")]
+    public static partial void ProblemLasts(this ILogger logger, string application, string problem);
+
+    [LoggerMessage(602, LogLevel.Information, "{Application}: this is over: {Problem}")]
+    public static partial void ProblemEnded(this ILogger logger, string application, string problem);
+
+    [LoggerMessage(603, LogLevel.Information, "Created the internal topic {Topic} with {Partitions} partitions")]
+    public static partial void TopicCreated(this ILogger logger, string topic, int partitions);
+
+    [LoggerMessage(604, LogLevel.Information, "{Application}: the instance starts again, because {Reason}")]
+    public static partial void SessionEnds(this ILogger logger, string application, string reason);
+
+    [LoggerMessage(
+        605,
+        LogLevel.Information,
+        "{Application}: thread {Thread} has the tasks [{Tasks}]; standbys of the instance: [{Standbys}]"
+    )]
+    public static partial void TasksAssigned(this ILogger logger, string application, int thread, string tasks, string standbys);
+
+    [LoggerMessage(606, LogLevel.Information, "{Application}: restoring {Tasks} tasks, {Records} records are left")]
+    public static partial void Restoring(this ILogger logger, string application, int tasks, long records);
+
+    [LoggerMessage(607, LogLevel.Information, "{Application}: task {Task} runs, after {Time} for its offsets and its state")]
+    public static partial void TaskRuns(this ILogger logger, string application, TaskId task, TimeSpan time);
+
+    [LoggerMessage(608, LogLevel.Warning, "The store {Store} is restored from the start of {Topic}: {Reason}")]
+    public static partial void StoreRebuilt(this ILogger logger, string store, string topic, string reason);
+
+    [LoggerMessage(
+        609,
+        LogLevel.Information,
+        "{Application}: deleted the local state of {What}, which this instance does not need any more"
+    )]
+    public static partial void StateDeleted(this ILogger logger, string application, string what);
+
+    [LoggerMessage(
+        610,
+        LogLevel.Warning,
+        "{Application}: task {Task} has state but no committed offsets, which have expired or were deleted. Records that it reads again count twice; StreamsInstance.ResetAsync begins without state"
+    )]
+    public static partial void StateWithoutOffsets(this ILogger logger, string application, TaskId task);
+
+    [LoggerMessage(
+        611,
+        LogLevel.Warning,
+        "{Application}: '{Operator}', {Partition}, offset {Offset}: {What}. The metric kafka.streams.incidents counts all such records"
+    )]
+    public static partial void RecordIncident(
+        this ILogger logger,
+        Exception? failure,
+        string application,
+        string @operator,
+        TopicPartition partition,
+        long offset,
+        string what
+    );
+
+    [LoggerMessage(612, LogLevel.Warning, "{Application}: {Step} has failed, which loses no records: {Reason}")]
+    public static partial void StepFailed(this ILogger logger, string application, string step, string reason);
+
+    [LoggerMessage(
+        613,
+        LogLevel.Warning,
+        "The changelog {Topic} has retention.ms={Actual}, and its windows need {Needed}: a restoration may miss windows. Raise it"
+    )]
+    public static partial void RetentionTooShort(this ILogger logger, string topic, long actual, long needed);
+}
