@@ -53,9 +53,14 @@ internal sealed class LocalState
 
     public IEnumerable<KeptStore> Stores => Globals.Concat(Tasks.Values.SelectMany(static task => task.Stores));
 
-    public long RecordsToRestore =>
-        Tasks.Values.Where(static task => task.Claim is not null).Sum(static task => task.RecordsLeft)
-        + Globals.Where(static store => !store.IsServing).Sum(static store => store.RecordsLeft);
+    /// <summary>Gets the stores that tasks wait for.</summary>
+    public IEnumerable<KeptStore> Restoring =>
+        Tasks
+            .Values.Where(static task => task.Claim is { IsGranted: false })
+            .SelectMany(static task => task.Stores)
+            .Concat(Globals.Where(static store => !store.IsServing));
+
+    public long RecordsToRestore => Restoring.Sum(static store => store.RecordsLeft);
 
     public TaskProgress[] Progress() =>
         [

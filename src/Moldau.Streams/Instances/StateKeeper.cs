@@ -23,6 +23,7 @@ internal sealed class StateKeeper
     private readonly LocalState state;
     private readonly ChangelogReader reader;
     private readonly WriteBudget budget;
+    private readonly RestorationProgress progress;
     private readonly Signal work;
     private readonly TaskCompletionSource<bool> ready = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly ConcurrentQueue<StateClaim> incoming = new();
@@ -39,6 +40,7 @@ internal sealed class StateKeeper
         (this.context, this.state) = (context, state);
         reader = new ChangelogReader(context);
         budget = new WriteBudget(context.Memory.CommittedWrites);
+        progress = new RestorationProgress(context, state);
         work = new Signal(context.Time);
         reviewedAt = context.Time.GetTimestamp();
     }
@@ -98,6 +100,7 @@ internal sealed class StateKeeper
         }
 
         context.Problems.Clear(this, isSolved: false);
+        context.Problems.Clear(progress, isSolved: false);
     }
 
     private void Wake()
@@ -114,8 +117,9 @@ internal sealed class StateKeeper
         bool hasGlobals = await ServeGlobalsAsync(stop);
         if (hasGlobals)
             GrantRestored();
+        progress.Report(restoring.Count, isRestoring: restoring.Count > 0 || !hasGlobals);
         if (context.Time.GetElapsedTime(reviewedAt) >= ReviewInterval)
-            await ReviewAsync();
+            await DeleteUnusedAsync();
         if (!hasRoom)
             await work.WaitAsync(IdlePoll);
         else if (await reader.ReadAsync(restoring.Count > 0 || !hasGlobals ? RestoringPoll : IdlePoll) is { } cut)
@@ -289,11 +293,9 @@ internal sealed class StateKeeper
         claim.Wake();
     }
 
-    private async Task ReviewAsync()
+    private async Task DeleteUnusedAsync()
     {
         reviewedAt = context.Time.GetTimestamp();
-        if (restoring.Count > 0 || !ready.Task.IsCompleted)
-            context.Logger.Restoring(context.ApplicationId, restoring.Count, state.RecordsToRestore);
         if (standbys is not { } current || !IsLongAgo(current.AssignedAt))
             return;
         if (!hasDeletedUnknown)

@@ -140,7 +140,8 @@ internal sealed class TaskLoop : IRebalanceListener
         tasks.StartRestored();
         hasMore = tasks.MaintainStores() && tasks.Process();
         tasks.LimitBuffers();
-        if ((tasks.NeedsCommit && commit.DueIn <= TimeSpan.Zero) || tasks.UncommittedBytes > context.Memory.Uncommitted)
+        bool isFull = tasks.UncommittedBytes + output.UnconfirmedBytes > context.Memory.Uncommitted;
+        if (isFull || (tasks.NeedsCommit && commit.DueIn <= TimeSpan.Zero))
             await CommitAsync();
         // Slow calls must not keep a transaction open beyond its timeout.
         else if (output.IsTransactional ? parts.Outbox.Bytes >= SendBytes && !tasks.HasRunningCalls : parts.Outbox.Count > 0)

@@ -49,7 +49,8 @@ internal sealed class ThreadCommit(ThreadParts thread, TaskSet tasks, ThreadOutp
     {
         try
         {
-            while (tasks.Running.Count(static task => !task.Core!.Flush()) > 0)
+            // All tasks in each round, so that the calls which their flushes start run side by side.
+            while (tasks.Running.FindAll(static task => !task.Core!.Flush()).Count > 0)
             {
                 abandon.ThrowIfCancellationRequested();
                 if (context.Time.GetElapsedTime(began) >= SlowCalls)

@@ -13,6 +13,9 @@ internal sealed class ThreadOutput(KafkaClient client, ProducerOptions options, 
     private Producer? producer;
     private Transaction? transaction;
 
+    /// <summary>Gets an estimate of the memory that sent records take until the commit.</summary>
+    public long UnconfirmedBytes => unconfirmed.Count * 64L;
+
     public bool IsTransactional => options.TransactionalId is not null;
 
     /// <summary>Creates the producer, which ends the transaction that an earlier one with its id has left open.</summary>

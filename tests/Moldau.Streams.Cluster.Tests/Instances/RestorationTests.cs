@@ -22,13 +22,15 @@ public sealed class RestorationTests
             await one.StopAsync();
             await kafka.SendAsync("a");
             Machine two = kafka.Counter("two").Start();
-            await two.UntilAsync(() => two.HasLogged(606));
+            await two.UntilProblemAsync($"an open transaction, or for the brokers, in {Changelog}");
+            Assert.True(two.HasLogged(606));
             Assert.Equal((StreamsPhase.Restoring, 4), (two.Status!.Phase, two.Status.RecordsToRestore));
             await Assert.ThrowsAsync<StateUnavailableException>(async () =>
                 await two.Instance.Query<string, long>("counts").TryGetAsync("a")
             );
             await open.AbortAsync();
             Assert.Equal(["a=1", "a=2", "a=3"], await two.OutputAsync("out", 3));
+            Assert.Empty(two.Status.Problems);
         });
 
     // Streamiz 103, 175, 468
