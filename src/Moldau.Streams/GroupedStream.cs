@@ -19,7 +19,8 @@ public sealed class GroupedStream<TKey, TValue>
     /// <summary>Accumulates the values of each key, beginning with the first.</summary>
     /// <param name="name">The name of the store.</param>
     /// <param name="combine">Combines the result so far with the next value.</param>
-    public Table<TKey, TValue> Aggregate(string name, Func<TValue, TValue, TValue> combine) => Add(name, Fold.Reduce(combine), stream.Values);
+    public Table<TKey, TValue> Aggregate(string name, Func<TValue, TValue, TValue> combine) =>
+        Add(name, Fold.Reduce(combine), stream.Values);
 
     /// <summary>Accumulates the values of each key, beginning with a seed.</summary>
     /// <param name="name">The name of the store.</param>

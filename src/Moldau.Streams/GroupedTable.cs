@@ -13,7 +13,8 @@ public sealed class GroupedTable<TKey, TValue>
     private readonly Port<Message<TKey, Change<TValue>>> changes;
     private readonly SerdeChoice<TKey> keys;
 
-    internal GroupedTable(Port<Message<TKey, Change<TValue>>> changes, SerdeChoice<TKey> keys) => (this.changes, this.keys) = (changes, keys);
+    internal GroupedTable(Port<Message<TKey, Change<TValue>>> changes, SerdeChoice<TKey> keys) =>
+        (this.changes, this.keys) = (changes, keys);
 
     /// <summary>Counts the rows of each group. A group that has lost all its rows stays, with 0.</summary>
     /// <param name="name">The name of the store.</param>

@@ -39,11 +39,11 @@ public sealed class RecordStream<TKey, TValue>
 
     /// <summary>Replaces each value, knowing its key. A tombstone stays one, and a null result becomes one.</summary>
     public RecordStream<TKey, TResult> Select<TResult>(Func<TKey, TValue, TResult> selector) =>
-        Then<TResult>(
-            "select",
-            output =>
-                message =>
-                    output.Send(message.Value.HasValue ? message.With(selector(message.Key.Value, message.Value.Value)) : message.AsTombstone<TResult>())
+        Then<TResult>("select", output =>
+            message =>
+                output.Send(
+                    message.Value.HasValue ? message.With(selector(message.Key.Value, message.Value.Value)) : message.AsTombstone<TResult>()
+                )
         );
 
     /// <summary>Replaces each record by any number of records with its key. Drops tombstones.</summary>
@@ -52,17 +52,13 @@ public sealed class RecordStream<TKey, TValue>
 
     /// <summary>Replaces each record by any number of records with its key, knowing that key. Drops tombstones.</summary>
     public RecordStream<TKey, TResult> SelectMany<TResult>(Func<TKey, TValue, IEnumerable<TResult>> selector) =>
-        Then<TResult>(
-            "select-many",
-            output =>
-                message =>
-                {
-                    if (!message.Value.HasValue)
-                        return;
-                    foreach (TResult result in selector(message.Key.Value, message.Value.Value))
-                        output.Send(message.With(result));
-                }
-        );
+        Then<TResult>("select-many", output => message =>
+            {
+                if (!message.Value.HasValue)
+                    return;
+                foreach (TResult result in selector(message.Key.Value, message.Value.Value))
+                    output.Send(message.With(result));
+            });
 
     /// <summary>Replaces each value by the result of an asynchronous call. A tombstone stays one.</summary>
     /// <remarks>
@@ -76,8 +72,10 @@ public sealed class RecordStream<TKey, TValue>
         Call<TResult>(new((value, _, cancellation) => new(selector(value, cancellation)), null, parallel));
 
     /// <inheritdoc cref="SelectAsync{TResult}(Func{TValue, CancellationToken, Task{TResult}}, int)"/>
-    public RecordStream<TKey, TResult> SelectAsync<TResult>(Func<TValue, CancellationToken, ValueTask<TResult>> selector, int parallel = 1) =>
-        Call<TResult>(new((value, _, cancellation) => selector(value, cancellation), null, parallel));
+    public RecordStream<TKey, TResult> SelectAsync<TResult>(
+        Func<TValue, CancellationToken, ValueTask<TResult>> selector,
+        int parallel = 1
+    ) => Call<TResult>(new((value, _, cancellation) => selector(value, cancellation), null, parallel));
 
     /// <summary>Replaces each value by the result of an asynchronous call with a service of the application. A tombstone stays one.</summary>
     /// <inheritdoc cref="SelectAsync{TResult}(Func{TValue, CancellationToken, Task{TResult}}, int)"/>
@@ -87,7 +85,9 @@ public sealed class RecordStream<TKey, TValue>
         int parallel = 1
     )
         where TService : notnull =>
-        Call<TResult>(new((value, service, cancellation) => new(selector(value, (TService)service!, cancellation)), typeof(TService), parallel));
+        Call<TResult>(
+            new((value, service, cancellation) => new(selector(value, (TService)service!, cancellation)), typeof(TService), parallel)
+        );
 
     /// <inheritdoc cref="SelectAsync{TService, TResult}(Func{TValue, TService, CancellationToken, Task{TResult}}, int)"/>
     public RecordStream<TKey, TResult> SelectAsync<TService, TResult>(
@@ -99,19 +99,17 @@ public sealed class RecordStream<TKey, TValue>
 
     /// <summary>Gives each tombstone a value, so that the delegates after it are called for it.</summary>
     public RecordStream<TKey, TValue> ReplaceTombstones(Func<TKey, TValue> selector) =>
-        Then<TValue>("replace-tombstones", output => message => output.Send(message.Value.HasValue ? message : message.With(selector(message.Key.Value))));
+        Then<TValue>("replace-tombstones", output =>
+            message => output.Send(message.Value.HasValue ? message : message.With(selector(message.Key.Value)))
+        );
 
     /// <summary>Calls an action for each record with a value, and passes all records on. After a crash calls are repeated.</summary>
-    public RecordStream<TKey, TValue> Peek(Action<TKey, TValue> action) =>
-        Filter(
-            "peek",
-            message =>
-            {
-                if (message.Value.HasValue)
-                    action(message.Key.Value, message.Value.Value);
-                return true;
-            }
-        );
+    public RecordStream<TKey, TValue> Peek(Action<TKey, TValue> action) => Filter("peek", message =>
+        {
+            if (message.Value.HasValue)
+                action(message.Key.Value, message.Value.Value);
+            return true;
+        });
 
     /// <summary>Splits the stream into the records that meet a condition, and all others with the tombstones.</summary>
     public (RecordStream<TKey, TValue> Matching, RecordStream<TKey, TValue> Others) Branch(Func<TValue, bool> predicate) =>
@@ -125,7 +123,9 @@ public sealed class RecordStream<TKey, TValue>
         step.Wire = node =>
         {
             var (yes, no) = (node.Outlet(matching), node.Outlet(others));
-            node.Listen(stream.Port, message => (message.Value.HasValue && predicate(message.Key.Value, message.Value.Value) ? yes : no).Send(message));
+            node.Listen(stream.Port, message =>
+                (message.Value.HasValue && predicate(message.Key.Value, message.Value.Value) ? yes : no).Send(message)
+            );
         };
         return (With(matching), With(others));
     }
@@ -184,7 +184,8 @@ public sealed class RecordStream<TKey, TValue>
 
     /// <summary>Keeps the latest value of each key. A tombstone deletes its key.</summary>
     /// <param name="name">The name of the store.</param>
-    public Table<TKey, TValue> ToTable(string name) => new(TableSteps.Latest(Partitioned(nameof(ToTable)).Port, name, stream.Keys, stream.Values));
+    public Table<TKey, TValue> ToTable(string name) =>
+        new(TableSteps.Latest(Partitioned(nameof(ToTable)).Port, name, stream.Keys, stream.Values));
 
     /// <summary>Joins each record with the row of its key. Drops records without a row, a key or a value. Changes of the table give no result.</summary>
     public RecordStream<TKey, TResult> Join<TRow, TResult>(Table<TKey, TRow> table, Func<TValue, TRow, TResult> resultSelector) =>
@@ -281,16 +282,14 @@ public sealed class RecordStream<TKey, TValue>
             onTimer,
             EpochTime.ToIdleMs(idle)
         );
-        var results = input.Then<Message<TKey, TResult>>(
-            "process",
-            name,
-            (node, output) =>
-            {
-                var processor = new KeyedProcessor<TKey, TState, TResult>(node, definition, output);
-                return message => processor.Receive(message, onRecord);
-            }
+        var results = input.Then<Message<TKey, TResult>>("process", name, (node, output) =>
+        {
+            var processor = new KeyedProcessor<TKey, TState, TResult>(node, definition, output);
+            return message => processor.Receive(message, onRecord);
+        });
+        results.Step.Stores.AddRange(
+            definition.Timers is null ? [definition.States.Definition] : [definition.States.Definition, definition.Timers]
         );
-        results.Step.Stores.AddRange(definition.Timers is null ? [definition.States.Definition] : [definition.States.Definition, definition.Timers]);
         return With(results);
     }
 
@@ -300,43 +299,38 @@ public sealed class RecordStream<TKey, TValue>
     private RecordStream<TKey, TResult> With<TResult>(Port<Message<TKey, TResult>> port) =>
         new(port, stream.Keys, stream.Values as SerdeChoice<TResult> ?? new(), hasNewKeys);
 
-    private RecordStream<TKey, TResult> Then<TResult>(string kind, Func<Outlet<Message<TKey, TResult>>, Action<Message<TKey, TValue>>> create) =>
-        With(stream.Port.Then(kind, create));
+    private RecordStream<TKey, TResult> Then<TResult>(
+        string kind,
+        Func<Outlet<Message<TKey, TResult>>, Action<Message<TKey, TValue>>> create
+    ) => With(stream.Port.Then(kind, create));
 
     private RecordStream<TKey, TValue> Filter(string kind, Func<Message<TKey, TValue>, bool> keeps) =>
-        Then<TValue>(
-            kind,
-            output =>
-                message =>
-                {
-                    if (keeps(message))
-                        output.Send(message);
-                }
-        );
+        Then<TValue>(kind, output => message =>
+            {
+                if (keeps(message))
+                    output.Send(message);
+            });
 
     private RecordStream<TKey, TResult> Call<TResult>(AsyncDelegate<TValue, TResult> work)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(work.Parallel, 1, "parallel");
         return With(
-            stream.Port.Then<Message<TKey, TResult>>("select-async", null, (node, output) => new AsyncSelect<TKey, TValue, TResult>(node, output, work).Receive)
+            stream.Port.Then<Message<TKey, TResult>>("select-async", null, (node, output) =>
+                new AsyncSelect<TKey, TValue, TResult>(node, output, work).Receive
+            )
         );
     }
 
     private RecordStream<TNewKey, TValue> Rekey<TNewKey>(Func<TKey, TValue, TNewKey> keySelector, bool needsKey)
     {
-        var keyed = stream.Port.Then<Message<TNewKey, TValue>>(
-            "key-by",
-            null,
-            (node, output) =>
-                message =>
-                {
-                    Maybe<TNewKey> key = message.Value.HasValue ? new(keySelector(message.Key.Value, message.Value.Value)) : default;
-                    if (message.Value.HasValue && (key.HasValue || !needsKey))
-                        output.Send(new(key, message.Value, message.TimeMs));
-                    else
-                        node.Report(IncidentKind.NullKeyOrValue);
-                }
-        );
+        var keyed = stream.Port.Then<Message<TNewKey, TValue>>("key-by", null, (node, output) => message =>
+            {
+                Maybe<TNewKey> key = message.Value.HasValue ? new(keySelector(message.Key.Value, message.Value.Value)) : default;
+                if (message.Value.HasValue && (key.HasValue || !needsKey))
+                    output.Send(new(key, message.Value, message.TimeMs));
+                else
+                    node.Report(IncidentKind.NullKeyOrValue);
+            });
         return new(keyed, new(), stream.Values, hasNewKeys: true);
     }
 
@@ -348,7 +342,11 @@ public sealed class RecordStream<TKey, TValue>
             )
             : stream;
 
-    private RecordStream<TKey, TResult> Look<TRow, TResult>(TableDefinition<TKey, TRow> table, JoinKind kind, Func<TValue, TRow, TResult> joiner)
+    private RecordStream<TKey, TResult> Look<TRow, TResult>(
+        TableDefinition<TKey, TRow> table,
+        JoinKind kind,
+        Func<TValue, TRow, TResult> joiner
+    )
     {
         Graph.CheckOwn(table.Graph);
         var input = Partitioned("a join").Port;

@@ -97,7 +97,9 @@ public class Table<TKey, TValue>
     ) => ByForeignKey(other, JoinKind.Left, foreignKeySelector, resultSelector, name);
 
     private Topologies.Port<Message<TKey, TValue>> Changes() =>
-        Definition.Updates.Then<Message<TKey, TValue>>("changes", output => update => output.Send(new(new(update.Key), update.New, update.TimeMs)));
+        Definition.Updates.Then<Message<TKey, TValue>>("changes", output =>
+            update => output.Send(new(new(update.Key), update.New, update.TimeMs))
+        );
 
     private Table<TKey, TResult> ByKey<TOther, TResult>(Table<TKey, TOther> other, JoinKind kind, Func<TValue, TOther, TResult> joiner) =>
         new(new TableJoin<TKey, TValue, TOther, TResult>(Definition, other.Definition, kind, joiner).Add());
@@ -108,5 +110,15 @@ public class Table<TKey, TValue>
         Func<TKey, TValue, TOtherKey?> foreignKeyOf,
         Func<TValue, TOther, TResult> joiner,
         string name
-    ) => new(new ForeignKeyJoin<TKey, TValue, TOtherKey, TOther, TResult>(Definition, other.Definition, foreignKeyOf, joiner, kind, name).Table);
+    ) =>
+        new(
+            new ForeignKeyJoin<TKey, TValue, TOtherKey, TOther, TResult>(
+                Definition,
+                other.Definition,
+                foreignKeyOf,
+                joiner,
+                kind,
+                name
+            ).Table
+        );
 }

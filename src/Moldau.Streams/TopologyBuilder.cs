@@ -41,7 +41,9 @@ public sealed class TopologyBuilder(string applicationId, SerdeSet? serdes = nul
     public GlobalTable<TKey, TValue> GlobalTable<TKey, TValue>(string topic, string? name = null)
     {
         if (graph.GlobalStores.Exists(store => store.Topic == topic))
-            throw new TopologyException($"the topic '{topic}' is read twice: keep its global table in a variable, which many joins can use");
+            throw new TopologyException(
+                $"the topic '{topic}' is read twice: keep its global table in a variable, which many joins can use"
+            );
         TypedStore<TKey, TValue> store = graph.KeyValueStore(name ?? topic, new SerdeChoice<TKey>(), new SerdeChoice<TValue>(), topic);
         graph.GlobalStores.Add(store.Definition);
         return new(graph, store);
@@ -88,7 +90,9 @@ public sealed class TopologyBuilder(string applicationId, SerdeSet? serdes = nul
         if (graph.Steps.Count == 0 && graph.GlobalStores.Count == 0)
             throw new TopologyException($"the application '{graph.ApplicationId}' reads no topic: call Stream, Table or GlobalTable");
         if (deadLetterTopic is not null && graph.Steps.Exists(step => step.SourceTopic == deadLetterTopic))
-            throw new TopologyException($"the application reads its own dead letters, which could fail for ever: read '{deadLetterTopic}' in another");
+            throw new TopologyException(
+                $"the application reads its own dead letters, which could fail for ever: read '{deadLetterTopic}' in another"
+            );
         graph.Seal();
         return new Topology(graph, forgotten) { DeadLetterTopic = deadLetterTopic, FutureToleranceMs = futureToleranceMs };
     }

@@ -74,6 +74,20 @@ public sealed partial class DocumentationTests
             StringComparison.Ordinal
         );
 
+    [Theory]
+    [InlineData("README")]
+    [InlineData("operators")]
+    [InlineData("testing")]
+    public void The_examples_of_stream_processing_are_ones_that_run(string page)
+    {
+        string tests = Unindented(Repository.Read("tests/Moldau.Streams.Tests/ManualTests.cs"));
+        string[] examples = Repository.Read($"docs/streams/{page}.md").Split("```csharp")[1..];
+        Assert.NotEmpty(examples);
+        Assert.All(examples, example => Assert.Contains(Unindented(example.Split("```")[0]), tests, StringComparison.Ordinal));
+
+        static string Unindented(string code) => string.Join('\n', code.Split('\n', StringSplitOptions.TrimEntries));
+    }
+
     [Fact]
     public void The_test_in_the_README_is_one_that_runs()
     {

@@ -17,7 +17,11 @@ internal sealed record AsyncDelegate<TValue, TResult>(
 /// Runs calls side by side, those of one key one after the other. Results leave in the order of the input, so that the speed of a service
 /// makes no record late for a window.
 /// </summary>
-internal sealed class AsyncSelect<TKey, TValue, TResult>(Node node, Outlet<Message<TKey, TResult>> output, AsyncDelegate<TValue, TResult> work)
+internal sealed class AsyncSelect<TKey, TValue, TResult>(
+    Node node,
+    Outlet<Message<TKey, TResult>> output,
+    AsyncDelegate<TValue, TResult> work
+)
 {
     // Lets other calls go on behind a slow one. A commit waits for all records here, so it is not much more.
     private const int RecordsPerCall = 4;

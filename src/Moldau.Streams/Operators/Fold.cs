@@ -20,7 +20,8 @@ internal sealed class Fold<TValue, TResult>
     public Maybe<TResult> Add(Maybe<TResult> sum, TValue value, StateCodec<TResult> codec) =>
         new(sum.HasValue || Seed.HasValue ? Step(OrSeed(sum, codec), value) : codec.Copy(Step(sum, value)));
 
-    public Maybe<TResult> Merge(Maybe<TResult> sum, TResult session, StateCodec<TResult> codec) => new(Combine!(OrSeed(sum, codec), session));
+    public Maybe<TResult> Merge(Maybe<TResult> sum, TResult session, StateCodec<TResult> codec) =>
+        new(Combine!(OrSeed(sum, codec), session));
 
     private Maybe<TResult> OrSeed(Maybe<TResult> sum, StateCodec<TResult> codec) =>
         sum.HasValue || !Seed.HasValue ? sum : new(codec.Copy(Seed.Value));

@@ -116,7 +116,9 @@ internal sealed class ForeignKeyJoin<TKey, TLeft, TForeignKey, TRight, TResult>
 
             void Send(NullableBytes foreignKey, SubscriptionAction action)
             {
-                int partition = foreignKey.HasValue ? join.foreignKeys.PartitionOf(foreignKey.Span, partitions) : node.Task.Id.Partition % partitions;
+                int partition = foreignKey.HasValue
+                    ? join.foreignKeys.PartitionOf(foreignKey.Span, partitions)
+                    : node.Task.Id.Partition % partitions;
                 ByteWriter value = (request with { Action = action }).WriteTo(buffer.Reset());
                 node.Task.Produce(join.requestTopic, partition, foreignKey, value.Memory, update.TimeMs);
             }

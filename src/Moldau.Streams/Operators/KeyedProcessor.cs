@@ -119,7 +119,9 @@ internal sealed class KeyedProcessor<TKey, TState, TResult> : IWaitsForTime, IAl
     public void SetTimer(long dueMs, TimerKind kind)
     {
         if (Current.Timer == kind && dueMs <= Current.TimeMs)
-            throw new ArgumentException("a timer that sets a timer for its own time, or an earlier one, would fire for ever: set a later one");
+            throw new ArgumentException(
+                "a timer that sets a timer for its own time, or an earlier one, would fire for ever: set a later one"
+            );
         Timers(kind).Set(keys.Write(Current.Key).Span, dueMs, EventTimeMs);
     }
 
@@ -133,7 +135,12 @@ internal sealed class KeyedProcessor<TKey, TState, TResult> : IWaitsForTime, IAl
 
     private TimerQueue Timers(TimerKind kind) =>
         timers?[(int)kind]
-        ?? throw new ProcessingException(node.Name, null, null, new InvalidOperationException("timers need a delegate: pass 'onTimer' to Process"));
+        ?? throw new ProcessingException(
+            node.Name,
+            null,
+            null,
+            new InvalidOperationException("timers need a delegate: pass 'onTimer' to Process")
+        );
 
     private void Fire(TimerKind kind, long untilMs)
     {

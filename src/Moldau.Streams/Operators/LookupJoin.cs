@@ -13,26 +13,21 @@ internal static class LookupJoin
         Func<Message<TKey, TValue>, Maybe<TRowKey>> keyOf,
         Func<TaskContext, Func<TRowKey, Row<TRow>>> lookup,
         Func<TValue, TRow, TResult> joiner
-    ) =>
-        input.Then<Message<TKey, TResult>>(
-            kind == JoinKind.Inner ? "join" : "left-join",
-            null,
-            (node, output) =>
+    ) => input.Then<Message<TKey, TResult>>(kind == JoinKind.Inner ? "join" : "left-join", null, (node, output) =>
+        {
+            Func<TRowKey, Row<TRow>> find = lookup(node.Task);
+            return message =>
             {
-                Func<TRowKey, Row<TRow>> find = lookup(node.Task);
-                return message =>
+                Maybe<TRowKey> key = message.Value.HasValue ? keyOf(message) : default;
+                if (!message.Value.HasValue || (!key.HasValue && kind == JoinKind.Inner))
                 {
-                    Maybe<TRowKey> key = message.Value.HasValue ? keyOf(message) : default;
-                    if (!message.Value.HasValue || (!key.HasValue && kind == JoinKind.Inner))
-                    {
-                        node.Report(IncidentKind.NullKeyOrValue);
-                        return;
-                    }
+                    node.Report(IncidentKind.NullKeyOrValue);
+                    return;
+                }
 
-                    Maybe<TRow> row = key.HasValue ? find(key.Value).Value : default;
-                    if (row.HasValue || kind == JoinKind.Left)
-                        output.Send(message.With(joiner(message.Value.Value, row.Value)));
-                };
-            }
-        );
+                Maybe<TRow> row = key.HasValue ? find(key.Value).Value : default;
+                if (row.HasValue || kind == JoinKind.Left)
+                    output.Send(message.With(joiner(message.Value.Value, row.Value)));
+            };
+        });
 }

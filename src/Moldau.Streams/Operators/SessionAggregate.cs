@@ -15,7 +15,8 @@ internal sealed class SessionAggregate<TKey, TValue, TResult> : WindowAggregate<
 
     protected override bool TryAdd(TKey key, TValue value, long timeMs)
     {
-        var sessions = index.Of(KeyBytes, LastClosedBeforeMs + 1, ClockMs);
+        // The store of Kafka Streams no longer returns a session in its last open millisecond.
+        var sessions = index.Of(KeyBytes, LastClosedBeforeMs + 2, ClockMs);
         (long startMs, long endMs) = (timeMs, timeMs);
         near.Clear();
         for (int i = WindowIndex.IndexOf(sessions, timeMs - Windows.StepMs); i < sessions.Count; i++)

@@ -29,7 +29,10 @@ internal sealed class SlidingAggregate<TKey, TValue, TResult> : WindowAggregate<
         record = (key, value, timeMs);
 
         // The windows that the store of Kafka Streams still returns.
-        long retainedMs = Math.Max(highestStart.Value - (2 * Windows.SizeMs) - Windows.GraceMs + 1, LastClosedMs + 1 - (2 * Windows.SizeMs));
+        long retainedMs = Math.Max(
+            highestStart.Value - (2 * Windows.SizeMs) - Windows.GraceMs + 1,
+            LastClosedMs + 1 - (2 * Windows.SizeMs)
+        );
         windows = index.Of(KeyBytes, retainedMs, ClockMs + 1);
         if (timeMs < Windows.SizeMs)
             AddEarly();

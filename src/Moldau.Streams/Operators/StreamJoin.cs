@@ -58,7 +58,11 @@ internal sealed class StreamJoin<TKey, TLeft, TRight, TResult> : IWaitsForTime
         streams.Left.Keys.AgreeWith(streams.Right.Keys);
         var layout = new WindowLayout(WindowOrder.ByKey, isSession: false, window.RetentionMs);
         StoreDefinition own = graph.Store($"{name}{(kind == JoinKind.Outer ? "-outer" : "")}-this-join-store", layout, "records of a join");
-        StoreDefinition other = graph.Store($"{name}{(kind == JoinKind.Inner ? "" : "-outer")}-other-join-store", layout, "records of a join");
+        StoreDefinition other = graph.Store(
+            $"{name}{(kind == JoinKind.Inner ? "" : "-outer")}-other-join-store",
+            layout,
+            "records of a join"
+        );
         string sharedName = $"{name}-{(kind == JoinKind.Left ? "left" : "outer")}-shared-join-store";
         var join = new Definition(
             kind,
@@ -96,7 +100,9 @@ internal sealed class StreamJoin<TKey, TLeft, TRight, TResult> : IWaitsForTime
     private void SendAlone(UnmatchedRecord record)
     {
         TKey key = keys.Read(record.Key);
-        (TLeft first, TRight second) = record.IsLeft ? (left.Values.Read(record.Value), default(TRight)!) : (default(TLeft)!, right.Values.Read(record.Value));
+        (TLeft first, TRight second) = record.IsLeft
+            ? (left.Values.Read(record.Value), default(TRight)!)
+            : (default(TLeft)!, right.Values.Read(record.Value));
         TResult result;
         try
         {

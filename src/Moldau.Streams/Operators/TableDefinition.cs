@@ -61,16 +61,12 @@ internal sealed class TableDefinition<TKey, TValue>
 
         return new()
         {
-            Updates = Updates.Then<Update<TKey, TResult>>(
-                kind,
-                output =>
-                    update =>
-                    {
-                        (Maybe<TResult> now, Maybe<TResult> old) = (Map(update.Key, update.New), Map(update.Key, update.Old));
-                        if (now.HasValue || old.HasValue || !dropsRepeatedDeletions)
-                            output.Send(new(update.Key, now, old, update.TimeMs));
-                    }
-            ),
+            Updates = Updates.Then<Update<TKey, TResult>>(kind, output => update =>
+                {
+                    (Maybe<TResult> now, Maybe<TResult> old) = (Map(update.Key, update.New), Map(update.Key, update.Old));
+                    if (now.HasValue || old.HasValue || !dropsRepeatedDeletions)
+                        output.Send(new(update.Key, now, old, update.TimeMs));
+                }),
             Keys = Keys,
             Values = values,
             Lookup = (task, view) =>

@@ -69,20 +69,17 @@ internal sealed class TableJoin<TKey, TLeft, TRight, TResult>(
     )
     {
         Func<TKey, Row<TOther>> find = other.Lookup(node.Task, TableView.PassedOn);
-        node.Listen(
-            own.Updates,
-            update =>
-            {
-                Row<TOther> row = find(update.Key);
+        node.Listen(own.Updates, update =>
+        {
+            Row<TOther> row = find(update.Key);
 
-                // If one change deletes both sides, each finds the other gone, and neither would delete the result.
-                bool matters = row.Value.HasValue || hasInexactOld || (standsAlone && (update.New.HasValue || update.Old.HasValue));
-                if (!matters)
-                    return;
-                long timeMs = row.Value.HasValue ? Math.Max(update.TimeMs, row.TimeMs) : update.TimeMs;
-                output.Send(new(update.Key, join(update.New, row.Value), sendsOld ? join(update.Old, row.Value) : default, timeMs));
-            }
-        );
+            // If one change deletes both sides, each finds the other gone, and neither would delete the result.
+            bool matters = row.Value.HasValue || hasInexactOld || (standsAlone && (update.New.HasValue || update.Old.HasValue));
+            if (!matters)
+                return;
+            long timeMs = row.Value.HasValue ? Math.Max(update.TimeMs, row.TimeMs) : update.TimeMs;
+            output.Send(new(update.Key, join(update.New, row.Value), sendsOld ? join(update.Old, row.Value) : default, timeMs));
+        });
     }
 
     private Func<TKey, Row<TResult>> Lookup(TaskContext task, TableView view)

@@ -23,16 +23,13 @@ internal static class TableSteps
         step.Wire = node =>
         {
             (RowCache<TKey, TValue> rows, Func<TKey, ByteWriter> write) = (stored.Rows(node.Task), stored.NewKeyWriter());
-            node.Listen(
-                input,
-                message =>
-                {
-                    if (message.Key.HasValue)
-                        rows.WriteThrough(write(message.Key.Value).Memory, message.Key.Value, message.Value, message.TimeMs);
-                    else
-                        node.Report(IncidentKind.NullKeyOrValue);
-                }
-            );
+            node.Listen(input, message =>
+            {
+                if (message.Key.HasValue)
+                    rows.WriteThrough(write(message.Key.Value).Memory, message.Key.Value, message.Value, message.TimeMs);
+                else
+                    node.Report(IncidentKind.NullKeyOrValue);
+            });
         };
         return stored.Table;
     }
@@ -51,21 +48,18 @@ internal static class TableSteps
         step.Wire = node =>
         {
             (RowCache<TKey, TResult> rows, Func<TKey, ByteWriter> write) = (stored.Rows(node.Task), stored.NewKeyWriter());
-            node.Listen(
-                input,
-                message =>
+            node.Listen(input, message =>
+            {
+                if (!message.Key.HasValue || !message.Value.HasValue)
                 {
-                    if (!message.Key.HasValue || !message.Value.HasValue)
-                    {
-                        node.Report(IncidentKind.NullKeyOrValue);
-                        return;
-                    }
-
-                    var row = rows.Find(write(message.Key.Value).Span, message.Key.Value);
-                    long timeMs = row.Value.HasValue ? Math.Max(row.TimeMs, message.TimeMs) : message.TimeMs;
-                    rows.Set(row, add(row.Value, message.Value.Value, rows.Values), timeMs);
+                    node.Report(IncidentKind.NullKeyOrValue);
+                    return;
                 }
-            );
+
+                var row = rows.Find(write(message.Key.Value).Span, message.Key.Value);
+                long timeMs = row.Value.HasValue ? Math.Max(row.TimeMs, message.TimeMs) : message.TimeMs;
+                rows.Set(row, add(row.Value, message.Value.Value, rows.Values), timeMs);
+            });
         };
         return stored.Table;
     }
@@ -81,24 +75,21 @@ internal static class TableSteps
         table.RequireExactOld($"GroupBy '{name}'");
         string topic = table.Graph.RepartitionTopic(name);
         BoundSerde<TGroup> bound = table.Graph.Bind(groups, topic, Client.Serialization.RecordPart.Key, isInternal: true);
-        var changes = table.Updates.Then<Message<TGroup, Change<TValue>>>(
-            "regroup",
-            name,
-            (node, output) =>
+        var changes = table.Updates.Then<Message<TGroup, Change<TValue>>>("regroup", name, (node, output) =>
+        {
+            (StateCodec<TGroup> first, StateCodec<TGroup> second) = (new(bound, node.Name), new(bound, node.Name));
+            return update =>
             {
-                (StateCodec<TGroup> first, StateCodec<TGroup> second) = (new(bound, node.Name), new(bound, node.Name));
-                return update =>
-                {
-                    Maybe<TGroup> left = update.Old.HasValue ? new(groupOf(update.Key, update.Old.Value)) : default;
-                    Maybe<TGroup> joined = update.New.HasValue ? new(groupOf(update.Key, update.New.Value)) : default;
-                    bool stays = left.HasValue && joined.HasValue && first.Write(left.Value).Span.SequenceEqual(second.Write(joined.Value).Span);
-                    if (left.HasValue)
-                        output.Send(new(left, new(new Change<TValue>(stays ? update.New : default, update.Old)), update.TimeMs));
-                    if (joined.HasValue && !stays)
-                        output.Send(new(joined, new(new Change<TValue>(update.New, default)), update.TimeMs));
-                };
-            }
-        );
+                Maybe<TGroup> left = update.Old.HasValue ? new(groupOf(update.Key, update.Old.Value)) : default;
+                Maybe<TGroup> joined = update.New.HasValue ? new(groupOf(update.Key, update.New.Value)) : default;
+                bool stays =
+                    left.HasValue && joined.HasValue && first.Write(left.Value).Span.SequenceEqual(second.Write(joined.Value).Span);
+                if (left.HasValue)
+                    output.Send(new(left, new(new Change<TValue>(stays ? update.New : default, update.Old)), update.TimeMs));
+                if (joined.HasValue && !stays)
+                    output.Send(new(joined, new(new Change<TValue>(update.New, default)), update.TimeMs));
+            };
+        });
         var values = new WrappedChoice<TValue, Change<TValue>>(table.Values, static inner => new ChangeSerde<TValue>(inner));
         return table.Graph.Through(changes, topic, groups, values);
     }

@@ -74,7 +74,8 @@ internal sealed class UnmatchedStore(LoggedStore store, JoinWindow window)
         }
     }
 
-    private long DueOf(int side, long? timeMs) => timeMs + (side == 1 ? window.AfterMs : window.BeforeMs) + window.GraceMs + 1 ?? long.MaxValue;
+    private long DueOf(int side, long? timeMs) =>
+        timeMs + (side == 1 ? window.AfterMs : window.BeforeMs) + window.GraceMs + 1 ?? long.MaxValue;
 
     private ByteWriter Key(bool isLeft, ReadOnlySpan<byte> key, long timeMs) =>
         keyBuffer.Reset().Int64(timeMs).Byte(isLeft ? (byte)1 : (byte)0).Bytes(key);

@@ -128,7 +128,8 @@ internal abstract class WindowAggregate<TKey, TValue, TResult> : ICache, IWaitsF
     protected RowCache<Windowed<TKey>, TResult>.CachedRow Find(TKey key, long startMs, long endMs, bool isNew = false) =>
         Rows.Find(Layout.AppendWindow(keyBytes.Reset(keyLength), startMs, endMs).Span, Window(key, startMs, endMs), isNew);
 
-    private static Windowed<TKey> Window(TKey key, long startMs, long endMs) => new(key, EpochTime.ToTime(startMs), EpochTime.ToTime(endMs));
+    private static Windowed<TKey> Window(TKey key, long startMs, long endMs) =>
+        new(key, EpochTime.ToTime(startMs), EpochTime.ToTime(endMs));
 
     private void SendFinal(byte[] entry)
     {

@@ -47,5 +47,6 @@ internal sealed record WindowDefinition(WindowKind Kind, long SizeMs, long StepM
             (Kind == WindowKind.Sliding ? 2 * SizeMs : SizeMs) + LagMs + KeepMs
         );
 
-    public ISerde<Windowed<TKey>> KeySerde<TKey>(ISerde<TKey> keys) => new WindowedSerde<TKey>(keys, Kind == WindowKind.Session ? null : SizeMs);
+    public ISerde<Windowed<TKey>> KeySerde<TKey>(ISerde<TKey> keys) =>
+        new WindowedSerde<TKey>(keys, Kind == WindowKind.Session ? null : SizeMs);
 }

@@ -29,12 +29,8 @@ internal sealed class WindowIndex(TaskContext task, LoggedStore store, WindowLay
         }
 
         keys[key] = windows = [];
-        layout.ReadKey(
-            store.Reader,
-            key,
-            (fromMs, toMs),
-            (windows, layout),
-            static (state, entry, _) => state.windows.Add((state.layout.TimeOf(entry.Span), state.layout.StartOf(entry.Span)))
+        layout.ReadKey(store.Reader, key, (fromMs, toMs), (windows, layout), static (state, entry, _) =>
+            state.windows.Add((state.layout.TimeOf(entry.Span), state.layout.StartOf(entry.Span)))
         );
         task.CachedBytes += KeyOverheadBytes + key.Length + ((long)WindowBytes * windows.Count);
         return windows;

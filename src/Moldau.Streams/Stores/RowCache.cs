@@ -26,7 +26,13 @@ internal sealed class RowCache<TKey, TValue> : ICache
     /// <param name="values">The codec of the values.</param>
     /// <param name="updates">Where changes go, if anywhere.</param>
     /// <param name="sendsOld">Whether changes have the previous value.</param>
-    public RowCache(TaskContext task, StoreDefinition store, StateCodec<TValue> values, Outlet<Update<TKey, TValue>>? updates, bool sendsOld)
+    public RowCache(
+        TaskContext task,
+        StoreDefinition store,
+        StateCodec<TValue> values,
+        Outlet<Update<TKey, TValue>>? updates,
+        bool sendsOld
+    )
     {
         this.task = task;
         this.updates = updates;
@@ -132,7 +138,8 @@ internal sealed class RowCache<TKey, TValue> : ICache
         if (row.Value.HasValue || row.IsStored)
             return false;
         rows.Dictionary.Remove(row.Bytes);
-        row.IsChanged = false;
+        task.CachedBytes -= RowOverheadBytes + (3 * row.Bytes.Length);
+        Weigh(row, 0);
         return true;
     }
 

@@ -67,7 +67,10 @@ internal sealed class StoreDefinition(string name, string topic, StoreLayout ent
         {
             foreach (RecordHeader header in record.Headers)
             {
-                if (header.Key.Span.SequenceEqual(ExpiredHeader) && BinaryPrimitives.TryReadInt64BigEndian(header.Value.Span, out long before))
+                if (
+                    header.Key.Span.SequenceEqual(ExpiredHeader)
+                    && BinaryPrimitives.TryReadInt64BigEndian(header.Value.Span, out long before)
+                )
                     windows.Expire(store, before);
             }
         }

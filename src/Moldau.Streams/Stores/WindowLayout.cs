@@ -110,7 +110,12 @@ internal sealed class WindowLayout(WindowOrder order, bool isSession, long reten
             }
 
             foreach (byte[] entry in page)
-                yield return [.. entry.AsSpan()[HeadBytes..^suffixBytes], .. entry.AsSpan()[1..HeadBytes], .. entry.AsSpan()[^suffixBytes..]];
+                yield return
+                [
+                    .. entry.AsSpan()[HeadBytes..^suffixBytes],
+                    .. entry.AsSpan()[1..HeadBytes],
+                    .. entry.AsSpan()[^suffixBytes..],
+                ];
             if (page.Count > 0)
                 from = KeyValueLayout.After(page[^1]);
         } while (page.Count == KeyValueLayout.PageEntries);
@@ -123,7 +128,8 @@ internal sealed class WindowLayout(WindowOrder order, bool isSession, long reten
         return cursor.MoveNext() ? BinaryPrimitives.ReadInt64BigEndian(cursor.Key.Span[1..]) : null;
     }
 
-    public override string ToString() => $"{(isSession ? "sessions" : "windows")}/1/{(int)order}/{(order == WindowOrder.ByTime ? 0 : SegmentMs)}";
+    public override string ToString() =>
+        $"{(isSession ? "sessions" : "windows")}/1/{(int)order}/{(order == WindowOrder.ByTime ? 0 : SegmentMs)}";
 
     protected override ByteWriter WriteKey(ByteWriter target, ReadOnlySpan<byte> key) =>
         order == WindowOrder.ByTime

@@ -26,7 +26,7 @@ internal sealed class IdleAlarm(TaskContext task, Mark clock, long idleMs, IWait
     private long baseMs;
     private long wakeMs;
 
-    public long WakeMs => !task.IsCaughtUp ? long.MaxValue : (quietSinceMs is null ? task.WallTimeMs : wakeMs);
+    public long WakeMs => clock.Value < 0 || !task.IsCaughtUp ? long.MaxValue : (quietSinceMs is null ? task.WallTimeMs : wakeMs);
 
     /// <summary>Adds an alarm to a task, if the operator has an idle time.</summary>
     public static IdleAlarm? Add(TaskContext task, Mark clock, long? idleMs, IWaitsForTime waiting)

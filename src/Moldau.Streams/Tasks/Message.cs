@@ -1,12 +1,20 @@
 namespace Moldau.Streams.Tasks;
 
 /// <summary>A key or value that can be missing, also if its type has no null.</summary>
-internal readonly struct Maybe<T>(T? value)
+internal readonly struct Maybe<T>
 {
-    public bool HasValue { get; } = value is not null;
+    public Maybe(T? value)
+    {
+        // As a branch, because code that is not optimized yet boxes a value type for any other comparison with null.
+        if (value is null)
+            return;
+        (Value, HasValue) = (value, true);
+    }
+
+    public bool HasValue { get; }
 
     /// <summary>Gets the value, or the default of its type.</summary>
-    public T Value { get; } = value!;
+    public T Value { get; } = default!;
 }
 
 /// <summary>A record of a stream. Its headers are those of the task's current record.</summary>

@@ -40,7 +40,15 @@ internal sealed class SchemaCall(string name, string topic, Task preparing, Acti
     public override void Finish()
     {
         // A registry that is down or refuses the login says nothing about the record. The client does not tell these from an unknown id.
-        if (failure is KafkaException or HttpRequestException or IOException or SocketException or TimeoutException or OperationCanceledException)
+        if (
+            failure
+            is KafkaException
+                or HttpRequestException
+                or IOException
+                or SocketException
+                or TimeoutException
+                or OperationCanceledException
+        )
             throw new SerdeNotReadyException(topic, preparing);
         finish(failure);
     }

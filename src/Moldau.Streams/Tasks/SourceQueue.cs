@@ -179,6 +179,8 @@ internal sealed class SourceQueue<TKey, TValue> : SourceQueue
             return source.Time(value.Value).ToUnixTimeMilliseconds();
         return record.TimestampMs >= 0
             ? record.TimestampMs
-            : throw new FormatException("the record has no timestamp: take its time from the value, with the parameter 'time' of the source");
+            : throw new FormatException(
+                "the record has no timestamp: take its time from the value, with the parameter 'time' of the source"
+            );
     }
 }

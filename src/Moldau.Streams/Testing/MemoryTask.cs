@@ -35,7 +35,9 @@ internal sealed class MemoryTask : ITaskHost
         IReadOnlyList<string> topics = application.Topology.SubTopologies[id.SubTopology].SourceTopics;
         TaskOffset[] committed =
         [
-            .. application.Committed.Values.Where(offset => offset.Partition.Partition == id.Partition && topics.Contains(offset.Partition.Topic)),
+            .. application.Committed.Values.Where(offset =>
+                offset.Partition.Partition == id.Partition && topics.Contains(offset.Partition.Topic)
+            ),
         ];
         var start = new TaskStart(id, committed, application.NowMs)
         {

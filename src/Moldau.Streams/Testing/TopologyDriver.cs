@@ -73,21 +73,38 @@ public sealed class TopologyDriver
         int partitions = Application.PartitionCount(record.Topic);
         int partition = record.Partition ?? (record.Key.HasValue ? Murmur2.Partition(record.Key.Span, partitions) : 0);
         if (partition < 0 || partition >= partitions)
-            throw new ArgumentException($"'{record.Topic}' has no partition {partition}: set TopologyDriverOptions.Partitions", nameof(record));
+            throw new ArgumentException(
+                $"'{record.Topic}' has no partition {partition}: set TopologyDriverOptions.Partitions",
+                nameof(record)
+            );
         Application.Append(record with { Partition = partition });
         return SettleAsync(cancellation);
     }
 
     /// <summary>Returns the records that a topic has got since the last call for it, in the order in which they were written.</summary>
-    public async Task<IReadOnlyList<ConsumedRecord<TKey, TValue>>> ReadAsync<TKey, TValue>(string topic, CancellationToken cancellation = default)
+    public async Task<IReadOnlyList<ConsumedRecord<TKey, TValue>>> ReadAsync<TKey, TValue>(
+        string topic,
+        CancellationToken cancellation = default
+    )
     {
         Topology topology = Application.Topology;
-        IEnumerable<string> written = topology.SubTopologies.SelectMany(static sub => sub.SinkTopics.Concat(sub.Stores.Select(static store => store.Topic)));
+        IEnumerable<string> written = topology.SubTopologies.SelectMany(static sub =>
+            sub.SinkTopics.Concat(sub.Stores.Select(static store => store.Topic))
+        );
         Check(topic, written.Append(topology.DeadLetterTopic).OfType<string>(), "write the topic");
-        (BoundSerde<TKey> keys, BoundSerde<TValue> values) = (SerdeOf<TKey>(topic, RecordPart.Key), SerdeOf<TValue>(topic, RecordPart.Value));
+        (BoundSerde<TKey> keys, BoundSerde<TValue> values) = (
+            SerdeOf<TKey>(topic, RecordPart.Key),
+            SerdeOf<TValue>(topic, RecordPart.Value)
+        );
         List<ConsumedRecord<TKey, TValue>> records = [];
         foreach (ConsumedRecord record in Application.Topics.Of(topic).Skip(read.GetValueOrDefault(topic)))
-            records.Add(new(record, await DeserializeAsync(keys, record.Key, cancellation), await DeserializeAsync(values, record.Value, cancellation)));
+            records.Add(
+                new(
+                    record,
+                    await DeserializeAsync(keys, record.Key, cancellation),
+                    await DeserializeAsync(values, record.Value, cancellation)
+                )
+            );
         read[topic] = Application.Topics.Of(topic).Count;
         return records;
     }
@@ -134,7 +151,9 @@ public sealed class TopologyDriver
     public IReadOnlyList<KeyValuePair<Windowed<TKey>, TValue>> ReadWindows<TKey, TValue>(string name, TKey key) =>
         [
             .. Partitions(name)
-                .SelectMany(store => store.Key.QueryWindows<TKey, TValue>().Fetch(store.Value, key, DateTimeOffset.MinValue, DateTimeOffset.MaxValue)),
+                .SelectMany(store =>
+                    store.Key.QueryWindows<TKey, TValue>().Fetch(store.Value, key, DateTimeOffset.MinValue, DateTimeOffset.MaxValue)
+                ),
         ];
 
     private static async Task<NullableBytes> SerializeAsync<T>(BoundSerde<T> bound, T? value, CancellationToken cancellation)
@@ -162,7 +181,11 @@ public sealed class TopologyDriver
     }
 
     private void CheckSource(string topic) =>
-        Check(topic, Application.Topology.ExternalSourceTopics.Concat(Application.GlobalStores.Keys.Select(static store => store.Topic)), "read the topic");
+        Check(
+            topic,
+            Application.Topology.ExternalSourceTopics.Concat(Application.GlobalStores.Keys.Select(static store => store.Topic)),
+            "read the topic"
+        );
 
     private IEnumerable<KeyValuePair<StoreDescription, MemoryStore>> Partitions(string name)
     {
@@ -187,7 +210,9 @@ public sealed class TopologyDriver
         for (int steps = 0; await StepAsync(cancellation); steps++)
         {
             if (steps == StepsMax)
-                throw new InvalidOperationException($"the topology has not come to rest after {StepsMax} records: does it write to its own source?");
+                throw new InvalidOperationException(
+                    $"the topology has not come to rest after {StepsMax} records: does it write to its own source?"
+                );
         }
     }
 

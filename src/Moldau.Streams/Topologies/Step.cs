@@ -54,5 +54,6 @@ internal sealed class Port<T>(Step step)
     }
 
     /// <summary>Adds a step without state.</summary>
-    public Port<TOut> Then<TOut>(string kind, Func<Outlet<TOut>, Action<T>> create) => Then<TOut>(kind, null, (_, output) => create(output));
+    public Port<TOut> Then<TOut>(string kind, Func<Outlet<TOut>, Action<T>> create) =>
+        Then<TOut>(kind, null, (_, output) => create(output));
 }

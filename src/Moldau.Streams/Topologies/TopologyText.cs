@@ -40,7 +40,10 @@ internal static class TopologyText
         var text = new StringBuilder("flowchart TD\n");
         List<string> topics =
         [
-            .. graph.Steps.Select(static step => step.SourceTopic ?? step.SinkTopic).OfType<string>().Union(graph.GlobalStores.Select(static store => store.Topic)),
+            .. graph
+                .Steps.Select(static step => step.SourceTopic ?? step.SinkTopic)
+                .OfType<string>()
+                .Union(graph.GlobalStores.Select(static store => store.Topic)),
         ];
         List<StoreDefinition> stores = [.. graph.Steps.SelectMany(static step => step.Stores), .. graph.GlobalStores];
         foreach ((int index, string topic) in topics.Index())
@@ -60,7 +63,8 @@ internal static class TopologyText
 
         foreach (StoreDefinition store in graph.GlobalStores)
             text.Append($"  t{topics.IndexOf(store.Topic)} --> s{stores.IndexOf(store)}[(\"{store.Name}\")]\n");
-        return text.AppendJoin("", graph.Steps.SelectMany(step => Arrows(step, topics, stores)).Select(static arrow => $"  {arrow}\n")).ToString();
+        return text.AppendJoin("", graph.Steps.SelectMany(step => Arrows(step, topics, stores)).Select(static arrow => $"  {arrow}\n"))
+            .ToString();
     }
 
     private static IEnumerable<string> Arrows(Step step, List<string> topics, List<StoreDefinition> stores)

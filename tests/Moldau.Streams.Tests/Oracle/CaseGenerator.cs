@@ -1,0 +1,90 @@
+namespace Moldau.Streams.Tests.Oracle;
+
+/// <summary>
+/// Generates a topology, whose every operator also writes to a topic, and inputs that are late, null and out of order. Topologies are trees:
+/// if a record could reach a join on two ways through topics, the order of arrival would be open.
+/// </summary>
+internal sealed class CaseGenerator(int seed)
+{
+    private readonly Random random = new(seed);
+    private readonly List<string> operators = [];
+    private readonly List<string> topics = [];
+
+    public IEnumerable<string> Generate()
+    {
+        // Kafka Streams sends records without a partner up to one window later than they are due. Only a record beyond the grace could tell.
+        bool isOuter = seed % 8 == 0;
+        int graceMs = random.Next(12);
+        if (isOuter)
+            Add("pair", Stream(0), Stream(0), Pick("left", "outer"), random.Next(1, 12), random.Next(1, 12), graceMs);
+        else
+            _ = random.Next(3) == 0 ? Table(random.Next(1, 4)) : Stream(random.Next(1, 4));
+
+        // RocksDB is the default of Kafka Streams, and takes ten times as long.
+        yield return $"case {seed} {(seed % 5 == 0 ? "RocksDB" : "InMemory")}{(isOuter ? " unordered" : "")}";
+        foreach (string line in operators)
+            yield return line;
+        int nowMs = Pick(0, 0, 40, 119_960);
+        for (int i = 0; i < 30; i++)
+        {
+            nowMs += random.Next(5);
+            int timeMs = Math.Max(0, nowMs - (isOuter ? random.Next(graceMs + 1) : Pick(0, 0, random.Next(8), random.Next(30))));
+            string key = random.Next(15) == 0 ? "~" : $"k{random.Next(3)}";
+            string topic = Pick([.. topics]);
+            if (key != "~" || topic[0] != 'g')
+                yield return $"in {topic} {key} {(random.Next(8) == 0 ? '~' : (char)('a' + random.Next(26)))} {timeMs}";
+        }
+
+        if (isOuter)
+            yield return $"in {topics[0]} last a {nowMs + 1000}";
+        yield return "end";
+    }
+
+    private T Pick<T>(params T[] choices) => choices[random.Next(choices.Length)];
+
+    private string Add(params object[] parts)
+    {
+        string id = $"n{operators.Count}";
+        operators.Add($"op {id} {string.Join(' ', parts)}");
+        if (parts[0] is "stream" or "table" or "global")
+            topics.Add(parts[0] is "global" ? $"g{id}" : id);
+        return id;
+    }
+
+    private string Stream(int depth)
+    {
+        int size = random.Next(1, 12);
+        return (depth == 0 ? -1 : random.Next(11)) switch
+        {
+            -1 => Add("stream"),
+            0 or 1 => Add(Pick("where", "select", "many", "key", "branch"), Stream(depth - 1)),
+            2 => Add("merge", Stream(depth - 1), Stream(0)),
+            3 => Add("changes", Table(depth - 1)),
+            4 => Add("lookup", Stream(depth - 1), Table(depth - 1), Pick("inner", "left")),
+            5 => Add("global", Stream(depth - 1), Pick("inner", "left")),
+            6 => Add("pair", Stream(depth - 1), Stream(0), "inner", size, random.Next(12), random.Next(12)),
+            _ => Add(
+                Pick("hopping", "sliding", "session"),
+                Stream(depth - 1),
+                Pick("count", "reduce", "seed"),
+                Pick("updates", "final"),
+                size,
+                random.Next((size + 2) / 3, size + 1),
+                Pick(0, random.Next(12))
+            ),
+        };
+    }
+
+    /// <summary>Kafka Streams passes on the seed as the old value of a new key, which a regrouping then subtracts. A store hides that.</summary>
+    private string Aggregate(string kind, string input) => kind is "count" or "group" ? Add("store", Add(kind, input)) : Add(kind, input);
+
+    private string Table(int depth) =>
+        (depth == 0 ? -1 : random.Next(6)) switch
+        {
+            -1 => Add("table"),
+            0 or 1 => Add(Pick("where", "select", "store", "count", "group"), Table(depth - 1)),
+            2 => Aggregate(Pick("latest", "count", "reduce", "group"), Stream(depth - 1)),
+            3 or 4 => Add("join", Table(depth - 1), Table(depth - 1), Pick("inner", "left", "outer")),
+            _ => Add("foreign", Table(depth - 1), Table(0), Pick("inner", "left")),
+        };
+}
