@@ -9,7 +9,7 @@ namespace Moldau.Streams.Cluster.Tests.Instances;
 /// <summary>Runs a whole application while instances and nodes crash, pause, come and go. Plain LINQ over its input judges the output.</summary>
 public sealed class ApplicationSeedTests
 {
-    public static TheoryData<int> AllSeeds => Seeds.OfCost(10);
+    public static TheoryData<int> AllSeeds => Seeds.OfCost(20);
 
     [Theory, MemberData(nameof(AllSeeds))]
     public Task Results_are_exact_whatever_happens_to_instances_and_nodes(int seed) =>
