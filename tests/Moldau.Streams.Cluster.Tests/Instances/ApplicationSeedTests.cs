@@ -1,5 +1,6 @@
 using System.Globalization;
 using Moldau.Client;
+using Moldau.Protocol;
 using Moldau.Streams.Cluster.Tests.Disk;
 using Moldau.Testing;
 using static Moldau.Streams.Cluster.Tests.Instances.Scenes;
@@ -47,6 +48,8 @@ public sealed class ApplicationSeedTests
             for (int number = 1; !faults.IsCompleted || !troubles.IsCompleted; number++)
             {
                 await TrySendAsync($"c{random.Next(Customers)}", $"p{random.Next(40)} {number}");
+                if (random.Next(40) == 0)
+                    FailNextCommit();
                 await kafka.WaitAsync(random.NextDouble() * (number % 10 == 0 ? 5 : 0.1));
             }
 
@@ -132,6 +135,15 @@ public sealed class ApplicationSeedTests
             {
                 // The model takes what is in the topic.
             }
+        }
+
+        // Crashes seldom hit the milliseconds of a commit.
+        private void FailNextCommit()
+        {
+            if (random.Next(2) == 0)
+                kafka.FailNext(ApiKey.EndTxn, random.Next(2) == 0 ? ErrorCode.ProducerFenced : ErrorCode.InvalidTxnState);
+            else
+                kafka.FailNext(ApiKey.TxnOffsetCommit, random.Next(2) == 0 ? ErrorCode.IllegalGeneration : ErrorCode.InvalidProducerEpoch);
         }
 
         private async Task TroubleInstancesAsync(int count)

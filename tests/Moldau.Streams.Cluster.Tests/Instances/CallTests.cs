@@ -6,6 +6,7 @@ using static Moldau.Streams.Cluster.Tests.Instances.Scenes;
 namespace Moldau.Streams.Cluster.Tests.Instances;
 
 /// <summary>Tests asynchronous calls and serializers that wait, in virtual time.</summary>
+[Trait("category", "full")]
 public sealed class CallTests
 {
     [Fact]

@@ -10,6 +10,7 @@ using static Moldau.Streams.Cluster.Tests.Instances.Scenes;
 namespace Moldau.Streams.Cluster.Tests.Instances;
 
 /// <summary>Tests how instances share tasks, in virtual time.</summary>
+[Trait("category", "full")]
 public sealed class GroupTests
 {
     [Fact]

@@ -7,6 +7,7 @@ using static Moldau.Streams.Cluster.Tests.Instances.Scenes;
 namespace Moldau.Streams.Cluster.Tests.Instances;
 
 /// <summary>Tests how instances create, check and follow their topics, in virtual time.</summary>
+[Trait("category", "full")]
 public sealed class TopicTests
 {
     [Fact]
