@@ -12,11 +12,15 @@ internal sealed class TaskSet(ThreadParts thread, CancellationToken ending)
         BufferedRecordsMax = 2000,
         BufferedBytesMax = 1 << 20;
 
+    // More than the longest poll.
+    private static readonly TimeSpan StallMin = TimeSpan.FromSeconds(2);
+
     private readonly InstanceContext context = thread.Session.Context;
     private readonly WriteBudget budget = new(thread.Session.Context.Memory.CommittedWrites);
     private readonly List<ActiveTask> starting = [];
     private readonly Dictionary<TopicPartition, Input> inputs = [];
     private readonly Dictionary<TopicPartition, long> starts = [];
+    private long polledAt;
 
     public List<ActiveTask> Running { get; } = [];
 
@@ -76,7 +80,10 @@ internal sealed class TaskSet(ThreadParts thread, CancellationToken ending)
             starting.Remove(task);
             Running.Add(task);
             foreach (TopicPartition partition in task.Partitions)
-                inputs[partition] = new Input(task.Core!);
+                inputs[partition] = new Input(task.Core!)
+                {
+                    DoubtedAt = thread.Consumer.EndOffset(partition) is null ? null : context.Time.GetTimestamp(),
+                };
         }
     }
 
@@ -94,12 +101,7 @@ internal sealed class TaskSet(ThreadParts thread, CancellationToken ending)
             input.Core.Add(record);
         }
 
-        foreach ((TopicPartition partition, Input each) in inputs)
-        {
-            long? position = thread.Consumer.Position(partition);
-            each.IsAtEnd = position >= thread.Consumer.EndOffset(partition);
-            each.Core.SetPosition(partition, position, each.IsAtEnd);
-        }
+        SetPositions();
     }
 
     /// <summary>Lets the stores write to the disk. Returns whether they have room for more.</summary>
@@ -146,6 +148,25 @@ internal sealed class TaskSet(ThreadParts thread, CancellationToken ending)
         }
     }
 
+    // The consumer fetches only while it is polled. After a slow commit, or the restart of a task, it has the ends of long ago, and a task that
+    // trusted them would close windows as idle whose records wait in the topic.
+    private void SetPositions()
+    {
+        long now = context.Time.GetTimestamp();
+        bool hasStalled = context.Time.GetElapsedTime(polledAt, now) > StallMin;
+        polledAt = now;
+        foreach ((TopicPartition partition, Input each) in inputs)
+        {
+            if (hasStalled)
+                each.DoubtedAt = now;
+            bool isFresh =
+                each.DoubtedAt is not { } since || context.Time.GetElapsedTime(since, now) > 2 * context.Clients.Consumer.FetchWaitMax;
+            long? position = thread.Consumer.Position(partition);
+            each.IsAtEnd = isFresh && position >= thread.Consumer.EndOffset(partition);
+            each.Core.SetPosition(partition, position, each.IsAtEnd);
+        }
+    }
+
     private sealed class Input(IStreamTask core)
     {
         public IStreamTask Core => core;
@@ -153,6 +174,9 @@ internal sealed class TaskSet(ThreadParts thread, CancellationToken ending)
         public bool IsPaused { get; set; } = true;
 
         public bool IsAtEnd { get; set; }
+
+        /// <summary>Gets or sets when the end of the partition was last known to be outdated, as a timestamp of the clock.</summary>
+        public long? DoubtedAt { get; set; }
 
         /// <summary>Gets or sets the mean size of the latest records.</summary>
         public long RecordBytes { get; set; }

@@ -157,7 +157,7 @@ public sealed class ExactlyOnceTests
     public Task A_closed_window_stays_closed_after_a_crash() =>
         PlayAsync(async kafka =>
         {
-            Machine one = await new Machine(kafka, "one", CountsWindows).RunAsync();
+            Machine one = await new Machine(kafka, "one", static app => CountsWindows(app, idle: null)).RunAsync();
             await SendAtAsync(1, 11);
             await one.OutputAsync("out", 1);
             await one.KillAsync(losesPower: true);
@@ -179,6 +179,23 @@ public sealed class ExactlyOnceTests
                         }
                     );
             }
+        });
+
+    [Fact]
+    public Task The_time_of_a_slow_commit_does_not_close_a_window_whose_records_wait_in_the_topic() =>
+        PlayAsync(async kafka =>
+        {
+            Machine one = await new Machine(kafka, "one", static app => CountsWindows(app, idle: TimeSpan.FromSeconds(5)))
+            {
+                Options = new() { CommitInterval = TimeSpan.FromSeconds(3) },
+            }.RunAsync();
+            kafka.DelayAnswers(TimeSpan.FromSeconds(12), ApiKey.EndTxn);
+            var record = new ProducerRecord("in", "a"u8.ToArray(), "x"u8.ToArray()) { Timestamp = DateTimeOffset.FromUnixTimeSeconds(9) };
+            await kafka.ProduceAsync(record);
+            await kafka.WaitAsync(4.5);
+            await kafka.ProduceAsync(record);
+            kafka.DelayAnswers(TimeSpan.Zero, ApiKey.EndTxn);
+            Assert.Equal(["a=0:2"], await one.OutputAsync("out", 1));
         });
 
     [Fact]
@@ -221,12 +238,12 @@ public sealed class ExactlyOnceTests
             )
             .To("out");
 
-    private static void CountsWindows(TopologyBuilder app) =>
+    private static void CountsWindows(TopologyBuilder app, TimeSpan? idle) =>
         app.Stream<string, string>("in")
             .GroupByKey()
             .Window(Windows.Tumbling(TimeSpan.FromSeconds(10), TimeSpan.Zero))
             .Count("windows")
-            .WhenClosed()
+            .WhenClosed(idle)
             .Select(static (window, count) => $"{window.Start.ToUnixTimeSeconds()}:{count}")
             .KeyBy(static (window, _) => window.Key)
             .To("out");
