@@ -34,8 +34,12 @@ internal sealed class IntegerSerde<T> : ISerde<T>
 {
     private static readonly int Bytes = T.Zero.GetByteCount();
 
-    public void Serialize(T value, IBufferWriter<byte> target, SerializationContext context) =>
-        target.Advance(value.WriteBigEndian(target.GetSpan(Bytes)));
+    public void Serialize(T value, IBufferWriter<byte> target, SerializationContext context)
+    {
+        // WriteBigEndian is a default method of the interface, and boxes the number.
+        value.TryWriteBigEndian(target.GetSpan(Bytes), out int written);
+        target.Advance(written);
+    }
 
     public T Deserialize(ReadOnlyMemory<byte> data, SerializationContext context) =>
         data.Length == Bytes
