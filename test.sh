@@ -2,7 +2,7 @@
 # Runs the tests, after bringing the foreign programs that some of them use. Ends with `N passed, N failed` for the whole run.
 #
 #   ./test.sh                        a program that cannot be brought is skipped, with a line that says so
-#   ./test.sh --full                 also the projects with large packages (Aspire, examples, microbenchmarks), Moldau.Compat (foreign clients, Apache
+#   ./test.sh --full                 also the projects with large packages (Aspire, examples, microbenchmarks), Streams, Moldau.Compat (foreign clients, Apache
 #                                    Kafka's tools, a browser), the category "full", and twice the seeds
 #   ./test.sh --long                 all that, the category "long" (also Windows under Wine, arm64 under qemu), and twenty times the seeds
 #   MOLDAU_REQUIRE_CLIENTS=1 ./test.sh    a skipped test is a failure, unless it needs ../shared, or what this machine does not allow
@@ -23,8 +23,8 @@ for argument in "$@"; do
 done
 export MOLDAU_SEEDS=${MOLDAU_SEEDS:-$((long ? 400 : full ? 40 : 20))}
 
-# Projects that only --full restores, builds and runs. Their packages are half of all.
-heavy='examples/|Moldau\.Aspire|Moldau\.Benchmarks|Moldau\.Compat|Moldau\.Crash'
+# Projects that only --full restores, builds and runs. Their packages are half of all, or they take long to build.
+heavy='examples/|Moldau\.Aspire|Moldau\.Benchmarks|Moldau\.Compat|Moldau\.Crash|Moldau\.Streams'
 # Java and Prometheus are large too. A run in which no test may be skipped needs them.
 thorough=$full
 [ -z "${MOLDAU_REQUIRE_CLIENTS:-}" ] || thorough=1
@@ -154,7 +154,7 @@ for project in tests/Moldau.* examples/Shop.*; do
   case ${project#tests/Moldau.} in
     Fixtures | Processes) ;; # libraries
     Compat | Client.Tests | Testing.Tests) waiting=("$project" "${waiting[@]}") ;; # they wait most, and so come first
-    Coordinators.* | House.* | Load.* | Metadata.* | Protocol.* | Raft.* | Registry.* | Replication.* | Schemas.* | Security.* | Simulation.* | Storage.*)
+    Coordinators.* | House.* | Load.* | Metadata.* | Protocol.* | Raft.* | Registry.* | Replication.* | Schemas.* | Security.* | Simulation.* | Storage.* | Streams.Tests | Tiering.*)
       computing+=("$project") ;;
     *) waiting+=("$project") ;;
   esac
@@ -201,7 +201,7 @@ if [ -n "${MOLDAU_REQUIRE_CLIENTS:-}" ] && [ "$skipped" != 0 ]; then
   fi
 fi
 
-[ $full = 1 ] || echo "./test.sh --full also runs the examples, the tests with Aspire and with foreign clients, and others that take long"
+[ $full = 1 ] || echo "./test.sh --full also runs the examples, the tests of Streams, those with Aspire and with foreign clients, and others that take long"
 [ $long = 1 ] || echo "./test.sh --long runs all tests"
 if [ "$skipped" = 0 ]; then echo "$passed passed, $failed failed"; else echo "$passed passed, $failed failed, $skipped skipped"; fi
 [ "$failed" = 0 ]

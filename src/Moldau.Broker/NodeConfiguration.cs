@@ -57,8 +57,7 @@ public sealed record NodeConfiguration(NodeOptions Options, IReadOnlyList<string
         string[] named = [.. given.Keys];
         bool isTiered = StoreOptions.TurnOnForUrl(given);
         // Those who read these keys report the ones without effect.
-        bool IsRead(string name) =>
-            (hasAuthorizer && AuthorizerOptions.IsKey(name)) || (isTiered && StoreOptions.IsPluginKey(name, given));
+        bool IsRead(string name) => (hasAuthorizer && AuthorizerOptions.IsKey(name)) || (isTiered && StoreOptions.IsPluginKey(name, given));
         warnings.AddRange(EffectNotes.Each(named.Select(name => (name, IsRead(name) ? KeyEffect.InForce : EffectOf(name)))));
         foreach ((string name, string value) in fileText is null ? DefaultsWithoutFile : [])
             given.TryAdd(name, value);
@@ -126,7 +125,9 @@ public sealed record NodeConfiguration(NodeOptions Options, IReadOnlyList<string
     private static IEnumerable<string> RemoveUnknownKeys(Dictionary<string, string> given, Complaints complaints)
     {
         List<string> ignored = [];
-        foreach (string name in given.Keys.Where(name => !IsKnown(name) && !StoreOptions.IsPluginKey(name, given)).Order(StringComparer.Ordinal))
+        foreach (
+            string name in given.Keys.Where(name => !IsKnown(name) && !StoreOptions.IsPluginKey(name, given)).Order(StringComparer.Ordinal)
+        )
         {
             if (ForeignKeys.LikelyMeant(name) is { } meant)
                 complaints.Add(ConfigException.Unknown(name, meant));

@@ -14,6 +14,7 @@ public sealed class IncompleteTests : IDisposable
     public void Dispose() => Directory.Delete(folder, recursive: true);
 
     [Fact]
+    [Trait("category", "full")]
     public async Task Partitions_without_a_leader_are_named_and_nothing_waits_for_them_for_ever()
     {
         NodeSetup[] setups = [.. NodeSetup.OfCluster(folder, 3)];

@@ -30,7 +30,9 @@ internal static class ColdReader
         while ((consumer.Position(partition) ?? from) < to && watch.Elapsed < longest)
         {
             bytes += (await consumer.PollAsync(TimeSpan.FromMilliseconds(100))).Count * (long)TierCluster.ValueBytes;
-            if (TimeSpan.FromSeconds(Math.Max(0, bytes - CachedBytes) / bytesPerSecond) - watch.Elapsed is { TotalMilliseconds: >= 5 } ahead)
+            if (
+                TimeSpan.FromSeconds(Math.Max(0, bytes - CachedBytes) / bytesPerSecond) - watch.Elapsed is { TotalMilliseconds: >= 5 } ahead
+            )
                 await Task.Delay(ahead);
         }
 

@@ -76,7 +76,9 @@ internal sealed class SlowBucket : IDisposable
             return SendAsync(socket, "200 OK", "<ListBucketResult><IsTruncated>false</IsTruncated></ListBucketResult>");
         Interlocked.Increment(ref gets);
         string path = Path.Join(folder, Uri.UnescapeDataString(request[1][(Bucket.Length + 2)..]));
-        return File.Exists(path) ? SendFileAsync(socket, path, range) : SendAsync(socket, "404 Not Found", "<Error><Code>NoSuchKey</Code></Error>");
+        return File.Exists(path)
+            ? SendFileAsync(socket, path, range)
+            : SendAsync(socket, "404 Not Found", "<Error><Code>NoSuchKey</Code></Error>");
     }
 
     private static Task<int> SendAsync(Socket socket, string status, string body) =>
@@ -85,7 +87,9 @@ internal sealed class SlowBucket : IDisposable
     private static async Task SendFileAsync(Socket socket, string path, string? range)
     {
         long length = new FileInfo(path).Length;
-        long[] bounds = range is null ? [0, length] : [.. range.Split('-').Select(static each => long.Parse(each, CultureInfo.InvariantCulture))];
+        long[] bounds = range is null
+            ? [0, length]
+            : [.. range.Split('-').Select(static each => long.Parse(each, CultureInfo.InvariantCulture))];
         int count = (int)(Math.Min(bounds[1] + 1, length) - bounds[0]);
         string head = $"HTTP/1.1 {(range is null ? "200 OK" : "206 Partial Content")}\r\nContent-Length: {count}\r\n\r\n";
         var sent = new TaskCompletionSource();

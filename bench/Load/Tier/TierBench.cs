@@ -91,7 +91,11 @@ internal sealed class TierBench(TierOptions options, NodeProgram program, string
         double bytes = first.Bytes + rest.Bytes;
         Row($"One cold partition of {bytes / 1e9:0.0} GB (MB/s)", $"{bytes / 1e6 / (first.Time + rest.Time).TotalSeconds:0}", "≥ 200");
         Row("GETs for 4 MiB", $"{(bucket.Gets - gets) / (bytes / (4 << 20)):0.00}", "≤ 1");
-        Row("Resident memory after a tenth, and after all (MB)", $"{early / 1e6:0}, {Machine.ResidentBytes(cluster.First.ProcessId) / 1e6:0}", "no growth");
+        Row(
+            "Resident memory after a tenth, and after all (MB)",
+            $"{early / 1e6:0}, {Machine.ResidentBytes(cluster.First.ProcessId) / 1e6:0}",
+            "no growth"
+        );
     }
 
     // Each kind of load is measured twice, in the order A B C C B A.
@@ -138,7 +142,9 @@ internal sealed class TierBench(TierOptions options, NodeProgram program, string
         );
         double[] measured = [.. (await Task.WhenAll(sent)).Order()];
         latenciesMs.AddRange(measured);
-        Console.WriteLine($"  p50 {measured[measured.Length / 2]:0.0} ms, p99 {measured[measured.Length * 99 / 100]:0.0} ms, most {measured[^1]:0.0} ms");
+        Console.WriteLine(
+            $"  p50 {measured[measured.Length / 2]:0.0} ms, p99 {measured[measured.Length * 99 / 100]:0.0} ms, most {measured[^1]:0.0} ms"
+        );
 
         async Task<double> SendAsync()
         {
@@ -152,8 +158,12 @@ internal sealed class TierBench(TierOptions options, NodeProgram program, string
     {
         long localBytes = (await cluster.OffsetAsync(-1) - localStart) * TierCluster.ValueBytes;
         var watch = Stopwatch.StartNew();
-        await cluster.Client.Admin.Replicas.ReassignAsync(new Dictionary<TopicPartition, IReadOnlyList<int>?> { [TierCluster.Partition] = [1, 2] });
-        await TierCluster.UntilAsync(async () => await cluster.Client.Admin.Topics.DescribeAsync([TierCluster.Cold]) is [{ Partitions: [{ Isr.Count: 2 }] }]);
+        await cluster.Client.Admin.Replicas.ReassignAsync(
+            new Dictionary<TopicPartition, IReadOnlyList<int>?> { [TierCluster.Partition] = [1, 2] }
+        );
+        await TierCluster.UntilAsync(async () =>
+            await cluster.Client.Admin.Topics.DescribeAsync([TierCluster.Cold]) is [{ Partitions: [{ Isr.Count: 2 }] }]
+        );
         Row($"An empty replica in sync, with {localBytes / 1e9:0.0} GB local (s)", $"{watch.Elapsed.TotalSeconds:0.0}", "≤ 10");
     }
 
@@ -166,8 +176,14 @@ internal sealed class TierBench(TierOptions options, NodeProgram program, string
         {
             await writing.CreateTopicsAsync(1 << 30);
             await writing.WriteAsync(options.Segments);
-            await TierCluster.UntilAsync(async () => (await writing.Client.Admin.Topics.ListAsync()).Any(static each => each.Name == "__remote_log_metadata"));
-            var partition = new RemotePartition((await writing.Client.Admin.Topics.DescribeAsync([TierCluster.Cold]))[0].Id, TierCluster.Cold, 0);
+            await TierCluster.UntilAsync(async () =>
+                (await writing.Client.Admin.Topics.ListAsync()).Any(static each => each.Name == "__remote_log_metadata")
+            );
+            var partition = new RemotePartition(
+                (await writing.Client.Admin.Topics.DescribeAsync([TierCluster.Cold]))[0].Id,
+                TierCluster.Cold,
+                0
+            );
             await using var producer = new Producer(writing.Client);
             foreach (RemoteSegment segment in Enumerable.Range(0, options.Segments).SelectMany(offset => CopyOf(partition, offset)))
                 await producer.EnqueueAsync(new ProducerRecord("__remote_log_metadata", SegmentRecords.Encode(segment)));
@@ -176,7 +192,11 @@ internal sealed class TierBench(TierOptions options, NodeProgram program, string
 
         await using TierCluster node = await TierCluster.StartAsync(program, setup, store, metadataPartitions: 1);
         await TierCluster.UntilAsync(async () => await node.OffsetAsync(LatestTiered) == options.Segments - 1);
-        Row($"From the start of a node until it knows {options.Segments:N0} remote segments (s)", $"{node.First.SinceStart.TotalSeconds:0.0}", "≤ 5");
+        Row(
+            $"From the start of a node until it knows {options.Segments:N0} remote segments (s)",
+            $"{node.First.SinceStart.TotalSeconds:0.0}",
+            "≤ 5"
+        );
     }
 
     private static RemoteSegment[] CopyOf(RemotePartition partition, int offset)

@@ -33,7 +33,12 @@ internal sealed class TierCluster : IAsyncDisposable
     public string Bootstrap => First.Setup.Bootstrap;
 
     /// <summary>Starts nodes. Only the checks for segments to copy and to remove are more frequent than by default.</summary>
-    public static async Task<TierCluster> StartAsync(NodeProgram program, IEnumerable<NodeSetup> setups, string store, int metadataPartitions = 50)
+    public static async Task<TierCluster> StartAsync(
+        NodeProgram program,
+        IEnumerable<NodeSetup> setups,
+        string store,
+        int metadataPartitions = 50
+    )
     {
         Dictionary<string, string> settings = new()
         {
@@ -73,7 +78,23 @@ internal sealed class TierCluster : IAsyncDisposable
             ["file.delete.delay.ms"] = "0",
             ["min.insync.replicas"] = "1",
         };
-        await Client.Admin.Topics.CreateAsync([new(Cold) { Assignment = [[1]], Configs = tiered }, new(Hot) { Assignment = [[1]] }]);
+        await Client.Admin.Topics.CreateAsync([
+            new(Cold)
+            {
+                Assignment =
+                [
+                    [1],
+                ],
+                Configs = tiered,
+            },
+            new(Hot)
+            {
+                Assignment =
+                [
+                    [1],
+                ],
+            },
+        ]);
     }
 
     public async Task WriteAsync(long records)
@@ -88,7 +109,9 @@ internal sealed class TierCluster : IAsyncDisposable
 
     /// <summary>Returns the answer to ListOffsets; -1 after an error.</summary>
     public async Task<long> OffsetAsync(long timestampMs) =>
-        await Client.Admin.Partitions.ListOffsetsAsync([Partition], new OffsetSpec(timestampMs)) is [{ Error: ErrorCode.None } found] ? found.Offset : -1;
+        await Client.Admin.Partitions.ListOffsetsAsync([Partition], new OffsetSpec(timestampMs)) is [{ Error: ErrorCode.None } found]
+            ? found.Offset
+            : -1;
 
     public async ValueTask DisposeAsync()
     {

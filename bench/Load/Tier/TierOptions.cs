@@ -34,7 +34,13 @@ internal sealed record TierOptions
             string Value() => i + 1 < args.Length ? args[++i] : throw new LoadUsageException($"{option} needs a value");
             options = option switch
             {
-                "--quick" => options with { Bytes = 40_000_000, SegmentBytes = 16 << 20, Segments = 1000, LatencyTime = TimeSpan.FromSeconds(0.3) },
+                "--quick" => options with
+                {
+                    Bytes = 40_000_000,
+                    SegmentBytes = 16 << 20,
+                    Segments = 1000,
+                    LatencyTime = TimeSpan.FromSeconds(0.3),
+                },
                 "--gb" => options with { Bytes = Gigabytes(Value()) },
                 "--node" => options with { Executable = Value() },
                 "--results" => options with { Results = Value() },

@@ -33,7 +33,11 @@ internal static class StoreOptions
     /// <summary>Turns tiered storage on if <c>moldau.store</c> or an origin is given. Returns whether it is on.</summary>
     public static bool TurnOnForUrl(Dictionary<string, string> given)
     {
-        if (!string.IsNullOrWhiteSpace(given.GetValueOrDefault(MoldauKeys.Store.Name) + given.GetValueOrDefault(BackupConfigKeys.Origins.Name)))
+        if (
+            !string.IsNullOrWhiteSpace(
+                given.GetValueOrDefault(MoldauKeys.Store.Name) + given.GetValueOrDefault(BackupConfigKeys.Origins.Name)
+            )
+        )
             given.TryAdd(Enable.Name, "true");
         return bool.TryParse(given.GetValueOrDefault(Enable.Name), out bool isOn) && isOn;
     }

@@ -41,7 +41,9 @@ internal static class FollowerLog
 
     /// <summary>Removes all records and continues after a segment in the tier. Errors and exceptions as <see cref="TruncateAsFollower"/>.</summary>
     public static ErrorCode RestartAsFollower(this HostedPartition partition, TieredStart start, LeaderEpoch leaderEpoch) =>
-        partition.Follows(leaderEpoch) ? Complete(partition, start.Apply(partition.Log, leaderEpoch), leaderEpoch) : ErrorCode.FencedLeaderEpoch;
+        partition.Follows(leaderEpoch)
+            ? Complete(partition, start.Apply(partition.Log, leaderEpoch), leaderEpoch)
+            : ErrorCode.FencedLeaderEpoch;
 
     private static ErrorCode Complete(HostedPartition partition, ErrorCode error, LeaderEpoch leaderEpoch) =>
         error == ErrorCode.None ? partition.Truncated(leaderEpoch) : error;

@@ -71,11 +71,15 @@ internal sealed class TierStarts(Func<Uuid, int, TieredPartition?> find)
         return chosen;
     }
 
-    private static async Task<TieredStart> DownloadAsync(TierServices services, RemoteSegment segment, long logStart, CancellationToken cancellation)
+    private static async Task<TieredStart> DownloadAsync(
+        TierServices services,
+        RemoteSegment segment,
+        long logStart,
+        CancellationToken cancellation
+    )
     {
         SegmentManifest manifest = await services.Objects.ReadManifestAsync(segment, cancellation);
-        byte[] epochs =
-            await services.Objects.ReadIndexAsync(segment, manifest, SegmentIndexKind.LeaderEpochs, cancellation)
+        byte[] epochs = await services.Objects.ReadIndexAsync(segment, manifest, SegmentIndexKind.LeaderEpochs, cancellation)
             ?? throw new TierException($"the remote segment at offset {segment.StartOffset} has no leader epochs");
         byte[]? producers = await services.Objects.ReadIndexAsync(segment, manifest, SegmentIndexKind.ProducerSnapshot, cancellation);
         return new TieredStart(logStart, segment.EndOffset + 1, epochs, producers);

@@ -40,13 +40,18 @@ internal sealed class DeletedTopics(TierServices services, MetadataCache metadat
     {
         foreach (RemotePartition partition in services.Metadata.Led())
         {
-            if (services.Metadata.Find(partition) is not { Segments.Count: > 0 } remote || DeletedAtMs(partition.TopicId, remote) is not { } atMs)
+            if (
+                services.Metadata.Find(partition) is not { Segments.Count: > 0 } remote
+                || DeletedAtMs(partition.TopicId, remote) is not { } atMs
+            )
                 continue;
             bool mayUpload = services.NowMs - atMs < UploadsEnd.TotalMilliseconds;
             RemoteSegment[] due = [.. remote.Segments.Where(each => !mayUpload || each.State != RemoteSegmentState.CopyStarted)];
             try
             {
-                foreach (RemoteSegment[] some in due.Chunk(services.Settings.Get(RemoteStorageKeys.RemoteLogManagerExpirationThreadPoolSize)))
+                foreach (
+                    RemoteSegment[] some in due.Chunk(services.Settings.Get(RemoteStorageKeys.RemoteLogManagerExpirationThreadPoolSize))
+                )
                     await Task.WhenAll(some.Select(each => DeleteAsync(each, cancellation)));
                 if (due.Length > 0)
                     services.Logger.TierOfDeletedTopicRemoved(partition, due.Length);

@@ -47,7 +47,11 @@ internal sealed class RemotePart(TieredPartition partition) : IRemotePart
         catch (TierException failure)
         {
             // Retention may have deleted the segment meanwhile.
-            return new RemoteRead(offset < partition.Log.LogStartOffset ? ErrorCode.OffsetOutOfRange : Failed(failure), RecordBytes.Empty, []);
+            return new RemoteRead(
+                offset < partition.Log.LogStartOffset ? ErrorCode.OffsetOutOfRange : Failed(failure),
+                RecordBytes.Empty,
+                []
+            );
         }
         finally
         {
@@ -63,7 +67,12 @@ internal sealed class RemotePart(TieredPartition partition) : IRemotePart
             {
                 foreach (RemoteSpan span in spans.Where(span => span.Segment.MaxTimestampMs >= timestampMs))
                 {
-                    TimestampedOffset? found = await reads.FindByTimeAsync(span.Segment, timestampMs, Math.Max(start, span.From), cancellation);
+                    TimestampedOffset? found = await reads.FindByTimeAsync(
+                        span.Segment,
+                        timestampMs,
+                        Math.Max(start, span.From),
+                        cancellation
+                    );
                     if (found?.Offset < span.To)
                         return found;
                 }
@@ -82,9 +91,16 @@ internal sealed class RemotePart(TieredPartition partition) : IRemotePart
                 // The largest timestamp of a segment may belong to a record outside of its span, so that the next one has to be asked too.
                 foreach (RemoteSpan span in spans.OrderByDescending(static span => span.Segment.MaxTimestampMs))
                 {
-                    if (largest is { } best && (best.TimestampMs, -best.Offset.Value).CompareTo((span.Segment.MaxTimestampMs, -span.From)) >= 0)
+                    if (
+                        largest is { } best
+                        && (best.TimestampMs, -best.Offset.Value).CompareTo((span.Segment.MaxTimestampMs, -span.From)) >= 0
+                    )
                         break;
-                    TimestampedOffset? found = await reads.FindLargestTimestampAsync(span.Segment, Math.Max(start, span.From), cancellation);
+                    TimestampedOffset? found = await reads.FindLargestTimestampAsync(
+                        span.Segment,
+                        Math.Max(start, span.From),
+                        cancellation
+                    );
                     if (found is { } record && record.Offset < span.To && (largest is not { } known || IsBefore(known, record)))
                         largest = record;
                 }
@@ -113,7 +129,8 @@ internal sealed class RemotePart(TieredPartition partition) : IRemotePart
         for (int i = chain.IndexAfter(offset); i < chain.Spans.Length && chain.Spans[i].From <= offset && offset < endOffset; i++)
         {
             RemoteSpan span = chain.Spans[i];
-            RemoteSegment? next = i + 1 < chain.Spans.Length && span.To < partition.Log.LocalStartOffset ? chain.Spans[i + 1].Segment : null;
+            RemoteSegment? next =
+                i + 1 < chain.Spans.Length && span.To < partition.Log.LocalStartOffset ? chain.Spans[i + 1].Segment : null;
             long end = Math.Min(endOffset, span.To);
             ColdBatches batches = await reads.ReadAsync(span.Segment, offset, end, maxBytes, atLeastOneBatch, next, cancellation);
             if (batches.Records.Length > 0 || !atLeastOneBatch)
@@ -191,7 +208,10 @@ internal sealed class RemotePart(TieredPartition partition) : IRemotePart
                 (long start, long localStart) = (partition.Log.LogStartOffset, partition.Log.LocalStartOffset);
                 if (start >= localStart)
                     return new RemoteSearch(ErrorCode.None, null);
-                TimestampedOffset? found = await search((await ChainAsync(cancellation)).After(start).TakeWhile(span => span.From < localStart), start);
+                TimestampedOffset? found = await search(
+                    (await ChainAsync(cancellation)).After(start).TakeWhile(span => span.From < localStart),
+                    start
+                );
                 if (found is not null || partition.Log.LocalStartOffset == localStart)
                     return new RemoteSearch(ErrorCode.None, found);
             }

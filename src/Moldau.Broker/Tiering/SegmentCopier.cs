@@ -74,7 +74,10 @@ internal sealed class SegmentCopier(TieredPartition partition)
         List<SegmentExtent> segments = local.SegmentsFrom(from);
         if (segments.Count < 2 || segments[0].NextOffset > partition.Hosted.LastStableOffset)
             return false;
-        if (config.CopyLagMs == 0 || (config.CopyLagBytes >= 0 && segments.Skip(1).Sum(static each => (long)each.SizeBytes) >= config.CopyLagBytes))
+        if (
+            config.CopyLagMs == 0
+            || (config.CopyLagBytes >= 0 && segments.Skip(1).Sum(static each => (long)each.SizeBytes) >= config.CopyLagBytes)
+        )
             return true;
         // A timestamp from the future would otherwise keep the segment, and all after it, on the disk.
         return config.CopyLagMs > 0

@@ -46,7 +46,10 @@ internal sealed class SegmentExpiry(TieredPartition partition)
         if (config.Delete)
         {
             long end = view.Chain.End,
-                localOnlyBytes = new LocalPart(log).SegmentsFrom(end).Where(each => each.BaseOffset >= end).Sum(static each => (long)each.SizeBytes),
+                localOnlyBytes = new LocalPart(log)
+                    .SegmentsFrom(end)
+                    .Where(each => each.BaseOffset >= end)
+                    .Sum(static each => (long)each.SizeBytes),
                 expiredBeforeMs = config.RetentionMs < 0 ? long.MinValue : services.NowMs - config.RetentionMs;
             next = TierRetention.NextStart(view.Chain, available, localOnlyBytes, config.RetentionBytes, expiredBeforeMs);
         }

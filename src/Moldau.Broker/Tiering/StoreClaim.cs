@@ -63,7 +63,9 @@ internal sealed class StoreClaim(IObjectStore store, Func<string> clusterId, Tim
             if (marker is null && await store.PutIfAbsentAsync(Key, Encoding.UTF8.GetBytes(own + "\n"), cancellation))
                 return own;
             marker ??= await store.GetAsync(Key, MarkerBytesMax, cancellation);
-            return marker is null ? throw new TierException($"the object {Key} was deleted just now") : Encoding.UTF8.GetString(marker).Trim();
+            return marker is null
+                ? throw new TierException($"the object {Key} was deleted just now")
+                : Encoding.UTF8.GetString(marker).Trim();
         }
         catch (ObjectStoreException failure)
         {

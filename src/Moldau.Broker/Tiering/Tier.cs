@@ -92,7 +92,9 @@ internal sealed class Tier(TierServices services, PartitionTable hosted, Metadat
     private void Update(Uuid topicId, int number)
     {
         // A log that is no longer tiered may still have segments to delete.
-        bool isNeeded = hosted.TryGet(topicId, number, out HostedPartition? replica) && replica.Log.Config is { IsTiered: true } or { DeletesTierOnDisable: true };
+        bool isNeeded =
+            hosted.TryGet(topicId, number, out HostedPartition? replica)
+            && replica.Log.Config is { IsTiered: true } or { DeletesTierOnDisable: true };
         TieredPartition? known = Find(topicId, number);
         if (known is not null && (!isNeeded || known.Hosted != replica))
         {

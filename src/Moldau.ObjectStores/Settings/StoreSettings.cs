@@ -63,7 +63,10 @@ public sealed class StoreSettings
     public static StoreSettings ParseOther(string url, IReadOnlyDictionary<string, string> keys)
     {
         Dictionary<string, string> named = StoreUrl.Parse(url.Trim()).Keys;
-        return Parse(url, keys.Where(pair => pair.Key is not (StoreKeys.Prefix or StoreKeys.Backend) && !named.ContainsKey(pair.Key)).ToDictionary())!;
+        return Parse(
+            url,
+            keys.Where(pair => pair.Key is not (StoreKeys.Prefix or StoreKeys.Backend) && !named.ContainsKey(pair.Key)).ToDictionary()
+        )!;
     }
 
     /// <summary>Parses a URL and keys. Returns null if neither names a store.</summary>

@@ -98,9 +98,7 @@ internal sealed class StartForecast
             : null;
         TopicPartition[] partitions =
         [
-            .. opened
-                .UntouchedPartitions.OrderBy(static each => each.Topic, StringComparer.Ordinal)
-                .ThenBy(static each => each.Partition),
+            .. opened.UntouchedPartitions.OrderBy(static each => each.Topic, StringComparer.Ordinal).ThenBy(static each => each.Partition),
         ];
         foreach (TopicPartition partition in partitions)
         {

@@ -41,7 +41,11 @@ internal sealed class SimulatedNodes
         disks = new LimitedFileSystem?[options.Nodes];
         areFull = new bool[options.Nodes];
         if (options.HasStore)
-            Store = new(world.Driver.Scheduler, world.Seed) { Latency = TimeSpan.FromMilliseconds(10), Jitter = TimeSpan.FromMilliseconds(40) };
+            Store = new(world.Driver.Scheduler, world.Seed)
+            {
+                Latency = TimeSpan.FromMilliseconds(10),
+                Jitter = TimeSpan.FromMilliseconds(40),
+            };
     }
 
     /// <summary>Gets the object store; null if the cluster has none.</summary>

@@ -70,5 +70,7 @@ public sealed class RemoteChain
 
     /// <summary>Returns the first offset from the start of a log on that the tier or the disk has.</summary>
     public long FirstAvailable(long logStart, long localStart) =>
-        IndexAfter(logStart) is var first && first < Spans.Length ? Math.Min(Math.Max(Spans[first].From, logStart), localStart) : localStart;
+        IndexAfter(logStart) is var first && first < Spans.Length
+            ? Math.Min(Math.Max(Spans[first].From, logStart), localStart)
+            : localStart;
 }

@@ -82,7 +82,11 @@ internal sealed class NodeWorld : IDisposable
         foreach ((string key, string value) in settings)
             given[key] = value;
         IScheduler threads = Threads?.Invoke(process.Scheduler) ?? process.Scheduler;
-        Node = new BrokerNode(NodeOptions.Parse(given), process.Transport, process.Files, threads, Loggers) { ServeMonitor = ServeMonitor, Store = StoreOf(given, process) };
+        Node = new BrokerNode(NodeOptions.Parse(given), process.Transport, process.Files, threads, Loggers)
+        {
+            ServeMonitor = ServeMonitor,
+            Store = StoreOf(given, process),
+        };
         await process.Scheduler.Start("start", () => Node.StartAsync());
     }
 

@@ -23,6 +23,7 @@ public sealed class RegistryOutageTests : IDisposable
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     [Fact]
+    [Trait("category", "full")]
     public async Task Only_confirmed_logins_and_permissions_read_by_id_and_only_for_half_an_hour()
     {
         await using TestKafka storage = await TestKafka.StartAsync();

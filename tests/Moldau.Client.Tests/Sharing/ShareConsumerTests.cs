@@ -79,6 +79,7 @@ public sealed class ShareConsumerTests(Peers peers)
     }
 
     [Theory, MemberData(nameof(Clusters))]
+    [Trait("category", "full")]
     public async Task A_renewed_record_stays_with_its_consumer(string cluster)
     {
         await using KafkaClient client = await peers.ClientAsync(cluster);

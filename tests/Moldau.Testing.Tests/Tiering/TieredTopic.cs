@@ -27,7 +27,12 @@ internal sealed class TieredTopic(SimulatedKafka kafka)
     /// <summary>Gets the keys of the objects of segments.</summary>
     public string[] Objects => [.. Store.Memory.Keys.Where(static key => key.StartsWith(Name, StringComparison.Ordinal))];
 
-    public static Task RunAsync(Func<TieredTopic, Task> test, int nodes = 1, int[]? replicas = null, params (string Key, string Value)[] settings)
+    public static Task RunAsync(
+        Func<TieredTopic, Task> test,
+        int nodes = 1,
+        int[]? replicas = null,
+        params (string Key, string Value)[] settings
+    )
     {
         Dictionary<string, string> configuration = new()
         {

@@ -23,7 +23,10 @@ public sealed class TieredTopicTests
             Assert.Equal(Enumerable.Range(0, 55), await topic.ReadAsync());
             Assert.Equal(Enumerable.Range(23, 32), await topic.ReadAsync(from: 23));
             Assert.Equal(0, await topic.OffsetAsync(OffsetSpec.Earliest.TimestampMs));
-            Assert.Equal((50, 49, 50), (await topic.OffsetAsync(EarliestLocal), await topic.OffsetAsync(LatestTiered), await topic.OffsetAsync(EarliestPending)));
+            Assert.Equal(
+                (50, 49, 50),
+                (await topic.OffsetAsync(EarliestLocal), await topic.OffsetAsync(LatestTiered), await topic.OffsetAsync(EarliestPending))
+            );
             Assert.Equal(17, await topic.OffsetAsync(topic.TimeOf(17).ToUnixTimeMilliseconds() - 1));
         });
 
@@ -190,7 +193,11 @@ public sealed class TieredTopicTests
     public Task A_segment_is_copied_when_its_lag_is_reached() =>
         RunAsync(async topic =>
         {
-            await topic.SetAsync(("local.retention.bytes", "100000"), ("remote.copy.lag.ms", "86400000"), ("remote.copy.lag.bytes", "5000"));
+            await topic.SetAsync(
+                ("local.retention.bytes", "100000"),
+                ("remote.copy.lag.ms", "86400000"),
+                ("remote.copy.lag.bytes", "5000")
+            );
             await topic.WriteAsync(35);
             await topic.Kafka.AdvanceAsync(TimeSpan.FromSeconds(10));
             Assert.Equal(9, await topic.OffsetAsync(LatestTiered));

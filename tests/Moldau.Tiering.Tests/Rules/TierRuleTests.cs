@@ -124,7 +124,8 @@ public sealed class TierRuleTests
     public void The_first_available_offset_is_in_the_tier_or_on_the_disk(long logStart, long localStart, long first) =>
         Assert.Equal(first, new RemoteChain(Of(Segment(10, 19)), OneEpoch).FirstAvailable(logStart, localStart));
 
-    private static RemoteLog Of(params RemoteSegment[] segments) => segments.Aggregate(RemoteLog.Empty, static (log, next) => log.With(next));
+    private static RemoteLog Of(params RemoteSegment[] segments) =>
+        segments.Aggregate(RemoteLog.Empty, static (log, next) => log.With(next));
 
     private static IEnumerable<(long, long)> Spans(RemoteLog remote, Lineage lineage) =>
         new RemoteChain(remote, lineage).Spans.Select(static span => (span.From, span.To));

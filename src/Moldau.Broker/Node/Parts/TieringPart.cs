@@ -40,7 +40,10 @@ internal sealed class TieringPart(NodeContext node, IObjectStore store, StorageP
             Metadata = node.RemoteMetadata!,
             Objects = objects,
             Reads = new ColdReads(objects, CacheOptions(), node.Files, node.Scheduler, node.Logger),
-            Claim = new StoreClaim(store, () => storage.Identity.ClusterId, node.Scheduler.Time) { IsReadOnly = StoreOptions.IsReadOnly(node.Options.Values) },
+            Claim = new StoreClaim(store, () => storage.Identity.ClusterId, node.Scheduler.Time)
+            {
+                IsReadOnly = StoreOptions.IsReadOnly(node.Options.Values),
+            },
             Probe = new CopyProbe(objects, node.Scheduler.Time),
             Session = node.Session,
             CopyQuota = Quota(

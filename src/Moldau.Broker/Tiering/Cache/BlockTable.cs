@@ -131,7 +131,10 @@ internal sealed class BlockTable(CacheFolder folder, ColdReadOptions options, Ti
         {
             CachedBlock block = node.Value;
             node = node.Previous;
-            if (block is { IsScanned: true, Holds: 0, Interest: BlockInterest.None } && (kept += block.ReservedBytes) > options.BehindScanBytes)
+            if (
+                block is { IsScanned: true, Holds: 0, Interest: BlockInterest.None }
+                && (kept += block.ReservedBytes) > options.BehindScanBytes
+            )
                 Evict(block);
         }
     }

@@ -54,7 +54,9 @@ internal sealed record SegmentObjectOptions
     /// <summary>Reads the keys from the configuration of a node.</summary>
     /// <exception cref="ConfigException">A value is not valid, or needs what Moldau lacks.</exception>
     public static SegmentObjectOptions From(ConfigValues values) =>
-        Read(StoreOptions.PluginKeys(values).Where(static each => !each.Key.StartsWith("storage.", StringComparison.Ordinal)).ToDictionary());
+        Read(
+            StoreOptions.PluginKeys(values).Where(static each => !each.Key.StartsWith("storage.", StringComparison.Ordinal)).ToDictionary()
+        );
 }
 
 /// <summary>Specifies the fields of custom metadata.</summary>

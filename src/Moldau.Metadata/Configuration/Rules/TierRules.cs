@@ -17,7 +17,8 @@ public static class TierRules
 
     /// <summary>Returns whether the file of a node switches tiered storage on. As in Kafka, that of a controller must do so too.</summary>
     public static bool HasStore(IReadOnlyDictionary<string, string> file) =>
-        IsSet(file, RemoteStorageKeys.RemoteLogStorageSystemEnable) || !string.IsNullOrWhiteSpace(file.GetValueOrDefault(MoldauKeys.Store.Name));
+        IsSet(file, RemoteStorageKeys.RemoteLogStorageSystemEnable)
+        || !string.IsNullOrWhiteSpace(file.GetValueOrDefault(MoldauKeys.Store.Name));
 
     /// <summary>Returns whether the values that are set on a topic make it tiered.</summary>
     public static bool IsTiered(IReadOnlyDictionary<string, string> topic) => IsSet(topic, TopicKeys.RemoteStorageEnable);

@@ -166,7 +166,12 @@ public sealed class ColdReadTests
     public void Indexes_are_bounded_and_unused_content_expires() =>
         ColdWorld.Run(async cold =>
         {
-            cold.Options = cold.Options with { IndexMaxBytes = static () => 4000, IndexTtl = TimeSpan.FromSeconds(20), Ttl = TimeSpan.FromSeconds(10) };
+            cold.Options = cold.Options with
+            {
+                IndexMaxBytes = static () => 4000,
+                IndexTtl = TimeSpan.FromSeconds(20),
+                Ttl = TimeSpan.FromSeconds(10),
+            };
             for (int i = 0; i < 10; i++)
                 await cold.ConsumeAsync([await cold.AddAsync(10, partition: i)]);
             Assert.InRange(cold.Reads.IndexBytes, 1, 4000);

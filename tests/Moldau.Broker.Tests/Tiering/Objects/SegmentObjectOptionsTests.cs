@@ -53,7 +53,10 @@ public sealed class SegmentObjectOptionsTests
         ConfigValues values = ConfigValues.Parse(ConfigCatalog.Broker, new Dictionary<string, string>());
         var own = new ColdReadOptions { Folder = "/c" };
         ColdReadOptions cache = own.With(() => values);
-        Assert.Equal((own.MaxPendingReads, own.IndexMaxBytes(), own.IndexTtl), (cache.MaxPendingReads, cache.IndexMaxBytes(), cache.IndexTtl));
+        Assert.Equal(
+            (own.MaxPendingReads, own.IndexMaxBytes(), own.IndexTtl),
+            (cache.MaxPendingReads, cache.IndexMaxBytes(), cache.IndexTtl)
+        );
 
         values = ConfigValues.Parse(
             ConfigCatalog.Broker,
