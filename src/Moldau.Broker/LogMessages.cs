@@ -234,6 +234,9 @@ internal static partial class LogMessages
     [LoggerMessage(4606, LogLevel.Warning, "It is not known yet whether the store belongs to this cluster: {Reason}. Nothing is written to it until then")]
     public static partial void StoreOwnerUnknown(this ILogger logger, string reason);
 
+    [LoggerMessage(4740, LogLevel.Warning, "The next start will not notice a store whose volume is not mounted: {Reason}")]
+    public static partial void StoreClaimNotRemembered(this ILogger logger, string reason);
+
     [LoggerMessage(
         4550,
         LogLevel.Warning,

@@ -76,7 +76,7 @@ internal static class NodeComposition
         Add(new PublisherPart(node, quorum, partitions, parts));
         Add(new RegistrationPart(node, roles, storage, quorum, listeners));
         if (tiering is not null)
-            Add(new StoreClaimPart(node, tiering));
+            Add(new StoreClaimPart(node, storage, tiering));
         if (backup is not null)
             Add(new BackupRoundsPart(node, backup));
         Add(new AuditPart(node));

@@ -19,12 +19,17 @@ internal sealed class StoreClaim(IObjectStore store, Func<string> clusterId, Tim
     /// <summary>How long a node trusts the marker, and therefore goes on writing after another cluster has taken the store over.</summary>
     public static readonly TimeSpan Trust = TimeSpan.FromSeconds(30);
 
-    private const int MarkerBytesMax = 1024;
+    /// <summary>The size of the largest marker.</summary>
+    public const int MarkerBytesMax = 1024;
 
     private long trustedUntilMs = long.MinValue;
 
     /// <summary>Gets whether the node only reads the store of another cluster, which its deletions do not reach. It claims nothing.</summary>
     public bool IsReadOnly { get; init; }
+
+    /// <summary>Describes a store that has lost the marker of this cluster.</summary>
+    public static string MissingMarker(IObjectStore store) =>
+        $"the store {store.Address} has no object {Key}, although this cluster has written one to its store. Mount its volume, or correct its address";
 
     /// <summary>Returns when the node may write and delete.</summary>
     /// <exception cref="TierException">Another cluster owns the store, or the store has failed.</exception>
@@ -48,7 +53,7 @@ internal sealed class StoreClaim(IObjectStore store, Func<string> clusterId, Tim
         if (owner != own)
         {
             return $"the store {store.Address} belongs to the cluster {owner}, and this is the cluster {own}. Give each cluster a prefix "
-                + $"of its own. If the other cluster is gone and its data is not needed, delete the object {Key}";
+                + $"of its own. If the other cluster is gone, 'moldau restore --take-over' brings it back from its backup. Only if its data is not needed, delete the object {Key}";
         }
 
         Volatile.Write(ref trustedUntilMs, askedMs + (long)Trust.TotalMilliseconds);
@@ -60,6 +65,9 @@ internal sealed class StoreClaim(IObjectStore store, Func<string> clusterId, Tim
         try
         {
             byte[]? marker = await store.GetAsync(Key, MarkerBytesMax, cancellation);
+            // A volume that is unmounted leaves an empty folder, which must not get the segments.
+            if (marker is null && Volatile.Read(ref trustedUntilMs) != long.MinValue)
+                throw new TierException($"{MissingMarker(store)}. If its objects are lost, restart the node");
             if (marker is null && await store.PutIfAbsentAsync(Key, Encoding.UTF8.GetBytes(own + "\n"), cancellation))
                 return own;
             marker ??= await store.GetAsync(Key, MarkerBytesMax, cancellation);

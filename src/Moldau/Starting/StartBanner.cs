@@ -1,5 +1,7 @@
 using Moldau.Broker;
+using Moldau.Broker.Configuration;
 using Moldau.Hosting;
+using Moldau.Metadata.Configuration;
 
 namespace Moldau.Starting;
 
@@ -11,7 +13,11 @@ internal static class StartBanner
         target.WriteLine($"Moldau is ready after {took.TotalMilliseconds:0} ms: node {options.NodeId} of cluster {node.ClusterId}");
         target.WriteLine($"  data     {string.Join(", ", options.LogDirs)}");
         if (node.Context.Store is { } store)
+        {
             target.WriteLine($"  store    {store.Address}");
+            target.WriteLine($"  backup   {BackupOf(options)}");
+        }
+
         if (pages?.ConsoleUrl is { } console)
             target.WriteLine($"  console  {console}");
         if (pages?.RegistryUrl is { } registry)
@@ -47,4 +53,10 @@ internal static class StartBanner
         target.WriteLine($"  .NET     new ProducerConfig {{ BootstrapServers = \"{address}\" }}");
         target.WriteLine();
     }
+
+    // A store looks like a backup, and the loss of the disks is too late to learn that it is none.
+    private static string BackupOf(NodeOptions options) =>
+        StoreOptions.IsReadOnly(options.Values) ? $"off: it needs a store of its own, and --set {BackupConfigKeys.Enable.Name}=true"
+        : BackupOptions.From(options.Values) is not { } backup ? $"off: 'moldau restore' needs a start with --set {BackupConfigKeys.Enable.Name}=true"
+        : $"at most {backup.AgeMs / 1000.0:0.#} s behind{(backup.Secret is null ? $"; SCRAM users and other secrets need {BackupConfigKeys.Secret.Name}" : "")}";
 }

@@ -44,6 +44,23 @@ public sealed class TieredProgramTests : IDisposable
         Assert.Single(Directory.GetFiles(store, "*", SearchOption.AllDirectories));
     }
 
+    [Fact]
+    public async Task A_node_does_not_take_an_empty_mount_point_for_its_store()
+    {
+        string store = Path.Combine(folder, "store");
+        await using NodeProcess node = NodeWith(store);
+        node.Start();
+        await node.ServingAsync(Cancellation);
+        await UntilAsync(() => Task.FromResult(node.Log.Contains("backup   off", StringComparison.Ordinal)));
+        await node.StopAsync();
+        Directory.Delete(Path.Combine(store, "moldau"), recursive: true);
+
+        node.Start();
+        Assert.Equal(3, await node.EndedAsync(Cancellation));
+        Assert.Contains("Mount its volume", node.Log, StringComparison.Ordinal);
+        Assert.Empty(Directory.GetFileSystemEntries(store));
+    }
+
     [Theory]
     [InlineData("--from beginning --exit-at-end", "events-0 (the object store does not answer)")]
     [InlineData("--last 3 --exit-at-end", "events-0 (the object store does not answer)")]

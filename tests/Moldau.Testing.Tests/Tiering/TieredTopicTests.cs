@@ -211,12 +211,17 @@ public sealed class TieredTopicTests
             settings: ("remote.log.manager.copy.max.bytes.per.second", "500")
         );
 
-    [Fact]
-    public Task A_cluster_stops_writing_to_a_store_that_another_has_taken() =>
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public Task A_cluster_stops_writing_to_a_store_whose_marker_is_foreign_or_gone(bool isTaken) =>
         RunAsync(async topic =>
         {
             await topic.OffloadAsync(15);
-            await topic.Store.Inner.PutAsync("moldau/owner", "another\n"u8.ToArray(), CancellationToken.None);
+            if (isTaken)
+                await topic.Store.Inner.PutAsync("moldau/owner", "another\n"u8.ToArray(), CancellationToken.None);
+            else
+                await topic.Store.Inner.DeleteAsync(["moldau/owner"], CancellationToken.None);
             await topic.Kafka.AdvanceAsync(TimeSpan.FromSeconds(31));
             await topic.WriteAsync(20);
             await topic.Kafka.AdvanceAsync(TimeSpan.FromSeconds(10));

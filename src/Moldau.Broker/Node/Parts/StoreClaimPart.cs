@@ -6,7 +6,7 @@ namespace Moldau.Broker.Node.Parts;
 /// Ends the start of a broker whose store belongs to another cluster. It runs after the registration, since only then a new node knows its
 /// cluster. A store that does not answer in time is asked again before the first write.
 /// </summary>
-internal sealed class StoreClaimPart(NodeContext node, TieringPart tiering) : NodePart
+internal sealed class StoreClaimPart(NodeContext node, StoragePart storage, TieringPart tiering) : NodePart
 {
     private static readonly TimeSpan AnswerTime = TimeSpan.FromSeconds(3);
 
@@ -17,10 +17,25 @@ internal sealed class StoreClaimPart(NodeContext node, TieringPart tiering) : No
         {
             if (await tiering.Services.Claim.FindObjectionAsync(late.Token) is { } objection)
                 throw new NodeStartException(objection);
+            // A store that is given as an object, such as one in memory, has no address that could be wrong.
+            if (node.ReadyStore is null && !tiering.Services.Claim.IsReadOnly)
+                await node.Scheduler.RunBlocking(Remember);
         }
         catch (Exception failure) when (failure is TierException or OperationCanceledException)
         {
             node.Logger.StoreOwnerUnknown(failure is TierException ? failure.Message : "the store has not answered");
+        }
+    }
+
+    private void Remember()
+    {
+        try
+        {
+            new ClaimMemory(node.Files, node.Options.MetadataLogDir).Remember(storage.Identity.ClusterId);
+        }
+        catch (IOException failure)
+        {
+            node.Logger.StoreClaimNotRemembered(failure.Message);
         }
     }
 }

@@ -1,6 +1,7 @@
 using Moldau.Broker.Configuration;
 using Moldau.Broker.Metrics;
 using Moldau.Broker.Node.Monitoring;
+using Moldau.Broker.Tiering;
 using Moldau.Broker.Tiering.Objects;
 using Moldau.Metadata.Configuration;
 using Moldau.ObjectStores;
@@ -60,11 +61,16 @@ internal sealed class StorePart : NodePart
 
     private async Task ProbeAsync(IObjectStore store, CancellationToken cancellation)
     {
+        var memory = new ClaimMemory(node.Files, node.Options.MetadataLogDir);
+        bool hasClaimed = false;
+        await node.Scheduler.RunBlocking(() => hasClaimed = memory.HasClaimed());
         using var late = new CancellationTokenSource(ProbeTime, node.Scheduler.Time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(late.Token, cancellation);
         try
         {
             await StoreCheck.ProbeAsync(store, either.Token);
+            if (hasClaimed && await store.GetAsync(StoreClaim.Key, StoreClaim.MarkerBytesMax, either.Token) is null)
+                throw new ObjectStoreException(ObjectStoreFailure.NoSuchStore, memory.Objection(store));
             if (await EncryptedSegments.FindObjectionAsync(store, either.Token) is { } objection)
                 throw new ObjectStoreException(ObjectStoreFailure.Invalid, objection);
         }

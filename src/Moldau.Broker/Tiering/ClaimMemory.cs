@@ -1,0 +1,42 @@
+using Moldau.ObjectStores;
+using Moldau.Storage;
+using Moldau.Storage.Checkpoints;
+using Moldau.Storage.Files;
+
+namespace Moldau.Broker.Tiering;
+
+/// <summary>
+/// Remembers on the disk that the cluster has claimed a store. A mount point without its volume, or a mistyped prefix, looks like a new
+/// store: segments would be copied there, leave the disks, and be missing when the right store is back. Blocking.
+/// </summary>
+internal sealed class ClaimMemory(IFileSystem files, string directory)
+{
+    private const string FileName = ".moldau_store";
+    private const int FileBytesMax = 1024;
+
+    /// <summary>Returns whether the cluster of the directory has claimed a store. That of a detached copy has not.</summary>
+    public bool HasClaimed()
+    {
+        try
+        {
+            return AtomicFile.Read(files, directory, FileName, FileBytesMax) is { } id && id == MetaProperties.Read(files, directory)?.ClusterId;
+        }
+        catch (Exception unreadable) when (unreadable is IOException or UnauthorizedAccessException)
+        {
+            // The start reports such a directory.
+            return false;
+        }
+    }
+
+    /// <summary>Remembers the claim.</summary>
+    /// <exception cref="IOException">The disk has failed.</exception>
+    public void Remember(string clusterId)
+    {
+        if (!HasClaimed())
+            AtomicFile.Write(files, directory, FileName, clusterId);
+    }
+
+    /// <summary>Returns why the node does not start with a store that has no marker.</summary>
+    public string Objection(IObjectStore store) =>
+        $"{StoreClaim.MissingMarker(store)}. To begin with an empty store, without the records of the old one, delete {Path.Join(directory, FileName)}";
+}
