@@ -7,8 +7,11 @@ using Moldau.Client;
 using Moldau.Client.Admin;
 using Moldau.Client.Consuming;
 using Moldau.Client.Producing;
+using Moldau.Metadata.Configuration;
 using Moldau.Processes;
 using Moldau.Protocol;
+using Moldau.Starting;
+using Moldau.Storage.Files;
 
 namespace Moldau.Cli.Tests;
 
@@ -38,6 +41,15 @@ public sealed class RestoreTests : IAsyncDisposable
         };
 
     [Fact]
+    public void The_backup_can_be_named_for_a_directory_that_names_the_store()
+    {
+        var settings = new StartSettings(null, folder, null, ["moldau.backup.enable=true"]);
+        Assert.Throws<ConfigException>(() => settings.LoadWithRestored(new PhysicalFileSystem()));
+        File.WriteAllText(Path.Combine(folder, "restored.properties"), "moldau.store=store\n");
+        Assert.True(settings.LoadWithRestored(new PhysicalFileSystem()).Options.Values.Get(BackupConfigKeys.Enable));
+    }
+
+    [Fact]
     [Trait("category", "full")]
     public async Task A_deleted_topic_returns_a_copy_starts_only_detached_and_a_drill_runs_beside_the_original()
     {
@@ -56,10 +68,12 @@ public sealed class RestoreTests : IAsyncDisposable
         Finished refused = await RunAsync(old, null, "start", "--data", copy.DataFolder, "--listen", copy.Bootstrap);
         Assert.Contains("moldau storage detach", refused.Errors, StringComparison.Ordinal);
         (await RunAsync(old, null, "storage", "detach", copy.DataFolder, "--yes")).Succeeded();
-        Assert.Contains("may be cut", (await RunAsync(old, null, "restore", "--from", Store, "--data", drill.DataFolder)).Succeeded().Output, StringComparison.Ordinal);
+        Assert.Contains("may be cut", (await RunAsync(old, null, "restore", "--from", $" {Store}/ ", "--data", drill.DataFolder)).Succeeded().Output, StringComparison.Ordinal);
         foreach (NodeProcess other in await StartAsync(copy, drill))
             Assert.Equal(["a", "b"], await ConsumeAsync(other));
         Assert.Equal(1, (await RunAsync(old, null, "restore", "--from", Store, "--data", old.Setup.DataFolder)).ExitCode);
+        Finished typo = await RunAsync(old, null, "restore", "--from", Store, "--data", Path.Combine(folder, "typo"), "--set", "rsm.config.storage.s3.regoin=x");
+        Assert.Contains("did you mean", typo.Errors, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -9,6 +9,7 @@ public sealed class StoreSettingsTests
     [InlineData("s3://bucket", "", "s3://bucket")]
     [InlineData("s3://bucket/a/b/?region=auto&path-style=false", "a/b/", "s3://bucket/a/b")]
     [InlineData("s3://bucket/prod", "prod/eu-", "s3://bucket/prod/eu-", "key.prefix=eu-")]
+    [InlineData("s3://bucket?key-prefix=eu-", "eu-", "s3://bucket/eu-")]
     [InlineData("azure://box/prod?account=me", "prod/", "azure://box/prod", Key)]
     [InlineData("abfss://box@me.dfs.core.windows.net/a%20b", "a b/", "azure://box/a b", Key)]
     [InlineData("hdfs://name:8020/kafka/prod", "", "webhdfs://name:9870/kafka/prod")]

@@ -62,19 +62,14 @@ internal static class StoreOptions
     /// <summary>Checks the settings. Unknown keys are treated as those of the node: an error if they look like a typo, else a warning.</summary>
     public static void Check(ConfigValues values, ICollection<string> warnings)
     {
-        if (Find(values) is not { } settings)
-            return;
-        string prefix = values.Get(PrefixKey)!;
-        foreach (string unknown in settings.UnknownKeys)
-        {
-            if (NearestName.Among(StoreSettings.KnownKeys, unknown.Replace('_', '.').Replace('-', '.').ToLowerInvariant(), 2) is { } meant)
-                throw ConfigException.Unknown(prefix + unknown, prefix + meant);
-            warnings.Add($"{prefix}{unknown}: no key of a store, and ignored");
-        }
-
-        foreach (string note in EffectNotes.Each(settings.IneffectiveKeys.Select(key => (prefix + key, KeyEffect.None))))
-            warnings.Add(note);
+        if (Find(values) is { } settings)
+            Check(settings, values, warnings);
     }
+
+    /// <summary>Checks the keys with which <see cref="OpenOther"/> opens a store.</summary>
+    /// <exception cref="StoreSettingException">The URL or a key is invalid.</exception>
+    public static void CheckOther(string url, ConfigValues values, ICollection<string> warnings) =>
+        Check(StoreSettings.ParseOther(url, PluginKeys(values)), values, warnings);
 
     /// <summary>Opens the store without a request. Returns null if tiered storage is off, or only reads origins.</summary>
     /// <exception cref="ConfigException">The settings are invalid or name no store, or its provider is missing.</exception>
@@ -107,6 +102,20 @@ internal static class StoreOptions
     /// <exception cref="StoreSettingException">The URL or a key is invalid.</exception>
     public static IObjectStore OpenOther(string url, ConfigValues values, IScheduler scheduler, IEnumerable<IStoreProvider> providers) =>
         StoreSettings.ParseOther(url, PluginKeys(values)).Open(scheduler, providers);
+
+    private static void Check(StoreSettings settings, ConfigValues values, ICollection<string> warnings)
+    {
+        string prefix = values.Get(PrefixKey)!;
+        foreach (string unknown in settings.UnknownKeys)
+        {
+            if (NearestName.Among(StoreSettings.KnownKeys, unknown.Replace('_', '.').Replace('-', '.').ToLowerInvariant(), 2) is { } meant)
+                throw ConfigException.Unknown(prefix + unknown, prefix + meant);
+            warnings.Add($"{prefix}{unknown}: no key of a store, and ignored");
+        }
+
+        foreach (string note in EffectNotes.Each(settings.IneffectiveKeys.Select(key => (prefix + key, KeyEffect.None))))
+            warnings.Add(note);
+    }
 
     private static T Translate<T>(ConfigValues values, Func<T> read)
     {

@@ -16,6 +16,8 @@ internal sealed record StoreUrl(StoreKind Kind, string KeyPrefix, Dictionary<str
         (StoreKind.Azure, "account", Account),
         (StoreKind.Hdfs, "endpoint", HdfsEndpoints),
         (StoreKind.Hdfs, "user", HdfsUser),
+        // A path cannot stand for a key.prefix that ends without a slash.
+        .. Enum.GetValues<StoreKind>().Select(static kind => (kind, "key-prefix", Prefix)),
     ];
 
     public static StoreUrl Parse(string text)
@@ -34,9 +36,7 @@ internal sealed record StoreUrl(StoreKind Kind, string KeyPrefix, Dictionary<str
         {
             (StoreKind Kind, string Name, string Key)[] own = Array.FindAll(Parameters, each => each.Kind == parsed.Kind);
             if (Array.Find(own, each => each.Name == pair[0]).Key is not { } key || pair.Length < 2)
-                throw Wrong(
-                    $"its query may have only {string.Join(", ", own.Select(static each => each.Name + "=").DefaultIfEmpty("nothing"))}"
-                );
+                throw Wrong($"its query may have only {string.Join(", ", own.Select(static each => each.Name + "="))}");
             parsed.Keys[key] = Uri.UnescapeDataString(pair[1]);
         }
         return parsed;

@@ -138,7 +138,7 @@ internal static class StartCommand
             "moldau start --data /var/lib/moldau --set num.partitions=3",
             "moldau start --listen 0.0.0.0:9092 --set advertised.listeners=PLAINTEXT://broker1.example:9092",
             "moldau start --config server.properties",
-            "moldau start --store s3://bucket/prod",
+            "moldau start --store s3://bucket/prod --set moldau.backup.enable=true",
             "moldau start --metrics 9404",
             "moldau start --console 8080 --registry 8081",
             "moldau start --node 1 --cluster 127.0.0.1:9092,127.0.0.1:9093,127.0.0.1:9094"

@@ -41,16 +41,30 @@ internal sealed record StartSettings(string? ConfigFile, string? DataDirectory, 
     /// <summary>Returns the configuration as <see cref="Load"/> does, with the defaults that a restore has left in the directory.</summary>
     public NodeConfiguration LoadWithRestored(IFileSystem files)
     {
-        // Options that lack the addresses of a restored cluster are valid too, so that they can name the directory.
-        NodeConfiguration plain = Load();
+        NodeConfiguration plain = LoadToFindDirectories(out bool isAsGiven);
         string[] directories = [plain.Options.MetadataLogDir, .. plain.Options.LogDirs];
         if (directories.Select(directory => ReadRestored(files, directory)).FirstOrDefault(static found => found is not null) is not { } restored)
-            return plain;
+            return isAsGiven ? plain : Load();
         string[] given = [.. plain.Options.Values.Given.Keys, .. plain.Options.Values.Others.Keys];
         StartSettings settings = this with { Sets = [.. restored.Besides(given).Select(static each => $"{each.Key}={each.Value}"), .. Sets] };
         if (ConfigFile is null && Cluster is null && restored.Cluster is not null)
             settings = settings with { Cluster = restored.Cluster, Node = restored.Node };
         return settings.Load();
+    }
+
+    // Options that lack the addresses of a restored cluster are valid too, but a backup needs the store that the directory may name.
+    private NodeConfiguration LoadToFindDirectories(out bool isAsGiven)
+    {
+        try
+        {
+            isAsGiven = true;
+            return Load();
+        }
+        catch (ConfigException lacking) when (lacking.Key == BackupConfigKeys.Enable.Name)
+        {
+            isAsGiven = false;
+            return (this with { Sets = [.. Sets, $"{lacking.Key}=false"] }).Load();
+        }
     }
 
     // The start reports a directory that cannot be read, or goes on without it.

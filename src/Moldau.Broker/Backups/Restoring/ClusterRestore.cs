@@ -54,7 +54,7 @@ internal sealed class ClusterRestore
         if (state.Cover() is null)
         {
             throw new BackupException(
-                $"{options.Store.Address} has no backup. Name the store of a cluster that has run with {BackupConfigKeys.Enable.Name}=true, with its prefix"
+                $"{options.Store.Address} has no backup. Name the store of a cluster that has run with {BackupConfigKeys.Enable.Name}=true, with its prefix. Tiered segments alone cannot be restored"
             );
         }
 

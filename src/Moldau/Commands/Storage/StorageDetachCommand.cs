@@ -3,6 +3,7 @@ using Moldau.Broker.Backups.Restoring;
 using Moldau.Commands.Stores;
 using Moldau.ObjectStores;
 using Moldau.Operations;
+using Moldau.Operations.Diagnosing;
 using Moldau.Output;
 using Moldau.Starting;
 
@@ -57,7 +58,7 @@ internal static class StorageDetachCommand
         var detachment = new CopyDetachment(OfflineNode.Files, nodes, OfflineNode.Scheduler);
         Console.Out.WriteLine($"The copies are the cluster {detachment.Run(cluster, origin)} now. Start it with:");
         foreach (string[] node in nodes)
-            Console.Out.WriteLine(Terminal.Printable($"  moldau start --data {string.Join(',', node)}"));
+            Console.Out.WriteLine(Terminal.Printable($"  {ShellCommand.Of("start").With("--data", string.Join(',', node))}"));
         if (detachment.EmptyPartitions.Count > 0)
             Terminal.Warning($"these partitions are empty, because none of their replicas was copied: {string.Join(", ", detachment.EmptyPartitions)}");
         return ExitCode.Success;

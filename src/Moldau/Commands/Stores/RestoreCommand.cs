@@ -95,7 +95,7 @@ internal static class RestoreCommand
     {
         if (string.IsNullOrWhiteSpace(url))
             throw new UsageException("--from: the folder or URL of the store is empty");
-        string whole = url.Contains("://", StringComparison.Ordinal) ? url.Trim() : Path.GetFullPath(url);
+        string whole = url.Contains("://", StringComparison.Ordinal) ? url.Trim() : Path.GetFullPath(url.Trim());
         return whole.Contains(',') ? new Uri(whole).AbsoluteUri.Replace(",", "%2C", StringComparison.Ordinal) : whole;
     }
 
@@ -104,10 +104,7 @@ internal static class RestoreCommand
         string url = Portable(parsed.GetValue(From)!);
         string? cluster = parsed.GetValue(Cluster);
         string[] directories = DirectoriesOf(parsed.GetValue(Data)!, cluster);
-        // The file need not name a store of its own.
-        string[] sets = [.. KeyValueParser.ForNode(parsed.GetValue(Set)), $"{BackupConfigKeys.Enable.Name}=false"];
-        var settings = new StartSettings(parsed.GetValue(Config), null, null, sets);
-        ConfigValues values = settings.Load().Options.Values;
+        ConfigValues values = ValuesOf(parsed, url);
         List<IObjectStore> stores = [];
         using var signals = new StopSignals();
         var progress = new ProgressLine("Restoring", Terminal.IsInteractive ? Console.Error : null, OfflineNode.Scheduler.Time);
@@ -139,6 +136,17 @@ internal static class RestoreCommand
             stores.Add(StoreOptions.OpenOther(each, values, OfflineNode.Scheduler, ProgramStores.Providers));
             return stores[^1];
         }
+    }
+
+    private static ConfigValues ValuesOf(ParseResult parsed, string url)
+    {
+        // The file need not name a store of its own.
+        string[] sets = [.. KeyValueParser.ForNode(parsed.GetValue(Set)), $"{BackupConfigKeys.Enable.Name}=false"];
+        ConfigValues values = new StartSettings(parsed.GetValue(Config), null, null, sets).Load().Options.Values;
+        List<string> warnings = [];
+        StoreOptions.CheckOther(url, values, warnings);
+        warnings.ForEach(static warning => Terminal.Warning(warning));
+        return values;
     }
 
     private static string[] DirectoriesOf(string data, string? cluster)

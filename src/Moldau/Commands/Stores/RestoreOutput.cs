@@ -1,6 +1,8 @@
 using System.Globalization;
 using System.Text.Json.Nodes;
 using Moldau.Broker.Backups.Restoring;
+using Moldau.Metadata.Configuration;
+using Moldau.Operations.Diagnosing;
 using Moldau.Operations.Formats;
 using Moldau.Output;
 
@@ -69,7 +71,9 @@ internal static class RestoreOutput
             : "The new cluster needs nothing more from the store. It has no backup.";
         yield return options.Nodes.Count == 1 ? "Start it with:" : "Copy each directory to the machine of its node, and start the nodes with:";
         foreach (NewNode node in options.Nodes)
-            yield return $"  moldau start --data {node.Directory}";
+            yield return $"  {ShellCommand.Of("start").With("--data", node.Directory)}";
+        if (options.TakesOver && options.Secret is not null)
+            yield return $"Give the nodes {BackupConfigKeys.Secret.Name} too: without it their backup has no users and other secrets.";
     }
 
     private static string Time(long ms) => DateTimeOffset.FromUnixTimeMilliseconds(ms).ToString("yyyy-MM-dd'T'HH:mm:ss.fff'Z'", CultureInfo.InvariantCulture);
