@@ -258,6 +258,9 @@ internal static partial class LogMessages
     )]
     public static partial void StoreOwnerUnknown(this ILogger logger, string reason);
 
+    [LoggerMessage(4740, LogLevel.Warning, "The next start will not notice a store whose volume is not mounted: {Reason}")]
+    public static partial void StoreClaimNotRemembered(this ILogger logger, string reason);
+
     [LoggerMessage(
         4550,
         LogLevel.Warning,

@@ -25,7 +25,7 @@ internal static class StartCommand
     private static readonly Option<string?> Store = new("--store")
     {
         Description =
-            "The object store: a folder, s3://BUCKET/PREFIX, azure://CONTAINER/PREFIX or webhdfs://HOST:PORT/FOLDER; overrides moldau.store.",
+            "The object store: a folder, s3://BUCKET/PREFIX, azure://CONTAINER/PREFIX or webhdfs://HOST:PORT/FOLDER; overrides moldau.store. Without --config it also keeps a backup there.",
         HelpName = "URL",
     };
 

@@ -41,14 +41,10 @@ internal sealed record StartSettings(string? ConfigFile, string? DataDirectory, 
     /// <summary>Returns the configuration as <see cref="Load"/> does, with the defaults that a restore has left in the directory.</summary>
     public NodeConfiguration LoadWithRestored(IFileSystem files)
     {
-        // Options that lack the addresses of a restored cluster are valid too, so that they can name the directory.
-        NodeConfiguration plain = Load();
+        NodeConfiguration plain = LoadToFindDirectories(out bool isAsGiven);
         string[] directories = [plain.Options.MetadataLogDir, .. plain.Options.LogDirs];
-        if (
-            directories.Select(directory => ReadRestored(files, directory)).FirstOrDefault(static found => found is not null)
-            is not { } restored
-        )
-            return plain;
+        if (directories.Select(directory => ReadRestored(files, directory)).FirstOrDefault(static found => found is not null) is not { } restored)
+            return isAsGiven ? plain : Load();
         string[] given = [.. plain.Options.Values.Given.Keys, .. plain.Options.Values.Others.Keys];
         StartSettings settings = this with
         {
@@ -57,6 +53,21 @@ internal sealed record StartSettings(string? ConfigFile, string? DataDirectory, 
         if (ConfigFile is null && Cluster is null && restored.Cluster is not null)
             settings = settings with { Cluster = restored.Cluster, Node = restored.Node };
         return settings.Load();
+    }
+
+    // Options that lack the addresses of a restored cluster are valid too, but a backup needs the store that the directory may name.
+    private NodeConfiguration LoadToFindDirectories(out bool isAsGiven)
+    {
+        try
+        {
+            isAsGiven = true;
+            return Load();
+        }
+        catch (ConfigException lacking) when (lacking.Key == BackupConfigKeys.Enable.Name)
+        {
+            isAsGiven = false;
+            return (this with { Sets = [.. Sets, $"{lacking.Key}=false"] }).Load();
+        }
     }
 
     // The start reports a directory that cannot be read, or goes on without it.
@@ -90,6 +101,9 @@ internal sealed record StartSettings(string? ConfigFile, string? DataDirectory, 
             sets.Add(new("moldau.console.listener", WebConsole));
         if (Registry is not null)
             sets.Add(new("moldau.registry.listener", Registry));
+        // A file may be that of Apache Kafka, whose store has only the tier.
+        if (Store is not null && ConfigFile is null)
+            sets.Add(new(BackupConfigKeys.Enable.Name, "true"));
         // An empty shell variable must not start a node without its store.
         if (Store is not null)
             sets.Add(

@@ -1,6 +1,8 @@
 using System.Globalization;
 using System.Text.Json.Nodes;
 using Moldau.Broker.Backups.Restoring;
+using Moldau.Metadata.Configuration;
+using Moldau.Operations.Diagnosing;
 using Moldau.Operations.Formats;
 using Moldau.Output;
 
@@ -81,7 +83,9 @@ internal static class RestoreOutput
             ? "Start it with:"
             : "Copy each directory to the machine of its node, and start the nodes with:";
         foreach (NewNode node in options.Nodes)
-            yield return $"  moldau start --data {node.Directory}";
+            yield return $"  {ShellCommand.Of("start").With("--data", node.Directory)}";
+        if (options.TakesOver && options.Secret is not null)
+            yield return $"Give the nodes {BackupConfigKeys.Secret.Name} too: without it their backup has no users and other secrets.";
     }
 
     private static string Time(long ms) =>
