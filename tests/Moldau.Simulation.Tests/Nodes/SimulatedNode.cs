@@ -43,9 +43,6 @@ internal sealed class SimulatedNode
     /// <summary>The node in the running process, from the beginning of its start; null: no process runs.</summary>
     public BrokerNode? Running => Host.Process is null ? null : node;
 
-    /// <summary>The object store of the node; null: none.</summary>
-    public ObjectStores.IObjectStore? Store { get; set; }
-
     /// <summary>How often it has been started.</summary>
     public int Boots { get; private set; }
 
