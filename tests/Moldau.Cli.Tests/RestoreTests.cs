@@ -55,6 +55,8 @@ public sealed class RestoreTests : IAsyncDisposable
 
         Finished refused = await RunAsync(old, null, "start", "--data", copy.DataFolder, "--listen", copy.Bootstrap);
         Assert.Contains("moldau storage detach", refused.Errors, StringComparison.Ordinal);
+        Finished twice = await RunAsync(old, null, "start", "--data", old.Setup.DataFolder, "--listen", copy.Bootstrap);
+        Assert.Contains("another node may be running", twice.Errors, StringComparison.Ordinal);
         (await RunAsync(old, null, "storage", "detach", copy.DataFolder, "--yes")).Succeeded();
         Assert.Contains(
             "may be cut",

@@ -37,6 +37,7 @@ internal sealed class CopyGuard(NodeOptions options, IFileSystem files)
             ReadLast() is not var (host, port, clusterId)
             || AddressIn(options.Listeners) == $"{host}:{port}"
             || !await AnswersAsync(host, port, clusterId)
+            || IsInUse()
         )
             return;
         throw new NodeStartException(
@@ -56,6 +57,20 @@ internal sealed class CopyGuard(NodeOptions options, IFileSystem files)
         catch (IOException failure)
         {
             Output.Terminal.Warning($"a copy of {options.MetadataLogDir} will not be recognised: {failure.Message}");
+        }
+    }
+
+    // Then the node that answers runs on this very directory, which the start reports.
+    private bool IsInUse()
+    {
+        try
+        {
+            files.Lock(options.MetadataLogDir).Dispose();
+            return false;
+        }
+        catch (IOException)
+        {
+            return true;
         }
     }
 
