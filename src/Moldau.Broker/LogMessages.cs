@@ -201,6 +201,9 @@ internal static partial class LogMessages
     [LoggerMessage(4707, LogLevel.Information, "Deleted {Deleted} objects that the backup no longer needs; {Listed} more follow after the delay")]
     public static partial void BackupSwept(this ILogger logger, int deleted, int listed);
 
+    [LoggerMessage(4720, LogLevel.Warning, "The last records of the deleted topic {Topic} are given up: the backup has failed for {Ms} ms")]
+    public static partial void BackupGaveUpDeleted(this ILogger logger, string topic, long ms);
+
     [LoggerMessage(4708, LogLevel.Information, "Restored {Partition} of a deleted topic from the backup, with the offsets from {Start} to {End}")]
     public static partial void TopicRestored(this ILogger logger, RemotePartition partition, long start, long end);
 

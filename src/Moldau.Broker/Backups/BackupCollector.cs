@@ -44,13 +44,7 @@ internal sealed class BackupCollector(BackupServices services)
             Array.ForEach(await Task.WhenAll(some.Select(each => services.Reader.ReadCatalogAsync(each.Log, cancellation))), catalog =>
                 garbage.Keep(catalog)
             );
-        HashSet<string> listed = [];
-        foreach (string list in lists)
-        {
-            if (await services.Reader.GetAsync(list, cancellation) is { } content)
-                listed.UnionWith(BackupCodec.DecodeGarbage(list, content));
-        }
-
+        HashSet<string> listed = await ReadListsAsync(lists, cancellation);
         List<string> due = [],
             found = [];
         await foreach (ObjectInfo each in services.Store.ListAsync("", cancellation))
@@ -68,6 +62,26 @@ internal sealed class BackupCollector(BackupServices services)
         await services.PutAsync(BackupKeys.GarbageList(services.NowMs, services.Random()), BackupCodec.EncodeGarbage(next), cancellation);
         await DeleteAsync(lists, cancellation);
         services.Logger.BackupSwept(due.Count, found.Count);
+    }
+
+    private async Task<HashSet<string>> ReadListsAsync(List<string> lists, CancellationToken cancellation)
+    {
+        HashSet<string> listed = [];
+        foreach (string list in lists)
+        {
+            try
+            {
+                if (await services.Reader.GetAsync(list, cancellation) is { } content)
+                    listed.UnionWith(BackupCodec.DecodeGarbage(list, content));
+            }
+            catch (BackupException damaged)
+            {
+                // This sweep lists its objects again.
+                services.Failed("Reading the garbage of the backup", damaged);
+            }
+        }
+
+        return listed;
     }
 
     private async Task DeleteAsync(IEnumerable<string> keys, CancellationToken cancellation)

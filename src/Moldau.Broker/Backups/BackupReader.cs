@@ -19,12 +19,25 @@ internal sealed class BackupReader(IObjectStore store)
     private const int Listings = 3;
 
     /// <summary>Returns the state in the store. Reads only the objects that a known state does not have.</summary>
-    public async Task<BackupState> RefreshAsync(BackupState known, CancellationToken cancellation)
+    public Task<BackupState> RefreshAsync(BackupState known, CancellationToken cancellation) =>
+        RefreshAsync(
+            known,
+            static (_, failure) => throw new BackupException($"{failure.Message}. The cluster goes on if it is deleted", failure),
+            cancellation
+        );
+
+    /// <summary>Returns the state in the store without the objects that cannot be decoded.</summary>
+    /// <param name="known">What need not be read again.</param>
+    /// <param name="damaged">Called with the key of each such object. It throws unless the rest is wanted.</param>
+    /// <param name="cancellation">Ends the reads.</param>
+    public async Task<BackupState> RefreshAsync(BackupState known, Action<string, BackupException> damaged, CancellationToken cancellation)
     {
         for (int listing = 1; ; listing++)
         {
             var keys = new SortedSet<string>(await ListAsync(BackupKeys.State, cancellation), StringComparer.Ordinal);
-            (known, string? missing) = await ReadNewAsync(known.Within(keys), keys, cancellation);
+            (known, string? missingRound) = await ReadRoundsAsync(known.Within(keys), keys, damaged, cancellation);
+            (known, string? missing) = await ReadMetadataAsync(known, keys, damaged, cancellation);
+            missing ??= missingRound;
             if (missing is null)
                 return known;
             if (listing == Listings)
@@ -91,9 +104,24 @@ internal sealed class BackupReader(IObjectStore store)
         }
     }
 
-    private async Task<(BackupState State, string? Missing)> ReadNewAsync(
+    private static T? Decode<T>(string key, byte[] content, Func<string, byte[], T> decode, Action<string, BackupException> damaged)
+        where T : class
+    {
+        try
+        {
+            return decode(key, content);
+        }
+        catch (BackupException failure)
+        {
+            damaged(key, failure);
+            return null;
+        }
+    }
+
+    private async Task<(BackupState State, string? Missing)> ReadRoundsAsync(
         BackupState state,
         SortedSet<string> keys,
+        Action<string, BackupException> damaged,
         CancellationToken cancellation
     )
     {
@@ -108,18 +136,35 @@ internal sealed class BackupReader(IObjectStore store)
             {
                 if (content is null)
                     missing = key;
+                else if (Decode(key, content, BackupCodec.DecodeRound, damaged) is { } round)
+                    state = state.With(round);
                 else
-                    state = state.With(BackupCodec.DecodeRound(key, content));
+                    state = state.Lacking(key);
             }
         }
 
-        string? newest = keys.LastOrDefault(static key => key.StartsWith(BackupKeys.AllMetadata, StringComparison.Ordinal));
-        if (newest == state.MetadataKey)
-            return (state, missing);
-        byte[]? found = newest is null ? null : await GetAsync(newest, cancellation);
-        return found is null
-            ? (state with { Metadata = null, MetadataKey = null }, newest ?? missing)
-            : (state with { Metadata = BackupCodec.DecodeMetadata(newest!, found), MetadataKey = newest }, missing);
+        return (state, missing);
+    }
+
+    private async Task<(BackupState State, string? Missing)> ReadMetadataAsync(
+        BackupState state,
+        SortedSet<string> keys,
+        Action<string, BackupException> damaged,
+        CancellationToken cancellation
+    )
+    {
+        BackupState without = state with { Metadata = null, MetadataKey = null };
+        foreach (string key in keys.Reverse().Where(static key => key.StartsWith(BackupKeys.AllMetadata, StringComparison.Ordinal)))
+        {
+            if (key == state.MetadataKey)
+                return (state, null);
+            if (await GetAsync(key, cancellation) is not { } content)
+                return (without, key);
+            if (Decode(key, content, BackupCodec.DecodeMetadata, damaged) is { } metadata)
+                return (state with { Metadata = metadata, MetadataKey = key }, null);
+        }
+
+        return (without, null);
     }
 
     private BackupException Missing(string key) => new($"the object {key} of the backup is missing in {store.Address}");

@@ -118,7 +118,7 @@ internal sealed class LogSaver(HostedPartition hosted, BackupServices services)
             IsFinal = true,
         };
         step.Open(Log, FrozenSet<BundleName>.Empty);
-        return new FinalSave(step, last, Log.Directory.Path);
+        return new FinalSave(step, last, Log.Directory.Path, services.NowMs);
     }
 
     private async Task<SaveResult?> AdoptAsync(SavedLog? stored, CancellationToken cancellation)
@@ -177,9 +177,11 @@ internal sealed class LogSaver(HostedPartition hosted, BackupServices services)
 }
 
 /// <summary>Represents the last records of a deleted topic's partition, which are held until a round saves them.</summary>
-internal sealed class FinalSave(SaveStep step, SaveResult? last, string directory) : IDisposable
+internal sealed class FinalSave(SaveStep step, SaveResult? last, string directory, long heldAtMs) : IDisposable
 {
     public RemotePartition Name => step.Name;
+
+    public long HeldAtMs => heldAtMs;
 
     /// <summary>Saves the records, and releases them also if that fails.</summary>
     public Task<SaveResult?> RunAsync(BundleWriter bundles, CancellationToken cancellation) =>

@@ -57,7 +57,7 @@ internal sealed class MetadataSaver(BackupServices services, TopicSettings setti
     }
 
     /// <summary>Returns the state with the metadata of an image, unless it has newer ones.</summary>
-    /// <exception cref="BackupException">The backup is that of another cluster.</exception>
+    /// <exception cref="BackupException">The backup is that of another cluster, or of another history of this one.</exception>
     public async Task<BackupState> SaveAsync(BackupState state, MetadataImage image, RoundHeader round, CancellationToken cancellation)
     {
         SavedMetadata? saved = state.Metadata;
@@ -71,7 +71,16 @@ internal sealed class MetadataSaver(BackupServices services, TopicSettings setti
 
         long offset = image.Provenance.LastContainedOffset;
         if (saved?.Offset > offset)
-            return state;
+        {
+            // A node that lags has records from before the saved ones. Later ones at a lower offset are of another history.
+            return image.Provenance.LastContainedLogTimeMs - BackupKeys.TimeOfMetadata(state.MetadataKey!) > services.Options.AgeMs
+                ? throw new BackupException(
+                    $"the metadata log has gone back from offset {saved!.Offset} to {offset}, as after copies of directories were put "
+                        + $"back. Delete the objects below {BackupKeys.Root} in {services.Store.Address} to begin a new backup"
+                )
+                : state;
+        }
+
         SavedMetadata next = Describe(saved, image, round.TimeMs);
         if (saved is not null && BackupCodec.Encode(next with { Offset = saved.Offset }).AsSpan().SequenceEqual(BackupCodec.Encode(saved)))
             return state;

@@ -40,6 +40,7 @@ internal sealed class RoundWriter(BackupServices services, MetadataSaver metadat
     public async Task WriteAsync(MetadataImage image, TimeSpan patience, CancellationToken cancellation)
     {
         var header = new RoundHeader(nodeId, run, lastTimeMs = Math.Max(services.NowMs, lastTimeMs + 1));
+        ReleaseExpiredFinals(header.TimeMs);
         List<(LogSaver Saver, LogCut Cut)> cuts = Cut(image, header.TimeMs);
         await services.Claim.EnsureAsync(cancellation);
         await RefreshAsync(cancellation);
@@ -140,6 +141,21 @@ internal sealed class RoundWriter(BackupServices services, MetadataSaver metadat
         }
 
         return begun;
+    }
+
+    // No round may publish them any more, and their open files keep the space of the deleted topic while the store is down.
+    private void ReleaseExpiredFinals(long nowMs)
+    {
+        List<FinalSave> expired;
+        lock (gate)
+        {
+            expired = finals.FindAll(rest => nowMs - rest.HeldAtMs >= services.Options.RoundMsMax);
+            finals.RemoveAll(expired.ToHashSet().Contains);
+        }
+
+        expired.ForEach(static rest => rest.Dispose());
+        foreach (string topic in expired.Select(static rest => rest.Name.Topic).Distinct())
+            services.Logger.BackupGaveUpDeleted(topic, services.Options.RoundMsMax);
     }
 
     private Task[] BeginFinals(BundleWriter bundles, CancellationToken cancellation)

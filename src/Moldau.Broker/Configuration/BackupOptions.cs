@@ -23,13 +23,23 @@ internal sealed record BackupOptions(int AgeMs, int SegmentBytes, long DeleteDel
     public long RoundMsMax => DeleteDelayMs / 4;
 
     /// <summary>Reads the settings. Returns null if the backup is off.</summary>
-    /// <exception cref="ConfigException">The node has no store to write to, or the secret is too short.</exception>
+    /// <exception cref="ConfigException">The node has no store that can keep a backup, or the secret is too short.</exception>
     public static BackupOptions? From(ConfigValues values)
     {
         if (!values.Get(BackupConfigKeys.Enable))
             return null;
         if (!values.Get(RemoteStorageKeys.RemoteLogStorageSystemEnable) || StoreOptions.IsReadOnly(values))
             throw new ConfigException(BackupConfigKeys.Enable.Name, "true", $"it needs a store: set {MoldauKeys.Store.Name}, or --store");
+        // Below a shorter prefix, the sweeps of another cluster would take these segments for their own.
+        if (StoreOptions.Find(values)?.Prefix is [.., not '/'] prefix)
+        {
+            throw new ConfigException(
+                BackupConfigKeys.Enable.Name,
+                "true",
+                $"'moldau restore' cannot name the key.prefix '{prefix}' of the store. A backup needs one that ends with '/'"
+            );
+        }
+
         string? secret = values.Get(BackupConfigKeys.Secret)?.Trim();
         if (secret is { Length: < SecretLettersMin })
             throw ConfigException.Secret(BackupConfigKeys.Secret.Name, $"it needs at least {SecretLettersMin} random characters");

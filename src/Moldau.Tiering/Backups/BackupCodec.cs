@@ -91,7 +91,7 @@ public static class BackupCodec
             && content[0] == kind
             && BinaryPrimitives.ReadUInt32BigEndian(content.AsSpan(^sizeof(uint))) == Crc32C.Compute(content.AsSpan(..^sizeof(uint)));
         if (!isIntact)
-            throw new BackupException($"the object {key} of the backup is damaged; delete it to go on without it");
+            throw new BackupException($"the object {key} of the backup is damaged");
         if (content[1] != FormatVersion)
             throw new BackupException($"the object {key} of the backup has format {content[1]}, which needs a newer version of Moldau");
         try

@@ -36,6 +36,16 @@ public static class BackupKeys
     /// <summary>Returns a key for metadata. They can change at one offset, when a deleted topic expires.</summary>
     public static string Metadata(long offset, long timeMs, int nodeId) => $"{AllMetadata}{Number(offset)}-{Number(timeMs)}-{nodeId}";
 
+    /// <summary>Returns when metadata were written; null if the key does not tell.</summary>
+    public static long? TimeOfMetadata(string key) =>
+        key.Split('-') is [_, _, var text, _] && long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out long time)
+            ? time
+            : null;
+
+    /// <summary>Returns whether a key is that of a later round of the same run.</summary>
+    public static bool IsLaterRound(string key, RoundHeader than) =>
+        key.EndsWith(Hex(than.Run), StringComparison.Ordinal) && string.CompareOrdinal(key, than.Key) > 0;
+
     /// <summary>Returns the key of a bundle.</summary>
     public static string Bundle(BundleName name) => $"{Bundles}{Number(name.TimeMs)}-{name.Random:x16}";
 

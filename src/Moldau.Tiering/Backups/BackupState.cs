@@ -74,6 +74,21 @@ public sealed record BackupState
         };
     }
 
+    /// <summary>
+    /// Returns the state of a backup whose round cannot be read. That round may have replaced any earlier description of its run, so that
+    /// the later rounds no longer confirm those.
+    /// </summary>
+    public BackupState Lacking(string roundKey) =>
+        this with
+        {
+            Logs = Logs.SetItems(
+                from each in Logs
+                let published = each.Value
+                where published.Log.Status == SavedLogStatus.Current && BackupKeys.IsLaterRound(roundKey, published.Round)
+                select KeyValuePair.Create(each.Key, published with { Log = published.Log with { Status = SavedLogStatus.Behind } })
+            ),
+        };
+
     /// <summary>Returns the last time at which a partition is known to have had no further committed records; 0 if there is none.</summary>
     public long SavedAtMs(PublishedLog log) =>
         log.Log.Status == SavedLogStatus.Current ? LastRounds[log.Round.Run].TimeMs : log.Log.SavedAtMs;

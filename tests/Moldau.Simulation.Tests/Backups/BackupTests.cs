@@ -469,7 +469,7 @@ public sealed class BackupTests
     private static MetadataImage ImageOf(SavedCluster cluster) =>
         cluster.Nodes.First(static node => node.IsServing && node.Running is not null).Running!.Context.Metadata.Image;
 
-    private static async Task<TopicCreation> RestoreTopicAsync(SavedCluster cluster, string name) =>
+    internal static async Task<TopicCreation> RestoreTopicAsync(SavedCluster cluster, string name) =>
         (
             await cluster.Client.Admin.Topics.CreateAsync([
                 new NewTopic(name, -1, -1) { Configs = new Dictionary<string, string> { [Metadata.RestoredTopicId.Key] = "" } },
@@ -487,7 +487,7 @@ public sealed class BackupTests
         return offsets;
     }
 
-    private static void Play(Func<SimulatedWorld, SimulatedObjectStore, Task> scenario)
+    internal static void Play(Func<SimulatedWorld, SimulatedObjectStore, Task> scenario)
     {
         using SimulatedWorld world = new(seed: 1);
         world.Weather.PacketBytesMax = Math.Max(world.Weather.PacketBytesMax, 1460);

@@ -52,21 +52,44 @@ internal sealed class ClusterRestore
     public static async Task<RestoreReport> RunAsync(RestoreOptions options, IScheduler scheduler, CancellationToken cancellation)
     {
         await scheduler.RunBlocking(() => NewDirectories.RequireEmpty(options.Nodes));
-        BackupState state = await new BackupReader(options.Store).RefreshAsync(BackupState.Empty, cancellation);
-        if (state.Cover() is null)
-        {
-            throw new BackupException(
-                $"{options.Store.Address} has no backup. Name the store of a cluster that has run with {BackupConfigKeys.Enable.Name}=true, with its prefix"
-            );
-        }
-
+        SortedSet<string> skipped = new(StringComparer.Ordinal);
+        BackupState state = await ReadStateAsync(options, skipped, cancellation);
         try
         {
-            return await new ClusterRestore(options, state, scheduler).RunAsync(cancellation);
+            RestoreReport report = await new ClusterRestore(options, state, scheduler).RunAsync(cancellation);
+            return report with { Warnings = [.. report.Warnings, .. skipped] };
         }
         catch (Exception failure) when (failure is TierException or MetadataReplayException)
         {
             throw new BackupException(failure.Message, failure);
+        }
+    }
+
+    private static async Task<BackupState> ReadStateAsync(RestoreOptions options, SortedSet<string> skipped, CancellationToken cancellation)
+    {
+        BackupState state = await new BackupReader(options.Store).RefreshAsync(BackupState.Empty, Skip, cancellation);
+        if (state.Cover() is null)
+        {
+            throw new BackupException(
+                skipped.Min
+                    ?? $"{options.Store.Address} has no backup. Name the store of a cluster that has run with {BackupConfigKeys.Enable.Name}=true, with its prefix"
+            );
+        }
+
+        // The names become folders.
+        return state.Metadata!.Topics.Any(static topic => TopicNames.Reject(topic.Name) is not null || topic.Partitions < 1)
+            ? throw new BackupException($"the object {state.MetadataKey} of the backup has a topic that no cluster can have")
+            : state;
+
+        void Skip(string key, BackupException failure)
+        {
+            if (!options.Salvages)
+                throw new BackupException($"{failure.Message}. With --salvage the restore keeps what it can read", failure);
+            skipped.Add(
+                key.StartsWith(BackupKeys.AllMetadata, StringComparison.Ordinal)
+                    ? $"The latest changes of topics, users, permissions and settings are lost, because {failure.Message}."
+                    : $"Some partitions may be in an earlier state, because {failure.Message}."
+            );
         }
     }
 
@@ -105,7 +128,7 @@ internal sealed class ClusterRestore
         {
             ClampedOffsets = clamped,
             Secrets = secrets.Count,
-            Warnings = [.. RestoreWarnings.Of(saved, secrets.Count, image, topics), .. damages.Order(StringComparer.Ordinal)],
+            Warnings = [.. RestoreWarnings.Of(state, secrets.Count, image, topics), .. damages.Order(StringComparer.Ordinal)],
             Settings = settings.Keys,
         };
     }

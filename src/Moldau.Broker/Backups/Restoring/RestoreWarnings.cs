@@ -12,12 +12,13 @@ internal static class RestoreWarnings
     private const int NamesMax = 10;
 
     /// <summary>Returns the warnings.</summary>
-    /// <param name="saved">The saved metadata.</param>
+    /// <param name="state">The backup.</param>
     /// <param name="secrets">The number of secrets that were restored.</param>
     /// <param name="image">The restored metadata.</param>
     /// <param name="topics">The topics.</param>
-    public static IEnumerable<string> Of(SavedMetadata saved, int secrets, MetadataImage image, IReadOnlyList<TopicSource> topics)
+    public static IEnumerable<string> Of(BackupState state, int secrets, MetadataImage image, IReadOnlyList<TopicSource> topics)
     {
+        SavedMetadata saved = state.Metadata!;
         string key = BackupConfigKeys.Secret.Name;
         if (secrets < saved.SecretCount)
         {
@@ -32,6 +33,8 @@ internal static class RestoreWarnings
             .Select(static log => log.Log.Partition.ToString());
         if (List(unsaved) is { } partitions)
             yield return $"The backup had not caught up with these partitions, which lack some or all of their records: {partitions}.";
+        if (List(Shortened(state, topics)) is { } shortened)
+            yield return $"The store no longer has the oldest records of these partitions. Unless their retention has just removed them, they are lost: {shortened}.";
         if (List(topics.Where(static topic => topic.IsTiered && !topic.WasTiered).Select(static topic => topic.Topic.Name)) is { } tiered)
             yield return $"These topics are tiered now, because their old records stay in the store; '--download all' avoids that: {tiered}.";
         IEnumerable<string> defaults = image
@@ -41,6 +44,13 @@ internal static class RestoreWarnings
         if (List(defaults) is { } kept)
             yield return $"These defaults of the old cluster are settings of all brokers now, which override their files: {kept}.";
     }
+
+    private static IEnumerable<string> Shortened(BackupState state, IReadOnlyList<TopicSource> topics) =>
+        from source in topics.SelectMany(static topic => topic.Logs)
+        let log = source.Log
+        let start = state.Find(log.Partition.TopicId, log.Partition.Partition)?.Log.StartOffset
+        where log.StartOffset > start
+        select $"{log.Partition} (offsets {start} to {log.StartOffset - 1})";
 
     private static string? List(IEnumerable<string> names) =>
         names.ToArray() is { Length: > 0 } all

@@ -1,0 +1,195 @@
+using Moldau.Broker;
+using Moldau.Broker.Backups.Restoring;
+using Moldau.Client.Producing;
+using Moldau.Metadata.Configuration;
+using Moldau.Tiering.Backups;
+using Moldau.Tiering.Objects;
+using static Moldau.Simulation.Tests.Backups.BackupTests;
+
+namespace Moldau.Simulation.Tests.Backups;
+
+/// <summary>Backups with damaged or missing objects, and clusters that do not fit their backup.</summary>
+public sealed class BackupMishapTests
+{
+    private const string KeepsGarbage = "moldau.backup.delete.delay.ms=3600000";
+
+    [Fact]
+    public void Without_a_damaged_round_a_restore_claims_only_the_time_of_what_it_has() =>
+        Play(
+            static async (world, store) =>
+            {
+                SavedCluster cluster = await SavedCluster.StartAsync(world, store, 1, KeepsGarbage);
+                await cluster.CreateAsync("lines", 2);
+                await cluster.SavedAsync();
+                long beforeMs = cluster.NowMs;
+                await cluster.ProduceAsync("lines", 0, 5);
+                await cluster.PauseAsync(2 * SavedCluster.Age);
+                await cluster.LoseAsync();
+                BackupState state = await SavedCluster.VerifyAsync(store.Memory);
+                await store.Inner.PutAsync(state.Logs.Values.First().Round.Key, new byte[40], default);
+                BackupException refusal = await Assert.ThrowsAsync<BackupException>(() => SavedCluster.RestoreAsync(world, store, "no", 1));
+                Assert.Contains("--salvage", refusal.Message, StringComparison.Ordinal);
+                RestoreReport report = (await SavedCluster.RestoreAsync(world, store, "new", 1, Salvage)).Report;
+                Assert.Equal((0L, 0), (report.Topics.Single().Offsets, report.Coverage.UnsavedPartitions));
+                Assert.InRange(report.Coverage.CompleteAtMs, 1, beforeMs);
+                Assert.Contains("earlier state", report.Warnings.Single(), StringComparison.Ordinal);
+            }
+        );
+
+    [Fact]
+    public void A_salvage_takes_the_metadata_before_damaged_ones() =>
+        Play(
+            static async (world, store) =>
+            {
+                SavedCluster cluster = await SavedCluster.StartAsync(world, store, 1, KeepsGarbage);
+                await cluster.CreateAsync("first", 1);
+                await cluster.ProduceAsync("first", 0, 5);
+                await cluster.SavedAsync();
+                await cluster.CreateAsync("second", 1);
+                await cluster.SavedAsync();
+                await cluster.LoseAsync();
+                await store.Inner.PutAsync((await SavedCluster.VerifyAsync(store.Memory)).MetadataKey!, new byte[40], default);
+                RestoreReport report = (await SavedCluster.RestoreAsync(world, store, "new", 1, Salvage)).Report;
+                Assert.Equal([("first", 5L)], report.Topics.Select(static topic => (topic.Name, topic.Offsets)));
+                Assert.Contains("latest changes", report.Warnings.Single(), StringComparison.Ordinal);
+            }
+        );
+
+    [Fact]
+    public void A_restore_names_the_offsets_whose_oldest_segments_are_gone() =>
+        Play(
+            static async (world, store) =>
+            {
+                SavedCluster cluster = await SavedCluster.StartAsync(world, store, 1);
+                await cluster.CreateAsync("events", 1, SavedCluster.Tiered);
+                await cluster.ProduceAsync("events", 0, 60);
+                await cluster.PauseAsync(SavedCluster.Age);
+                await cluster.SavedAsync();
+                await cluster.LoseAsync();
+                string[] oldest =
+                [
+                    .. store.Memory.Keys.Where(static key => SegmentKey.TryParse(key, out SegmentKey parsed) && parsed.StartOffset == 0),
+                ];
+                await store.Inner.DeleteAsync(oldest, default);
+                RestoreReport report = (await SavedCluster.RestoreAsync(world, store, "new", 1)).Report;
+                Assert.Contains(
+                    $"(offsets 0 to {59 - report.Topics.Single().Offsets})",
+                    report.Warnings.Single(),
+                    StringComparison.Ordinal
+                );
+            }
+        );
+
+    [Fact]
+    public void A_topic_whose_name_is_a_path_is_not_restored() =>
+        Play(
+            static async (world, store) =>
+            {
+                SavedCluster cluster = await SavedCluster.StartAsync(world, store, 1);
+                await cluster.CreateAsync("lines", 1);
+                await cluster.SavedAsync();
+                await cluster.LoseAsync();
+                BackupState state = await SavedCluster.VerifyAsync(store.Memory);
+                SavedMetadata wrong = state.Metadata! with { Topics = [state.Metadata.Topics[0] with { Name = "../lines" }] };
+                await store.Inner.PutAsync(state.MetadataKey!, BackupCodec.Encode(wrong), default);
+                await Assert.ThrowsAsync<BackupException>(() => SavedCluster.RestoreAsync(world, store, "new", 1));
+            }
+        );
+
+    [Fact]
+    public void A_cluster_whose_metadata_log_has_gone_back_does_not_report_a_fresh_backup() =>
+        Play(
+            static async (world, store) =>
+            {
+                SavedCluster cluster = await SavedCluster.StartAsync(world, store, 1);
+                await cluster.SavedAsync();
+                SavedMetadata later = cluster.Backup.State.Metadata! with { Offset = 1_000_000 };
+                await store.Inner.PutAsync(BackupKeys.Metadata(later.Offset, cluster.NowMs, 1), BackupCodec.Encode(later), default);
+                await cluster.PauseAsync(2 * SavedCluster.Age);
+                await cluster.CreateAsync("unsaved", 1);
+                await cluster.PauseAsync(2 * SavedCluster.Age);
+                Assert.True(cluster.Backup.AgeMs > SavedCluster.Age.TotalMilliseconds);
+                await store.Inner.DeleteAsync(
+                    [.. store.Memory.Keys.Where(static key => key.StartsWith(BackupKeys.Root, StringComparison.Ordinal))],
+                    default
+                );
+                await cluster.SavedAsync();
+                Assert.Equal("unsaved", cluster.Backup.State.Metadata!.Topics.Single().Name);
+            }
+        );
+
+    [Fact]
+    public void A_damaged_list_of_garbage_does_not_end_the_sweeps() =>
+        Play(
+            static async (world, store) =>
+            {
+                string list = BackupKeys.GarbageList(1, 1);
+                await store.Inner.PutAsync(list, new byte[40], default);
+                SavedCluster cluster = await SavedCluster.StartAsync(world, store, 1);
+                await cluster.PauseAsync(2 * SavedCluster.Age);
+                Assert.Null(store.Memory.Find(list));
+            }
+        );
+
+    [Fact]
+    public void The_files_of_a_deleted_topic_are_released_while_the_store_stays_down() =>
+        Play(
+            static async (world, store) =>
+            {
+                int givenUp = 0;
+                world.Trace.Lines = line => givenUp += line.Contains("deleted topic lines are given up", StringComparison.Ordinal) ? 1 : 0;
+                SavedCluster cluster = await SavedCluster.StartAsync(world, store, 1);
+                await cluster.CreateAsync("lines", 2);
+                await cluster.SavedAsync();
+                store.IsDown = true;
+                await cluster.ProduceAsync("lines", 0, 5);
+                await cluster.Client.Admin.Topics.DeleteAsync(["lines"]);
+                await cluster.PauseAsync(3 * SavedCluster.Age);
+                Assert.Equal(1, givenUp);
+            }
+        );
+
+    [Fact]
+    public void A_deleted_compacted_topic_returns_without_its_open_transaction_and_fits_a_single_node() =>
+        Play(
+            static async (world, store) =>
+            {
+                SavedCluster cluster = await SavedCluster.StartAsync(world, store, 3);
+                await cluster.CreateAsync("table", 1, [.. SavedCluster.Compacted, "min.insync.replicas=2"]);
+                await cluster.ProduceAsync("table", 0, 40);
+                Transaction open = await cluster.NewProducer("writer").BeginTransactionAsync();
+                await open.ProduceAsync(SavedCluster.RecordOf("table", 0, "k3", "never"));
+                await cluster.Client.Admin.Topics.DeleteAsync(["table"]);
+                await cluster.PauseAsync(SavedCluster.Age);
+                (await RestoreTopicAsync(cluster, "table")).ThrowIfFailed();
+                await cluster.ProduceAsync("table", 40, 5);
+                await cluster.SavedAsync();
+                await cluster.LoseAsync();
+                SavedCluster restored = await SavedCluster.RestoreAsync(world, store, "new", 1);
+                await restored.ProduceAsync("table", 45, 5);
+                Assert.Equal(
+                    Enumerable.Range(0, 50).Select(static each => $"{each}"),
+                    (await restored.ReadAsync("table")).Select(static each => each.Value)
+                );
+            }
+        );
+
+    [Fact]
+    public void A_backup_needs_a_prefix_that_a_restore_can_name()
+    {
+        static NodeConfiguration Load(string prefix) =>
+            NodeConfiguration.Load(
+                null,
+                [
+                    new("log.dirs", "data"),
+                    new("moldau.store", "store"),
+                    new("moldau.backup.enable", "true"),
+                    new("rsm.config.key.prefix", prefix),
+                ]
+            );
+        Load("prod/");
+        Assert.Contains("prod-", Assert.Throws<ConfigException>(() => Load("prod-")).Message, StringComparison.Ordinal);
+    }
+
+    private static RestoreOptions Salvage(RestoreOptions options) => options with { Salvages = true };
+}
