@@ -220,7 +220,11 @@ internal static partial class LogMessages
     [LoggerMessage(4720, LogLevel.Warning, "The last records of the deleted topic {Topic} are given up: the backup has failed for {Ms} ms")]
     public static partial void BackupGaveUpDeleted(this ILogger logger, string topic, long ms);
 
-    [LoggerMessage(4708, LogLevel.Information, "Restored {Partition} of a deleted topic from the backup, with the offsets from {Start} to {End}")]
+    [LoggerMessage(
+        4708,
+        LogLevel.Information,
+        "Restored {Partition} of a deleted topic from the backup, with the offsets from {Start} to {End}"
+    )]
     public static partial void TopicRestored(this ILogger logger, RemotePartition partition, long start, long end);
 
     [LoggerMessage(4709, LogLevel.Error, "{Partition} of a deleted topic is restored without some of its records: {Reason}")]

@@ -82,11 +82,25 @@ public sealed class RestoreTests : IAsyncDisposable
         Finished twice = await RunAsync(old, null, "start", "--data", old.Setup.DataFolder, "--listen", copy.Bootstrap);
         Assert.Contains("another node may be running", twice.Errors, StringComparison.Ordinal);
         (await RunAsync(old, null, "storage", "detach", copy.DataFolder, "--yes")).Succeeded();
-        Assert.Contains("may be cut", (await RunAsync(old, null, "restore", "--from", $" {Store}/ ", "--data", drill.DataFolder)).Succeeded().Output, StringComparison.Ordinal);
+        Assert.Contains(
+            "may be cut",
+            (await RunAsync(old, null, "restore", "--from", $" {Store}/ ", "--data", drill.DataFolder)).Succeeded().Output,
+            StringComparison.Ordinal
+        );
         foreach (NodeProcess other in await StartAsync(copy, drill))
             Assert.Equal(["a", "b"], await ConsumeAsync(other));
         Assert.Equal(1, (await RunAsync(old, null, "restore", "--from", Store, "--data", old.Setup.DataFolder)).ExitCode);
-        Finished typo = await RunAsync(old, null, "restore", "--from", Store, "--data", Path.Combine(folder, "typo"), "--set", "rsm.config.storage.s3.regoin=x");
+        Finished typo = await RunAsync(
+            old,
+            null,
+            "restore",
+            "--from",
+            Store,
+            "--data",
+            Path.Combine(folder, "typo"),
+            "--set",
+            "rsm.config.storage.s3.regoin=x"
+        );
         Assert.Contains("did you mean", typo.Errors, StringComparison.Ordinal);
     }
 

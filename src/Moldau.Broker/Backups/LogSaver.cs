@@ -92,7 +92,8 @@ internal sealed class LogSaver(HostedPartition hosted, BackupServices services)
                 return;
             if (next is null)
                 continue;
-            if (plan.HasDiverged)
+            // A restore has written the state of groups anew, on purpose.
+            if (plan.HasDiverged && !Restoring.GroupStateRewriter.Rewrites(name.Topic))
                 services.Logger.BackupDiverged(name, plan.From, last!.Log.EndOffset);
             result = last = next with { Origin = stored?.Version };
             hasBacklog = true;

@@ -19,7 +19,8 @@ internal sealed class ClaimMemory(IFileSystem files, string directory)
     {
         try
         {
-            return AtomicFile.Read(files, directory, FileName, FileBytesMax) is { } id && id == MetaProperties.Read(files, directory)?.ClusterId;
+            return AtomicFile.Read(files, directory, FileName, FileBytesMax) is { } id
+                && id == MetaProperties.Read(files, directory)?.ClusterId;
         }
         catch (Exception unreadable) when (unreadable is IOException or UnauthorizedAccessException)
         {

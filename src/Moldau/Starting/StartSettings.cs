@@ -43,7 +43,10 @@ internal sealed record StartSettings(string? ConfigFile, string? DataDirectory, 
     {
         NodeConfiguration plain = LoadToFindDirectories(out bool isAsGiven);
         string[] directories = [plain.Options.MetadataLogDir, .. plain.Options.LogDirs];
-        if (directories.Select(directory => ReadRestored(files, directory)).FirstOrDefault(static found => found is not null) is not { } restored)
+        if (
+            directories.Select(directory => ReadRestored(files, directory)).FirstOrDefault(static found => found is not null)
+            is not { } restored
+        )
             return isAsGiven ? plain : Load();
         string[] given = [.. plain.Options.Values.Given.Keys, .. plain.Options.Values.Others.Keys];
         StartSettings settings = this with
