@@ -17,7 +17,9 @@ namespace Moldau.Client.Hosting;
 /// </summary>
 internal sealed class KafkaSource : IAsyncDisposable
 {
-    /// <summary>The compression of failed records that are too large otherwise. It finds repetitions that are too far apart for gzip.</summary>
+    /// <summary>
+    /// The compression of failed records that are too large otherwise. It finds repetitions that are too far apart for gzip.
+    /// </summary>
     public const CompressionType LargeRecordCompression = CompressionType.Zstd;
 
     /// <summary>More than a consumer decompresses for one batch.</summary>
@@ -84,8 +86,8 @@ internal sealed class KafkaSource : IAsyncDisposable
     public ProducerOptions ProducerOptions => producerOptions.Value;
 
     /// <summary>
-    /// Gets a producer for records that a worker must not lose, because it commits them next. It waits for all replicas, uses no transactions,
-    /// and leaves the trace context of the records as it is.
+    /// Gets a producer for records that a worker must not lose, because it commits them next. It waits for all replicas, uses no
+    /// transactions, and leaves the trace context of the records as it is.
     /// </summary>
     public Producer SafeProducer => safeProducer.Value;
 
@@ -93,8 +95,8 @@ internal sealed class KafkaSource : IAsyncDisposable
     public Producer CompressingProducer => compressingProducer.Value;
 
     /// <summary>
-    /// Gets the clock of retries, pauses and time limits: the application's <see cref="TimeProvider"/>. The client keeps its own clock, so that
-    /// heartbeats and timeouts go on while a test holds this one.
+    /// Gets the clock of retries, pauses and time limits: the application's <see cref="TimeProvider"/>. The client keeps its own clock, so
+    /// that heartbeats and timeouts go on while a test holds this one.
     /// </summary>
     public TimeProvider Clock => ownClock ?? Client.Scheduler.Time;
 
@@ -130,7 +132,9 @@ internal sealed class KafkaSource : IAsyncDisposable
             }
         );
 
-    /// <summary>Returns the options of the consumer of a worker in a share group, and warns of properties that do not apply to it.</summary>
+    /// <summary>
+    /// Returns the options of the consumer of a worker in a share group, and warns of properties that do not apply to it.
+    /// </summary>
     /// <exception cref="InvalidOperationException">The application has chosen implicit acknowledgements.</exception>
     public ShareConsumerOptions ShareOptionsOf(WorkerSettings worker)
     {

@@ -23,7 +23,9 @@ public sealed record KafkaServerOptions
     /// <summary>Gets the number of nodes, from 1 to 9. Default 1.</summary>
     public int Nodes { get; init; } = 1;
 
-    /// <summary>Gets configuration keys of Apache Kafka for all nodes, such as <c>num.partitions</c>. They override everything else.</summary>
+    /// <summary>
+    /// Gets configuration keys of Apache Kafka for all nodes, such as <c>num.partitions</c>. They override everything else.
+    /// </summary>
     public IReadOnlyDictionary<string, string> Configuration { get; init; } = new Dictionary<string, string>();
 
     /// <summary>Gets the factory of the loggers of the nodes. Default: no logging.</summary>

@@ -24,7 +24,8 @@ public readonly record struct RestoredTopicId(Uuid TopicId, int LeaderEpoch)
             : null;
 
     /// <summary>
-    /// Checks that a client may restore a topic: create it, and alter the cluster, because it brings back records that were deleted on purpose.
+    /// Checks that a client may restore a topic: create it, and alter the cluster, because it brings back records that were deleted on
+    /// purpose.
     /// </summary>
     public static ApiError Authorize(Access access, string topic) =>
         access.Check(ApiKey.CreateTopics, ResourceType.Topic, topic) != ErrorCode.None

@@ -7,7 +7,9 @@ using Moldau.Protocol.Transport;
 
 namespace Moldau.ObjectStores.S3;
 
-/// <summary>Represents a store in a bucket. It uses only what S3's relatives have too: no chunked signatures, and no DeleteObjects.</summary>
+/// <summary>
+/// Represents a store in a bucket. It uses only what S3's relatives have too: no chunked signatures, and no DeleteObjects.
+/// </summary>
 internal sealed class S3ObjectStore : BoundedObjectStore
 {
     private readonly StoreSettings settings;

@@ -27,7 +27,9 @@ public static class StoreCheck
         await store.GetAsync(Folder + "absent", 0, cancellation);
     }
 
-    /// <summary>Writes, reads, lists and deletes objects under <c>moldau-check/</c>. Ends early if the store cannot be reached or written.</summary>
+    /// <summary>
+    /// Writes, reads, lists and deletes objects under <c>moldau-check/</c>. Ends early if the store cannot be reached or written.
+    /// </summary>
     public static async IAsyncEnumerable<CheckedStep> RunAsync(
         IObjectStore store,
         IScheduler scheduler,

@@ -83,10 +83,14 @@ public sealed record LogConfig
     /// <summary>Gets the effective <c>remote.copy.lag.ms</c>: the age at which a segment is copied; -1 if age does not count.</summary>
     public long CopyLagMs { get; init; }
 
-    /// <summary>Gets the effective <c>remote.copy.lag.bytes</c>: the newer bytes after which a segment is copied; -1 if they do not count.</summary>
+    /// <summary>
+    /// Gets the effective <c>remote.copy.lag.bytes</c>: the newer bytes after which a segment is copied; -1 if they do not count.
+    /// </summary>
     public long CopyLagBytes { get; init; } = -1;
 
-    /// <summary>Gets <c>remote.log.delete.on.disable</c>: whether the tier's segments are deleted when the log is no longer tiered.</summary>
+    /// <summary>
+    /// Gets <c>remote.log.delete.on.disable</c>: whether the tier's segments are deleted when the log is no longer tiered.
+    /// </summary>
     public bool DeletesTierOnDisable { get; init; }
 
     /// <summary>Gets <c>max.message.bytes</c>: the maximum size of a batch.</summary>

@@ -270,7 +270,9 @@ public sealed class PartitionLog
     public IReadOnlyList<AbortedTransaction>? AbortedTransactions(Offset from, in LogReadResult read, bool mayWait, out ErrorCode error) =>
         AbortedTransactions(from, (Offset)long.MaxValue, read, mayWait, out error);
 
-    /// <summary>Returns the aborted transactions within a part of a read result; null if that has to wait for the disk and may not.</summary>
+    /// <summary>
+    /// Returns the aborted transactions within a part of a read result; null if that has to wait for the disk and may not.
+    /// </summary>
     public IReadOnlyList<AbortedTransaction>? AbortedTransactions(
         Offset from,
         Offset before,

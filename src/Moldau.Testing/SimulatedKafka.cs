@@ -9,12 +9,13 @@ using Moldau.Testing.Simulated;
 namespace Moldau.Testing;
 
 /// <summary>
-/// Runs a whole test in a simulation: the nodes of a cluster, their network, disks and clocks, and the code under test, all on one thread. The
-/// seed decides everything that may differ between two runs, so that it repeats a failure exactly. Time passes at once when everybody waits.
+/// Runs a whole test in a simulation: the nodes of a cluster, their network, disks and clocks, and the code under test, all on one thread.
+/// The seed decides everything that may differ between two runs, so that it repeats a failure exactly. Time passes at once when everybody
+/// waits.
 /// </summary>
 /// <remarks>
-/// The code under test uses a client of the simulation, <see cref="Time"/> and <see cref="Random"/>, and stays on the thread of the simulation:
-/// no <c>Task.Run</c>, no <c>ConfigureAwait(false)</c>, no files or sockets of its own. Nodes are counted from 1.
+/// The code under test uses a client of the simulation, <see cref="Time"/> and <see cref="Random"/>, and stays on the thread of the
+/// simulation: no <c>Task.Run</c>, no <c>ConfigureAwait(false)</c>, no files or sockets of its own. Nodes are counted from 1.
 /// </remarks>
 public sealed class SimulatedKafka
 {
@@ -87,8 +88,8 @@ public sealed class SimulatedKafka
         SimulatedService.CreateClient(world.Driver, nodes.Servers, clientOptions);
 
     /// <summary>
-    /// Starts a process of the code under test, on a machine of its own, so that the test can kill it. An exception that leaves it fails the
-    /// test.
+    /// Starts a process of the code under test, on a machine of its own, so that the test can kill it. An exception that leaves it fails
+    /// the test.
     /// </summary>
     /// <param name="name">The name, which is free again when the service has ended.</param>
     /// <param name="main">What the process does. It ends when the task completes.</param>
@@ -182,15 +183,17 @@ public sealed class SimulatedKafka
     /// <summary>Ends the pause of a node.</summary>
     public void Resume(int node) => nodes.HostOf(node).Resume();
 
-    /// <summary>Cuts a node off from clients and the other nodes, until <see cref="Reconnect"/>. Connections stay open, and are silent.</summary>
+    /// <summary>
+    /// Cuts a node off from clients and the other nodes, until <see cref="Reconnect"/>. Connections stay open, and are silent.
+    /// </summary>
     public void Cut(int node) => machines.Cut(nodes.HostOf(node));
 
     /// <summary>Connects a node again that was cut off.</summary>
     public void Reconnect(int node) => machines.Reconnect(nodes.HostOf(node));
 
     /// <summary>
-    /// Sets whether the disk of a node has no space left. A node that has to write metadata then ends, and <see cref="StartNodeAsync"/> starts it
-    /// again.
+    /// Sets whether the disk of a node has no space left. A node that has to write metadata then ends, and <see cref="StartNodeAsync"/>
+    /// starts it again.
     /// </summary>
     public void SetDiskFull(int node, bool isFull = true) => nodes.SetDiskFull(node, isFull);
 
@@ -206,8 +209,8 @@ public sealed class SimulatedKafka
     public void DelayAnswers(TimeSpan delay, ApiKey? api = null) => requests.Delay(api, delay);
 
     /// <summary>
-    /// Lets things happen to the nodes, one after the other, as the seed decides: a node is killed, stopped, suspended or cut off, or loses its
-    /// power, and returns. Completes when all nodes serve clients again.
+    /// Lets things happen to the nodes, one after the other, as the seed decides: a node is killed, stopped, suspended or cut off, or loses
+    /// its power, and returns. Completes when all nodes serve clients again.
     /// </summary>
     /// <param name="count">The number of faults, each of which takes up to some minutes.</param>
     /// <exception cref="TimeoutException">The nodes do not serve clients in time.</exception>

@@ -32,13 +32,14 @@ public sealed record SimulatedKafkaOptions
     public bool LosesConnections { get; init; } = true;
 
     /// <summary>
-    /// Gets whether each seed is played twice, and the test fails if the two runs differ: then its code uses something that the seed does not
-    /// decide. The message shows the first difference. Default false.
+    /// Gets whether each seed is played twice, and the test fails if the two runs differ: then its code uses something that the seed does
+    /// not decide. The message shows the first difference. Default false.
     /// </summary>
     public bool PlaysTwice { get; init; }
 
     /// <summary>
-    /// Gets the action that receives a line for each message, disk operation, fault and log entry. Default: none. Use it with a single seed.
+    /// Gets the action that receives a line for each message, disk operation, fault and log entry. Default: none. Use it with a single
+    /// seed.
     /// </summary>
     public Action<string>? Trace { get; init; }
 }

@@ -29,7 +29,9 @@ public sealed record TestKafkaOptions
     /// </summary>
     public string? DataDirectory { get; init; }
 
-    /// <summary>Gets the object store for tiered topics: <see cref="MemoryStore"/>, a folder that exists, or a URL. Default: none.</summary>
+    /// <summary>
+    /// Gets the object store for tiered topics: <see cref="MemoryStore"/>, a folder that exists, or a URL. Default: none.
+    /// </summary>
     public string? Store { get; init; }
 
     /// <summary>Gets the providers that a <see cref="Store"/> in S3 or Azure needs.</summary>
@@ -41,8 +43,8 @@ public sealed record TestKafkaOptions
     public IReadOnlyDictionary<string, string> Configuration { get; init; } = new Dictionary<string, string>();
 
     /// <summary>
-    /// Gets the serializers of <see cref="TestKafka.ProduceAsync{T}(string, string?, T)"/> and <see cref="TestKafka.NextAsync{T}(string)"/>.
-    /// Default: those of the client, and JSON for all other types.
+    /// Gets the serializers of <see cref="TestKafka.ProduceAsync{T}(string, string?, T)"/> and
+    /// <see cref="TestKafka.NextAsync{T}(string)"/>. Default: those of the client, and JSON for all other types.
     /// </summary>
     public SerdeSet Serdes { get; init; } = AnyJson;
 

@@ -14,8 +14,8 @@ using Moldau.Web.Visitors;
 namespace Moldau.Web;
 
 /// <summary>
-/// Serves the web console: pages about a cluster, rendered here, and forms that change it. Its clients ask the cluster like any other. Started
-/// once and stopped once.
+/// Serves the web console: pages about a cluster, rendered here, and forms that change it. Its clients ask the cluster like any other.
+/// Started once and stopped once.
 /// </summary>
 internal sealed class WebConsole : IAsyncDisposable
 {

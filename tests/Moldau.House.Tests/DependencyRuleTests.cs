@@ -104,7 +104,9 @@ public sealed class DependencyRuleTests
         Assert.Empty(broken);
     }
 
-    /// <summary>These would bring ASP.NET, Google.Protobuf or the SDK of a cloud, whose version can conflict with the user's, or have no package.</summary>
+    /// <summary>
+    /// These would bring ASP.NET, Google.Protobuf or the SDK of a cloud, whose version can conflict with the user's, or have no package.
+    /// </summary>
     [Theory]
     [InlineData("Moldau.Hosting", "Moldau.Web")]
     [InlineData("Moldau.Testing", "Moldau.Client.Schemas")]

@@ -5,8 +5,8 @@ namespace Moldau.Processes;
 
 /// <summary>
 /// Finds unused loopback ports below the range for outgoing connections. From that range, a client that reconnects while a node is down
-/// could be assigned the port of the node, which blocks the node's restart or connects the client to itself. No port is given twice in a test
-/// process: its first owner may not listen yet, or may have stopped for a while.
+/// could be assigned the port of the node, which blocks the node's restart or connects the client to itself. No port is given twice in a
+/// test process: its first owner may not listen yet, or may have stopped for a while.
 /// </summary>
 public static class FreePorts
 {

@@ -113,7 +113,9 @@ public sealed class StoreServer : IAsyncDisposable
         }
     }
 
-    /// <summary>Returns the URL of a store in this server: in the bucket or container <paramref name="place"/>, or that folder of HDFS.</summary>
+    /// <summary>
+    /// Returns the URL of a store in this server: in the bucket or container <paramref name="place"/>, or that folder of HDFS.
+    /// </summary>
     public string UrlOf(string prefix = "", string? place = null) =>
         _kind switch
         {

@@ -36,7 +36,7 @@ internal sealed record StartupOptions
                 --count N          partitions (10000)
                 --idle-seconds N   time over which the idle node is watched (10)
                 --peer --node --quick  as above; quick: 500 partitions of the built executable
-              tier                 tiered storage: cold reads, producing beside them, a new replica, many segments
+              tier                 tiered storage: cold reads, producing beside them, a new replica, many segments, a restore
                 --gb N             records in the tier (10); the disk needs that and 3 GB
                 --node --quick     as above; quick: 40 MB
               batches DIR          batches, records and bytes of a partition's segments

@@ -39,7 +39,9 @@ internal static class ColdReader
         return (bytes, watch.Elapsed);
     }
 
-    /// <summary>Reads from the start again and again, for a time. Runs as a process of its own beside the measurement of latencies.</summary>
+    /// <summary>
+    /// Reads from the start again and again, for a time. Runs as a process of its own beside the measurement of latencies.
+    /// </summary>
     public static async Task KeepReadingAsync(string bootstrap, long to, TimeSpan time, double bytesPerSecond)
     {
         var watch = Stopwatch.StartNew();

@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
 using System.Text;
+using System.Web;
 
 namespace Moldau.Load.Tier;
 
@@ -73,12 +74,22 @@ internal sealed class SlowBucket : IDisposable
         if (request[0] != "GET")
             throw new IOException("the bucket is read-only");
         if (request[1].Contains("list-type", StringComparison.Ordinal))
-            return SendAsync(socket, "200 OK", "<ListBucketResult><IsTruncated>false</IsTruncated></ListBucketResult>");
+            return SendAsync(socket, "200 OK", List(HttpUtility.ParseQueryString(request[1].Split('?')[1])["prefix"] ?? ""));
         Interlocked.Increment(ref gets);
         string path = Path.Join(folder, Uri.UnescapeDataString(request[1][(Bucket.Length + 2)..]));
         return File.Exists(path)
             ? SendFileAsync(socket, path, range)
             : SendAsync(socket, "404 Not Found", "<Error><Code>NoSuchKey</Code></Error>");
+    }
+
+    private string List(string prefix)
+    {
+        IEnumerable<string> objects =
+            from file in new DirectoryInfo(folder).EnumerateFiles("*", SearchOption.AllDirectories)
+            let key = Path.GetRelativePath(folder, file.FullName)
+            where key.StartsWith(prefix, StringComparison.Ordinal)
+            select $"<Contents><Key>{key}</Key><Size>{file.Length}</Size><LastModified>{file.LastWriteTimeUtc:O}</LastModified></Contents>";
+        return $"<ListBucketResult><IsTruncated>false</IsTruncated>{string.Concat(objects)}</ListBucketResult>";
     }
 
     private static Task<int> SendAsync(Socket socket, string status, string body) =>

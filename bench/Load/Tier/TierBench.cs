@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Globalization;
 using System.Text;
+using Moldau.Client.Consuming;
 using Moldau.Client.Producing;
 using Moldau.Processes;
 using Moldau.Protocol;
@@ -13,11 +14,13 @@ namespace Moldau.Load.Tier;
 /// Measures tiered storage. Three nodes first tier a partition into a folder, and are then started with that folder as a slow bucket of
 /// S3, so that the reads take the whole way through the SDK.
 /// </summary>
-internal sealed class TierBench(TierOptions options, NodeProgram program, string folder)
+internal sealed class TierBench(TierOptions options, MoldauProgram program, string folder)
 {
     private const long EarliestLocal = -4,
         LatestTiered = -5;
     private const double PacedBytesPerSecond = 50e6;
+
+    private static readonly (string, string) OneMetadataPartition = ("rlmm.config.remote.log.metadata.topic.num.partitions", "1");
 
     private readonly StringBuilder rows = new();
     private long localStart;
@@ -33,6 +36,7 @@ internal sealed class TierBench(TierOptions options, NodeProgram program, string
         {
             await bench.MeasureClusterAsync();
             await bench.MeasureLoadingAsync();
+            await bench.MeasureRestoreAsync();
         }
         finally
         {
@@ -172,7 +176,7 @@ internal sealed class TierBench(TierOptions options, NodeProgram program, string
     {
         NodeSetup[] setup = [new(Path.Join(folder, "loading"), FreePorts.NextPair())];
         string store = Directory.CreateDirectory(Path.Join(folder, "empty")).FullName;
-        await using (TierCluster writing = await TierCluster.StartAsync(program, setup, store, metadataPartitions: 1))
+        await using (TierCluster writing = await TierCluster.StartAsync(program, setup, store, OneMetadataPartition))
         {
             await writing.CreateTopicsAsync(1 << 30);
             await writing.WriteAsync(options.Segments);
@@ -190,12 +194,47 @@ internal sealed class TierBench(TierOptions options, NodeProgram program, string
             await producer.FlushAsync();
         }
 
-        await using TierCluster node = await TierCluster.StartAsync(program, setup, store, metadataPartitions: 1);
+        await using TierCluster node = await TierCluster.StartAsync(program, setup, store, OneMetadataPartition);
         await TierCluster.UntilAsync(async () => await node.OffsetAsync(LatestTiered) == options.Segments - 1);
         Row(
             $"From the start of a node until it knows {options.Segments:N0} remote segments (s)",
             $"{node.First.SinceStart.TotalSeconds:0.0}",
             "≤ 5"
+        );
+    }
+
+    private async Task MeasureRestoreAsync()
+    {
+        const int RecordsEach = 100;
+        string store = Directory.CreateDirectory(Path.Join(folder, "backup")).FullName;
+        NodeSetup lost = new(Path.Join(folder, "lost"), FreePorts.NextPair()),
+            restored = new(Path.Join(folder, "restored"), FreePorts.NextPair());
+        await using (TierCluster saving = await TierCluster.StartAsync(program, [lost], store, ("moldau.backup.enable", "true")))
+        {
+            await saving.Client.Admin.Topics.CreateAsync([new(TierCluster.Hot, options.Partitions)]);
+            await using var producer = new Producer(saving.Client);
+            var record = new ProducerRecord(TierCluster.Hot, new byte[TierCluster.ValueBytes]);
+            for (int i = 0; i < options.Partitions * RecordsEach; i++)
+                await producer.EnqueueAsync(record with { Partition = i / RecordsEach });
+            await producer.FlushAsync();
+        }
+
+        using var bucket = new SlowBucket(store);
+        var watch = Stopwatch.StartNew();
+        (await ChildProcess.RunAsync(program.Executable, ["restore", "--from", bucket.Url, "--data", restored.DataFolder])).Succeeded();
+        await using TierCluster node = await TierCluster.StartAsync(program, [restored], store: null);
+        await using var consumer = new Consumer(node.Client, new ConsumerOptions { OffsetReset = OffsetReset.Earliest });
+        consumer.Assign(Enumerable.Range(0, options.Partitions).Select(static number => new TopicPartition(TierCluster.Hot, number)));
+        for (int read = 0; read < options.Partitions * RecordsEach; read += (await consumer.PollAsync(TimeSpan.FromSeconds(1))).Count)
+        {
+            if (watch.Elapsed > TierCluster.LongestWait)
+                throw new InvalidOperationException($"the restored node has served only {read} records");
+        }
+
+        Row(
+            $"Restore {options.Partitions:N0} partitions, start, and read {RecordsEach} records of each (s)",
+            $"{watch.Elapsed.TotalSeconds:0.0}",
+            "≤ 30"
         );
     }
 

@@ -16,7 +16,7 @@ internal sealed class TierCluster : IAsyncDisposable
 
     public static readonly TopicPartition Partition = new(Cold, 0);
 
-    private static readonly TimeSpan LongestWait = TimeSpan.FromMinutes(10);
+    public static readonly TimeSpan LongestWait = TimeSpan.FromMinutes(10);
 
     private readonly NodeProcess[] nodes;
 
@@ -36,18 +36,18 @@ internal sealed class TierCluster : IAsyncDisposable
     public static async Task<TierCluster> StartAsync(
         NodeProgram program,
         IEnumerable<NodeSetup> setups,
-        string store,
-        int metadataPartitions = 50
+        string? store,
+        params (string Key, string Value)[] more
     )
     {
         Dictionary<string, string> settings = new()
         {
-            ["moldau.store"] = store,
             ["remote.log.manager.task.interval.ms"] = "1000",
             ["log.retention.check.interval.ms"] = "1000",
             ["log.initial.task.delay.ms"] = "0",
-            ["rlmm.config.remote.log.metadata.topic.num.partitions"] = $"{metadataPartitions}",
         };
+        foreach ((string key, string value) in store is null ? more : [("moldau.store", store), .. more])
+            settings[key] = value;
         var cluster = new TierCluster([.. setups.Select(setup => new NodeProcess(program, setup with { Settings = settings }))]);
         Array.ForEach(cluster.nodes, static node => node.Start());
         await UntilAsync(() =>

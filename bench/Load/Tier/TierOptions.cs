@@ -15,6 +15,9 @@ internal sealed record TierOptions
     /// <summary>Gets the number of remote segments that a node loads.</summary>
     public int Segments { get; init; } = 100_000;
 
+    /// <summary>Gets the number of partitions that are restored.</summary>
+    public int Partitions { get; init; } = 1000;
+
     /// <summary>Gets how long each measurement of latencies takes.</summary>
     public TimeSpan LatencyTime { get; init; } = TimeSpan.FromSeconds(8);
 
@@ -39,6 +42,7 @@ internal sealed record TierOptions
                     Bytes = 40_000_000,
                     SegmentBytes = 16 << 20,
                     Segments = 1000,
+                    Partitions = 10,
                     LatencyTime = TimeSpan.FromSeconds(0.3),
                 },
                 "--gb" => options with { Bytes = Gigabytes(Value()) },

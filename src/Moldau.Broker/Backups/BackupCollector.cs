@@ -17,7 +17,9 @@ internal sealed class BackupCollector(BackupServices services)
     private HashSet<string> unneededRounds = [];
     private long nextSweepMs;
 
-    /// <summary>Deletes the rounds that were not needed at the last call either, and sweeps if that is due. Called once in a round.</summary>
+    /// <summary>
+    /// Deletes the rounds that were not needed at the last call either, and sweeps if that is due. Called once in a round.
+    /// </summary>
     public async Task RunAsync(BackupState state, CancellationToken cancellation)
     {
         var garbage = new BackupGarbage(state);

@@ -39,7 +39,9 @@ internal sealed class BackupServices(BackupOptions options, IObjectStore store, 
 
     public long NowMs => scheduler.Time.GetUtcNow().ToUnixTimeMilliseconds();
 
-    /// <summary>Gets the slots for reading tails. They are apart from those of segments, so that a backlog does not delay small partitions.</summary>
+    /// <summary>
+    /// Gets the slots for reading tails. They are apart from those of segments, so that a backlog does not delay small partitions.
+    /// </summary>
     public Slots Tails { get; } = new(static () => AtOnce);
 
     /// <summary>Gets the slots for uploading segments.</summary>

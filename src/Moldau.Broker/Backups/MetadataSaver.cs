@@ -7,7 +7,9 @@ using Moldau.Tiering.Backups;
 
 namespace Moldau.Broker.Backups;
 
-/// <summary>Saves the metadata when they differ from those in the store. Every node does, so that its records never lack their topic.</summary>
+/// <summary>
+/// Saves the metadata when they differ from those in the store. Every node does, so that its records never lack their topic.
+/// </summary>
 internal sealed class MetadataSaver(BackupServices services, TopicSettings settings, string clusterId, IReadOnlyList<string> origins)
 {
     private const int DeletedMax = 100_000;

@@ -10,7 +10,9 @@ using Moldau.Tiering.Backups;
 
 namespace Moldau.Broker.Backups;
 
-/// <summary>Selects the metadata of a cluster that do not depend on its nodes, and converts them to the form of a backup and back.</summary>
+/// <summary>
+/// Selects the metadata of a cluster that do not depend on its nodes, and converts them to the form of a backup and back.
+/// </summary>
 internal static class PortableMetadata
 {
     /// <summary>Describes topics of an image, without the settings that name brokers.</summary>

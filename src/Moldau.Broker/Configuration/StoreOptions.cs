@@ -42,7 +42,9 @@ internal static class StoreOptions
         return bool.TryParse(given.GetValueOrDefault(Enable.Name), out bool isOn) && isOn;
     }
 
-    /// <summary>Returns the settings of the store. Null if tiered storage is off or names no store, which a controller does not need.</summary>
+    /// <summary>
+    /// Returns the settings of the store. Null if tiered storage is off or names no store, which a controller does not need.
+    /// </summary>
     /// <exception cref="ConfigException">They are invalid.</exception>
     public static StoreSettings? Find(ConfigValues values)
     {
@@ -63,7 +65,9 @@ internal static class StoreOptions
         return Translate(values, () => StoreSettings.Parse(url, PluginKeys(values)));
     }
 
-    /// <summary>Checks the settings. Unknown keys are treated as those of the node: an error if they look like a typo, else a warning.</summary>
+    /// <summary>
+    /// Checks the settings. Unknown keys are treated as those of the node: an error if they look like a typo, else a warning.
+    /// </summary>
     public static void Check(ConfigValues values, ICollection<string> warnings)
     {
         if (Find(values) is { } settings)

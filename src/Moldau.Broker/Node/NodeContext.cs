@@ -132,7 +132,9 @@ internal sealed class NodeContext(
     /// </summary>
     public ControllerRoutes Controllers { get; set; } = null!;
 
-    /// <summary>Gets or sets the metadata of tiered segments; null without a store. Set by the start of the part that provides it.</summary>
+    /// <summary>
+    /// Gets or sets the metadata of tiered segments; null without a store. Set by the start of the part that provides it.
+    /// </summary>
     public IRemoteLogMetadata? RemoteMetadata { get; set; }
 
     /// <summary>Gets the random id of this run. The controller uses it to distinguish the runs of a node.</summary>

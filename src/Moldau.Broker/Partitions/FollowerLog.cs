@@ -39,7 +39,9 @@ internal static class FollowerLog
             ? Complete(partition, partition.Log.TruncateFullyAndStartAt(start, leaderEpoch), leaderEpoch)
             : ErrorCode.FencedLeaderEpoch;
 
-    /// <summary>Removes all records and continues after a segment in the tier. Errors and exceptions as <see cref="TruncateAsFollower"/>.</summary>
+    /// <summary>
+    /// Removes all records and continues after a segment in the tier. Errors and exceptions as <see cref="TruncateAsFollower"/>.
+    /// </summary>
     public static ErrorCode RestartAsFollower(this HostedPartition partition, TieredStart start, LeaderEpoch leaderEpoch) =>
         partition.Follows(leaderEpoch)
             ? Complete(partition, start.Apply(partition.Log, leaderEpoch), leaderEpoch)

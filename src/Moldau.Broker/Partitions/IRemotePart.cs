@@ -39,7 +39,9 @@ internal interface IRemotePart
 
 /// <summary>Represents the result of a read from the tier.</summary>
 /// <param name="Error">NONE, OFFSET_OUT_OF_RANGE, or an error after which clients try again. Its cause has been logged.</param>
-/// <param name="Records">A region of the cache, which the caller releases once. It may end within a batch, but not within the first.</param>
+/// <param name="Records">
+/// A region of the cache, which the caller releases once. It may end within a batch, but not within the first.
+/// </param>
 /// <param name="Aborted">The aborted transactions, if they were wanted.</param>
 internal readonly record struct RemoteRead(ErrorCode Error, RecordBytes Records, IReadOnlyList<AbortedTransaction> Aborted);
 

@@ -8,7 +8,9 @@ namespace Moldau.Broker.Sharing;
 /// <summary>Represents the keys and values of records that are copied to a dead letter topic.</summary>
 internal sealed class DeadLetterOriginals
 {
-    /// <summary>The size of the batches from which on no further one is read, and of the records from which on no further one is kept.</summary>
+    /// <summary>
+    /// The size of the batches from which on no further one is read, and of the records from which on no further one is kept.
+    /// </summary>
     private const int ReadBytes = 1024 * 1024;
 
     private readonly Dictionary<long, OriginalRecord> records = [];

@@ -26,7 +26,9 @@ internal sealed class DeadLetterQueue(
     ILogger logger
 )
 {
-    /// <summary>How often a write is tried. The pauses double, and last 31 seconds in all: as long as the election of a leader may take.</summary>
+    /// <summary>
+    /// How often a write is tried. The pauses double, and last 31 seconds in all: as long as the election of a leader may take.
+    /// </summary>
     private const int Attempts = 6;
 
     private static readonly TimeSpan FirstPause = TimeSpan.FromSeconds(1);

@@ -161,8 +161,8 @@ internal sealed class HostedSharePartition(
     }
 
     /// <summary>
-    /// Returns the number of offsets from the first record that is not processed to the last one that was delivered, and the number of ranges
-    /// whose records have the same state.
+    /// Returns the number of offsets from the first record that is not processed to the last one that was delivered, and the number of
+    /// ranges whose records have the same state.
     /// </summary>
     public (long Records, int Ranges) InFlight()
     {
@@ -435,7 +435,8 @@ internal sealed class HostedSharePartition(
             ExpireAt(next);
     }
 
-    // Called under the lock. The timer may fire too early for locks that were given back or extended: that costs less than to set it each time.
+    // Called under the lock. The timer may fire too early for locks that were given back or extended: that costs less than to set it each
+    // time.
     private void ExpireAt(long timeMs)
     {
         if (hasEnded || timeMs >= expiresAtMs)

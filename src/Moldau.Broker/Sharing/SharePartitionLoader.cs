@@ -39,8 +39,8 @@ internal sealed class SharePartitionLoader(
     }
 
     /// <summary>
-    /// Asks the coordinator whether it still has a state that was loaded. Returns NONE with its summary, NOT_LEADER_OR_FOLLOWER if the state
-    /// was replaced or deleted, or what <see cref="ErrorOf"/> does.
+    /// Asks the coordinator whether it still has a state that was loaded. Returns NONE with its summary, NOT_LEADER_OR_FOLLOWER if the
+    /// state was replaced or deleted, or what <see cref="ErrorOf"/> does.
     /// </summary>
     public async Task<ShareStateAnswer> ConfirmAsync(SharePartitionKey key, IPartition log, Func<ShareState, bool> isSame)
     {

@@ -9,7 +9,9 @@ using Moldau.Protocol.Transport;
 
 namespace Moldau.Broker.Sharing;
 
-/// <summary>Represents the share partitions of the partitions that this node leads. Each is loaded by its first fetch. Thread-safe.</summary>
+/// <summary>
+/// Represents the share partitions of the partitions that this node leads. Each is loaded by its first fetch. Thread-safe.
+/// </summary>
 internal sealed class SharePartitionTable(
     PartitionFinder partitions,
     SharePartitionLoader loader,
@@ -64,8 +66,8 @@ internal sealed class SharePartitionTable(
     }
 
     /// <summary>
-    /// Frees the records that a member has locked. Without other members on this node, the share partitions of the group end: its offsets may
-    /// be changed then.
+    /// Frees the records that a member has locked. Without other members on this node, the share partitions of the group end: its offsets
+    /// may be changed then.
     /// </summary>
     /// <param name="groupId">The group.</param>
     /// <param name="memberId">The member.</param>

@@ -34,6 +34,8 @@ internal interface IRemoteLogMetadata
     /// <exception cref="TierException">The record may or may not have been written.</exception>
     Task WriteAsync(RemoteSegment segment, int leaderEpoch, CancellationToken cancellation);
 
-    /// <summary>Returns the partitions that have segments, and whose metadata is in a partition of the topic that this node leads.</summary>
+    /// <summary>
+    /// Returns the partitions that have segments, and whose metadata is in a partition of the topic that this node leads.
+    /// </summary>
     IReadOnlyList<RemotePartition> Led();
 }

@@ -5,7 +5,9 @@ using Moldau.Tiering;
 
 namespace Moldau.Broker.Tiering;
 
-/// <summary>Applies the whole retention to a leader's log, and deletes what the tier no longer needs. Used by the turns of its partition.</summary>
+/// <summary>
+/// Applies the whole retention to a leader's log, and deletes what the tier no longer needs. Used by the turns of its partition.
+/// </summary>
 internal sealed class SegmentExpiry(TieredPartition partition)
 {
     // So that a partition with many expired segments goes on copying, and lets others have the slot.

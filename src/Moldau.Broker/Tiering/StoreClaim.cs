@@ -24,7 +24,9 @@ internal sealed class StoreClaim(IObjectStore store, Func<string> clusterId, Tim
 
     private long trustedUntilMs = long.MinValue;
 
-    /// <summary>Gets whether the node only reads the store of another cluster, which its deletions do not reach. It claims nothing.</summary>
+    /// <summary>
+    /// Gets whether the node only reads the store of another cluster, which its deletions do not reach. It claims nothing.
+    /// </summary>
     public bool IsReadOnly { get; init; }
 
     /// <summary>Describes a store that has lost the marker of this cluster.</summary>

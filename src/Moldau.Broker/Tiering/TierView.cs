@@ -4,7 +4,9 @@ using Moldau.Tiering;
 
 namespace Moldau.Broker.Tiering;
 
-/// <summary>Represents the tier as one replica sees it at one moment: the remote segments, judged by the epochs of its log. Immutable.</summary>
+/// <summary>
+/// Represents the tier as one replica sees it at one moment: the remote segments, judged by the epochs of its log. Immutable.
+/// </summary>
 internal sealed class TierView
 {
     private TierView(RemoteLog remote, IReadOnlyList<EpochStart> epochs)

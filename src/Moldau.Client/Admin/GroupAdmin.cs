@@ -125,15 +125,17 @@ public sealed class GroupAdmin
     }
 
     /// <summary>
-    /// Removes members from a consumer group (LeaveGroup), so that others take over their partitions at once. A member that is alive joins again:
-    /// stop it first. Useful for static members, whose partitions otherwise wait for the end of their session.
+    /// Removes members from a consumer group (LeaveGroup), so that others take over their partitions at once. A member that is alive joins
+    /// again: stop it first. Useful for static members, whose partitions otherwise wait for the end of their session.
     /// </summary>
     /// <param name="group">The group.</param>
     /// <param name="instances">The permanent names of the members (<c>group.instance.id</c>); null for all members, with and without a
     /// name.</param>
     /// <param name="reason">The reason, for the log of the broker.</param>
     /// <param name="cancellation">Stops waiting.</param>
-    /// <returns>A result for each member, by its permanent name or else its member id. UNKNOWN_MEMBER_ID: there is no such member.</returns>
+    /// <returns>
+    /// A result for each member, by its permanent name or else its member id. UNKNOWN_MEMBER_ID: there is no such member.
+    /// </returns>
     public async Task<IReadOnlyList<ItemResult>> RemoveMembersAsync(
         string group,
         IReadOnlyCollection<string>? instances = null,
@@ -155,8 +157,8 @@ public sealed class GroupAdmin
     ) => offsets.FetchAsync(group, partitions, cancellation);
 
     /// <summary>
-    /// Returns the committed offsets of a group when no open transaction has offsets for the partitions (OffsetFetch, KIP-447). The new owner
-    /// of a partition continues there: the last transaction of its predecessor has ended. Needs brokers from Kafka 2.5 on.
+    /// Returns the committed offsets of a group when no open transaction has offsets for the partitions (OffsetFetch, KIP-447). The new
+    /// owner of a partition continues there: the last transaction of its predecessor has ended. Needs brokers from Kafka 2.5 on.
     /// </summary>
     /// <param name="group">The group.</param>
     /// <param name="partitions">The partitions.</param>

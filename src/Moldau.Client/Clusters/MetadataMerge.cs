@@ -55,7 +55,9 @@ internal static class MetadataMerge
         return new TopicMetadata(topic.Name ?? "", topic.TopicId, (ErrorCode)topic.ErrorCode, IsInternal(topic), partitions);
     }
 
-    /// <summary>Returns whether a topic is internal. Brokers do not mark that of tiered storage, because they write it as clients.</summary>
+    /// <summary>
+    /// Returns whether a topic is internal. Brokers do not mark that of tiered storage, because they write it as clients.
+    /// </summary>
     public static bool IsInternal(MetadataResponse.MetadataResponseTopic topic) =>
         topic.IsInternal || topic.Name == "__remote_log_metadata";
 

@@ -135,8 +135,8 @@ public sealed class Consumer : IConsumer, IAsyncDisposable
     /// Subscribes to all topics whose whole name matches a regular expression, also to those that are created later.
     /// </summary>
     /// <param name="pattern">
-    /// The expression. With <see cref="GroupProtocol.Consumer"/> the brokers evaluate it, in the syntax of RE2. Otherwise the consumer does,
-    /// in the syntax of .NET without lookarounds and backreferences, and leaves out internal topics.
+    /// The expression. With <see cref="GroupProtocol.Consumer"/> the brokers evaluate it, in the syntax of RE2. Otherwise the consumer
+    /// does, in the syntax of .NET without lookarounds and backreferences, and leaves out internal topics.
     /// </param>
     /// <param name="listener">The listener that is called when partitions are assigned, revoked or lost.</param>
     /// <exception cref="InvalidOperationException"><see cref="ConsumerOptions.GroupId"/> is not set, or partitions were assigned with
@@ -171,8 +171,8 @@ public sealed class Consumer : IConsumer, IAsyncDisposable
     }
 
     /// <summary>
-    /// Begins a rebalance of the group at the next poll, or after the one in progress. For an <see cref="IStatefulAssignor"/> whose data has
-    /// changed.
+    /// Begins a rebalance of the group at the next poll, or after the one in progress. For an <see cref="IStatefulAssignor"/> whose data
+    /// has changed.
     /// </summary>
     /// <param name="reason">The reason, for the log of the coordinator.</param>
     /// <exception cref="InvalidOperationException">The consumer is not subscribed, or has <see cref="GroupProtocol.Consumer"/>.</exception>
@@ -309,8 +309,8 @@ public sealed class Consumer : IConsumer, IAsyncDisposable
     }
 
     /// <summary>
-    /// Begins to measure and trace the processing of records that <see cref="PollAsync"/> has returned. <see cref="ReadAsync"/> does that by
-    /// itself. Thread-safe.
+    /// Begins to measure and trace the processing of records that <see cref="PollAsync"/> has returned. <see cref="ReadAsync"/> does that
+    /// by itself. Thread-safe.
     /// </summary>
     /// <param name="records">A record, or several that are processed together.</param>
     /// <returns>The processing, which ends when it is disposed.</returns>
@@ -318,8 +318,8 @@ public sealed class Consumer : IConsumer, IAsyncDisposable
         BeginProcessingOf(records, static record => record.Traced);
 
     /// <summary>
-    /// Ends the current poll early, which then returns an empty list, or the next one if there is none. Thread-safe, unlike other calls: for
-    /// a thread that has work for the one that polls.
+    /// Ends the current poll early, which then returns an empty list, or the next one if there is none. Thread-safe, unlike other calls:
+    /// for a thread that has work for the one that polls.
     /// </summary>
     public void Wake() => poll.Wake();
 

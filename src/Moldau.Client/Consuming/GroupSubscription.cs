@@ -9,8 +9,8 @@ using Moldau.Protocol.Transport;
 namespace Moldau.Client.Consuming;
 
 /// <summary>
-/// Represents a consumer's subscription as a member of its group: applies what the group assigns, commits automatically, and leaves. Used by
-/// the consumer's caller only.
+/// Represents a consumer's subscription as a member of its group: applies what the group assigns, commits automatically, and leaves. Used
+/// by the consumer's caller only.
 /// </summary>
 internal sealed class GroupSubscription : IDisposable
 {

@@ -44,7 +44,8 @@ public sealed class Transaction : IAsyncDisposable
     internal bool HasEnded => hasEnded;
 
     /// <summary>
-    /// Appends a record to the buffer, as <see cref="Producer.EnqueueAsync"/> does. The returned <see cref="Delivery"/> need not be awaited:
+    /// Appends a record to the buffer, as <see cref="Producer.EnqueueAsync"/> does. The returned <see cref="Delivery"/> need not be
+    /// awaited:
     /// <see cref="CommitAsync"/> throws if a record was not delivered.
     /// </summary>
     /// <exception cref="InvalidOperationException">The transaction has ended.</exception>
@@ -76,11 +77,12 @@ public sealed class Transaction : IAsyncDisposable
 
     /// <summary>
     /// Adds offsets of a consumer's group, with their metadata, to a transaction that was begun without a consumer. For a caller that keeps
-    /// polled records for later, and has to commit less than it has polled. The positions of the consumer do not change, also after an abort:
-    /// continue at <see cref="GroupAdmin.StableOffsetsAsync"/> with <c>Seek</c>.
+    /// polled records for later, and has to commit less than it has polled. The positions of the consumer do not change, also after an
+    /// abort: continue at <see cref="GroupAdmin.StableOffsetsAsync"/> with <c>Seek</c>.
     /// </summary>
     /// <param name="consumer">The consumer, with <see cref="ConsumerOptions.AutoCommit"/> set to false. The group accepts the offsets only
-    /// while it is a member (KIP-447). No other call of it may be in progress, except the poll that has called a rebalance listener.</param>
+    /// while it is a member (KIP-447). No other call of it may be in progress, except the poll that has called a rebalance
+    /// listener.</param>
     /// <param name="offsets">The offsets, each of which is that of the next record to read.</param>
     /// <param name="cancellation">Stops waiting.</param>
     /// <exception cref="InvalidOperationException">The transaction has ended or was begun with a consumer, or the consumer has no group or
@@ -123,8 +125,8 @@ public sealed class Transaction : IAsyncDisposable
     /// <param name="cancellation">
     /// Stops waiting. It is unknown then whether the transaction is committed, as after a timeout: another call finds out.
     /// </param>
-    /// <exception cref="TransactionFailedException">The transaction was aborted, because of the first failure, which is its inner exception.
-    /// Repeat its work in a new one.</exception>
+    /// <exception cref="TransactionFailedException">The transaction was aborted, because of the first failure, which is its inner
+    /// exception. Repeat its work in a new one.</exception>
     /// <exception cref="ProducerFencedException">Another producer with the same transactional id has started. Close this one.</exception>
     /// <exception cref="KafkaException">The coordinator has not responded within <see cref="ClientOptions.OperationTimeout"/>. Call the
     /// method again to find out whether the transaction is committed.</exception>

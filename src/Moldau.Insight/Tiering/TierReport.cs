@@ -15,7 +15,9 @@ public sealed record TierReport
     /// <summary>Gets or sets the number of partitions that are left out to bound the report.</summary>
     public int OmittedLogs { get; set; }
 
-    /// <summary>Gets or sets the quota of copies in bytes a second, if copies have waited for it in the last minute; otherwise null.</summary>
+    /// <summary>
+    /// Gets or sets the quota of copies in bytes a second, if copies have waited for it in the last minute; otherwise null.
+    /// </summary>
     public long? ReachedCopyQuota { get; set; }
 
     /// <summary>Gets or sets the size of the cache of cold reads on the disk.</summary>

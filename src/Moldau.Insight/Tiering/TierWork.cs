@@ -1,6 +1,8 @@
 namespace Moldau.Insight;
 
-/// <summary>The values of <see cref="EventField.Work"/> that the doctor tells apart. Other releases read them: do not change them.</summary>
+/// <summary>
+/// The values of <see cref="EventField.Work"/> that the doctor tells apart. Other releases read them: do not change them.
+/// </summary>
 public static class TierWork
 {
     /// <summary>The upload of a segment.</summary>

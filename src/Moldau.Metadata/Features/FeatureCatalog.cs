@@ -61,12 +61,14 @@ public static class FeatureCatalog
     public const string MoldauVersion = "moldau.version";
 
     /// <summary>
-    /// The level of <see cref="MoldauVersion"/> with transactions, and consumer, share and streams groups. Nodes of level 1 announce the same
-    /// feature levels, but serve classic groups only.
+    /// The level of <see cref="MoldauVersion"/> with transactions, and consumer, share and streams groups. Nodes of level 1 announce the
+    /// same feature levels, but serve classic groups only.
     /// </summary>
     public const short MoldauWithTransactions = 2;
 
-    /// <summary>The level of <see cref="MoldauVersion"/> with tiered storage. Earlier nodes leave the logs of tiered topics closed.</summary>
+    /// <summary>
+    /// The level of <see cref="MoldauVersion"/> with tiered storage. Earlier nodes leave the logs of tiered topics closed.
+    /// </summary>
     public const short MoldauWithTiering = 3;
 
     /// <summary>All features except metadata.version, ordered by name.</summary>

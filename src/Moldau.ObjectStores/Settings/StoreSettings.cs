@@ -120,7 +120,9 @@ public sealed class StoreSettings
 
     internal int? Number(string key) => Text(key) is { } text ? int.Parse(text, CultureInfo.InvariantCulture) : null;
 
-    /// <summary>Returns the first line of what a server or an SDK has said, of bounded length and without the secrets of the keys.</summary>
+    /// <summary>
+    /// Returns the first line of what a server or an SDK has said, of bounded length and without the secrets of the keys.
+    /// </summary>
     internal string Quote(string message)
     {
         const int LettersMax = 300;

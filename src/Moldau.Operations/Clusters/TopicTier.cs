@@ -24,7 +24,9 @@ internal sealed record TopicTier(string? Store, Listing Partitions, IReadOnlyLis
     public static bool IsEnabled(IEnumerable<ConfigEntry> settings) =>
         settings.Any(static each => each.Name == Key && bool.TryParse(each.Value, out bool isOn) && isOn);
 
-    /// <summary>Reads the offsets, which Apache Kafka tells too, and adds the reports of the leaders. Nothing of that asks the store.</summary>
+    /// <summary>
+    /// Reads the offsets, which Apache Kafka tells too, and adds the reports of the leaders. Nothing of that asks the store.
+    /// </summary>
     /// <param name="cluster">The cluster.</param>
     /// <param name="topic">The topic.</param>
     /// <param name="reports">The reports of the brokers, with <see cref="InsightParts.Tier"/>.</param>

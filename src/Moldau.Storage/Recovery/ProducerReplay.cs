@@ -26,8 +26,8 @@ internal static class ProducerReplay
     }
 
     /// <summary>
-    /// Loads the latest snapshot at or below an offset, above the log start and not before its local part. Damaged snapshots are deleted. Returns the offset from
-    /// which batches have to be applied.
+    /// Loads the latest snapshot at or below an offset, above the log start and not before its local part. Damaged snapshots are deleted.
+    /// Returns the offset from which batches have to be applied.
     /// </summary>
     public static long LoadSnapshot(LogState log, long atMost, long nowMs) => LoadSnapshot(log, log.Producers, atMost, nowMs);
 

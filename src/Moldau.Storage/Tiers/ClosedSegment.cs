@@ -65,7 +65,9 @@ public sealed class ClosedSegment : IDisposable
     /// <summary>Gets the leader epochs of the whole log up to the end of the segment.</summary>
     public byte[] LeaderEpochs { get; }
 
-    /// <summary>Gets whether the log was not truncated since. Otherwise what was read from <see cref="Log"/> may be other records.</summary>
+    /// <summary>
+    /// Gets whether the log was not truncated since. Otherwise what was read from <see cref="Log"/> may be other records.
+    /// </summary>
     public bool IsIntact => state.Truncations == truncations;
 
     /// <summary>Opens the closed segment that has an offset; null if there is none. Blocking.</summary>

@@ -6,7 +6,9 @@ using Moldau.Storage.Segments;
 
 namespace Moldau.Storage.Tiers;
 
-/// <summary>Represents the part of a log that is on the disk, for the code that copies it to a tier and reads the rest from there.</summary>
+/// <summary>
+/// Represents the part of a log that is on the disk, for the code that copies it to a tier and reads the rest from there.
+/// </summary>
 public readonly struct LocalPart(PartitionLog log)
 {
     /// <summary>Gets the offset below which local retention may remove segments.</summary>

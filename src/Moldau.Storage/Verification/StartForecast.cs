@@ -90,7 +90,8 @@ internal sealed class StartForecast
         return new Finding(raw.Damage, raw.IsDamage, response.Outcome, text, length);
     }
 
-    // Neither the cluster's metadata nor the node's store is known here. Such logs are opened, so that the report has the records that they may lose.
+    // Neither the cluster's metadata nor the node's store is known here. Such logs are opened, so that the report has the records that they
+    // may lose.
     private void OpenWaitingLogs(LogStore opened, LogConfig config)
     {
         IReadOnlySet<string>? tiered = opened.Find(WellKnown.ClusterMetadata) is { } metadata

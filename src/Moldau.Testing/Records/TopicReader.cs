@@ -7,8 +7,8 @@ using Moldau.Protocol;
 namespace Moldau.Testing.Records;
 
 /// <summary>
-/// Reads a topic from its beginning, partition by partition, without the records of open and aborted transactions. Several callers may wait for
-/// the next record, and take turns.
+/// Reads a topic from its beginning, partition by partition, without the records of open and aborted transactions. Several callers may wait
+/// for the next record, and take turns.
 /// </summary>
 internal sealed class TopicReader : IAsyncDisposable
 {

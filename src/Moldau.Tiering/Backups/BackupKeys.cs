@@ -59,7 +59,9 @@ public static class BackupKeys
             ? time
             : null;
 
-    /// <summary>Returns an id for an own segment or a catalog. It tells the version of the description for which the object is written.</summary>
+    /// <summary>
+    /// Returns an id for an own segment or a catalog. It tells the version of the description for which the object is written.
+    /// </summary>
     public static Uuid OwnId(LogVersion version, long random) =>
         new(OwnMark | (random & ~OwnMask), ((long)version.LeaderEpoch << 32) | (uint)version.Sequence);
 
@@ -67,7 +69,9 @@ public static class BackupKeys
     public static string Catalog(RemotePartition partition, Uuid ownId) =>
         $"{Catalogs}{partition.TopicId}/{partition.Partition}/{Number(0)}-{ownId}.catalog";
 
-    /// <summary>Parses the key of a catalog or of an object of an own segment. Returns null for all others, such as those of the tier.</summary>
+    /// <summary>
+    /// Parses the key of a catalog or of an object of an own segment. Returns null for all others, such as those of the tier.
+    /// </summary>
     public static OwnObject? ParseOwn(string key)
     {
         string[] parts = (key.StartsWith(Catalogs, StringComparison.Ordinal) ? key[Catalogs.Length..] : key).Split('/');

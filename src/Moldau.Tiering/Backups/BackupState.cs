@@ -125,7 +125,9 @@ public sealed record BackupState
 public sealed record PublishedLog(SavedLog Log, RoundHeader Round);
 
 /// <summary>Tells up to when a backup has everything.</summary>
-/// <param name="CompleteAtMs">The time of the partition that is furthest behind. An unsaved one counts from when the backup first saw it.</param>
+/// <param name="CompleteAtMs">
+/// The time of the partition that is furthest behind. An unsaved one counts from when the backup first saw it.
+/// </param>
 /// <param name="NewestAtMs">The time of the newest round, and so of the metadata.</param>
 /// <param name="UnsavedPartitions">The partitions with which the backup has never caught up.</param>
 /// <param name="Oldest">The partition that is furthest behind; null if none is behind the newest round.</param>

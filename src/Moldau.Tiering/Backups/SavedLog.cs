@@ -56,7 +56,9 @@ public enum SavedLogStatus : sbyte
     Final = 2,
 }
 
-/// <summary>Orders the descriptions of a partition. What a former leader still writes never replaces what its successor has written.</summary>
+/// <summary>
+/// Orders the descriptions of a partition. What a former leader still writes never replaces what its successor has written.
+/// </summary>
 /// <param name="LeaderEpoch">The epoch of the leader that has written the description.</param>
 /// <param name="Sequence">Counts the descriptions within the epoch.</param>
 public readonly record struct LogVersion(int LeaderEpoch, int Sequence)

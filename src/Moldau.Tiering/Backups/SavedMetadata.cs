@@ -30,7 +30,9 @@ public sealed record SavedMetadata
     /// <summary>Gets the topics that are not deleted.</summary>
     public IEnumerable<SavedTopic> LiveTopics => Topics.Where(static topic => topic.DeletedAtMs is null);
 
-    /// <summary>Returns the topics to save: the present ones, and the others of an earlier list until they have been kept long enough.</summary>
+    /// <summary>
+    /// Returns the topics to save: the present ones, and the others of an earlier list until they have been kept long enough.
+    /// </summary>
     /// <param name="before">The topics that were saved last.</param>
     /// <param name="present">The topics of the cluster.</param>
     /// <param name="nowMs">The time.</param>

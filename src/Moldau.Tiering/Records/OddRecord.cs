@@ -11,7 +11,9 @@ public enum OddRecordKind
     /// <summary>The segment has the state already, as after a retry.</summary>
     Repeated,
 
-    /// <summary>The state of the segment does not allow the change, as when a former leader finishes a copy that is being deleted.</summary>
+    /// <summary>
+    /// The state of the segment does not allow the change, as when a former leader finishes a copy that is being deleted.
+    /// </summary>
     Disallowed,
 
     /// <summary>The first record of the segment is missing.</summary>

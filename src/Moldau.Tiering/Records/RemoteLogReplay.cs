@@ -44,7 +44,9 @@ public sealed class RemoteLogReplay
         }
     }
 
-    /// <summary>Updates <see cref="Logs"/> with the records that were replayed since the last call. Returns the changed partitions.</summary>
+    /// <summary>
+    /// Updates <see cref="Logs"/> with the records that were replayed since the last call. Returns the changed partitions.
+    /// </summary>
     public IReadOnlyList<RemotePartition> Publish()
     {
         List<RemotePartition> changed = [];

@@ -7,7 +7,9 @@ namespace Moldau.Tiering.Records;
 /// <summary>Converts between segments and the values of <c>__remote_log_metadata</c>. Its records have no keys.</summary>
 public static class SegmentRecords
 {
-    /// <summary>Returns the value that records the state of a segment: the whole segment when its copy starts, otherwise the change.</summary>
+    /// <summary>
+    /// Returns the value that records the state of a segment: the whole segment when its copy starts, otherwise the change.
+    /// </summary>
     /// <exception cref="ArgumentException">Apache Kafka's brokers would stop reading the topic at this record.</exception>
     public static byte[] Encode(RemoteSegment segment)
     {

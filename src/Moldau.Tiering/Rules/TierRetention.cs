@@ -6,7 +6,9 @@ namespace Moldau.Tiering;
 /// </summary>
 public static class TierRetention
 {
-    /// <summary>Returns the start of a log after retention. It removes whole spans, oldest first, and never records that are only local.</summary>
+    /// <summary>
+    /// Returns the start of a log after retention. It removes whole spans, oldest first, and never records that are only local.
+    /// </summary>
     /// <param name="chain">The remote segments of the log.</param>
     /// <param name="logStart">The start of the log.</param>
     /// <param name="localOnlyBytes">The size of the local segments that begin at or after the end of the chain.</param>

@@ -24,7 +24,9 @@ internal sealed class RecordSelection(PageRequest page)
     /// <summary>Gets the filter for the content.</summary>
     public ContentFilter Filter { get; } = new(page["q"], page["key"]);
 
-    /// <summary>Gets the offset at which each partition continues, which is null if it has not answered yet; null on the first page.</summary>
+    /// <summary>
+    /// Gets the offset at which each partition continues, which is null if it has not answered yet; null on the first page.
+    /// </summary>
     public Dictionary<int, long?>? Positions { get; } = ParsePositions(page["at"]);
 
     /// <summary>Gets how to read the records.</summary>

@@ -9,7 +9,9 @@ using Moldau.Web.Markup;
 
 namespace Moldau.Web.Pages;
 
-/// <summary>Shows what a topic, a broker or the cluster has in the object store, and what waits for it. Nothing here asks the store.</summary>
+/// <summary>
+/// Shows what a topic, a broker or the cluster has in the object store, and what waits for it. Nothing here asks the store.
+/// </summary>
 internal static class TierFigures
 {
     /// <summary>Reads the reports of brokers, as far as they arrive without delaying the page.</summary>

@@ -17,7 +17,8 @@ namespace Moldau.Starting;
 
 /// <summary>
 /// Keeps a copy of a node's directory from starting beside its original, whose place in the quorum, registration and store it would take.
-/// The directory remembers the address of its last run. A node with another address asks there: if it has moved, nobody answers in its name.
+/// The directory remembers the address of its last run. A node with another address asks there: if it has moved, nobody answers in its
+/// name.
 /// </summary>
 internal sealed class CopyGuard(NodeOptions options, IFileSystem files)
 {

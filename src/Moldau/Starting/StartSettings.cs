@@ -117,8 +117,8 @@ internal sealed record StartSettings(string? ConfigFile, string? DataDirectory, 
     }
 
     /// <summary>
-    /// Creates the folder of <c>--store</c> for a new node, as that of <c>--data</c> is. For a node with data, and where its parent is missing
-    /// too, it is more likely a volume that is not mounted.
+    /// Creates the folder of <c>--store</c> for a new node, as that of <c>--data</c> is. For a node with data, and where its parent is
+    /// missing too, it is more likely a volume that is not mounted.
     /// </summary>
     public void CreateStoreFolder(NodeOptions node)
     {

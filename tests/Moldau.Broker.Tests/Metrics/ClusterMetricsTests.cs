@@ -48,7 +48,7 @@ public sealed partial class ClusterMetricsTests
                 Assert.True(named.Count > 30);
                 Assert.Empty(named.Except(exported));
             },
-            [.. Settings, ("remote.log.storage.system.enable", "true")]
+            [.. Settings, ("remote.log.storage.system.enable", "true"), ("moldau.backup.enable", "true")]
         );
 
     // From the dashboards and rules that Strimzi and others ship for Kafka's JMX metrics.

@@ -20,6 +20,7 @@ public sealed class NodePartsTests
         Assert.Equal(
             controller,
             combined.Except([
+                typeof(StorePart),
                 typeof(PartitionsPart),
                 typeof(ReplicationPart),
                 typeof(SuspensionPart),

@@ -7,7 +7,9 @@ using static Moldau.Cli.Tests.Diagnosing.Visit;
 
 namespace Moldau.Cli.Tests.Tiering;
 
-/// <summary>Runs a <see cref="Ward"/> with the tiered topic <c>events</c>. Each record fills a segment, which leaves the disk at once.</summary>
+/// <summary>
+/// Runs a <see cref="Ward"/> with the tiered topic <c>events</c>. Each record fills a segment, which leaves the disk at once.
+/// </summary>
 internal static class TieredWard
 {
     public static readonly TopicPartition Events = new("events", 0);

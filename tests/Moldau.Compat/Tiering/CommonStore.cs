@@ -46,7 +46,9 @@ internal sealed class CommonStore
         return new CommonStore(root, folder.File("classes"));
     }
 
-    /// <summary>Returns a node of a program with this store. Kafka formats its folder, so that the features are those of its release.</summary>
+    /// <summary>
+    /// Returns a node of a program with this store. Kafka formats its folder, so that the features are those of its release.
+    /// </summary>
     /// <param name="program">Apache Kafka or Moldau.</param>
     /// <param name="setup">The folder and the ports.</param>
     /// <param name="compresses">Whether segments are compressed, which only the plugin can read.</param>

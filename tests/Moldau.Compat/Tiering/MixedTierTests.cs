@@ -82,7 +82,9 @@ public sealed class MixedTierTests : IDisposable
         _folder.Dispose();
     }
 
-    /// <summary>One node tiers records alone, while the other leads the metadata. The other then begins an empty replica, and leads.</summary>
+    /// <summary>
+    /// One node tiers records alone, while the other leads the metadata. The other then begins an empty replica, and leads.
+    /// </summary>
     private static async Task HandOverAsync(TieredTopic topic, IReadOnlyList<NodeSetup> setups, int from, int to)
     {
         string ReplicaOn(int node) => Path.Combine(setups[node - 1].DataFolder, $"{TieredTopic.Name}-0");

@@ -9,7 +9,9 @@ using Isolation = Confluent.Kafka.IsolationLevel;
 
 namespace Moldau.Compat.Tiering;
 
-/// <summary>Represents a tiered topic of one partition, and remembers what was written to it. Closed segments leave the disk at once.</summary>
+/// <summary>
+/// Represents a tiered topic of one partition, and remembers what was written to it. Closed segments leave the disk at once.
+/// </summary>
 internal sealed class TieredTopic(string bootstrap, CancellationToken token) : IAsyncDisposable
 {
     public const string Name = "events";
@@ -82,7 +84,9 @@ internal sealed class TieredTopic(string bootstrap, CancellationToken token) : I
         await UntilAsync($"the disk begins at {last}", async () => await OffsetAsync(EarliestLocal) == last);
     }
 
-    /// <summary>Checks that the leader serves all records, of which its disk has only the last: with and without aborted ones, and by time.</summary>
+    /// <summary>
+    /// Checks that the leader serves all records, of which its disk has only the last: with and without aborted ones, and by time.
+    /// </summary>
     public async Task AssertServedAsync()
     {
         Assert.Equal(_written[^1].Offset, await OffsetAsync(EarliestLocal));

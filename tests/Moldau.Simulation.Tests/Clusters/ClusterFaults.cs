@@ -13,7 +13,9 @@ internal sealed class ClusterFaults(SimulatedWorld world, SimulatedCluster clust
     private int untilCut; // acknowledgements until the power goes out; 0: none is counted
     private bool cutsAll;
 
-    /// <summary>Gets whether machines keep their power and their disks, as a cluster needs that does not flush what it acknowledges.</summary>
+    /// <summary>
+    /// Gets whether machines keep their power and their disks, as a cluster needs that does not flush what it acknowledges.
+    /// </summary>
     public bool KeepsPower { get; init; }
 
     /// <summary>Gets the faults of a scenario's own, which take half of the turns.</summary>

@@ -11,7 +11,9 @@ using Moldau.Tiering.Objects;
 
 namespace Moldau.Simulation.Tests.Tiers;
 
-/// <summary>Checks the tier of a cluster at rest: everything is copied, the disks have little, and the store has the live segments only.</summary>
+/// <summary>
+/// Checks the tier of a cluster at rest: everything is copied, the disks have little, and the store has the live segments only.
+/// </summary>
 internal sealed class StoreAuditor(MemoryObjectStore store, SimulatedCluster cluster, TierPlan plan, TierWatch watch)
 {
     private static readonly string[] Suffixes = [SegmentKey.LogSuffix, SegmentKey.IndexesSuffix, SegmentKey.ManifestSuffix];

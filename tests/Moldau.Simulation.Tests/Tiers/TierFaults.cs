@@ -7,7 +7,9 @@ using Moldau.Tiering.Objects;
 
 namespace Moldau.Simulation.Tests.Tiers;
 
-/// <summary>Lets the store fail, and aims faults at the tier: replicas fall behind it or lose their logs, leaders end amid a request.</summary>
+/// <summary>
+/// Lets the store fail, and aims faults at the tier: replicas fall behind it or lose their logs, leaders end amid a request.
+/// </summary>
 internal sealed class TierFaults(SimulatedWorld world, SimulatedCluster cluster, SimulatedObjectStore store, TierPlan plan, TierWatch watch)
 {
     private static readonly TimeSpan LongestWait = TimeSpan.FromSeconds(12);

@@ -12,7 +12,9 @@ using Moldau.Simulation.Tests.Upkeep;
 
 namespace Moldau.Simulation.Tests.Tiers;
 
-/// <summary>Contains the trace hash of a seed of <see cref="TierScenario"/>, its requests to the store, and the records that elections replaced.</summary>
+/// <summary>
+/// Contains the trace hash of a seed of <see cref="TierScenario"/>, its requests to the store, and the records that elections replaced.
+/// </summary>
 internal readonly record struct TierOutcome(ulong Hash, long Writes, long Reads, int Replaced);
 
 /// <summary>

@@ -9,8 +9,8 @@ namespace Moldau.Simulation.Tests.Transactions;
 
 /// <summary>
 /// Writes transactions with plain requests, in one of Kafka's two protocols: commits, aborts, gives up in the middle, and goes on with a
-/// new producer of the same transactional id. Now and then it is so slow that the coordinator ends its transaction. Whatever the network does,
-/// it repeats a request until it has an answer.
+/// new producer of the same transactional id. Now and then it is so slow that the coordinator ends its transaction. Whatever the network
+/// does, it repeats a request until it has an answer.
 /// </summary>
 internal sealed class TransactionalClient(
     SimulatedProcess process,

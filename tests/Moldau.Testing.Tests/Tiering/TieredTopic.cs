@@ -8,7 +8,9 @@ using Moldau.Simulation;
 
 namespace Moldau.Testing.Tests.Tiering;
 
-/// <summary>Represents a tiered topic of one partition in a simulated cluster. Its segments have about ten records, and leave the disk at once.</summary>
+/// <summary>
+/// Represents a tiered topic of one partition in a simulated cluster. Its segments have about ten records, and leave the disk at once.
+/// </summary>
 internal sealed class TieredTopic(SimulatedKafka kafka)
 {
     public const string Name = "events";

@@ -16,7 +16,9 @@ using Moldau.Tiering.Backups;
 
 namespace Moldau.Broker.Backups.Restoring;
 
-/// <summary>Makes the directories of a new cluster from a backup. It writes to the store only for a take-over, and only at the end.</summary>
+/// <summary>
+/// Makes the directories of a new cluster from a backup. It writes to the store only for a take-over, and only at the end.
+/// </summary>
 internal sealed class ClusterRestore
 {
     // Each has up to a tail in memory.

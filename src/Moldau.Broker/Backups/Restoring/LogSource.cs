@@ -56,7 +56,9 @@ internal sealed record LogSource(SavedLog Log, ImmutableArray<SavedSegment> Remo
             [.. catalog.Where(each => !each.IsTiered && downloads)]
         ).From(log.StartOffset);
 
-    /// <summary>Returns the source without what the store no longer has, and the last missing segment if it is not one that expired.</summary>
+    /// <summary>
+    /// Returns the source without what the store no longer has, and the last missing segment if it is not one that expired.
+    /// </summary>
     /// <param name="objects">Reads the manifests.</param>
     /// <param name="listed">The segments that a listing has shown.</param>
     /// <param name="cancellation">Ends the reads.</param>

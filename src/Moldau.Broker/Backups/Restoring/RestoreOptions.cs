@@ -21,13 +21,19 @@ internal sealed record RestoreOptions(IObjectStore Store, string Url, IReadOnlyL
     /// <summary>Gets whether the new cluster becomes the owner of the store. Otherwise it never writes there.</summary>
     public bool TakesOver { get; init; }
 
-    /// <summary>Gets whether a partition with damaged or missing objects is restored as far as possible. Otherwise the restore fails.</summary>
+    /// <summary>
+    /// Gets whether a partition with damaged or missing objects is restored as far as possible. Otherwise the restore fails.
+    /// </summary>
     public bool Salvages { get; init; }
 
-    /// <summary>Gets the function that opens a store from which the saved cluster had itself been restored. The caller disposes it.</summary>
+    /// <summary>
+    /// Gets the function that opens a store from which the saved cluster had itself been restored. The caller disposes it.
+    /// </summary>
     public required Func<string, IObjectStore> OpenOrigin { get; init; }
 
-    /// <summary>Gets an action that is called with the number of partitions that are done, and that of all. Called by many threads.</summary>
+    /// <summary>
+    /// Gets an action that is called with the number of partitions that are done, and that of all. Called by many threads.
+    /// </summary>
     public Action<int, int>? Progress { get; init; }
 }
 

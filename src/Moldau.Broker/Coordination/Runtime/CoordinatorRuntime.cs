@@ -125,7 +125,9 @@ internal sealed class CoordinatorRuntime<TShard>(CoordinatorServices<TShard> ser
         Func<string, ErrorCode, T> onError
     ) => ExecuteForEachAsync(keys, static key => key, operation, onError);
 
-    /// <summary>Runs an operation for many items, once on each of their shards, and returns the answers in the order of the items.</summary>
+    /// <summary>
+    /// Runs an operation for many items, once on each of their shards, and returns the answers in the order of the items.
+    /// </summary>
     /// <param name="items">The items, whose keys may repeat.</param>
     /// <param name="keyOf">Returns the key of an item.</param>
     /// <param name="operation">Creates the operation for the items of one shard, which answers with a list in their order.</param>

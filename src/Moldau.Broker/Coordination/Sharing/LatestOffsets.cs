@@ -6,7 +6,9 @@ using Moldau.Protocol.Messages;
 
 namespace Moldau.Broker.Coordination.Sharing;
 
-/// <summary>Asks the leaders of partitions for their high watermarks, from which the lag of a share group follows (KIP-1226). Thread-safe.</summary>
+/// <summary>
+/// Asks the leaders of partitions for their high watermarks, from which the lag of a share group follows (KIP-1226). Thread-safe.
+/// </summary>
 internal sealed class LatestOffsets(PartitionFinder partitions, BrokerChannel brokers, BrokerId self)
 {
     private const long Latest = -1;

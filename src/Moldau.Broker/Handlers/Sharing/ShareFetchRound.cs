@@ -53,7 +53,8 @@ internal sealed class ShareFetchRound(SharePartitionTable shares, PartitionFinde
                 waiter.TryEnd(true);
         }
 
-        // Before any is read: a member that polls slowly would otherwise get only partitions whose leases its acknowledgements have renewed.
+        // Before any is read: a member that polls slowly would otherwise get only partitions whose leases its acknowledgements have
+        // renewed.
         foreach (Task confirmation in open.Select(static share => share.ConfirmAsync()).Where(static task => !task.IsCompleted).ToList())
             await confirmation;
         if (!isLast && order.MinBytes > 1 && open.Sum(share => share.AvailableBytes(order.Demand.Records)) < order.MinBytes)

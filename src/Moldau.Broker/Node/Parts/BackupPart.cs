@@ -53,7 +53,9 @@ internal sealed class BackupPart(
     public override Task StopAsync(bool clean) => refill?.StopAsync() ?? Task.CompletedTask;
 }
 
-/// <summary>Runs the rounds of the backup. It starts after the registration, and so stops while the node still leads its partitions.</summary>
+/// <summary>
+/// Runs the rounds of the backup. It starts after the registration, and so stops while the node still leads its partitions.
+/// </summary>
 internal sealed class BackupRoundsPart(NodeContext node, BackupPart backup) : NodePart
 {
     public override Task StartAsync(CancellationToken cancellation)

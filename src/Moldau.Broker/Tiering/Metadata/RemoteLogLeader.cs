@@ -40,7 +40,9 @@ internal sealed class RemoteLogLeader(BrokerId broker, Uuid topicId, BrokerChann
         ThrowIfError(partition, result.ErrorCode);
     }
 
-    /// <summary>Returns an end of a partition. A new leader refuses to tell the committed one until its high watermark is current.</summary>
+    /// <summary>
+    /// Returns an end of a partition. A new leader refuses to tell the committed one until its high watermark is current.
+    /// </summary>
     public async Task<long> FindOffsetAsync(int partition, int leaderEpoch, long timestamp)
     {
         var request = new ListOffsetsRequest { ReplicaId = -1 };

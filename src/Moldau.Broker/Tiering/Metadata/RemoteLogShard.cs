@@ -62,7 +62,9 @@ internal sealed class RemoteLogShard(int number, IRemoteLogShardOwner owner, ISc
         };
     }
 
-    /// <summary>Reads all records that were committed before the call. Callers that wait for their turn together share the requests.</summary>
+    /// <summary>
+    /// Reads all records that were committed before the call. Callers that wait for their turn together share the requests.
+    /// </summary>
     /// <exception cref="TierException">A request has failed.</exception>
     public async Task CatchUpAsync()
     {

@@ -109,7 +109,9 @@ internal sealed class Probe
         }
     }
 
-    /// <summary>Returns the answer of a broker; null if the question fails, and at once if an earlier one has got no answer in time.</summary>
+    /// <summary>
+    /// Returns the answer of a broker; null if the question fails, and at once if an earlier one has got no answer in time.
+    /// </summary>
     public async Task<T?> TryAsync<T>(int broker, string what, Func<Task<T>> ask)
         where T : class
     {
@@ -147,7 +149,9 @@ internal sealed class Probe
     public async Task<Dictionary<TopicPartition, long>> FindColdAsync(IReadOnlyCollection<TopicPartition> partitions) =>
         cold = await TierOffsets.FindColdAsync(Cluster, partitions, StoreWait);
 
-    /// <summary>Returns the first offsets at or after a time. A search that needs the object store gets little time, and may be omitted.</summary>
+    /// <summary>
+    /// Returns the first offsets at or after a time. A search that needs the object store gets little time, and may be omitted.
+    /// </summary>
     public async Task<Dictionary<TopicPartition, long>> SearchAsync(DateTimeOffset time, IEnumerable<TopicPartition> partitions)
     {
         ILookup<bool, TopicPartition> byPlace = partitions.ToLookup(cold.ContainsKey);

@@ -9,8 +9,8 @@ using Moldau.Protocol.Messages;
 namespace Moldau.Broker.Tests.Handlers.Scaling;
 
 /// <summary>
-/// Sends each API that a node serves requests in which one of its arrays is long. The whole node runs on the thread of the test, so that the
-/// processor time of that thread is the work of handler, coordinator and controller.
+/// Sends each API that a node serves requests in which one of its arrays is long. The whole node runs on the thread of the test, so that
+/// the processor time of that thread is the work of handler, coordinator and controller.
 /// </summary>
 public sealed class LinearWorkTests
 {
