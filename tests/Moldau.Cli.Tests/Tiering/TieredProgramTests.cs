@@ -51,7 +51,7 @@ public sealed class TieredProgramTests : IDisposable
         await using NodeProcess node = NodeWith(store);
         node.Start();
         await node.ServingAsync(Cancellation);
-        await UntilAsync(() => Task.FromResult(node.Log.Contains("backup   off", StringComparison.Ordinal)));
+        await UntilAsync(() => Task.FromResult(node.Log.Contains("Moldau is ready", StringComparison.Ordinal)));
         await node.StopAsync();
         Directory.Delete(Path.Combine(store, "moldau"), recursive: true);
 
