@@ -221,6 +221,26 @@ public sealed class TimeTests
         int[] Sizes() => [.. driver.Application.Tasks[0].Stores.Values.Select(store => store.Entries.Count)];
     }
 
+    [Fact]
+    public async Task The_work_for_a_record_and_for_a_query_does_not_grow_with_the_time_since_the_last_record()
+    {
+        TopologyDriver driver = Drive(app =>
+        {
+            var input = app.Stream<string, string>("in");
+            input.GroupByKey().Window(Windows.Tumbling(Seconds(60), default)).Count("tumbling");
+            input.GroupByKey().Window(Windows.Sliding(Seconds(60), default)).Count("sliding");
+            input.GroupByKey().Window(Windows.Session(Seconds(10), default)).Count("sessions");
+            input.OuterJoin(input.Where(_ => true), Windows.Within(Seconds(10), default), (a, b) => a + b, "join");
+        });
+        await driver.SendAsync("in a x 1700000000", "in b x 1800000000");
+        Assert.All(driver.Application.Tasks[0].Stores.Values, store => Assert.InRange(store.Scans, 0, 50));
+
+        // The changelog has not told yet that the first session has expired.
+        await driver.RestartAsync();
+        Assert.Single(driver.ReadWindows<string, long>("sessions", "b"));
+        Assert.All(driver.Application.Tasks[0].Stores.Values, store => Assert.InRange(store.Scans, 0, 50));
+    }
+
     private static void Minutes(TopologyBuilder app, int graceSeconds = 0, TimeSpan? idle = null) =>
         app.Stream<string, string>("in")
             .GroupByKey()

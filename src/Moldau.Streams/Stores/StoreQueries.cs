@@ -51,10 +51,16 @@ internal sealed class WindowQuery<TKey, TValue>(TypedStore<TKey, TValue> typed, 
         long toMs = to.ToUnixTimeMilliseconds();
         List<KeyValuePair<Windowed<TKey>, TValue>> found = [];
         long? time = WindowLayout.FindTime(store, from.ToUnixTimeMilliseconds());
-        if (layout.IsByKey && time is not null)
+        if (layout.IsByKey)
         {
-            long lastMs = WindowLayout.FindTime(store, 0, last: true)!.Value;
-            layout.ReadKey(store, bytes.Span, (time.Value, lastMs), layout, (_, entry, stored) => Add(entry.Span, stored));
+            // Only the segments with entries: years can lie between two of them.
+            while (time is { } firstMs)
+            {
+                long lastMs = firstMs - (firstMs % layout.SegmentMs) + layout.SegmentMs - 1;
+                layout.ReadKey(store, bytes.Span, (firstMs, lastMs), layout, (_, entry, stored) => Add(entry.Span, stored));
+                time = WindowLayout.FindTime(store, lastMs + 1);
+            }
+
             return found;
         }
 

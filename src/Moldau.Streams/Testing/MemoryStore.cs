@@ -11,6 +11,9 @@ internal sealed class MemoryStore : IOrderedStore
 
     public IReadOnlyList<(byte[] Key, byte[] Value)> Entries => entries;
 
+    /// <summary>Gets the number of calls of <see cref="Scan"/>.</summary>
+    public long Scans { get; private set; }
+
     public bool TryGet(ReadOnlySpan<byte> key, out ReadOnlyMemory<byte> value)
     {
         bool found = Find(key, out int index);
@@ -42,6 +45,7 @@ internal sealed class MemoryStore : IOrderedStore
     {
         (int start, int count) = Range(from, to);
         isScanning = true;
+        Scans++;
         return backward ? new Cursor(this, start + count, -1, count) : new Cursor(this, start - 1, 1, count);
     }
 
