@@ -9,6 +9,34 @@ namespace Moldau.Streams.Tests;
 public sealed class CacheTests
 {
     [Fact]
+    public async Task An_accumulator_that_a_stream_has_joined_is_not_changed_under_a_running_call()
+    {
+        TopologyDriver driver = DriveCached(app =>
+            app.Stream<string, string>("asks").Join(Lists(app), (_, list) => list).SelectAsync(JoinedAsync, parallel: 9).To("out")
+        );
+        driver.Append("in k a 1", "asks k x 2", "in k b 3", "asks k x 4");
+        await driver.CommitAllAsync();
+        Assert.Equal(["k a", "k ab"], await driver.TakeAsync());
+    }
+
+    [Fact]
+    public async Task A_table_behind_an_accumulator_keeps_the_value_that_it_has_got()
+    {
+        TopologyDriver driver = DriveCached(app =>
+            Lists(app)
+                .Materialize("copy")
+                .Join(app.Table<string, string>("groups"), (list, group) => new Sale(list.Count, group))
+                .GroupBy(sale => sale.Region, "by-group")
+                .Aggregate("sizes", 0L, (sum, sale) => sum + (long)sale.Total, (sum, sale) => sum - (long)sale.Total)
+        );
+        driver.Append("groups k north 1", "in k a 2");
+        await driver.CommitAllAsync();
+        driver.Append("in k b 3", "groups k south 4");
+        await driver.CommitAllAsync();
+        Assert.Equal((0, 2), (driver.ReadStore<string, long>("sizes")["north"], driver.ReadStore<string, long>("sizes")["south"]));
+    }
+
+    [Fact]
     public async Task One_flush_passes_through_a_chain_of_caches() // KAFKA-8204
     {
         TopologyDriver driver = DriveCached(app =>
@@ -152,4 +180,15 @@ public sealed class CacheTests
         Assert.Equal(1000, processed);
         Assert.InRange(bytes, 0, 8000);
     }
+
+    private static Table<string, List<string>> Lists(TopologyBuilder app) =>
+        app.Stream<string, string>("in").GroupByKey().Aggregate("lists", new List<string>(), Appended);
+
+    private static List<string> Appended(List<string> list, string value)
+    {
+        list.Add(value);
+        return list;
+    }
+
+    private static Task<string> JoinedAsync(List<string> list, CancellationToken cancellation) => Task.FromResult(string.Concat(list));
 }

@@ -46,38 +46,30 @@ internal sealed class RowCache<TKey, TValue> : ICache
 
     public StateCodec<TValue> Values { get; }
 
-    /// <summary>Returns the row of a key, which has no value if the key has none. It is valid until the end of the record.</summary>
+    /// <summary>
+    /// Returns the row of a key, which has no value if the key has none. It is valid until the end of the record, and its value may be changed
+    /// in place.
+    /// </summary>
     /// <param name="bytes">The key in the changelog.</param>
     /// <param name="key">The key for the operators after the store.</param>
     /// <param name="isNew">Whether the caller knows that the store does not have the key.</param>
     public CachedRow Find(ReadOnlySpan<byte> bytes, TKey key, bool isNew = false)
     {
-        if (rows.TryGetValue(bytes, out CachedRow? row))
-        {
-            task.Counters.CacheHits++;
-            return row;
-        }
-
-        task.Counters.CacheMisses++;
-        row = new CachedRow(bytes.ToArray(), key);
-        if (!isNew && Store.TryGet(bytes, out StoredValue stored))
-        {
-            (row.TimeMs, row.IsStored) = (stored.TimeMs, true);
-            typicalValueBytes = stored.Value.Length;
-            row.Value = new(Values.Read(stored.Value));
-        }
-
-        rows.Dictionary.Add(row.Bytes, row);
-        task.CachedBytes += RowOverheadBytes + (3 * bytes.Length);
-        Weigh(row, typicalValueBytes);
+        CachedRow row = Load(bytes, key, isNew);
+        if (row.IsShared && row.Value.HasValue)
+            row.Value = new(Values.Copy(row.Value.Value));
+        row.IsShared = false;
         return row;
     }
 
     /// <summary>Returns the value of a key: the latest, or the one that the operators after the store have seen.</summary>
     public Row<TValue> Get(ReadOnlySpan<byte> bytes, TKey key, TableView view)
     {
-        CachedRow row = Find(bytes, key);
-        return view == TableView.PassedOn && row.IsChanged ? ReadStored(bytes) : new Row<TValue>(row.Value, row.TimeMs);
+        CachedRow row = Load(bytes, key, isNew: false);
+        if (view == TableView.PassedOn && row.IsChanged)
+            return ReadStored(bytes);
+        row.IsShared = true;
+        return new Row<TValue>(row.Value, row.TimeMs);
     }
 
     /// <summary>Changes a row. Several changes between two flushes become one.</summary>
@@ -133,6 +125,29 @@ internal sealed class RowCache<TKey, TValue> : ICache
 
     public void Clear() => rows.Dictionary.Clear();
 
+    private CachedRow Load(ReadOnlySpan<byte> bytes, TKey key, bool isNew)
+    {
+        if (rows.TryGetValue(bytes, out CachedRow? row))
+        {
+            task.Counters.CacheHits++;
+            return row;
+        }
+
+        task.Counters.CacheMisses++;
+        row = new CachedRow(bytes.ToArray(), key);
+        if (!isNew && Store.TryGet(bytes, out StoredValue stored))
+        {
+            (row.TimeMs, row.IsStored) = (stored.TimeMs, true);
+            typicalValueBytes = stored.Value.Length;
+            row.Value = new(Values.Read(stored.Value));
+        }
+
+        rows.Dictionary.Add(row.Bytes, row);
+        task.CachedBytes += RowOverheadBytes + (3 * bytes.Length);
+        Weigh(row, typicalValueBytes);
+        return row;
+    }
+
     private bool DropIfNeverStored(CachedRow row)
     {
         if (row.Value.HasValue || row.IsStored)
@@ -149,6 +164,7 @@ internal sealed class RowCache<TKey, TValue> : ICache
     private void Write(CachedRow row)
     {
         row.IsStored = row.Value.HasValue;
+        row.IsShared |= updates is { IsUsed: true };
         Weigh(row, Write(row.Bytes, new Update<TKey, TValue>(row.Key, row.Value, default, row.TimeMs)));
     }
 
@@ -185,6 +201,9 @@ internal sealed class RowCache<TKey, TValue> : ICache
         public bool IsStored { get; set; }
 
         public bool IsChanged { get; set; }
+
+        /// <summary>Gets or sets whether other operators have got the object. A running call or another cache may still use it.</summary>
+        public bool IsShared { get; set; }
 
         public int Order { get; set; }
 
