@@ -241,6 +241,31 @@ public sealed class TimeTests
         Assert.All(driver.Application.Tasks[0].Stores.Values, store => Assert.InRange(store.Scans, 0, 50));
     }
 
+    [Theory, InlineData(false), InlineData(true)]
+    public async Task Many_windows_that_close_at_once_leave_in_parts_and_are_committed_together(bool hasCalls)
+    {
+        int sent = 0;
+        TopologyDriver driver = DriveCached(app =>
+        {
+            var counts = app.Stream<string, string>("in").GroupByKey().Window(Windows.Tumbling(Seconds(60), default)).Count("n");
+            var finals = counts.WhenClosed().Peek((_, _) => sent++);
+            (hasCalls ? finals.SelectAsync((count, _) => Task.FromResult(count)) : finals).To("out");
+        });
+        string[] keys = [.. Enumerable.Range(1000, 3000).Select(number => $"k{number}")];
+        driver.Append([.. keys.Select(key => $"in {key} x 1"), "in a x 60"]);
+        MemoryTask task = driver.Application.Tasks[0];
+        task.Poll();
+        task.Core.Process(int.MaxValue);
+        Assert.False(task.Core.Flush());
+        Assert.InRange(sent, 1, hasCalls ? 4 : 1024);
+
+        // The next window closes, and the first one expires, while that is still being sent.
+        driver.Append("in k1000 late 1", "in b x 600");
+        await driver.CommitAllAsync();
+        string[] expected = [.. keys.Select(key => $"{key} 0-60 1"), "a 60-120 1"];
+        Assert.Equal(expected, await driver.TakeWindowsAsync<long>());
+    }
+
     private static void Minutes(TopologyBuilder app, int graceSeconds = 0, TimeSpan? idle = null) =>
         app.Stream<string, string>("in")
             .GroupByKey()

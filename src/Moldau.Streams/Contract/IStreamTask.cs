@@ -23,7 +23,7 @@ internal readonly record struct TaskOffset(TopicPartition Partition, long Offset
 /// ended, and <see cref="Process"/>.
 /// </para>
 /// <para>
-/// To commit, it calls <see cref="Flush"/>, and while that returns false waits for a call, completes it and flushes again. It commits
+/// To commit, it calls <see cref="Flush"/>, and while that returns false completes a call, if one runs, and flushes again. It commits
 /// <see cref="TakeOffsets"/> with all that was sent, and then the stores. Between the last flush and the commit of the stores it calls only
 /// <see cref="Add"/> and <see cref="SetPosition"/>, unless it keeps later writes and records apart for the next transaction.
 /// </para>
@@ -80,7 +80,7 @@ internal interface IStreamTask
     void Complete(AsyncCall call);
 
     /// <summary>Writes the caches to the stores, the changelogs and the operators after them.</summary>
-    /// <returns>True if the task can be committed; false if calls are running.</returns>
+    /// <returns>True if the task can be committed; false if calls are running, or if more results follow.</returns>
     bool Flush();
 
     /// <summary>

@@ -53,18 +53,27 @@ internal sealed class ThreadCommit(ThreadParts thread, TaskSet tasks, ThreadOutp
             while (tasks.Running.FindAll(static task => !task.Core!.Flush()).Count > 0)
             {
                 abandon.ThrowIfCancellationRequested();
-                if (context.Time.GetElapsedTime(began) >= SlowCalls)
-                    context.Problems.Raise(
-                        this,
-                        $"a commit waits for calls of {string.Join(", ", thread.Calls.Operators)} for more than {SlowCalls.TotalSeconds} s"
-                    );
-                if (!thread.Calls.CompleteEnded())
-                    await work.WaitAsync(InstanceContext.RetryPause);
+                // Slow calls must not keep a transaction open beyond its timeout.
+                if (tasks.HasRunningCalls)
+                    await CompleteCallsAsync(began);
+                else if (thread.Outbox.Bytes > context.Memory.Uncommitted)
+                    await output.SendAsync(abandon);
             }
         }
         finally
         {
             context.Problems.Clear(this);
         }
+    }
+
+    private async Task CompleteCallsAsync(long began)
+    {
+        if (context.Time.GetElapsedTime(began) >= SlowCalls)
+            context.Problems.Raise(
+                this,
+                $"a commit waits for calls of {string.Join(", ", thread.Calls.Operators)} for more than {SlowCalls.TotalSeconds} s"
+            );
+        if (!thread.Calls.CompleteEnded())
+            await work.WaitAsync(InstanceContext.RetryPause);
     }
 }

@@ -11,6 +11,9 @@ namespace Moldau.Streams.Operators;
 /// </summary>
 internal abstract class WindowAggregate<TKey, TValue, TResult> : ICache, IWaitsForTime
 {
+    // The windows of all keys close at once, and may be more than the memory holds. The shell sends them on between two flushes.
+    private const int FinalsPerFlush = 1024;
+
     private readonly WindowStep<TKey, TResult> step;
     private readonly Fold<TValue, TResult> fold;
     private readonly StateCodec<TKey> keys;
@@ -20,6 +23,7 @@ internal abstract class WindowAggregate<TKey, TValue, TResult> : ICache, IWaitsF
     private readonly IdleAlarm? idle;
     private ByteWriter keyBytes = null!;
     private int keyLength;
+    private IEnumerator<byte[]>? closing;
 
     protected WindowAggregate(Node node, WindowStep<TKey, TResult> step, Fold<TValue, TResult> fold)
     {
@@ -92,19 +96,23 @@ internal abstract class WindowAggregate<TKey, TValue, TResult> : ICache, IWaitsF
 
     public void Flush()
     {
-        long sentMs = closed.Value - Windows.SpanMs;
-        long lastClosedMs = LastClosedMs;
-        if (lastClosedMs == sentMs)
-            return;
-        closed.Raise(lastClosedMs + Windows.SpanMs);
-        Node.Task.NeedsCommit = true;
-        if (finals.IsUsed && lastClosedMs >= 0)
+        for (int left = FinalsPerFlush; closing is not null || BeginClosing(); left--)
         {
-            foreach (byte[] entry in Layout.ReadTimes(Rows.Store.Reader, sentMs + 1, lastClosedMs))
-                SendFinal(entry);
-        }
+            if (left == 0 || Node.Task.FullOperators > 0)
+            {
+                Node.Task.HasMoreToFlush = true;
+                return;
+            }
 
-        Rows.Store.Expire(lastClosedMs + 1 - Windows.NeededMs);
+            if (closing!.MoveNext())
+            {
+                SendFinal(closing.Current);
+                continue;
+            }
+
+            closing = null;
+            Rows.Store.Expire(closed.Value - Windows.SpanMs + 1 - Windows.NeededMs);
+        }
     }
 
     public virtual void Clear() { }
@@ -130,6 +138,20 @@ internal abstract class WindowAggregate<TKey, TValue, TResult> : ICache, IWaitsF
 
     private static Windowed<TKey> Window(TKey key, long startMs, long endMs) =>
         new(key, EpochTime.ToTime(startMs), EpochTime.ToTime(endMs));
+
+    /// <summary>Returns whether the clock has closed further windows. No record changes them, so they can be read between later ones.</summary>
+    private bool BeginClosing()
+    {
+        long sentMs = closed.Value - Windows.SpanMs;
+        long lastClosedMs = LastClosedMs;
+        if (lastClosedMs == sentMs)
+            return false;
+        closed.Raise(lastClosedMs + Windows.SpanMs);
+        Node.Task.NeedsCommit = true;
+        IEnumerable<byte[]> entries = finals.IsUsed && lastClosedMs >= 0 ? Layout.ReadTimes(Rows.Store.Reader, sentMs + 1, lastClosedMs) : [];
+        closing = entries.GetEnumerator();
+        return true;
+    }
 
     private void SendFinal(byte[] entry)
     {

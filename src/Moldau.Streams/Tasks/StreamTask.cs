@@ -96,12 +96,12 @@ internal sealed class StreamTask : IStreamTask
         // The results of running calls would change the caches again.
         if (task.RunningCalls == 0)
             FlushCaches();
-        return task.RunningCalls == 0;
+        return task.RunningCalls == 0 && !task.HasMoreToFlush;
     }
 
     public IReadOnlyList<TaskOffset> TakeOffsets()
     {
-        Invariant.That(task.RunningCalls == 0);
+        Invariant.That(task.RunningCalls == 0 && !task.HasMoreToFlush);
         task.NeedsCommit = false;
         return
         [
@@ -150,6 +150,7 @@ internal sealed class StreamTask : IStreamTask
 
     private void FlushCaches()
     {
+        task.HasMoreToFlush = false;
         foreach (ICache cache in task.Caches)
             cache.Flush();
         if (task.CachedBytes < cacheBytesMax)

@@ -63,6 +63,9 @@ internal sealed class TaskContext(Topology topology, TaskStart start, ITaskHost 
 
     public bool NeedsCommit { get; set; }
 
+    /// <summary>Gets or sets whether an operator has passed on only a part of its results in the last flush.</summary>
+    public bool HasMoreToFlush { get; set; }
+
     public int RunningCalls { get; set; }
 
     /// <summary>Gets or sets the number of operators that can take no more records until a call has ended.</summary>

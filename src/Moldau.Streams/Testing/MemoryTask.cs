@@ -74,7 +74,11 @@ internal sealed class MemoryTask : ITaskHost
     public async Task CommitAsync(CancellationToken cancellation)
     {
         while (!Core.Flush())
-            await RunAsync(Calls[0], cancellation);
+        {
+            if (Calls.Count > 0)
+                await RunAsync(Calls[0], cancellation);
+        }
+
         foreach (TaskOffset offset in Core.TakeOffsets())
             application.Committed[offset.Partition] = offset;
         foreach (ProducerRecord record in uncommitted)

@@ -182,6 +182,32 @@ public sealed class ExactlyOnceTests
         });
 
     [Fact]
+    public Task Final_results_that_exceed_the_memory_are_written_once_after_their_commit_has_failed() =>
+        PlayAsync(async kafka =>
+        {
+            string[] keys = Keys(2500);
+            await kafka.SendAsync(keys);
+            Machine one = await new Machine(kafka, "one", static app =>
+                app.Stream<string, string>("in", time: static value => DateTimeOffset.UnixEpoch.AddMinutes(value.Length))
+                    .GroupByKey()
+                    .Window(Windows.Tumbling(TimeSpan.FromMinutes(1), TimeSpan.Zero))
+                    .Count("counts")
+                    .WhenClosed()
+                    .KeyBy(static (window, _) => window.Key)
+                    .Select(static count => $"{count}")
+                    .To("out")
+            )
+            {
+                Options = new() { MemoryBytes = 512 * 1024 },
+            }.RunAsync();
+            await kafka.WaitUntilIdleAsync("app");
+            kafka.FailNext(ApiKey.EndTxn, ErrorCode.InvalidTxnState);
+            await kafka.ProduceAsync("in", "last", "later");
+            Assert.Equal(CountsOf(keys, 1), Sorted(await one.OutputAsync("out", keys.Length)));
+            Assert.True(one.HasLogged(601));
+        });
+
+    [Fact]
     public Task The_time_of_a_slow_commit_does_not_close_a_window_whose_records_wait_in_the_topic() =>
         PlayAsync(async kafka =>
         {
