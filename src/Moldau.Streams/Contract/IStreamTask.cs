@@ -67,7 +67,8 @@ internal interface IStreamTask
     /// Whether the broker had no more records to read; false at first. Records are processed in the order of their times, so the task waits
     /// while a partition has no buffered record and is not at its end. Windows close by idleness only when all partitions are at their end.
     /// </param>
-    void SetPosition(TopicPartition partition, long? position, bool atEnd);
+    /// <param name="isEndOutdated">Whether the broker has said so long ago. That is enough for the order of records, but not for idleness.</param>
+    void SetPosition(TopicPartition partition, long? position, bool atEnd, bool isEndOutdated = false);
 
     /// <summary>Processes buffered records.</summary>
     /// <returns>Their number; below the maximum if the task waits for records or for calls.</returns>

@@ -21,6 +21,7 @@ internal sealed class TaskSet(ThreadParts thread, CancellationToken ending)
     private readonly Dictionary<TopicPartition, Input> inputs = [];
     private readonly Dictionary<TopicPartition, long> starts = [];
     private long polledAt;
+    private long? stalledAt;
 
     public List<ActiveTask> Running { get; } = [];
 
@@ -82,7 +83,7 @@ internal sealed class TaskSet(ThreadParts thread, CancellationToken ending)
             foreach (TopicPartition partition in task.Partitions)
                 inputs[partition] = new Input(task.Core!)
                 {
-                    DoubtedAt = thread.Consumer.EndOffset(partition) is null ? null : context.Time.GetTimestamp(),
+                    RestartedAt = thread.Consumer.EndOffset(partition) is null ? null : context.Time.GetTimestamp(),
                 };
         }
     }
@@ -149,22 +150,24 @@ internal sealed class TaskSet(ThreadParts thread, CancellationToken ending)
     }
 
     // The consumer fetches only while it is polled. After a slow commit, or the restart of a task, it has the ends of long ago, and a task that
-    // trusted them would close windows as idle whose records wait in the topic.
+    // trusted them would close windows as idle whose records wait in the topic. A join goes on after a slow commit, or it would never run
+    // beside a task that makes each commit slow.
     private void SetPositions()
     {
         long now = context.Time.GetTimestamp();
-        bool hasStalled = context.Time.GetElapsedTime(polledAt, now) > StallMin;
+        if (context.Time.GetElapsedTime(polledAt, now) > StallMin)
+            stalledAt = now;
         polledAt = now;
+        bool isOutdated = IsRecent(stalledAt);
         foreach ((TopicPartition partition, Input each) in inputs)
         {
-            if (hasStalled)
-                each.DoubtedAt = now;
-            bool isFresh =
-                each.DoubtedAt is not { } since || context.Time.GetElapsedTime(since, now) > 2 * context.Clients.Consumer.FetchWaitMax;
             long? position = thread.Consumer.Position(partition);
-            each.IsAtEnd = isFresh && position >= thread.Consumer.EndOffset(partition);
-            each.Core.SetPosition(partition, position, each.IsAtEnd);
+            each.IsAtEnd = !IsRecent(each.RestartedAt) && position >= thread.Consumer.EndOffset(partition);
+            each.Core.SetPosition(partition, position, each.IsAtEnd, isOutdated);
         }
+
+        bool IsRecent(long? timestamp) =>
+            timestamp is { } since && context.Time.GetElapsedTime(since, now) <= 2 * context.Clients.Consumer.FetchWaitMax;
     }
 
     private sealed class Input(IStreamTask core)
@@ -175,8 +178,8 @@ internal sealed class TaskSet(ThreadParts thread, CancellationToken ending)
 
         public bool IsAtEnd { get; set; }
 
-        /// <summary>Gets or sets when the end of the partition was last known to be outdated, as a timestamp of the clock.</summary>
-        public long? DoubtedAt { get; set; }
+        /// <summary>Gets when the task began, as a timestamp of the clock, if the consumer still had an end from its last life.</summary>
+        public long? RestartedAt { get; init; }
 
         /// <summary>Gets or sets the mean size of the latest records.</summary>
         public long RecordBytes { get; set; }

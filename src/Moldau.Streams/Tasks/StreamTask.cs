@@ -47,10 +47,10 @@ internal sealed class StreamTask : IStreamTask
 
     public int Buffered(TopicPartition partition) => Source(partition).Count;
 
-    public void SetPosition(TopicPartition partition, long? position, bool atEnd)
+    public void SetPosition(TopicPartition partition, long? position, bool atEnd, bool isEndOutdated = false)
     {
         SourceQueue source = Source(partition);
-        source.IsAtEnd = atEnd;
+        (source.IsAtEnd, source.IsEndOutdated) = (atEnd, isEndOutdated);
         if (position is null)
             return;
         long? before = source.NextOffset;

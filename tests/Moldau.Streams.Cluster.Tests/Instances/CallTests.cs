@@ -44,6 +44,27 @@ public sealed class CallTests
         });
 
     [Fact]
+    public Task A_join_runs_beside_a_task_whose_calls_make_each_commit_slow() =>
+        PlayAsync(async kafka =>
+        {
+            await kafka.CreateTopicAsync("visits");
+            await kafka.CreateTopicAsync("names");
+            await kafka.CreateTopicAsync("greetings");
+            await kafka.ProduceAsync("names", "a", "Anna");
+            Machine one = new(kafka, "one", LooksUpAndJoins)
+            {
+                Services = static service => new ServiceCollection().AddScoped(_ => new Lookup(service.Time)).BuildServiceProvider(),
+            };
+            await one.RunAsync();
+            await kafka.WaitUntilIdleAsync("app");
+            await kafka.SendAsync(Enumerable.Repeat("a", 1000));
+            await one.OutputAsync("out", 1);
+            await kafka.ProduceAsync("visits", "a", "x");
+            await kafka.WaitAsync(600);
+            Assert.Equal(["a=Anna"], await one.OutputAsync("greetings", 1));
+        });
+
+    [Fact]
     public Task A_store_whose_serializer_has_to_ask_for_a_schema_counts_exactly() =>
         PlayAsync(async kafka =>
         {
@@ -57,6 +78,12 @@ public sealed class CallTests
         app.Stream<string, string>("in")
             .SelectAsync(static (string _, Lookup lookup, CancellationToken stop) => lookup.FindAsync(stop), parallel: 4)
             .To("out");
+
+    private static void LooksUpAndJoins(TopologyBuilder app)
+    {
+        LooksUp(app);
+        app.Stream<string, string>("visits").Join(app.Table<string, string>("names"), static (_, name) => name).To("greetings");
+    }
 
     private sealed class Lookup(TimeProvider time) : IDisposable
     {
