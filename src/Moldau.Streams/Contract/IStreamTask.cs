@@ -97,9 +97,6 @@ internal abstract class AsyncCall
     /// <summary>Gets the name of the operator, for logs.</summary>
     public abstract string Operator { get; }
 
-    /// <summary>Gets whether the call takes services, so that a host should give it a scope of its own.</summary>
-    public virtual bool NeedsServices => false;
-
     /// <summary>Runs the call, on any thread and beside the task. Never throws: the call keeps its result or exception for the task.</summary>
     /// <param name="services">The services of the application; null if it has none.</param>
     /// <param name="cancellation">Cancelled only when the task is dropped; the call is not completed then.</param>

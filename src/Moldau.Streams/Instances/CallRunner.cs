@@ -41,7 +41,7 @@ internal sealed class CallRunner(InstanceContext context, Action wake)
 
     private async Task RunAsync(AsyncCall call, CancellationToken cancellation)
     {
-        if (!call.NeedsServices || scopes is null)
+        if (scopes is null)
         {
             await call.RunAsync(context.Services, cancellation);
             return;
@@ -49,12 +49,22 @@ internal sealed class CallRunner(InstanceContext context, Action wake)
 
         try
         {
-            await using AsyncServiceScope scope = scopes.CreateAsyncScope();
-            await call.RunAsync(scope.ServiceProvider, cancellation);
+            await using var scope = new LazyScope(scopes);
+            await call.RunAsync(scope, cancellation);
         }
         catch (Exception e)
         {
             context.Logger.StepFailed(context.ApplicationId, $"the disposal of the services of '{call.Operator}'", e.Message);
         }
+    }
+
+    /// <summary>Creates the scope within the call, which keeps a failure for its task. A call that did not run would give a tombstone.</summary>
+    private sealed class LazyScope(IServiceScopeFactory scopes) : IServiceProvider, IAsyncDisposable
+    {
+        private AsyncServiceScope? scope;
+
+        public object? GetService(Type serviceType) => (scope ??= scopes.CreateAsyncScope()).ServiceProvider.GetService(serviceType);
+
+        public ValueTask DisposeAsync() => scope?.DisposeAsync() ?? default;
     }
 }

@@ -125,8 +125,6 @@ internal sealed class AsyncSelect<TKey, TValue, TResult>(
     {
         public override string Operator => owner.Name;
 
-        public override bool NeedsServices => owner.Work.Service is not null;
-
         public Message<TKey, TValue> Message => message;
 
         public Origin? Origin => origin;

@@ -65,6 +65,18 @@ public sealed class CallTests
         });
 
     [Fact]
+    public Task A_call_whose_services_were_disposed_ends_the_instance_and_writes_no_tombstone() =>
+        PlayAsync(async kafka =>
+        {
+            ServiceProvider services = new ServiceCollection().AddScoped(_ => new Lookup(kafka.Time)).BuildServiceProvider();
+            Machine one = await new Machine(kafka, "one", LooksUp) { Services = _ => services, MayFail = true }.RunAsync();
+            await services.DisposeAsync();
+            await kafka.SendAsync("a");
+            Mentions(await one.FailsAsync<ProcessingException>(), "disposed");
+            Assert.Empty(await kafka.ReadAllAsync("out"));
+        });
+
+    [Fact]
     public Task A_store_whose_serializer_has_to_ask_for_a_schema_counts_exactly() =>
         PlayAsync(async kafka =>
         {
