@@ -53,6 +53,14 @@ public sealed class Topology
     internal IEnumerable<string> ExternalSourceTopics =>
         SubTopologies.SelectMany(static sub => sub.SourceTopics).Except(RepartitionTopics.Select(static topic => topic.Name));
 
+    /// <summary>Gets the topics that the application writes and that are not internal, including that for dead letters.</summary>
+    internal IEnumerable<string> OutputTopics =>
+        SubTopologies
+            .SelectMany(static sub => sub.SinkTopics)
+            .Append(DeadLetterTopic)
+            .OfType<string>()
+            .Except(RepartitionTopics.Select(static topic => topic.Name));
+
     /// <summary>Returns the numbers of tasks, and of the partitions of internal topics, by the rules of Kafka Streams.</summary>
     /// <param name="partitions">The partitions of each of <see cref="ExternalSourceTopics"/>.</param>
     /// <exception cref="TopologyException">A topic is missing, or inputs of a join have different numbers of partitions.</exception>

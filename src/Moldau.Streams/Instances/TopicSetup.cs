@@ -66,7 +66,7 @@ internal sealed class TopicSetup(InstanceContext context)
         {
             Dictionary<string, IReadOnlyDictionary<string, string>> internals = InternalTopicsOf(topology);
             string[] inputs = [.. topology.ExternalSourceTopics.Union(topology.GlobalStores.Select(static store => store.Topic))],
-                outputs = [.. topology.SubTopologies.SelectMany(static sub => sub.SinkTopics).Except(internals.Keys)];
+                outputs = [.. topology.OutputTopics];
             Dictionary<string, TopicMetadata> found = await DescribeAsync([.. inputs.Union(outputs).Union(internals.Keys)], cancellation);
             if (!await HasOwnTopicsAsync([.. inputs.Except(found.Keys)], [.. outputs.Except(found.Keys)], cancellation))
                 return null;

@@ -103,6 +103,17 @@ public sealed class TopicTests
             return Task.CompletedTask;
         });
 
+    [Fact]
+    public Task A_missing_topic_for_dead_letters_is_reported_at_the_start_and_not_at_the_first_failure() =>
+        PlayAsync(kafka =>
+            new Machine(kafka, "one", static app => Copies(app.DeadLetters("failed")))
+            {
+                Options = new() { Consumer = static given => given with { AllowTopicCreation = false } },
+            }
+                .Start()
+                .UntilProblemAsync("create them: failed")
+        );
+
     private static void Joins(TopologyBuilder app) =>
         app.Stream<string, string>("in").Join(app.Table<string, string>("names", "names"), static (_, name) => name).To("out");
 }
