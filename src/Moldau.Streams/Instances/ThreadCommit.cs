@@ -1,5 +1,7 @@
 using System.Diagnostics;
+using Moldau.Client;
 using Moldau.Client.Admin;
+using Moldau.Protocol;
 using Moldau.Protocol.Transport;
 
 namespace Moldau.Streams.Instances;
@@ -33,7 +35,7 @@ internal sealed class ThreadCommit(ThreadParts thread, TaskSet tasks, ThreadOutp
             await output.FlushAsync(abandon);
             foreach (ActiveTask task in changed)
                 offsets.AddRange(await task.TakeOffsetsAsync());
-            await output.CommitAsync(offsets, abandon);
+            await CommitAsync(offsets, abandon);
             activity?.SetStatus(ActivityStatusCode.Unset);
             StreamsTelemetry.CommitDuration.Record(context.Time.GetElapsedTime(began).TotalSeconds, context.Tag);
         }
@@ -43,6 +45,22 @@ internal sealed class ThreadCommit(ThreadParts thread, TaskSet tasks, ThreadOutp
             task.Committed();
         committedAt = context.Time.GetTimestamp();
         return changed.Count > 0;
+    }
+
+    // Only the brokers know their limit. The size depends on the topology alone, so the first commit of a task finds this.
+    private async Task CommitAsync(List<CommittedOffset> offsets, CancellationToken abandon)
+    {
+        try
+        {
+            await output.CommitAsync(offsets, abandon);
+        }
+        catch (KafkaException e) when ((e.InnerException as KafkaException ?? e).Code == ErrorCode.OffsetMetadataTooLarge)
+        {
+            CommittedOffset largest = offsets.MaxBy(static offset => offset.Metadata?.Length)!;
+            throw new TopologyException(
+                $"the names and clocks of the stores behind '{largest.Partition.Topic}' take {largest.Metadata?.Length} bytes in each committed offset, which the brokers refuse: raise their offset.metadata.max.bytes, or put a Repartition between the stores"
+            );
+        }
     }
 
     private async Task FlushTasksAsync(long began, CancellationToken abandon)

@@ -114,6 +114,22 @@ public sealed class TopicTests
                 .UntilProblemAsync("create them: failed")
         );
 
+    [Theory, InlineData(ProcessingGuarantee.ExactlyOnce), InlineData(ProcessingGuarantee.AtLeastOnce)]
+    public Task More_stores_than_the_metadata_of_an_offset_holds_are_refused_with_the_remedy(ProcessingGuarantee guarantee) =>
+        PlayAsync(async kafka =>
+        {
+            Machine one = new(kafka, "one", static app =>
+            {
+                var input = app.Stream<string, string>("in").GroupByKey().Window(Windows.Tumbling(TimeSpan.FromMinutes(1), TimeSpan.Zero));
+                foreach (char letter in "abcdef")
+                    input.Count(new string(letter, 200));
+            })
+            {
+                Options = new() { Guarantee = guarantee },
+            };
+            Mentions(await one.Start().FailsAsync<TopologyException>(), "raise their offset.metadata.max.bytes");
+        });
+
     private static void Joins(TopologyBuilder app) =>
         app.Stream<string, string>("in").Join(app.Table<string, string>("names", "names"), static (_, name) => name).To("out");
 }
