@@ -74,12 +74,12 @@ public sealed class TopologyBuilder(string applicationId, SerdeSet? serdes = nul
 
     /// <summary>
     /// Confirms that stores or repartition topics of an earlier version were removed or moved on purpose. Without it the application refuses
-    /// to start, because a changed name loses state. Their topics are not deleted.
+    /// to start, because a changed name loses state. Their topics stay until a reset.
     /// </summary>
     public TopologyBuilder Forget(params IEnumerable<string> names)
     {
         graph.CheckOpen();
-        forgotten.UnionWith(names);
+        forgotten.UnionWith(names.Select(static name => Graph.CheckName(name, "the name of a store or a repartition topic")));
         return this;
     }
 

@@ -1,6 +1,8 @@
 using Moldau.Client;
 using Moldau.Client.Admin;
 using Moldau.Protocol;
+using Moldau.Streams.Formats;
+using Moldau.Streams.Tasks;
 
 namespace Moldau.Streams.Instances;
 
@@ -20,11 +22,23 @@ internal static class ApplicationReset
             );
 
         // Topics first: offsets without their state are refused at the next start, and state without its offsets would count records twice.
-        string[] topics = [.. TopicSetup.InternalTopicsOf(topology).Keys];
+        string[] topics = [.. TopicSetup.InternalTopicsOf(topology).Keys.Union(await FindFormerTopicsAsync(client, topology, cancellation))];
         if (topics.Length > 0)
             await DeleteTopicsAsync(client, topics, cancellation);
         if (await client.Admin.Groups.DeleteAsync(topology.ApplicationId, cancellation) is { Error: not ErrorCode.GroupIdNotFound } deleted)
             deleted.ThrowIfFailed();
+    }
+
+    // By the names in the committed offsets. The prefix of the application would also match the topics of "shop-eu" for "shop".
+    private static async Task<IEnumerable<string>> FindFormerTopicsAsync(KafkaClient client, Topology topology, CancellationToken cancellation)
+    {
+        IReadOnlyList<CommittedOffset> offsets = await client.Admin.Groups.OffsetsAsync(topology.ApplicationId, null, cancellation);
+        return offsets
+            .SelectMany(static offset => StateCheck.NamesIn(OffsetMetadata.Parse(offset.Metadata)))
+            .Union(topology.Forgotten)
+            .SelectMany(topology.Graph.InternalTopicsNamed)
+            .Except(topology.ExternalSourceTopics.Concat(topology.OutputTopics))
+            .Except(topology.GlobalStores.Select(static store => store.Topic));
     }
 
     private static async Task DeleteTopicsAsync(KafkaClient client, string[] topics, CancellationToken cancellation)

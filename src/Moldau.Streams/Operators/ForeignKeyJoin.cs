@@ -40,8 +40,8 @@ internal sealed class ForeignKeyJoin<TKey, TLeft, TForeignKey, TRight, TResult>
         (this.left, this.right, this.foreignKeyOf, this.joiner, isLeftJoin) = (left, right, foreignKeyOf, joiner, kind == JoinKind.Left);
         Graph graph = left.Graph;
         left.RequireExactOld($"the join '{name}'");
-        requestTopic = graph.RepartitionTopic(name, "subscription-registration-topic");
-        answerTopic = graph.RepartitionTopic(name, "subscription-response-topic");
+        requestTopic = graph.RepartitionTopic(name, Graph.RequestSuffix);
+        answerTopic = graph.RepartitionTopic(name, Graph.AnswerSuffix);
         keys = graph.Bind(left.Keys, $"{requestTopic}-pk", RecordPart.Key, isInternal: true);
         leftRows = graph.Bind(left.Values, $"{requestTopic}-vh", RecordPart.Value, isInternal: true);
         foreignKeys = graph.Bind(right.Keys, $"{requestTopic}-fk", RecordPart.Key, isInternal: true);

@@ -28,6 +28,10 @@ internal sealed class StateCheck
     public static bool IsEntry(string key) =>
         key.StartsWith(StorePrefix, StringComparison.Ordinal) || key.StartsWith(RepartitionPrefix, StringComparison.Ordinal);
 
+    /// <summary>Returns the names of the stores and repartition topics that an offset lists.</summary>
+    public static IEnumerable<string> NamesIn(OffsetMetadata committed) =>
+        committed.Entries.Keys.Where(IsEntry).Select(static key => key[StorePrefix.Length..]);
+
     /// <exception cref="TopologyException">The topology does not fit.</exception>
     public void Verify(string topic, OffsetMetadata committed, IReadOnlySet<string> forgotten)
     {

@@ -11,6 +11,10 @@ namespace Moldau.Streams.Topologies;
 /// <summary>Collects the steps, stores and topics of an application, and gives internal topics the names that Kafka Streams gives them.</summary>
 internal sealed class Graph(string applicationId, SerdeSet serdes)
 {
+    public const string RequestSuffix = "subscription-registration-topic";
+    public const string AnswerSuffix = "subscription-response-topic";
+    private const string ChangelogSuffix = "changelog";
+    private const string RepartitionSuffix = "repartition";
     private const int TopicCharsMax = 249;
 
     private static readonly SearchValues<char> TopicChars = SearchValues.Create(
@@ -44,6 +48,12 @@ internal sealed class Graph(string applicationId, SerdeSet serdes)
             ? throw new TopologyException($"'{name}' cannot be {what}: use 1 to {TopicCharsMax} ASCII letters, digits, '.', '_' and '-'")
             : name;
     }
+
+    /// <summary>Returns the internal topics that a store or a repartition with a name can have.</summary>
+    public IEnumerable<string> InternalTopicsNamed(string name) =>
+        new[] { ChangelogSuffix, RepartitionSuffix, RequestSuffix, AnswerSuffix }
+            .Select(suffix => $"{applicationId}-{name}-{suffix}")
+            .Where(static topic => topic.Length <= TopicCharsMax);
 
     public void CheckOpen()
     {
@@ -92,7 +102,7 @@ internal sealed class Graph(string applicationId, SerdeSet serdes)
         CheckOpen();
         if (!storeNames.Add(CheckName(name, "the name of a store")))
             throw new TopologyException($"two stores are named '{name}': give each its own name");
-        string topic = CheckName(globalTopic ?? $"{applicationId}-{name}-changelog", "a topic");
+        string topic = CheckName(globalTopic ?? $"{applicationId}-{name}-{ChangelogSuffix}", "a topic");
         return new StoreDefinition(name, topic, layout, shape) { IsGlobal = globalTopic is not null };
     }
 
@@ -112,7 +122,7 @@ internal sealed class Graph(string applicationId, SerdeSet serdes)
         return store;
     }
 
-    public string RepartitionTopic(string name, string suffix = "repartition", int? partitions = null)
+    public string RepartitionTopic(string name, string suffix = RepartitionSuffix, int? partitions = null)
     {
         CheckOpen();
         string topic = CheckName($"{applicationId}-{CheckName(name, "the name of a repartition topic")}-{suffix}", "a topic");

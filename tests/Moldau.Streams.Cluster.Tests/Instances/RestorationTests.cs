@@ -175,6 +175,19 @@ public sealed class RestorationTests
         });
 
     [Fact]
+    public Task A_reset_deletes_the_topics_of_removed_stores_but_not_those_of_an_application_with_a_longer_id() =>
+        PlayAsync(async kafka =>
+        {
+            Machine one = await CountOnceAsync(kafka);
+            await kafka.CreateTopicAsync("app-older-repartition");
+            await kafka.CreateTopicAsync("app-eu-counts-changelog");
+            one.Build = static app => Copies(app.Forget("older"));
+            await StreamsInstance.ResetAsync(kafka.Client, one.Topology());
+            IEnumerable<string> left = (await kafka.Client.Admin.Topics.ListAsync()).Select(static topic => topic.Name);
+            Assert.Equal(["app-eu-counts-changelog"], left.Where(static name => name.StartsWith("app-", StringComparison.Ordinal)));
+        });
+
+    [Fact]
     public Task A_disk_that_cannot_be_written_ends_the_instance_with_the_reason() =>
         PlayAsync(async kafka =>
         {
