@@ -26,8 +26,8 @@ public sealed class GroupedStream<TKey, TValue>
     /// <param name="name">The name of the store.</param>
     /// <param name="seed">The first result. Each key gets its own copy, which the serializer makes.</param>
     /// <param name="add">Returns the next result. It may change the accumulator in place and return it. Null deletes the key.</param>
-    public Table<TKey, TResult> Aggregate<TResult>(string name, TResult seed, Func<TResult, TValue, TResult> add) =>
-        Add(name, Fold.From(seed, add), new());
+    public Table<TKey, TResult> Aggregate<TResult>(string name, TResult seed, Func<TResult, TValue, TResult?> add) =>
+        Add(name, Fold.From<TValue, TResult>(seed, add!), new());
 
     /// <summary>Divides the records of each key into tumbling, hopping or sliding windows.</summary>
     public WindowedStream<TKey, TValue> Window(TimeWindows windows) => new(stream, windows.Definition);

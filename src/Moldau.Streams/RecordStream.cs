@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Runtime.CompilerServices;
 using Moldau.Streams.Contract;
 using Moldau.Streams.Formats;
@@ -17,6 +18,8 @@ namespace Moldau.Streams;
 /// <typeparam name="TValue">The type of the values.</typeparam>
 public sealed class RecordStream<TKey, TValue>
 {
+    private const string NoAsyncPeek = "Peek does not await its action, so a crash would lose the work: use SelectAsync";
+
     private readonly StreamDefinition<TKey, TValue> stream;
 
     // Whether the keys have changed since the records were partitioned.
@@ -35,14 +38,14 @@ public sealed class RecordStream<TKey, TValue>
         Filter("where", message => message.Value.HasValue && predicate(message.Key.Value, message.Value.Value));
 
     /// <summary>Replaces each value. A tombstone stays one, and a null result becomes one.</summary>
-    public RecordStream<TKey, TResult> Select<TResult>(Func<TValue, TResult> selector) => Select((_, value) => selector(value));
+    public RecordStream<TKey, TResult> Select<TResult>(Func<TValue, TResult?> selector) => Select<TResult>((_, value) => selector(value));
 
     /// <summary>Replaces each value, knowing its key. A tombstone stays one, and a null result becomes one.</summary>
-    public RecordStream<TKey, TResult> Select<TResult>(Func<TKey, TValue, TResult> selector) =>
+    public RecordStream<TKey, TResult> Select<TResult>(Func<TKey, TValue, TResult?> selector) =>
         Then<TResult>("select", output =>
             message =>
                 output.Send(
-                    message.Value.HasValue ? message.With(selector(message.Key.Value, message.Value.Value)) : message.AsTombstone<TResult>()
+                    message.Value.HasValue ? message.With<TResult>(selector(message.Key.Value, message.Value.Value)) : message.AsTombstone<TResult>()
                 )
         );
 
@@ -110,6 +113,10 @@ public sealed class RecordStream<TKey, TValue>
                 action(message.Key.Value, message.Value.Value);
             return true;
         });
+
+    /// <summary>Refuses an asynchronous action when it is compiled. It would become <c>async void</c>, for which no commit waits.</summary>
+    [Obsolete(NoAsyncPeek, error: true), EditorBrowsable(EditorBrowsableState.Never)]
+    public RecordStream<TKey, TValue> Peek(Func<TKey, TValue, Task> action) => throw new NotSupportedException(NoAsyncPeek);
 
     /// <summary>Splits the stream into the records that meet a condition, and all others with the tombstones.</summary>
     public (RecordStream<TKey, TValue> Matching, RecordStream<TKey, TValue> Others) Branch(Func<TValue, bool> predicate) =>

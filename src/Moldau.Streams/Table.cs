@@ -21,10 +21,10 @@ public class Table<TKey, TValue>
     public Table<TKey, TValue> Where(Func<TKey, TValue, bool> predicate) => new(Definition.Where(predicate));
 
     /// <summary>Replaces the value of each row. A null result deletes the row.</summary>
-    public Table<TKey, TResult> Select<TResult>(Func<TValue, TResult> selector) => Select((_, value) => selector(value));
+    public Table<TKey, TResult> Select<TResult>(Func<TValue, TResult?> selector) => Select<TResult>((_, value) => selector(value));
 
     /// <inheritdoc cref="Select{TResult}(Func{TValue, TResult})"/>
-    public Table<TKey, TResult> Select<TResult>(Func<TKey, TValue, TResult> selector) => new(Definition.Select(selector));
+    public Table<TKey, TResult> Select<TResult>(Func<TKey, TValue, TResult?> selector) => new(Definition.Select(selector));
 
     /// <summary>Keeps the rows in a store of their own, for queries. Filters, projections and joins by key have none otherwise.</summary>
     /// <param name="name">The name of the store.</param>

@@ -254,6 +254,31 @@ public sealed class TopologyTests
         Assert.EndsWith("only: out", (await Assert.ThrowsAsync<ArgumentException>(() => driver.TakeAsync("typo"))).Message);
     }
 
+    // Warnings are errors, so this compiles only while the types say that no delegate gets null.
+    [Fact]
+    public async Task A_null_result_deletes_and_does_not_make_later_values_nullable()
+    {
+        TopologyDriver driver = Drive(app =>
+            app.Stream<string, string>("in")
+                .GroupByKey()
+                .Aggregate("texts", "", (text, value) => value == "end" ? null : text + value)
+                .Select(text => text.Length == 2 ? null : text)
+                .ToStream()
+                .Select(text => text.Length == 3 ? null : text)
+                .Select(text => text.ToUpperInvariant())
+                .To("out")
+        );
+        await driver.SendAsync("in k a", "in k b", "in k c", "in k end", "in k d");
+        Assert.Equal(["k A", "k ~", "k ~", "k ~", "k D"], await driver.TakeAsync());
+    }
+
+    [Fact]
+    public void The_compiler_refuses_an_asynchronous_action_of_Peek()
+    {
+        var overload = typeof(RecordStream<string, string>).GetMethod("Peek", [typeof(Func<string, string, Task>)])!;
+        Assert.True(Assert.Single(overload.GetCustomAttributes(inherit: false).OfType<ObsoleteAttribute>()).IsError);
+    }
+
     private static void Sample(TopologyBuilder app) =>
         app.Stream<string, string>("in")
             .KeyBy(value => value, "r")

@@ -47,7 +47,7 @@ internal sealed class TableDefinition<TKey, TValue>
         return Derive("where", Values, (key, value) => predicate(key, value) ? new Maybe<TValue>(value) : default, !HasInexactOld);
     }
 
-    public TableDefinition<TKey, TResult> Select<TResult>(Func<TKey, TValue, TResult> selector) =>
+    public TableDefinition<TKey, TResult> Select<TResult>(Func<TKey, TValue, TResult?> selector) =>
         Derive("select", new SerdeChoice<TResult>(Values.Origin), (key, value) => new Maybe<TResult>(selector(key, value)), false);
 
     private TableDefinition<TKey, TResult> Derive<TResult>(
