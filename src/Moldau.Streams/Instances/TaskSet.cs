@@ -8,8 +8,7 @@ namespace Moldau.Streams.Instances;
 /// <summary>Holds the tasks of a thread, and feeds those that run. Only partitions of running tasks are not paused.</summary>
 internal sealed class TaskSet(ThreadParts thread, CancellationToken ending)
 {
-    private const int RecordsPerTurn = 1000,
-        BufferedRecordsMax = 2000,
+    private const int BufferedRecordsMax = 2000,
         BufferedBytesMax = 1 << 20;
 
     // More than the longest poll.
@@ -130,7 +129,7 @@ internal sealed class TaskSet(ThreadParts thread, CancellationToken ending)
             task.Core!.AdvanceWallTime(nowMs);
         thread.Calls.CompleteEnded();
         foreach (ActiveTask task in Running)
-            hasMore |= task.Core!.Process(RecordsPerTurn) == RecordsPerTurn;
+            hasMore |= TaskTurn.Run(task.Core!, context.Time);
         return hasMore;
     }
 
