@@ -45,7 +45,9 @@ public sealed class RecordStream<TKey, TValue>
         Then<TResult>("select", output =>
             message =>
                 output.Send(
-                    message.Value.HasValue ? message.With<TResult>(selector(message.Key.Value, message.Value.Value)) : message.AsTombstone<TResult>()
+                    message.Value.HasValue
+                        ? message.With<TResult>(selector(message.Key.Value, message.Value.Value))
+                        : message.AsTombstone<TResult>()
                 )
         );
 

@@ -22,7 +22,10 @@ internal static class ApplicationReset
             );
 
         // Topics first: offsets without their state are refused at the next start, and state without its offsets would count records twice.
-        string[] topics = [.. TopicSetup.InternalTopicsOf(topology).Keys.Union(await FindFormerTopicsAsync(client, topology, cancellation))];
+        string[] topics =
+        [
+            .. TopicSetup.InternalTopicsOf(topology).Keys.Union(await FindFormerTopicsAsync(client, topology, cancellation)),
+        ];
         if (topics.Length > 0)
             await DeleteTopicsAsync(client, topics, cancellation);
         if (await client.Admin.Groups.DeleteAsync(topology.ApplicationId, cancellation) is { Error: not ErrorCode.GroupIdNotFound } deleted)
@@ -30,7 +33,11 @@ internal static class ApplicationReset
     }
 
     // By the names in the committed offsets. The prefix of the application would also match the topics of "shop-eu" for "shop".
-    private static async Task<IEnumerable<string>> FindFormerTopicsAsync(KafkaClient client, Topology topology, CancellationToken cancellation)
+    private static async Task<IEnumerable<string>> FindFormerTopicsAsync(
+        KafkaClient client,
+        Topology topology,
+        CancellationToken cancellation
+    )
     {
         IReadOnlyList<CommittedOffset> offsets = await client.Admin.Groups.OffsetsAsync(topology.ApplicationId, null, cancellation);
         return offsets

@@ -148,7 +148,8 @@ internal abstract class WindowAggregate<TKey, TValue, TResult> : ICache, IWaitsF
             return false;
         closed.Raise(lastClosedMs + Windows.SpanMs);
         Node.Task.NeedsCommit = true;
-        IEnumerable<byte[]> entries = finals.IsUsed && lastClosedMs >= 0 ? Layout.ReadTimes(Rows.Store.Reader, sentMs + 1, lastClosedMs) : [];
+        IEnumerable<byte[]> entries =
+            finals.IsUsed && lastClosedMs >= 0 ? Layout.ReadTimes(Rows.Store.Reader, sentMs + 1, lastClosedMs) : [];
         closing = entries.GetEnumerator();
         return true;
     }

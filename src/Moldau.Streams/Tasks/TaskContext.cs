@@ -72,7 +72,8 @@ internal sealed class TaskContext(Topology topology, TaskStart start, ITaskHost 
     public int FullOperators { get; set; }
 
     /// <summary>Gets whether all records that the brokers have are processed.</summary>
-    public bool IsCaughtUp => RunningCalls == 0 && Sources.TrueForAll(static source => source is { IsAtEnd: true, IsEndOutdated: false, Count: 0 });
+    public bool IsCaughtUp =>
+        RunningCalls == 0 && Sources.TrueForAll(static source => source is { IsAtEnd: true, IsEndOutdated: false, Count: 0 });
 
     public ReadOnlyMemory<RecordHeader> Headers { get; private set; }
 

@@ -123,10 +123,7 @@ public sealed class TopicTests
                 var input = app.Stream<string, string>("in").GroupByKey().Window(Windows.Tumbling(TimeSpan.FromMinutes(1), TimeSpan.Zero));
                 foreach (char letter in "abcdef")
                     input.Count(new string(letter, 200));
-            })
-            {
-                Options = new() { Guarantee = guarantee },
-            };
+            }) { Options = new() { Guarantee = guarantee } };
             Mentions(await one.Start().FailsAsync<TopologyException>(), "raise their offset.metadata.max.bytes");
         });
 
