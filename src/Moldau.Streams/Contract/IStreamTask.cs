@@ -23,7 +23,7 @@ internal readonly record struct TaskOffset(TopicPartition Partition, long Offset
 /// ended, and <see cref="Process"/>.
 /// </para>
 /// <para>
-/// To commit, it calls <see cref="Flush"/>, and while that returns false waits for a call, completes it and flushes again. It commits
+/// To commit, it calls <see cref="Flush"/>, and while that returns false completes a call, if one runs, and flushes again. It commits
 /// <see cref="TakeOffsets"/> with all that was sent, and then the stores. Between the last flush and the commit of the stores it calls only
 /// <see cref="Add"/> and <see cref="SetPosition"/>, unless it keeps later writes and records apart for the next transaction.
 /// </para>
@@ -67,7 +67,8 @@ internal interface IStreamTask
     /// Whether the broker had no more records to read; false at first. Records are processed in the order of their times, so the task waits
     /// while a partition has no buffered record and is not at its end. Windows close by idleness only when all partitions are at their end.
     /// </param>
-    void SetPosition(TopicPartition partition, long? position, bool atEnd);
+    /// <param name="isEndOutdated">Whether the broker has said so long ago. That is enough for the order of records, but not for idleness.</param>
+    void SetPosition(TopicPartition partition, long? position, bool atEnd, bool isEndOutdated = false);
 
     /// <summary>Processes buffered records.</summary>
     /// <returns>Their number; below the maximum if the task waits for records or for calls.</returns>
@@ -80,7 +81,7 @@ internal interface IStreamTask
     void Complete(AsyncCall call);
 
     /// <summary>Writes the caches to the stores, the changelogs and the operators after them.</summary>
-    /// <returns>True if the task can be committed; false if calls are running.</returns>
+    /// <returns>True if the task can be committed; false if calls are running, or if more results follow.</returns>
     bool Flush();
 
     /// <summary>
@@ -95,9 +96,6 @@ internal abstract class AsyncCall
 {
     /// <summary>Gets the name of the operator, for logs.</summary>
     public abstract string Operator { get; }
-
-    /// <summary>Gets whether the call takes services, so that a host should give it a scope of its own.</summary>
-    public virtual bool NeedsServices => false;
 
     /// <summary>Runs the call, on any thread and beside the task. Never throws: the call keeps its result or exception for the task.</summary>
     /// <param name="services">The services of the application; null if it has none.</param>

@@ -1,5 +1,7 @@
 using System.Diagnostics;
+using Moldau.Client;
 using Moldau.Client.Admin;
+using Moldau.Protocol;
 using Moldau.Protocol.Transport;
 
 namespace Moldau.Streams.Instances;
@@ -33,7 +35,7 @@ internal sealed class ThreadCommit(ThreadParts thread, TaskSet tasks, ThreadOutp
             await output.FlushAsync(abandon);
             foreach (ActiveTask task in changed)
                 offsets.AddRange(await task.TakeOffsetsAsync());
-            await output.CommitAsync(offsets, abandon);
+            await CommitAsync(offsets, abandon);
             activity?.SetStatus(ActivityStatusCode.Unset);
             StreamsTelemetry.CommitDuration.Record(context.Time.GetElapsedTime(began).TotalSeconds, context.Tag);
         }
@@ -45,6 +47,22 @@ internal sealed class ThreadCommit(ThreadParts thread, TaskSet tasks, ThreadOutp
         return changed.Count > 0;
     }
 
+    // Only the brokers know their limit. The size depends on the topology alone, so the first commit of a task finds this.
+    private async Task CommitAsync(List<CommittedOffset> offsets, CancellationToken abandon)
+    {
+        try
+        {
+            await output.CommitAsync(offsets, abandon);
+        }
+        catch (KafkaException e) when ((e.InnerException as KafkaException ?? e).Code == ErrorCode.OffsetMetadataTooLarge)
+        {
+            CommittedOffset largest = offsets.MaxBy(static offset => offset.Metadata?.Length)!;
+            throw new TopologyException(
+                $"the names and clocks of the stores behind '{largest.Partition.Topic}' take {largest.Metadata?.Length} bytes in each committed offset, which the brokers refuse: raise their offset.metadata.max.bytes, or put a Repartition between the stores"
+            );
+        }
+    }
+
     private async Task FlushTasksAsync(long began, CancellationToken abandon)
     {
         try
@@ -53,18 +71,27 @@ internal sealed class ThreadCommit(ThreadParts thread, TaskSet tasks, ThreadOutp
             while (tasks.Running.FindAll(static task => !task.Core!.Flush()).Count > 0)
             {
                 abandon.ThrowIfCancellationRequested();
-                if (context.Time.GetElapsedTime(began) >= SlowCalls)
-                    context.Problems.Raise(
-                        this,
-                        $"a commit waits for calls of {string.Join(", ", thread.Calls.Operators)} for more than {SlowCalls.TotalSeconds} s"
-                    );
-                if (!thread.Calls.CompleteEnded())
-                    await work.WaitAsync(InstanceContext.RetryPause);
+                // Slow calls must not keep a transaction open beyond its timeout.
+                if (tasks.HasRunningCalls)
+                    await CompleteCallsAsync(began);
+                else if (thread.Outbox.Bytes > context.Memory.Uncommitted)
+                    await output.SendAsync(abandon);
             }
         }
         finally
         {
             context.Problems.Clear(this);
         }
+    }
+
+    private async Task CompleteCallsAsync(long began)
+    {
+        if (context.Time.GetElapsedTime(began) >= SlowCalls)
+            context.Problems.Raise(
+                this,
+                $"a commit waits for calls of {string.Join(", ", thread.Calls.Operators)} for more than {SlowCalls.TotalSeconds} s"
+            );
+        if (!thread.Calls.CompleteEnded())
+            await work.WaitAsync(InstanceContext.RetryPause);
     }
 }

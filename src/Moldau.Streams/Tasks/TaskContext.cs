@@ -63,13 +63,17 @@ internal sealed class TaskContext(Topology topology, TaskStart start, ITaskHost 
 
     public bool NeedsCommit { get; set; }
 
+    /// <summary>Gets or sets whether an operator has passed on only a part of its results in the last flush.</summary>
+    public bool HasMoreToFlush { get; set; }
+
     public int RunningCalls { get; set; }
 
     /// <summary>Gets or sets the number of operators that can take no more records until a call has ended.</summary>
     public int FullOperators { get; set; }
 
     /// <summary>Gets whether all records that the brokers have are processed.</summary>
-    public bool IsCaughtUp => RunningCalls == 0 && Sources.TrueForAll(static source => source.IsAtEnd && source.Count == 0);
+    public bool IsCaughtUp =>
+        RunningCalls == 0 && Sources.TrueForAll(static source => source is { IsAtEnd: true, IsEndOutdated: false, Count: 0 });
 
     public ReadOnlyMemory<RecordHeader> Headers { get; private set; }
 
