@@ -267,7 +267,8 @@ internal sealed class TierScenario
                 node.Host.MoveClock(later - node.Host.Now);
         }
 
-        await WithinAsync(HealingTime / 2, FindTrouble);
+        // With slow disks, the backlog of a long outage takes more than a minute to copy.
+        await WithinAsync(HealingTime, FindTrouble);
     }
 
     private async Task WithinAsync(TimeSpan limit, Func<string?> findTrouble)

@@ -44,6 +44,10 @@ public sealed class TierTests
     [Trait("category", "full")]
     public void A_follower_of_an_idle_partition_learns_the_high_watermark_after_a_truncation() => TierScenario.Play(231, Lie.None);
 
+    [Fact]
+    [Trait("category", "full")]
+    public void The_backlog_of_a_long_outage_is_copied() => TierScenario.Play(1326, Lie.None);
+
     /// <summary>Proves that the checks notice broken promises. Each lie has the seed that finds it.</summary>
     [Theory]
     [Trait("category", "full")]
