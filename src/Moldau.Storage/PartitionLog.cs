@@ -431,7 +431,8 @@ public sealed class PartitionLog
     public ErrorCode TruncateTo(Offset offset, int leaderEpoch = int.MaxValue)
     {
         using HeldLog held = HoldSegments();
-        // An empty log at an offset in the tier would lack the epochs and producers before it. From its start it gets them anew.
+        // An empty log at an offset in the tier would lack the earlier epochs and producers. Emptied at its start, the follower is sent to
+        // the tier for them.
         if (held.State.Config.IsTiered && offset < held.State.Segments[0].BaseOffset)
             return TruncateFullyAndStartAt((Offset)Math.Min(offset, LogStartOffset), leaderEpoch);
         return GuardedTruncation.Run(this, offset, leaderEpoch, LogTruncation.TruncateTo, offset);

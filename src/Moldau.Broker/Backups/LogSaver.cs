@@ -92,7 +92,7 @@ internal sealed class LogSaver(HostedPartition hosted, BackupServices services)
                 return;
             if (next is null)
                 continue;
-            // A restore has written the state of groups anew, on purpose.
+            // A restore rewrites the topics with the state of groups, so a difference is expected there.
             if (plan.HasDiverged && !Restoring.GroupStateRewriter.Rewrites(name.Topic))
                 services.Logger.BackupDiverged(name, plan.From, last!.Log.EndOffset);
             result = last = next with { Origin = stored?.Version };

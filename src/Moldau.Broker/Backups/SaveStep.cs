@@ -27,7 +27,7 @@ internal sealed class SaveStep(RemotePartition name, LeaderLog log, SavePlan pla
 
     /// <summary>
     /// Gets whether the step was given up because the cleaner has been where the backup continues. It may have removed a tombstone or a
-    /// marker whose records the backup has, so that the log must be saved anew.
+    /// marker whose records the backup has, so that the log must be saved again from its start.
     /// </summary>
     public bool HasMissedCleaning { get; private set; }
 
@@ -147,7 +147,7 @@ internal sealed class SaveStep(RemotePartition name, LeaderLog log, SavePlan pla
             await services.Tails.RunAsync(() => services.PutAsync(catalog, BackupCodec.Encode(plan.Segments), cancellation), cancellation);
         }
 
-        // A log that is saved anew has lost its earlier state.
+        // A log that is saved again from its start keeps none of its earlier state.
         long earlierMs = last is not null && plan.From >= last.Log.EndOffset ? last.Log.SavedAtMs : 0;
         bool isSame =
             !IsFinal

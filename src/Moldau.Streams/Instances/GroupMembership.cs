@@ -86,7 +86,7 @@ internal sealed class GroupMembership(Session session, int thread, Func<IEnumera
         return true;
     }
 
-    /// <summary>Requests a rebalance if the leader should hear of a change.</summary>
+    /// <summary>Requests a rebalance if something has changed that the group leader needs for its assignment.</summary>
     public void Review(Consumer consumer)
     {
         if (

@@ -8,7 +8,7 @@ namespace Moldau.Streams.Instances;
 /// <summary>Sends the records of all tasks of a thread, and commits them with their offsets: in one transaction, or one after the other.</summary>
 internal sealed class ThreadOutput(KafkaClient client, ProducerOptions options, Consumer consumer, Outbox outbox)
 {
-    // Without a transaction, nothing else tells of a record that has failed.
+    // Without a transaction, this is the only report of a record whose delivery has failed.
     private readonly List<Delivery> unconfirmed = [];
     private Producer? producer;
     private Transaction? transaction;

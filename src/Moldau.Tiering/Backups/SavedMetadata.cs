@@ -72,7 +72,7 @@ public sealed record SavedMetadata
 /// <param name="Configs">The settings of the topic itself, ordered by name.</param>
 public sealed record SavedTopic(string Name, Uuid Id, int Partitions, int Replicas, ImmutableArray<KeyValuePair<string, string>> Configs)
 {
-    /// <summary>The topic of the tier's metadata, which a restore writes anew from the catalogs.</summary>
+    /// <summary>The topic of the tier's metadata, which a restore rebuilds from the catalogs.</summary>
     public const string RemoteLogMetadata = "__remote_log_metadata";
 
     /// <summary>Gets when the backup first saw this number of partitions.</summary>
