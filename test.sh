@@ -33,6 +33,7 @@ bring_debian() {
   command -v apt-get >/dev/null 2>&1 && [ "$(id -u)" = 0 ] || { say "clients: no apt-get as root here; using what is installed"; return; }
   local missing=()
   [ $thorough = 0 ] || command -v java >/dev/null 2>&1 || missing+=(openjdk-17-jre-headless)
+  [ $long = 0 ] || command -v javac >/dev/null 2>&1 || missing+=(openjdk-17-jdk-headless)
   for program in zsh fish; do command -v $program >/dev/null 2>&1 || missing+=($program); done
   if [ $full = 1 ]; then
     for program in kcat chromium; do command -v $program >/dev/null 2>&1 || missing+=($program); done

@@ -22,6 +22,9 @@ internal sealed class JavaApplication : IAsyncDisposable
         _start.Environment["JAVA_OPTS"] = JavaOptions.ForShortRun(isOfServer: false);
     }
 
+    /// <summary>Initializes any other program, whose streams are redirected.</summary>
+    public JavaApplication(ProcessStartInfo start) => _start = start;
+
     /// <summary>Gets the last lines of the output.</summary>
     public string Log
     {

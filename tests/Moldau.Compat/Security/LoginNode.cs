@@ -14,9 +14,13 @@ public sealed class LoginNode : IAsyncLifetime
 
     private readonly TemporaryFolder _folder = new();
     private readonly int _port = FreePorts.NextPair();
+    private readonly int _plainPort = FreePorts.NextPair();
     private NodeProcess? _node;
 
     public MoldauProgram Program { get; } = new(MoldauProgram.BuiltExecutable());
+
+    /// <summary>Gets the address of the listener without a login.</summary>
+    public string PlainBootstrap => $"127.0.0.1:{_plainPort}";
 
     /// <summary>Gets the address of the listener that requires a login.</summary>
     public string Bootstrap => $"127.0.0.1:{_port}";
@@ -29,18 +33,17 @@ public sealed class LoginNode : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
-        int plain = FreePorts.NextPair();
-        string listeners = $"PLAINTEXT://127.0.0.1:{plain},SASL_PLAINTEXT://{Bootstrap},SASL_SSL://{EncryptedBootstrap}",
+        string listeners = $"PLAINTEXT://{PlainBootstrap},SASL_PLAINTEXT://{Bootstrap},SASL_SSL://{EncryptedBootstrap}",
             keystore = _folder.File("node.pem");
         var authority = new TestAuthority();
         await File.WriteAllTextAsync(keystore, TestAuthority.KeyStorePem(authority.Issue("CN=node", ["localhost"])));
         await File.WriteAllTextAsync(Authority, authority.Pem);
-        var setup = new NodeSetup(Path.Combine(_folder.Path, "node"), plain)
+        var setup = new NodeSetup(Path.Combine(_folder.Path, "node"), _plainPort)
         {
             ByPropertiesFile = true,
             Settings = new Dictionary<string, string>
             {
-                ["listeners"] = $"{listeners},CONTROLLER://127.0.0.1:{plain + 1}",
+                ["listeners"] = $"{listeners},CONTROLLER://127.0.0.1:{_plainPort + 1}",
                 ["advertised.listeners"] = listeners,
                 ["listener.security.protocol.map"] =
                     "PLAINTEXT:PLAINTEXT,SASL_PLAINTEXT:SASL_PLAINTEXT,SASL_SSL:SASL_SSL,CONTROLLER:PLAINTEXT",

@@ -1,0 +1,70 @@
+using Moldau.Compat.ExactlyOnce;
+using Moldau.Compat.Security;
+using Moldau.Processes;
+
+namespace Moldau.Compat.Integrations;
+
+/// <summary>Tests <c>examples/integrations/storm</c> in a local cluster.</summary>
+[Trait("category", "long")]
+public sealed class StormTests(LoginNode node) : IClassFixture<LoginNode>
+{
+    private readonly OrderTopics _topics = new(node.PlainBootstrap);
+
+    [Fact]
+    public async Task Spout_and_bolt_copy_each_large_order_over_TLS_although_a_write_fails()
+    {
+        using var job = new ExampleJob("storm");
+        await using JavaApplication topology = await StartAsync(job, "example.LargeOrders", refusedRecord: 450);
+
+        await AssertReachedAsync(topology, _topics.LargeOrders);
+        Assert.Contains("RecordTooLargeException", topology.Log, StringComparison.Ordinal);
+
+        await _topics.WriteOrdersAsync();
+
+        await AssertReachedAsync(topology, _topics.LargeOrders);
+    }
+
+    [Fact]
+    public async Task Trident_counts_each_order_once_over_TLS_although_a_batch_is_replayed()
+    {
+        using var job = new ExampleJob("storm");
+        // The totals are written after the state has changed, so the replay meets sums that include the batch.
+        await using JavaApplication topology = await StartAsync(job, "example.CustomerTotals", refusedRecord: 4);
+
+        await AssertReachedAsync(topology, _topics.Totals);
+        Assert.Contains("RecordTooLargeException", topology.Log, StringComparison.Ordinal);
+
+        await _topics.WriteOrdersAsync();
+
+        await AssertReachedAsync(topology, _topics.Totals);
+    }
+
+    private async Task<JavaApplication> StartAsync(ExampleJob job, string main, int refusedRecord)
+    {
+        await job.CompileAsync(release: 17, "RefusedRecord", "LocalStorm");
+        await _topics.CreateAsync();
+        await _topics.WriteOtherRecordsAsync();
+        await _topics.WriteOrdersAsync();
+        string client = job.ClientFile([.. await ExampleJob.LoginAsync(node), .. ExampleJob.RefusedRecord(refusedRecord)]);
+        string[] arguments = job.Java($"-Dstorm.jar={job.Jar}", "LocalStorm", main, client, _topics.Input, _topics.Output);
+        var topology = new JavaApplication(ChildProcess.Describe(ForeignProgramFinder.Java.Path!, arguments));
+        topology.Start();
+        return topology;
+    }
+
+    private async Task AssertReachedAsync(JavaApplication topology, string[] expected)
+    {
+        string[] latest = await Client.EventuallyAsync(
+            () => Task.FromResult(_topics.ReadLatest()),
+            read => read.SequenceEqual(expected),
+            TestContext.Current.CancellationToken,
+            patience: TimeSpan.FromMinutes(2),
+            pause: TimeSpan.FromSeconds(1)
+        );
+        Assert.True(
+            latest.SequenceEqual(expected),
+            $"missing: {string.Join(", ", expected.Except(latest).Take(10))}\n"
+                + $"unexpected: {string.Join(", ", latest.Except(expected).Take(10))}\n{topology.Log}"
+        );
+    }
+}
