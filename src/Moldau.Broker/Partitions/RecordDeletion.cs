@@ -15,21 +15,28 @@ internal static class RecordDeletion
     /// </summary>
     public static async Task<ErrorCode> WaitForLogStartAsync(this IPartition partition, long start, Purgatory purgatory, long deadline)
     {
-        if (partition.LowestLogStart >= start)
-            return ErrorCode.None;
         LeaderEpoch epoch = partition.Leadership.Epoch;
+        if (OutcomeOf(partition, start, epoch) is { } atOnce)
+            return atOnce;
         while (true)
         {
             var waiter = new Waiter { Operation = DelayedOperation.DeleteRecords };
             partition.Watchers.Add(waiter);
-            if (partition.LowestLogStart >= start)
-                return ErrorCode.None;
-            if (partition.IsGone || partition.CheckLeader(epoch) != ErrorCode.None)
-                return ErrorCode.NotLeaderOrFollower;
+            if (OutcomeOf(partition, start, epoch) is { } outcome)
+                return outcome;
             if (purgatory.DeadlineAfter(TimeSpan.Zero) >= deadline)
                 return ErrorCode.RequestTimedOut;
             // Nobody wakes the request when a replica that has not deleted the records is fenced.
             await purgatory.WaitAsync(waiter, Math.Min(deadline, purgatory.DeadlineAfter(LogStartPoll)), CancellationToken.None);
         }
+    }
+
+    // The leadership is checked last: a replica that no longer leads has forgotten the others, and reports its own start as the lowest.
+    private static ErrorCode? OutcomeOf(IPartition partition, long start, LeaderEpoch epoch)
+    {
+        bool isReached = partition.LowestLogStart >= start;
+        if (partition.IsGone || partition.CheckLeader(epoch) != ErrorCode.None)
+            return ErrorCode.NotLeaderOrFollower;
+        return isReached ? ErrorCode.None : null;
     }
 }

@@ -60,22 +60,23 @@ public sealed class ReplicatedPartitionTests
         led.Append("a", "b", "c");
         led.Fetch(2, 3);
         led.Fetch(3, 3);
-        Task<DeleteRecordsResponse> deletion = led.AskAsync(
-            new DeleteRecordsHandler(led.Finder, led.Purgatory, led.Scheduler),
-            2,
-            static request =>
-            {
-                request.TimeoutMs = 1000;
-                DeleteRecordsRequest.DeleteRecordsTopic topic = request.Topics.Add();
-                topic.Name = "t";
-                topic.Partitions.Add().Offset = 2;
-            }
-        );
+        Task<DeleteRecordsResponse> deletion = DeleteAsync(led, before: 2);
         led.Fetch(2, 3, logStart: 2);
         Assert.False(deletion.IsCompleted);
         led.Fetch(3, 3, logStart: 2);
         DeleteRecordsResponse.DeleteRecordsPartitionResult result = (await deletion).Topics[0].Partitions[0];
         Assert.Equal((ErrorCode.None, 2L), ((ErrorCode)result.ErrorCode, result.LowWatermark));
+    }
+
+    [Fact]
+    public async Task A_replaced_leader_does_not_confirm_a_deletion_that_the_others_lack()
+    {
+        await using LedPartition led = await LedPartition.CreateAsync(1, 2);
+        led.Append("a", "b", "c");
+        led.Fetch(2, 3);
+        Task<DeleteRecordsResponse> deletion = DeleteAsync(led, before: 2);
+        led.Control(2, 1, 1, 2);
+        Assert.Equal(ErrorCode.NotLeaderOrFollower, (ErrorCode)(await deletion).Topics[0].Partitions[0].ErrorCode);
     }
 
     /// <summary>As the next leader, an Apache Kafka broker would not recognise all batches that are repeated.</summary>
@@ -295,6 +296,15 @@ public sealed class ReplicatedPartitionTests
                 topic.Name = "t";
                 topic.Partitions.Add().Timestamp = timestamp;
             })).Topics[0].Partitions[0];
+
+    private static Task<DeleteRecordsResponse> DeleteAsync(LedPartition led, long before) =>
+        led.AskAsync(new DeleteRecordsHandler(led.Finder, led.Purgatory, led.Scheduler), 2, request =>
+        {
+            request.TimeoutMs = 1000;
+            DeleteRecordsRequest.DeleteRecordsTopic topic = request.Topics.Add();
+            topic.Name = "t";
+            topic.Partitions.Add().Offset = before;
+        });
 
     private static Task<ProduceResponse> ProduceAsync(LedPartition led, short version = 9) =>
         led.AskAsync(new ProduceHandler(led.Finder, led.Metadata, led.Purgatory, led.Scheduler), version, request =>
