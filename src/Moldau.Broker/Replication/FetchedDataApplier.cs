@@ -259,6 +259,7 @@ internal sealed class FetchedDataApplier(IScheduler scheduler, ILogger logger)
         await scheduler.RunBlockingOn(followed.Partition.Log.Directory.Path, () =>
             error = followed.IsRemoved ? ErrorCode.FencedLeaderEpoch : change(to, followed.Epoch)
         );
+        followed.RenewFlushRequest();
         return error;
     }
 }

@@ -107,6 +107,16 @@ internal sealed class FollowedPartition(HostedPartition partition, BrokerId lead
         return Interlocked.Exchange(ref isUnflushed, 1) == 0;
     }
 
+    /// <summary>
+    /// Called after the log was truncated or restarted. If the partition waits for a flush, the one that was requested may have ended
+    /// during the change, and nothing else would end the wait.
+    /// </summary>
+    public void RenewFlushRequest()
+    {
+        if (IsUnflushed)
+            partition.Log.RequestFlush();
+    }
+
     /// <summary>Counts received bytes while the partition waits for a flush.</summary>
     public void Received(int bytes) => Interlocked.Add(ref bytesAhead, bytes);
 

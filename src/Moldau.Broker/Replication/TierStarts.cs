@@ -120,6 +120,7 @@ internal sealed class TierStarts(Func<Uuid, int, TieredPartition?> find)
         finally
         {
             followed.IsStartingFromTier = false;
+            followed.RenewFlushRequest();
         }
     }
 

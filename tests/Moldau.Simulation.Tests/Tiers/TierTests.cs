@@ -48,6 +48,10 @@ public sealed class TierTests
     [Trait("category", "full")]
     public void The_backlog_of_a_long_outage_is_copied() => TierScenario.Play(1326, Lie.None);
 
+    [Fact]
+    [Trait("category", "full")]
+    public void A_replica_that_starts_from_the_tier_while_it_waits_for_a_flush_gets_in_sync() => TierScenario.Play(26205, Lie.None);
+
     /// <summary>Proves that the checks notice broken promises. Each lie has the seed that finds it.</summary>
     [Theory]
     [Trait("category", "full")]
