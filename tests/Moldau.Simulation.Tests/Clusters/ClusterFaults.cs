@@ -19,7 +19,7 @@ internal sealed class ClusterFaults(SimulatedWorld world, SimulatedCluster clust
     public bool KeepsPower { get; init; }
 
     /// <summary>Gets the faults of a scenario's own, which take half of the turns.</summary>
-    public Func<Task>? Own { get; init; }
+    public Func<ClusterFaults, Task>? Own { get; init; }
 
     /// <summary>Lets so many things go wrong, with pauses between them. When it completes, nothing goes wrong any more.</summary>
     public async Task RunAsync(int count)
@@ -28,22 +28,29 @@ internal sealed class ClusterFaults(SimulatedWorld world, SimulatedCluster clust
         {
             await PauseAsync(LongestPause);
             if (Own is not null && random.Chance(500))
-                await Own();
+                await Own(this);
             else
                 await (KeepsPower ? NextWithPowerAsync() : NextAsync());
         }
 
-        untilCut = 0;
+        Disarm();
         world.Network.Heal();
         foreach (SimulatedNode node in cluster.Nodes)
         {
             node.Host.Resume();
-            node.Host.Disk.CutAt(long.MaxValue);
             node.Host.Disk.Faults.Clear();
             // A directory that has failed comes back with the next start only.
             if (node.DirectoryMayFail)
                 node.Host.PowerCut();
         }
+    }
+
+    /// <summary>Withdraws the power cuts that wait for an acknowledgement or for an operation of a disk.</summary>
+    public void Disarm()
+    {
+        untilCut = 0;
+        foreach (SimulatedNode node in cluster.Nodes)
+            node.Host.Disk.CutAt(long.MaxValue);
     }
 
     /// <summary>Something was acknowledged: the power may go out at that.</summary>

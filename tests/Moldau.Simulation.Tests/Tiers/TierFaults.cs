@@ -42,10 +42,10 @@ internal sealed class TierFaults(SimulatedWorld world, SimulatedCluster cluster,
     }
 
     /// <summary>Lets one fault happen to a node. When it completes, the network is as before.</summary>
-    public Task NextAsync() =>
+    public Task NextAsync(ClusterFaults others) =>
         random.Below(plan.IsUnclean ? 6 : 3) switch
         {
-            0 => WipeAsync(),
+            0 => WipeAsync(others),
             1 => InterruptAsync(),
             2 => LeaveBehindAsync(random.Pick(plan.Lasting)),
             _ => LeaveBehindAsync(new Partition(TierPlan.Events, random.Below(plan.Partitions))),
@@ -58,7 +58,7 @@ internal sealed class TierFaults(SimulatedWorld world, SimulatedCluster cluster,
         );
 
     // Only while every partition has all its replicas, and no other fault follows before the controller knows of the restart.
-    private async Task WipeAsync()
+    private async Task WipeAsync(ClusterFaults others)
     {
         if (!await UntilAsync(() => cluster.FindTrouble() is null))
             return;
@@ -66,7 +66,7 @@ internal sealed class TierFaults(SimulatedWorld world, SimulatedCluster cluster,
         int boots = node.Boots;
         node.Host.Kill();
         node.Host.Disk.Faults.Clear();
-        node.Host.Disk.CutAt(long.MaxValue);
+        others.Disarm();
         world.Driver.Note($"wipes the tiered logs of {node.Host.Name}");
         foreach (string directory in node.Directories.Where(node.Host.Disk.DirectoryExists))
         {

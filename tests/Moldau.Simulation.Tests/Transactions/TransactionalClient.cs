@@ -26,6 +26,7 @@ internal sealed class TransactionalClient(
     private readonly ClusterRoutes routes = new(process, cluster);
     private readonly Dictionary<string, WireConnection> connections = [];
     private readonly Dictionary<int, int> sequences = [];
+    private readonly HashSet<((long Id, short Epoch) Producer, int Partition)> begunWithOneRecord = [];
     private (long Id, short Epoch)? session,
         former;
     private (string Id, int Epoch) member = ("", -1);
@@ -131,6 +132,8 @@ internal sealed class TransactionalClient(
         string[] values = [.. Enumerable.Range(0, 1 + Random.Below(3)).Select(_ => transaction.Add(partition))];
         int sequence = sequences.GetValueOrDefault(partition);
         sequences[partition] = sequence + values.Length;
+        if (sequence == 0 && values.Length == 1)
+            begunWithOneRecord.Add((producer, partition));
         await SendAsync(values, partition, producer, sequence);
     }
 
@@ -147,7 +150,9 @@ internal sealed class TransactionalClient(
             return;
         }
 
-        throw new BrokenPromiseException($"{Name} writes {late} with epoch {producer.Epoch}, which was replaced");
+        // A partition that has not seen the new epoch takes the batch for a repetition of the first one, and appends nothing.
+        if (!begunWithOneRecord.Contains((producer, partition)))
+            throw new BrokenPromiseException($"{Name} writes {late} with epoch {producer.Epoch}, which was replaced");
     }
 
     private Task SendAsync(string[] values, int partition, (long Id, short Epoch) producer, int sequence)
