@@ -12,6 +12,7 @@ internal sealed class SocketConnection : TcpConnection
     public SocketConnection(Socket socket, BufferPool buffers, DiskReads? disk = null)
         : base(socket)
     {
+        InlineCompletions.Apply(socket);
         bytes = new SocketBytes(socket, CountSent);
         send = new SocketSend(socket, bytes, buffers, disk);
     }

@@ -5,17 +5,11 @@ namespace Moldau.Protocol.Transport;
 
 /// <summary>
 /// TCP over sockets. On Linux, accepted connections are served by a <see cref="PollLoop"/>. All other connections use the runtime's
-/// asynchronous sockets. The process sets <see cref="InlineCompletionsVariable"/> before it creates its first socket, so that their
-/// continuations run on the socket thread too. Code that runs there must not block.
+/// asynchronous sockets. With <see cref="InlineCompletions"/> their continuations run on a socket thread too. Code that runs there must not
+/// block.
 /// </summary>
 public sealed class SocketTransport : ITransport
 {
-    /// <summary>
-    /// The environment variable that makes the runtime run continuations on the socket thread. The entry point of the executable sets it to
-    /// "1", since it applies to the whole process.
-    /// </summary>
-    public const string InlineCompletionsVariable = "DOTNET_SYSTEM_NET_SOCKETS_INLINE_COMPLETIONS";
-
     private readonly BufferPool buffers;
     private readonly HostConnector hosts = new(Dns.GetHostAddressesAsync);
 
@@ -140,6 +134,7 @@ public sealed class SocketTransport : ITransport
         var socket = new Socket(address.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
         try
         {
+            InlineCompletions.Apply(socket);
             if (address.Address.Equals(IPAddress.IPv6Any))
                 socket.DualMode = true;
             // Accepted sockets inherit these options. With the system's defaults, keep-alive detects a vanished peer after two hours.

@@ -11,8 +11,7 @@ internal static class Program
     {
         if (OperatingSystem.IsWindows())
             return RunOnWindowsAsync(args);
-        // .NET reads this variable when the first socket is created.
-        Environment.SetEnvironmentVariable(SocketTransport.InlineCompletionsVariable, "1");
+        InlineCompletions.Enable();
         return MoldauCommands.RunAsync(args);
     }
 

@@ -12,10 +12,12 @@ internal sealed class FakeService : IAsyncDisposable
     private readonly CancellationTokenSource ended = new();
     private readonly Task serving;
 
-    public FakeService(string? answer)
+    /// <param name="answer">The answer; null for none.</param>
+    /// <param name="bodyDelay">The time between the head of the answer and its body.</param>
+    public FakeService(string? answer, TimeSpan bodyDelay = default)
     {
         listener.Start();
-        serving = answer is null ? Task.CompletedTask : ServeAsync(answer);
+        serving = answer is null ? Task.CompletedTask : ServeAsync(answer, bodyDelay);
     }
 
     public string Endpoint => $"http://{listener.LocalEndpoint}";
@@ -33,7 +35,7 @@ internal sealed class FakeService : IAsyncDisposable
         ended.Dispose();
     }
 
-    private async Task ServeAsync(string answer)
+    private async Task ServeAsync(string answer, TimeSpan bodyDelay)
     {
         while (true)
         {
@@ -43,7 +45,10 @@ internal sealed class FakeService : IAsyncDisposable
             while (await reader.ReadLineAsync(ended.Token) is { Length: > 0 } line)
                 head.Add(line);
             Requests.Enqueue(string.Join('\n', head));
-            await client.GetStream().WriteAsync(Encoding.Latin1.GetBytes(answer), ended.Token);
+            int atOnce = bodyDelay == TimeSpan.Zero ? answer.Length : answer.IndexOf("\r\n\r\n", StringComparison.Ordinal) + 4;
+            await client.GetStream().WriteAsync(Encoding.Latin1.GetBytes(answer[..atOnce]), ended.Token);
+            await Task.Delay(bodyDelay, ended.Token);
+            await client.GetStream().WriteAsync(Encoding.Latin1.GetBytes(answer[atOnce..]), ended.Token);
             // Closing with an unread body would reset the connection.
             client.Client.Shutdown(SocketShutdown.Send);
             await Task.WhenAny(reader.ReadToEndAsync(ended.Token));

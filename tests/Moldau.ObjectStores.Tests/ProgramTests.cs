@@ -50,6 +50,16 @@ public sealed class ProgramTests : IDisposable
         Assert.Contains("Set AWS_ACCESS_KEY_ID", run.Errors, StringComparison.Ordinal);
     }
 
+    /// <summary>The SDK reads such a body synchronously, which never ends on a thread that waits for sockets.</summary>
+    [Fact]
+    public async Task A_body_that_arrives_after_its_head_is_read()
+    {
+        string refusal = FakeService.Answer("403 Forbidden", "<Error><Code>AccessDenied</Code><Message>a late body</Message></Error>");
+        await using var service = new FakeService(refusal, bodyDelay: TimeSpan.FromMilliseconds(500));
+        Finished run = await RunAsync("store", "check", $"s3://bucket?region=auto&endpoint={service.Endpoint}");
+        Assert.Contains("a late body", run.Output + run.Errors, StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task A_node_without_a_store_loads_no_SDK()
     {
