@@ -23,6 +23,12 @@ public class KafkaException : Exception
     public virtual bool IsRetriable => Code.IsRetriable();
 
     /// <summary>
+    /// Gets whether a deserializer that has thrown this exception has failed because of a service, such as a schema registry that is down or
+    /// refuses the login. Otherwise the record is the cause, for example with an id that the registry does not know.
+    /// </summary>
+    public bool IsServiceFailure => AsFailureOfService("") is not null;
+
+    /// <summary>
     /// Returns what to throw if a deserializer has thrown this exception because a service that it needs has failed; null if the record is
     /// the cause.
     /// </summary>

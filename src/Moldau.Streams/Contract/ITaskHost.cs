@@ -1,3 +1,4 @@
+using System.Net.Sockets;
 using Moldau.Client.Consuming;
 using Moldau.Client.Producing;
 using Moldau.Protocol;
@@ -78,4 +79,8 @@ internal readonly record struct Incident(
 internal sealed class SerdeNotReadyException(string topic, Task ready) : Exception($"the serializer for '{topic}' is waiting for a schema")
 {
     public Task Ready { get; } = ready;
+
+    /// <summary>Returns whether an exception of a serializer means that its registry was not reached.</summary>
+    public static bool IsOutage(Exception? failure) =>
+        failure is HttpRequestException or IOException or SocketException or TimeoutException or OperationCanceledException;
 }

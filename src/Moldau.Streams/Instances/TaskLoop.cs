@@ -194,7 +194,7 @@ internal sealed class TaskLoop : IRebalanceListener
         catch (SerdeNotReadyException e)
         {
             await RestartTasksAsync();
-            await TryAsync(() => e.Ready.OrCancelled(ending));
+            await TryAsync(() => AwaitSchemaAsync(e));
         }
         catch (OperationCanceledException) when (ending.IsCancellationRequested)
         {
@@ -205,6 +205,18 @@ internal sealed class TaskLoop : IRebalanceListener
                     $"it has not ended within {context.Options.StopTimeout} (StopTimeout)"
                 );
             await AbortAsync();
+        }
+    }
+
+    private async Task AwaitSchemaAsync(SerdeNotReadyException waiting)
+    {
+        try
+        {
+            await waiting.Ready.OrCancelled(ending);
+        }
+        catch (Exception e) when (SerdeNotReadyException.IsOutage(e) && !ending.IsCancellationRequested)
+        {
+            throw new KafkaConnectionException($"{waiting.Message}: {e.Message}", e);
         }
     }
 

@@ -31,7 +31,7 @@ internal sealed class Sink<TKey, TValue>(Node node, BoundSerde<TKey> keys, Bound
         if (pending is null)
             return true;
         task.FullOperators++;
-        task.Start(new SchemaCall(node.Name, topic, pending, Continue));
+        task.Start(new SchemaCall(node.Name, topic, pending, reads: false, Continue));
         return false;
     }
 

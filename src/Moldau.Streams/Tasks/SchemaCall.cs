@@ -1,4 +1,3 @@
-using System.Net.Sockets;
 using Moldau.Client;
 using Moldau.Streams.Contract;
 
@@ -8,8 +7,9 @@ namespace Moldau.Streams.Tasks;
 /// <param name="name">The operator.</param>
 /// <param name="topic">The topic.</param>
 /// <param name="preparing">What the serializers have started.</param>
+/// <param name="reads">Whether they deserialize. Only then can the record name a schema, and be the cause of a refusal by the registry.</param>
 /// <param name="finish">Continues, with the failure if the registry has refused this record.</param>
-internal sealed class SchemaCall(string name, string topic, Task preparing, Action<Exception?> finish) : OperatorCall
+internal sealed class SchemaCall(string name, string topic, Task preparing, bool reads, Action<Exception?> finish) : OperatorCall
 {
     private Exception? failure;
 
@@ -39,16 +39,8 @@ internal sealed class SchemaCall(string name, string topic, Task preparing, Acti
 
     public override void Finish()
     {
-        // A registry that is down or refuses the login says nothing about the record. The client does not tell these from an unknown id.
-        if (
-            failure
-            is KafkaException
-                or HttpRequestException
-                or IOException
-                or SocketException
-                or TimeoutException
-                or OperationCanceledException
-        )
+        // A registry that is down or refuses the login says nothing about the record.
+        if (failure is KafkaException refusal ? !reads || refusal.IsServiceFailure : SerdeNotReadyException.IsOutage(failure))
             throw new SerdeNotReadyException(topic, preparing);
         finish(failure);
     }

@@ -170,7 +170,7 @@ internal sealed class SourceQueue<TKey, TValue> : SourceQueue
 
         state = pending is null ? Head.Decoded : Head.Preparing;
         if (pending is not null)
-            task.Start(new SchemaCall(node.Name, source.Topic, pending, Prepared));
+            task.Start(new SchemaCall(node.Name, source.Topic, pending, reads: true, Prepared));
     }
 
     private void Prepared(Exception? refusal) => (state, failure) = (refusal is null ? Head.Prepared : Head.Decoded, refusal);
