@@ -51,6 +51,9 @@ internal interface IStreamTask
     /// <summary>Gets the wall time at which <see cref="AdvanceWallTime"/> has work; <see cref="long.MaxValue"/> if it has none.</summary>
     long NextWakeMs { get; }
 
+    /// <summary>Gets whether an idle time has passed, and the task waits for <see cref="ConfirmRead"/>.</summary>
+    bool AwaitsConfirmation { get; }
+
     /// <summary>Gets the number of calls that were started and not completed.</summary>
     int RunningCalls { get; }
 
@@ -65,10 +68,14 @@ internal interface IStreamTask
     /// <param name="position">The position of the consumer, which is also behind markers and aborted records; null if it is unknown.</param>
     /// <param name="atEnd">
     /// Whether the broker had no more records to read; false at first. Records are processed in the order of their times, so the task waits
-    /// while a partition has no buffered record and is not at its end. Windows close by idleness only when all partitions are at their end.
+    /// while a partition has no buffered record and is not at its end.
     /// </param>
-    /// <param name="isEndOutdated">Whether the broker has said so long ago. That is enough for the order of records, but not for idleness.</param>
-    void SetPosition(TopicPartition partition, long? position, bool atEnd, bool isEndOutdated = false);
+    void SetPosition(TopicPartition partition, long? position, bool atEnd);
+
+    /// <summary>Confirms that all records which were on their way to the task at a wall time have been added. Idle clocks run up to that time.</summary>
+    /// <param name="asOfMs">The wall time.</param>
+    /// <param name="afterOutage">Whether the brokers were out of reach before. Producers may have been cut off too, and get another idle time.</param>
+    void ConfirmRead(long asOfMs, bool afterOutage = false);
 
     /// <summary>Processes buffered records.</summary>
     /// <returns>Their number; below the maximum if the task waits for records or for calls.</returns>

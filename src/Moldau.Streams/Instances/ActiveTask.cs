@@ -39,6 +39,7 @@ internal sealed class ActiveTask : ITaskHost
     private readonly CancellationTokenSource dropped = new();
     private readonly long createdAt;
     private readonly TaskCounters counted = new();
+    private readonly IdleCheck idle;
     private volatile TaskOrigin? origin;
     private volatile ExceptionDispatchInfo? failure;
     private bool hasUncommitted;
@@ -49,6 +50,7 @@ internal sealed class ActiveTask : ITaskHost
         Kept = thread.Session.State.Tasks[id];
         Partitions = [.. thread.Session.Plan.PartitionsOf(id)];
         createdAt = context.Time.GetTimestamp();
+        idle = new IdleCheck(id, thread, dropped.Token);
         claim = new StateClaim(id, thread.Wake);
         thread.Session.Keeper.Add(claim);
     }
@@ -109,6 +111,15 @@ internal sealed class ActiveTask : ITaskHost
         claim.IsInUse = true;
         context.Logger.TaskRuns(context.ApplicationId, Id, context.Time.GetElapsedTime(createdAt));
         return true;
+    }
+
+    /// <summary>Gives the running task the time, and asks the brokers if it seems to be idle.</summary>
+    public void AdvanceWallTime(long nowMs)
+    {
+        idle.Confirm(Core!);
+        Core!.AdvanceWallTime(nowMs);
+        if (Core.AwaitsConfirmation)
+            idle.Begin();
     }
 
     /// <summary>

@@ -11,16 +11,11 @@ internal sealed class TaskSet(ThreadParts thread, CancellationToken ending)
     private const int BufferedRecordsMax = 2000,
         BufferedBytesMax = 1 << 20;
 
-    // More than the longest poll.
-    private static readonly TimeSpan StallMin = TimeSpan.FromSeconds(2);
-
     private readonly InstanceContext context = thread.Session.Context;
     private readonly WriteBudget budget = new(thread.Session.Context.Memory.CommittedWrites);
     private readonly List<ActiveTask> starting = [];
     private readonly Dictionary<TopicPartition, Input> inputs = [];
     private readonly Dictionary<TopicPartition, long> starts = [];
-    private long polledAt;
-    private long? stalledAt;
 
     public List<ActiveTask> Running { get; } = [];
 
@@ -126,7 +121,7 @@ internal sealed class TaskSet(ThreadParts thread, CancellationToken ending)
         bool hasMore = false;
         long nowMs = context.WallTimeMs;
         foreach (ActiveTask task in Running)
-            task.Core!.AdvanceWallTime(nowMs);
+            task.AdvanceWallTime(nowMs);
         thread.Calls.CompleteEnded();
         foreach (ActiveTask task in Running)
             hasMore |= TaskTurn.Run(task.Core!, context.Time);
@@ -148,21 +143,15 @@ internal sealed class TaskSet(ThreadParts thread, CancellationToken ending)
         }
     }
 
-    // The consumer fetches only while it is polled. After a slow commit, or the restart of a task, it has the ends of long ago, and a task that
-    // trusted them would close windows as idle whose records wait in the topic. A join goes on after a slow commit, or it would never run
-    // beside a task that makes each commit slow.
+    // After the restart of a task the consumer has the ends of long ago, and a join that trusted them would take its records out of order.
     private void SetPositions()
     {
         long now = context.Time.GetTimestamp();
-        if (context.Time.GetElapsedTime(polledAt, now) > StallMin)
-            stalledAt = now;
-        polledAt = now;
-        bool isOutdated = IsRecent(stalledAt);
         foreach ((TopicPartition partition, Input each) in inputs)
         {
             long? position = thread.Consumer.Position(partition);
             each.IsAtEnd = !IsRecent(each.RestartedAt) && position >= thread.Consumer.EndOffset(partition);
-            each.Core.SetPosition(partition, position, each.IsAtEnd, isOutdated);
+            each.Core.SetPosition(partition, position, each.IsAtEnd);
         }
 
         bool IsRecent(long? timestamp) =>

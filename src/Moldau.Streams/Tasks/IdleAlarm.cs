@@ -18,7 +18,7 @@ internal interface IWaitsForTime
 
 /// <summary>
 /// Lets the clock of an operator run on with the wall time when it has got no record for a while, and the task has read everything. The
-/// clock moves only when something is due, so that an idle application commits nothing.
+/// clock moves only when something is due, so that an idle application commits nothing, and only up to a time that the brokers have confirmed.
 /// </summary>
 internal sealed class IdleAlarm(TaskContext task, Mark clock, long idleMs, IWaitsForTime waiting) : IAlarm
 {
@@ -26,7 +26,14 @@ internal sealed class IdleAlarm(TaskContext task, Mark clock, long idleMs, IWait
     private long baseMs;
     private long wakeMs;
 
-    public long WakeMs => clock.Value < 0 || !task.IsCaughtUp ? long.MaxValue : (quietSinceMs is null ? task.WallTimeMs : wakeMs);
+    public long WakeMs => AwaitsConfirmation ? long.MaxValue : DueMs;
+
+    public bool AwaitsConfirmation => quietSinceMs is not null && DueMs is var dueMs && dueMs <= task.WallTimeMs && dueMs > task.ReadUntilMs;
+
+    private long DueMs =>
+        clock.Value < 0 || !task.IsCaughtUp ? long.MaxValue
+        : quietSinceMs is null ? task.WallTimeMs
+        : Math.Max(wakeMs, task.ReconnectedMs + idleMs);
 
     /// <summary>Adds an alarm to a task, if the operator has an idle time.</summary>
     public static IdleAlarm? Add(TaskContext task, Mark clock, long? idleMs, IWaitsForTime waiting)
@@ -49,7 +56,7 @@ internal sealed class IdleAlarm(TaskContext task, Mark clock, long idleMs, IWait
             return;
         }
 
-        long nowMs = baseMs + task.WallTimeMs - since;
+        long nowMs = baseMs + task.ReadUntilMs - since;
         long? dueMs = waiting.CatchUp();
         if (dueMs <= nowMs)
         {

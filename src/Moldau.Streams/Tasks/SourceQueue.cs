@@ -17,8 +17,6 @@ internal abstract class SourceQueue(TopicPartition partition)
 
     public bool IsAtEnd { get; set; }
 
-    public bool IsEndOutdated { get; set; }
-
     /// <summary>Gets the highest time of the records that were processed.</summary>
     public long TimeMs { get; protected set; }
 

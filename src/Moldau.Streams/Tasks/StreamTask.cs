@@ -43,19 +43,28 @@ internal sealed class StreamTask : IStreamTask
 
     public long NextWakeMs => task.Alarms.Count == 0 ? long.MaxValue : task.Alarms.Min(static alarm => alarm.WakeMs);
 
+    public bool AwaitsConfirmation => task.Alarms.Exists(static alarm => alarm is IdleAlarm { AwaitsConfirmation: true });
+
     public void Add(in ConsumedRecord record) => Source(record.Partition).Add(record);
 
     public int Buffered(TopicPartition partition) => Source(partition).Count;
 
-    public void SetPosition(TopicPartition partition, long? position, bool atEnd, bool isEndOutdated = false)
+    public void SetPosition(TopicPartition partition, long? position, bool atEnd)
     {
         SourceQueue source = Source(partition);
-        (source.IsAtEnd, source.IsEndOutdated) = (atEnd, isEndOutdated);
+        source.IsAtEnd = atEnd;
         if (position is null)
             return;
         long? before = source.NextOffset;
         source.MoveTo(position.Value);
         task.NeedsCommit |= source.NextOffset != before;
+    }
+
+    public void ConfirmRead(long asOfMs, bool afterOutage = false)
+    {
+        task.ReadUntilMs = asOfMs;
+        if (afterOutage)
+            task.ReconnectedMs = asOfMs;
     }
 
     public int Process(int recordsMax)

@@ -71,9 +71,14 @@ internal sealed class TaskContext(Topology topology, TaskStart start, ITaskHost 
     /// <summary>Gets or sets the number of operators that can take no more records until a call has ended.</summary>
     public int FullOperators { get; set; }
 
-    /// <summary>Gets whether all records that the brokers have are processed.</summary>
-    public bool IsCaughtUp =>
-        RunningCalls == 0 && Sources.TrueForAll(static source => source is { IsAtEnd: true, IsEndOutdated: false, Count: 0 });
+    /// <summary>Gets whether all records that the consumer knows of are processed.</summary>
+    public bool IsCaughtUp => RunningCalls == 0 && Sources.TrueForAll(static source => source is { IsAtEnd: true, Count: 0 });
+
+    /// <summary>Gets or sets the wall time up to which the brokers have confirmed that the task has got all its records.</summary>
+    public long ReadUntilMs { get; set; } = -1;
+
+    /// <summary>Gets or sets the wall time at which the last outage of the brokers has ended.</summary>
+    public long ReconnectedMs { get; set; }
 
     public ReadOnlyMemory<RecordHeader> Headers { get; private set; }
 

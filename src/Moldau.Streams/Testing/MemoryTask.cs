@@ -60,6 +60,8 @@ internal sealed class MemoryTask : ITaskHost
             Core.SetPosition(partition, positions[partition], positions[partition] == log.Count);
         }
 
+        if (Core.Partitions.All(partition => positions[partition] == application.Topics.Of(partition).Count))
+            Core.ConfirmRead(application.NowMs);
         Core.AdvanceWallTime(application.NowMs);
     }
 
