@@ -291,11 +291,10 @@ public sealed class RecordStream<TKey, TValue>
             onTimer,
             EpochTime.ToIdleMs(idle)
         );
+        Func<BoundSerde<TValue>?>? values = definition.Timers is null ? null : Graph.BindIfKnown(stream.Values, definition.Timers);
         var results = input.Then<Message<TKey, TResult>>("process", name, (node, output) =>
-        {
-            var processor = new KeyedProcessor<TKey, TState, TResult>(node, definition, output);
-            return message => processor.Receive(message, onRecord);
-        });
+            new KeyedProcessor<TKey, TState, TResult>(node, definition, output).Connect(onRecord, values?.Invoke())
+        );
         results.Step.Stores.AddRange(
             definition.Timers is null ? [definition.States.Definition] : [definition.States.Definition, definition.Timers]
         );

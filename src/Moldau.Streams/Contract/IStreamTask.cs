@@ -77,8 +77,8 @@ internal interface IStreamTask
     /// <param name="afterOutage">Whether the brokers were out of reach before. Producers may have been cut off too, and get another idle time.</param>
     void ConfirmRead(long asOfMs, bool afterOutage = false);
 
-    /// <summary>Processes buffered records.</summary>
-    /// <returns>Their number; below the maximum if the task waits for records or for calls.</returns>
+    /// <summary>Processes buffered records, after the next part of a burst of timers or results of joins, if one has begun.</summary>
+    /// <returns>Their number, or the maximum if a burst goes on; below the maximum if the task waits for records or for calls.</returns>
     int Process(int recordsMax);
 
     /// <summary>Sets the wall time in milliseconds since 1970, fires timers and closes idle windows. Cheap if nothing is due.</summary>

@@ -46,6 +46,9 @@ internal sealed record TaskStart(TaskId Id, IReadOnlyList<TaskOffset> Committed,
     /// </summary>
     public long CacheBytes { get; init; } = 8 << 20;
 
+    /// <summary>Gets the number of timers and results of joins after which the task returns to the shell, and can be committed.</summary>
+    public int ResultsPerStep { get; init; } = 1024;
+
     /// <summary>Gets whether times are compared with the wall time. False in a test whose clock has nothing to do with its records.</summary>
     public bool ChecksFutureTimes { get; init; } = true;
 }

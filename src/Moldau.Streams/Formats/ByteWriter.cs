@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Buffers.Binary;
+using Moldau.Protocol.Batches;
 
 namespace Moldau.Streams.Formats;
 
@@ -44,6 +45,9 @@ internal sealed class ByteWriter : IBufferWriter<byte>
         value.CopyTo(GetSpan(value.Length));
         return Reset(Length + value.Length);
     }
+
+    /// <summary>Writes bytes behind their length, which is -1 for null.</summary>
+    public ByteWriter Sized(NullableBytes value) => value.HasValue ? Int32(value.Length).Bytes(value.Span) : Int32(-1);
 
     public void Advance(int count) => Length += count;
 

@@ -1,6 +1,8 @@
 using System.Runtime.CompilerServices;
 using Moldau.Client.Serialization;
+using Moldau.Protocol.Batches;
 using Moldau.Streams.Contract;
+using Moldau.Streams.Tasks;
 
 namespace Moldau.Streams.Formats;
 
@@ -46,6 +48,10 @@ internal sealed class StateCodec<T>(BoundSerde<T> bound, string operatorName)
             throw new ProcessingException(operatorName, null, null, e);
         }
     }
+
+    public NullableBytes WriteOrNull(Maybe<T> value) => value.HasValue ? Write(value.Value).Memory : NullableBytes.Null;
+
+    public Maybe<T> ReadOrNull(NullableBytes bytes) => bytes.HasValue ? new(Read(bytes.Memory)) : default;
 
     /// <summary>Returns a value that an accumulator can change without changing the original.</summary>
     public T Copy(T value) => mayKeepBytes && value is not null ? Read(Write(value).Memory) : value;

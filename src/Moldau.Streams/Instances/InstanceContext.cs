@@ -69,6 +69,9 @@ internal sealed class MemoryShares(StreamsOptions options)
     /// <summary>Gets the writes and the output of a thread at which it commits early.</summary>
     public long Uncommitted => Percent(10) / options.Threads;
 
+    /// <summary>Gets the part of a burst that fits into <see cref="Uncommitted"/>, with results of 1 KiB.</summary>
+    public int ResultsPerStep => (int)Math.Clamp(Uncommitted / 1024, 1, 1024);
+
     /// <summary>Returns the cache of each task. An instance may get all of them.</summary>
     public long TaskCache(int statefulTasks) => options.CombineUpdates ? Math.Max(1, Percent(25) / Math.Max(1, statefulTasks)) : 0;
 

@@ -72,6 +72,7 @@ internal sealed class ForeignKeyJoin<TKey, TLeft, TForeignKey, TRight, TResult>
         step.Wire = node =>
         {
             var side = new ForeignSide(this, node, store);
+            node.Task.Pausables.Add(side);
             node.Listen(requests, side.TakeRequest);
             node.Listen(right.Updates, side.Publish);
         };
@@ -156,15 +157,23 @@ internal sealed class ForeignKeyJoin<TKey, TLeft, TForeignKey, TRight, TResult>
             row.HasValue && join.foreignKeyOf(key, row.Value) is { } foreignKey ? codec.Write(foreignKey).Memory : NullableBytes.Null;
     }
 
-    /// <summary>Keeps the subscriptions under the length of the foreign key, the foreign key, and the key of the row.</summary>
-    private sealed class ForeignSide(ForeignKeyJoin<TKey, TLeft, TForeignKey, TRight, TResult> join, Node node, StoreDefinition definition)
+    /// <summary>
+    /// Keeps the subscriptions under the length of the foreign key, the foreign key, and the key of the row. A change that has not reached all
+    /// subscribers yet is kept under the length -1 and its foreign key, with the next subscription.
+    /// </summary>
+    private sealed class ForeignSide(ForeignKeyJoin<TKey, TLeft, TForeignKey, TRight, TResult> join, Node node, StoreDefinition definition) : IPausable
     {
+        private static readonly byte[] Unfinished = [0xff, 0xff, 0xff, 0xff];
+
         private readonly LoggedStore store = new(node.Task, definition);
         private readonly Func<TForeignKey, Row<TRight>> find = join.right.Lookup(node.Task, TableView.PassedOn);
         private readonly StateCodec<TForeignKey> foreignKeys = new(join.foreignKeys, node.Name);
         private readonly StateCodec<TRight> rightRows = new(join.rightRows, node.Name);
         private readonly int partitions = node.Task.Host.PartitionCount(join.answerTopic);
         private readonly ByteWriter buffer = new();
+
+        /// <summary>Gets whether the store may have unfinished changes, as it may after a restoration.</summary>
+        public bool IsPaused { get; private set; } = true;
 
         public void TakeRequest(Message<ReadOnlyMemory<byte>, ReadOnlyMemory<byte>> message)
         {
@@ -184,15 +193,40 @@ internal sealed class ForeignKeyJoin<TKey, TLeft, TForeignKey, TRight, TResult>
             Answer(request, new SubscriptionAnswer(request.Hash, adds ? Serialize(row.Value) : null, onlyIfJoined), timeMs);
         }
 
-        public void Publish(Update<TForeignKey, TRight> update)
+        public void Publish(Update<TForeignKey, TRight> update) =>
+            TryPublish(foreignKeys.Write(update.Key).Memory, update.New, null, update.TimeMs);
+
+        public void Resume()
         {
-            byte[] prefix = Prefix(foreignKeys.Write(update.Key).Span).Span.ToArray();
-            ReadOnlyMemory<byte>? row = null;
-            foreach (StoredEntry entry in KeyValueLayout.ReadAll(store.Reader, prefix, prefix))
+            foreach (StoredEntry change in KeyValueLayout.ReadAll(store.Reader, Unfinished, Unfinished))
             {
-                var subscription = Subscription.Read(entry.Stored.Value);
-                Answer(subscription, new SubscriptionAnswer(subscription.Hash, row ??= Serialize(update.New)), update.TimeMs);
+                ReadOnlyMemory<byte> foreignKey = change.Key[Unfinished.Length..];
+                if (!TryPublish(foreignKey, find(foreignKeys.Read(foreignKey)).Value, change.Stored.Value.ToArray(), change.Stored.TimeMs))
+                    return;
+                store.Write(change.Key, NullableBytes.Null, change.Stored.TimeMs);
             }
+
+            IsPaused = false;
+        }
+
+        private bool TryPublish(ReadOnlyMemory<byte> foreignKey, Maybe<TRight> value, byte[]? from, long timeMs)
+        {
+            byte[] prefix = Prefix(foreignKey.Span).Span.ToArray();
+            ReadOnlyMemory<byte>? row = null;
+            foreach (StoredEntry entry in KeyValueLayout.ReadAll(store.Reader, prefix, from ?? prefix))
+            {
+                if (!node.Task.TrySpend())
+                {
+                    store.Write(buffer.Reset().Bytes(Unfinished).Bytes(foreignKey.Span).Memory, entry.Key, timeMs);
+                    IsPaused = true;
+                    return false;
+                }
+
+                var subscription = Subscription.Read(entry.Stored.Value);
+                Answer(subscription, new SubscriptionAnswer(subscription.Hash, row ??= Serialize(value)), timeMs);
+            }
+
+            return true;
         }
 
         private ReadOnlyMemory<byte>? Serialize(Maybe<TRight> row) =>

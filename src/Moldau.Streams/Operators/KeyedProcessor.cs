@@ -15,18 +15,26 @@ internal sealed record ProcessorDefinition<TKey, TState, TResult>(
 );
 
 /// <summary>Runs the delegates of a processor, each with the key, the state and the timers of its record or timer.</summary>
-internal sealed class KeyedProcessor<TKey, TState, TResult> : IWaitsForTime, IAlarm
+internal sealed class KeyedProcessor<TKey, TState, TResult> : IWaitsForTime, IAlarm, IPausable
 {
+    // The keys of timers begin with their kind.
+    private const byte BacklogTag = 0x80;
+
     private readonly Node node;
     private readonly ProcessorDefinition<TKey, TState, TResult> definition;
     private readonly Outlet<Message<TKey, TResult>> output;
     private readonly ProcessorContext<TKey, TState, TResult> context;
     private readonly RowCache<TKey, TState> rows;
     private readonly StateCodec<TKey> keys;
+    private readonly LoggedStore? timerStore;
     private readonly TimerQueue[]? timers;
     private readonly Mark clock = new(-1);
     private readonly IdleAlarm? idle;
     private (TKey Key, long TimeMs, TimerKind? Timer)? current;
+    private Backlog? backlog;
+
+    // The wall time up to which timers are being fired. Records go on after them, also if later ones are due by then.
+    private long ringingUntilMs = -1;
 
     public KeyedProcessor(Node node, ProcessorDefinition<TKey, TState, TResult> definition, Outlet<Message<TKey, TResult>> output)
     {
@@ -36,11 +44,12 @@ internal sealed class KeyedProcessor<TKey, TState, TResult> : IWaitsForTime, IAl
         keys = definition.States.NewKeyCodec();
         if (definition.Timers is null)
             return;
-        var store = new LoggedStore(node.Task, definition.Timers);
-        timers = [new TimerQueue(store, TimerKind.EventTime), new TimerQueue(store, TimerKind.WallTime)];
+        timerStore = new LoggedStore(node.Task, definition.Timers);
+        timers = [new TimerQueue(timerStore, TimerKind.EventTime), new TimerQueue(timerStore, TimerKind.WallTime)];
         clock = node.Task.Memory.Clock(definition.States.Definition.Name);
         idle = IdleAlarm.Add(node.Task, clock, definition.IdleMs, this);
         node.Task.Alarms.Add(this);
+        node.Task.Pausables.Add(this);
     }
 
     public (TKey Key, long TimeMs, TimerKind? Timer) Current =>
@@ -52,40 +61,51 @@ internal sealed class KeyedProcessor<TKey, TState, TResult> : IWaitsForTime, IAl
 
     public long WakeMs => timers![(int)TimerKind.WallTime].DueMs;
 
+    public bool IsPaused => backlog!.Count > 0 || ringingUntilMs >= 0 || timers![(int)TimerKind.EventTime].DueMs <= clock.Value;
+
     /// <summary>Gets the time of results and changes. A timer of the wall clock must not move the clocks of the windows after it.</summary>
     private long EventTimeMs => Current.Timer == TimerKind.WallTime ? Math.Max(clock.Value, 0) : Current.TimeMs;
 
-    public void Receive<TValue>(Message<TKey, TValue> message, Action<TValue, ProcessorContext<TKey, TState, TResult>> onRecord)
+    /// <summary>Returns what takes the records.</summary>
+    /// <param name="onRecord">The delegate for records.</param>
+    /// <param name="serde">The serializer for records that wait behind timers at a commit; null if there is none.</param>
+    public Action<Message<TKey, TValue>> Connect<TValue>(Action<TValue, ProcessorContext<TKey, TState, TResult>> onRecord, BoundSerde<TValue>? serde)
     {
-        if (!message.Key.HasValue || !message.Value.HasValue)
+        StateCodec<TValue>? values = serde is null ? null : new(serde, node.Name);
+        if (timerStore is not null)
+            backlog = new Backlog(node, timerStore, static (key, number) => key.Byte(BacklogTag).Int32(number), TryFinishSaved);
+        return message =>
         {
-            node.Report(IncidentKind.NullKeyOrValue);
-            return;
-        }
+            if (!message.Key.HasValue || !message.Value.HasValue)
+                node.Report(IncidentKind.NullKeyOrValue);
+            else if (backlog?.Count > 0 || !TryProcess(message, onRecord))
+                backlog!.Add(Waiting(message, onRecord, values));
+        };
 
-        clock.Raise(message.TimeMs);
-        idle?.Reset();
-
-        // A timeout that has passed must fire before the record that would cancel it.
-        Fire(TimerKind.EventTime, message.TimeMs - 1);
-        current = (message.Key.Value, message.TimeMs, null);
-        try
-        {
-            onRecord(message.Value.Value, context);
-        }
-        finally
-        {
-            current = null;
-        }
-
-        Fire(TimerKind.EventTime, clock.Value);
+        bool TryFinishSaved(ByteReader saved, long timeMs) =>
+            values is null
+                ? throw new ProcessingException(node.Name, null, null, new InvalidOperationException($"a saved record needs a serializer for {typeof(TValue)}"))
+                : TryProcess(new Message<TKey, TValue>(keys.ReadOrNull(saved.Sized()), values.ReadOrNull(saved.Sized()), timeMs), onRecord);
     }
 
     public void Ring()
     {
-        Fire(TimerKind.WallTime, WallTimeMs);
-        Fire(TimerKind.EventTime, clock.Value);
-        idle?.Review();
+        ringingUntilMs = WallTimeMs;
+        Resume();
+    }
+
+    public void Resume()
+    {
+        if (ringingUntilMs >= 0)
+        {
+            if (!Fire(TimerKind.WallTime, ringingUntilMs))
+                return;
+            ringingUntilMs = -1;
+            idle?.Review();
+        }
+
+        if (backlog!.Resume())
+            Fire(TimerKind.EventTime, clock.Value);
     }
 
     public long? CatchUp()
@@ -142,13 +162,44 @@ internal sealed class KeyedProcessor<TKey, TState, TResult> : IWaitsForTime, IAl
             new InvalidOperationException("timers need a delegate: pass 'onTimer' to Process")
         );
 
-    private void Fire(TimerKind kind, long untilMs)
+    private WaitingRecord Waiting<TValue>(Message<TKey, TValue> message, Action<TValue, ProcessorContext<TKey, TState, TResult>> onRecord, StateCodec<TValue>? values) =>
+        new(
+            message.TimeMs,
+            () => TryProcess(message, onRecord),
+            values is null ? null : target => target.Sized(keys.WriteOrNull(message.Key)).Sized(values.WriteOrNull(message.Value))
+        );
+
+    /// <summary>Processes a record, unless timers before it are left.</summary>
+    private bool TryProcess<TValue>(Message<TKey, TValue> message, Action<TValue, ProcessorContext<TKey, TState, TResult>> onRecord)
+    {
+        idle?.Reset();
+
+        // A timeout that has passed must fire before the record that would cancel it.
+        if (!Fire(TimerKind.EventTime, Math.Max(clock.Value, message.TimeMs - 1)))
+            return false;
+        clock.Raise(message.TimeMs);
+        current = (message.Key.Value, message.TimeMs, null);
+        try
+        {
+            onRecord(message.Value.Value, context);
+        }
+        finally
+        {
+            current = null;
+        }
+
+        Fire(TimerKind.EventTime, clock.Value);
+        return true;
+    }
+
+    /// <summary>Fires the timers up to a time. Returns false if the operator has to pause before the last one.</summary>
+    private bool Fire(TimerKind kind, long untilMs)
     {
         if (timers is null || timers[(int)kind].DueMs > untilMs)
-            return;
+            return true;
         Origin? record = node.Task.Capture();
         node.Task.Resume(null);
-        while (timers[(int)kind].Take(untilMs, Math.Max(clock.Value, 0)) is { } timer)
+        while (timers[(int)kind].Take(untilMs, Math.Max(clock.Value, 0), node.Task) is { } timer)
         {
             current = (keys.Read(timer.Key), timer.DueMs, kind);
             try
@@ -165,5 +216,6 @@ internal sealed class KeyedProcessor<TKey, TState, TResult> : IWaitsForTime, IAl
 
         current = null;
         node.Task.Resume(record);
+        return timers[(int)kind].DueMs > untilMs;
     }
 }

@@ -1,3 +1,4 @@
+using System.Buffers.Binary;
 using Moldau.Streams.Contract;
 using Moldau.Streams.Formats;
 using Moldau.Streams.Stores;
@@ -13,13 +14,17 @@ internal sealed record StreamDefinition<TKey, TValue>(Port<Message<TKey, TValue>
 /// Joins two streams in a window of time. Each side keeps its records for the other one. In left and outer joins a record without a partner
 /// also waits in <see cref="UnmatchedStore"/>, and is sent alone only when its window has closed (KAFKA-10847).
 /// </summary>
-internal sealed class StreamJoin<TKey, TLeft, TRight, TResult> : IWaitsForTime
+internal sealed class StreamJoin<TKey, TLeft, TRight, TResult> : IWaitsForTime, IPausable
 {
+    private const int PartnersPerPage = 64;
+
     private readonly Node node;
     private readonly JoinWindow window;
     private readonly Outlet<Message<TKey, TResult>> output;
     private readonly StateCodec<TKey> keys;
     private readonly Func<TLeft, TRight, TResult> joiner;
+    private readonly Func<TRight, TLeft, TResult> swapped;
+    private readonly Backlog backlog;
     private readonly Side<TLeft> left;
     private readonly Side<TRight> right;
     private readonly UnmatchedStore? unmatched;
@@ -32,6 +37,9 @@ internal sealed class StreamJoin<TKey, TLeft, TRight, TResult> : IWaitsForTime
         keys = join.Left.NewKeyCodec();
         left = new Side<TLeft>(node.Task, join.Left, true, join.Kind != JoinKind.Inner);
         right = new Side<TRight>(node.Task, join.Right, false, join.Kind == JoinKind.Outer);
+        swapped = (second, first) => joiner(first, second);
+        backlog = left.NewBacklog(node, TryFinishSaved);
+        node.Task.Pausables.Add(this);
         if (join.Unmatched is null)
         {
             clock = new Mark(-1);
@@ -42,6 +50,8 @@ internal sealed class StreamJoin<TKey, TLeft, TRight, TResult> : IWaitsForTime
         clock = node.Task.Memory.Clock(join.Unmatched.Name);
         idle = IdleAlarm.Add(node.Task, clock, join.IdleMs, this);
     }
+
+    public bool IsPaused => backlog.Count > 0 || unmatched?.DueMs <= clock.Value;
 
     /// <summary>Adds the step. Its stores have the names that Kafka Streams derives from the name of a join's stores.</summary>
     public static Port<Message<TKey, TResult>> Add(
@@ -78,23 +88,35 @@ internal sealed class StreamJoin<TKey, TLeft, TRight, TResult> : IWaitsForTime
         step.Wire = node =>
         {
             var self = new StreamJoin<TKey, TLeft, TRight, TResult>(node, join);
-            Func<TRight, TLeft, TResult> swapped = (second, first) => joiner(first, second);
             node.Listen(streams.Left.Port, message => self.Receive(message, self.left, self.right, joiner));
-            node.Listen(streams.Right.Port, message => self.Receive(message, self.right, self.left, swapped));
+            node.Listen(streams.Right.Port, message => self.Receive(message, self.right, self.left, self.swapped));
         };
         return join.Output;
     }
 
     public long? CatchUp()
     {
-        if (unmatched!.DueMs > clock.Value)
-            return unmatched.DueMs == long.MaxValue ? null : unmatched.DueMs;
+        TrySendClosed();
+        return unmatched!.DueMs == long.MaxValue ? null : unmatched.DueMs;
+    }
+
+    public void Resume()
+    {
+        if (backlog.Resume())
+            TrySendClosed();
+    }
+
+    /// <summary>Sends the records whose windows have closed without a partner. Returns false if the join has to pause before the last one.</summary>
+    private bool TrySendClosed()
+    {
+        if (unmatched is null || unmatched.DueMs > clock.Value)
+            return true;
         Origin? current = node.Task.Capture();
         node.Task.Resume(null);
-        foreach (UnmatchedRecord record in unmatched.TakeClosed(clock.Value))
+        foreach (UnmatchedRecord record in unmatched.TakeClosed(clock.Value, node.Task.TrySpend))
             SendAlone(record);
         node.Task.Resume(current);
-        return CatchUp();
+        return unmatched.DueMs > clock.Value;
     }
 
     private void SendAlone(UnmatchedRecord record)
@@ -119,40 +141,88 @@ internal sealed class StreamJoin<TKey, TLeft, TRight, TResult> : IWaitsForTime
 
     private void Receive<TOwn, TOther>(Message<TKey, TOwn> message, Side<TOwn> own, Side<TOther> other, Func<TOwn, TOther, TResult> join)
     {
+        if (backlog.Count > 0 || !TryProcess(message, own, other, join))
+            backlog.Add(Waiting(message, own, other, join));
+    }
+
+    private WaitingRecord Waiting<TOwn, TOther>(Message<TKey, TOwn> message, Side<TOwn> own, Side<TOther> other, Func<TOwn, TOther, TResult> join) =>
+        new(
+            message.TimeMs,
+            () => TryProcess(message, own, other, join),
+            target => target.Byte(own.IsLeft ? (byte)1 : (byte)0).Sized(keys.WriteOrNull(message.Key)).Sized(own.Values.WriteOrNull(message.Value))
+        );
+
+    private bool TryFinishSaved(ByteReader saved, long timeMs)
+    {
+        (bool isLeft, Maybe<TKey> key) = (saved.Byte() == 1, keys.ReadOrNull(saved.Sized()));
+        return isLeft
+            ? TryProcess(new Message<TKey, TLeft>(key, left.Values.ReadOrNull(saved.Sized()), timeMs), left, right, joiner)
+            : TryProcess(new Message<TKey, TRight>(key, right.Values.ReadOrNull(saved.Sized()), timeMs), right, left, swapped);
+    }
+
+    /// <summary>Processes a record, or continues with it. Returns false if the join has to pause.</summary>
+    private bool TryProcess<TOwn, TOther>(Message<TKey, TOwn> message, Side<TOwn> own, Side<TOther> other, Func<TOwn, TOther, TResult> join)
+    {
         clock.Raise(message.TimeMs);
         idle?.Reset();
-        if (unmatched is not null)
-            CatchUp();
+        if (!TrySendClosed())
+            return false;
         if (message.Key.HasValue && message.Value.HasValue)
-            Join(message, own, other, join);
-        else if (message.Value.HasValue && own.StandsAlone)
+            return TryJoin(message, own, other, join);
+        if (message.Value.HasValue && own.StandsAlone)
             output.Send(message.With(join(message.Value.Value, default!)));
         else
             node.Report(IncidentKind.NullKeyOrValue);
+        return true;
     }
 
-    private void Join<TOwn, TOther>(Message<TKey, TOwn> message, Side<TOwn> own, Side<TOther> other, Func<TOwn, TOther, TResult> join)
+    private bool TryJoin<TOwn, TOther>(Message<TKey, TOwn> message, Side<TOwn> own, Side<TOther> other, Func<TOwn, TOther, TResult> join)
     {
         ByteWriter key = keys.Write(message.Key.Value);
         ByteWriter value = own.Values.Write(message.Value.Value);
         long fromMs = message.TimeMs - (own.IsLeft ? window.BeforeMs : window.AfterMs);
         long toMs = message.TimeMs + (own.IsLeft ? window.AfterMs : window.BeforeMs);
-        if (!own.TryKeep(key, value.Memory, message.TimeMs))
+        (long TimeMs, int Number)? next = backlog.Progress;
+        backlog.Progress = null;
+        if (next is null && !own.TryKeep(key, value.Memory, message.TimeMs))
             node.Report(IncidentKind.Late);
-        List<(long TimeMs, TOther Value)> partners = other.Find(key.Span, fromMs, toMs);
-        foreach ((long timeMs, TOther partner) in partners)
-        {
-            if (other.StandsAlone)
-                unmatched!.Remove(other.IsLeft, key.Span, timeMs, message.TimeMs);
-            output.Send(new(message.Key, new(join(message.Value.Value, partner)), Math.Max(message.TimeMs, timeMs)));
-        }
-
-        if (partners.Count > 0 || !own.StandsAlone)
-            return;
+        var partners = other.Find(key.Span, next ?? (fromMs, 0), toMs);
+        if (partners.Count > 0 || next is not null || !own.StandsAlone)
+            return TrySendPairs(message, key.Span, toMs, partners, other, join);
         if (toMs < clock.Value)
             output.Send(message.With(join(message.Value.Value, default!)));
         else
             unmatched!.Add(own.IsLeft, key.Span, value.Span, message.TimeMs);
+        return true;
+    }
+
+    private bool TrySendPairs<TOwn, TOther>(
+        Message<TKey, TOwn> message,
+        ReadOnlySpan<byte> key,
+        long toMs,
+        List<(long TimeMs, int Number, TOther Value)> partners,
+        Side<TOther> other,
+        Func<TOwn, TOther, TResult> join
+    )
+    {
+        for (int i = 0; i < partners.Count; i++)
+        {
+            // The entry behind a page is the first of the next one.
+            if (i == PartnersPerPage)
+                (partners, i) = (other.Find(key, (partners[i].TimeMs, partners[i].Number), toMs), 0);
+            (long timeMs, int number, TOther partner) = partners[i];
+            if (!node.Task.TrySpend())
+            {
+                backlog.Progress = (timeMs, number);
+                return false;
+            }
+
+            if (other.StandsAlone)
+                unmatched!.Remove(other.IsLeft, key, timeMs, message.TimeMs);
+            output.Send(new(message.Key, new(join(message.Value.Value, partner)), Math.Max(message.TimeMs, timeMs)));
+        }
+
+        return true;
     }
 
     private sealed record Definition(
@@ -175,7 +245,7 @@ internal sealed class StreamJoin<TKey, TLeft, TRight, TResult> : IWaitsForTime
 
         // Tells records with the same key and time apart. It is committed, or a restart would overwrite some.
         private readonly Mark sequence = task.Memory.Open($"n:{typed.Definition.Name}", task.Memory.InheritedTimeMs < 0 ? 0 : 1 << 30);
-        private readonly List<(long TimeMs, T Value)> found = [];
+        private readonly List<(long TimeMs, int Number, T Value)> found = [];
 
         public StateCodec<T> Values { get; } = typed.NewValueCodec();
 
@@ -200,16 +270,23 @@ internal sealed class StreamJoin<TKey, TLeft, TRight, TResult> : IWaitsForTime
             return true;
         }
 
-        /// <summary>Returns the records of a key between two times, in a list that the next call reuses.</summary>
-        public List<(long TimeMs, T Value)> Find(ReadOnlySpan<byte> key, long fromMs, long toMs)
+        /// <summary>Returns a backlog that is saved under the empty key, just after the clock: no search reaches that time.</summary>
+        public Backlog NewBacklog(Node node, Func<ByteReader, long, bool> tryFinishSaved) =>
+            new(node, store, (key, number) => key.Int64(clock.Value + 1).Int32(number), tryFinishSaved);
+
+        /// <summary>Returns a page of the records of a key up to a time, and one more, in a list that the next call reuses.</summary>
+        public List<(long TimeMs, int Number, T Value)> Find(ReadOnlySpan<byte> key, (long TimeMs, int Number) from, long toMs)
         {
             found.Clear();
             layout.ReadKey(
                 store.Reader,
                 key,
-                (Math.Max(fromMs, RetainedFromMs), Math.Min(toMs, clock.Value)),
+                (Math.Max(from.TimeMs, RetainedFromMs), Math.Min(toMs, clock.Value)),
                 this,
-                static (side, entry, stored) => side.found.Add((side.layout.TimeOf(entry.Span), side.Values.Read(stored.Value)))
+                static (side, entry, stored) =>
+                    side.found.Add((side.layout.TimeOf(entry.Span), BinaryPrimitives.ReadInt32BigEndian(entry.Span[^sizeof(int)..]), side.Values.Read(stored.Value))),
+                from.TimeMs < RetainedFromMs ? 0 : from.Number,
+                PartnersPerPage + 1
             );
             return found;
         }

@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using Moldau.Protocol.Batches;
 using Moldau.Streams.Formats;
 using Moldau.Streams.Stores;
+using Moldau.Streams.Tasks;
 
 namespace Moldau.Streams.Operators;
 
@@ -33,10 +34,10 @@ internal sealed class TimerQueue
             store.Write(buffer.Memory, NullableBytes.Null, nowMs);
     }
 
-    /// <summary>Removes the first timer up to a time. One at a time, because its callback may set and cancel others.</summary>
-    public (ReadOnlyMemory<byte> Key, long DueMs)? Take(long untilMs, long nowMs)
+    /// <summary>Removes the first timer up to a time, if the task has room for it. One at a time, because its callback may set and cancel others.</summary>
+    public (ReadOnlyMemory<byte> Key, long DueMs)? Take(long untilMs, long nowMs, TaskContext task)
     {
-        if (DueMs > untilMs || First() is not { } entry || DueMs > untilMs)
+        if (DueMs > untilMs || First() is not { } entry || DueMs > untilMs || !task.TrySpend())
             return null;
         store.Write(entry.Key, NullableBytes.Null, nowMs);
         return (entry.Key[(1 + sizeof(long))..], DueMs);

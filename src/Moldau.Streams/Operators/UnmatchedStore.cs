@@ -45,7 +45,9 @@ internal sealed class UnmatchedStore(LoggedStore store, JoinWindow window)
     }
 
     /// <summary>Removes and returns the records whose windows have closed, by time. The two sides can have different lengths (KAFKA-15417).</summary>
-    public IEnumerable<UnmatchedRecord> TakeClosed(long clockMs)
+    /// <param name="clockMs">The clock of the join.</param>
+    /// <param name="mayTake">Asked before each entry. After a refusal the rest stays due.</param>
+    public IEnumerable<UnmatchedRecord> TakeClosed(long clockMs, Func<bool> mayTake)
     {
         bool[] searching = [DueOf(0, earliest[0]) <= clockMs, DueOf(1, earliest[1]) <= clockMs];
         long fromMs = long.MaxValue;
@@ -64,6 +66,12 @@ internal sealed class UnmatchedStore(LoggedStore store, JoinWindow window)
                 yield break;
             if (!searching[side])
                 continue;
+            if (!mayTake())
+            {
+                (earliest[0], earliest[1]) = (searching[0] ? timeMs : earliest[0], searching[1] ? timeMs : earliest[1]);
+                yield break;
+            }
+
             store.Write(entry.Key, NullableBytes.Null, clockMs);
             for (ReadOnlyMemory<byte> rest = entry.Stored.Value[ListHeadBytes..]; !rest.IsEmpty; )
             {

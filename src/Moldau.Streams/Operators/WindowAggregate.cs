@@ -98,7 +98,7 @@ internal abstract class WindowAggregate<TKey, TValue, TResult> : ICache, IWaitsF
     {
         for (int left = FinalsPerFlush; closing is not null || BeginClosing(); left--)
         {
-            if (left == 0 || Node.Task.FullOperators > 0)
+            if (left == 0 || Node.Task.FullOperators > 0 || Node.Task.IsCrowded)
             {
                 Node.Task.HasMoreToFlush = true;
                 return;

@@ -74,22 +74,31 @@ internal sealed class WindowLayout(WindowOrder order, bool isSession, long reten
     }
 
     /// <summary>Passes the entries of a key between two times, both inclusive, to a reader that must not call the store.</summary>
+    /// <param name="store">The store.</param>
+    /// <param name="key">The key.</param>
+    /// <param name="range">The times.</param>
+    /// <param name="state">What the reader needs.</param>
+    /// <param name="read">The reader.</param>
+    /// <param name="fromNumber">The lowest sequence number at the first time.</param>
+    /// <param name="entriesMax">The number of entries after which it stops.</param>
     public void ReadKey<TState>(
         IOrderedReader store,
         ReadOnlySpan<byte> key,
         (long FromMs, long ToMs) range,
         TState state,
-        Action<TState, ReadOnlyMemory<byte>, StoredValue> read
+        Action<TState, ReadOnlyMemory<byte>, StoredValue> read,
+        int fromNumber = 0,
+        int entriesMax = int.MaxValue
     )
     {
         long fromMs = Math.Max(range.FromMs, 0);
-        for (long segment = fromMs / SegmentMs; fromMs <= range.ToMs && segment <= range.ToMs / SegmentMs; segment++)
+        for (long segment = fromMs / SegmentMs; entriesMax > 0 && fromMs <= range.ToMs && segment <= range.ToMs / SegmentMs; segment++)
         {
-            ByteWriter bounds = WriteByKey(Scratch, segment, key).Int64(fromMs);
+            ByteWriter bounds = WriteByKey(Scratch, segment, key).Int64(fromMs).Int32(fromNumber);
             int split = bounds.Length;
             WriteByKey(bounds, segment, key).Int64(range.ToMs + 1);
             using IStoreCursor cursor = store.Scan(bounds.Span[..split], bounds.Span[split..]);
-            while (cursor.MoveNext())
+            for (; entriesMax > 0 && cursor.MoveNext(); entriesMax--)
                 read(state, cursor.Key, new StoredValue(cursor.Value));
         }
     }

@@ -8,11 +8,15 @@ namespace Moldau.Streams.Tasks;
 /// <summary>Takes the records of its partitions in the order of their times, and passes each through the operators, depth first.</summary>
 internal sealed class StreamTask : IStreamTask
 {
+    // Bounds how long a commit works off waiting records, which is cheaper than to save them.
+    private const int PartsPerCommit = 64;
+
     private readonly TaskPlan plan;
     private readonly ITaskHost host;
     private readonly TaskContext task;
     private readonly SourceQueue[] sources;
     private readonly long cacheBytesMax;
+    private int partsOfCommit;
 
     public StreamTask(Topology topology, TaskPlan plan, TaskStart start, ITaskHost host)
     {
@@ -41,7 +45,7 @@ internal sealed class StreamTask : IStreamTask
 
     public int RunningCalls => task.RunningCalls;
 
-    public long NextWakeMs => task.Alarms.Count == 0 ? long.MaxValue : task.Alarms.Min(static alarm => alarm.WakeMs);
+    public long NextWakeMs => task.Alarms.Count == 0 || task.IsPaused ? long.MaxValue : task.Alarms.Min(static alarm => alarm.WakeMs);
 
     public bool AwaitsConfirmation => task.Alarms.Exists(static alarm => alarm is IdleAlarm { AwaitsConfirmation: true });
 
@@ -69,8 +73,10 @@ internal sealed class StreamTask : IStreamTask
 
     public int Process(int recordsMax)
     {
+        if (task.FullOperators == 0 && task.IsPaused)
+            ResumeOperators();
         int processed = 0;
-        for (; processed < recordsMax && task.FullOperators == 0 && Choose() is { } source; processed++)
+        for (; processed < recordsMax && task.FullOperators == 0 && !task.IsPaused && Choose() is { } source; processed++)
         {
             task.NeedsCommit = true;
             source.ProcessFirst(host);
@@ -78,7 +84,7 @@ internal sealed class StreamTask : IStreamTask
             EndStep();
         }
 
-        return processed;
+        return task.FullOperators == 0 && task.IsPaused ? recordsMax : processed;
     }
 
     public void AdvanceWallTime(long nowMs)
@@ -86,7 +92,7 @@ internal sealed class StreamTask : IStreamTask
         task.WallTimeMs = nowMs;
         foreach (IAlarm alarm in task.Alarms)
         {
-            if (alarm.WakeMs > nowMs)
+            if (alarm.WakeMs > nowMs || task.IsPaused)
                 continue;
             alarm.Ring();
             EndStep();
@@ -103,15 +109,30 @@ internal sealed class StreamTask : IStreamTask
     public bool Flush()
     {
         // The results of running calls would change the caches again.
-        if (task.RunningCalls == 0)
-            FlushCaches();
-        return task.RunningCalls == 0 && !task.HasMoreToFlush;
+        if (task.RunningCalls > 0)
+            return false;
+        FlushCaches();
+        task.EndStep();
+        if (task.RunningCalls > 0)
+            return false;
+        bool worksOff = task.IsCrowded && (task.HasMoreToFlush || partsOfCommit++ < PartsPerCommit);
+        if (worksOff || !task.Backlogs.TrueForAll(static backlog => backlog.CanSave))
+        {
+            ResumeOperators();
+            return false;
+        }
+
+        if (task.HasMoreToFlush)
+            return false;
+        foreach (Backlog backlog in task.Backlogs)
+            backlog.Save();
+        return true;
     }
 
     public IReadOnlyList<TaskOffset> TakeOffsets()
     {
         Invariant.That(task.RunningCalls == 0 && !task.HasMoreToFlush);
-        task.NeedsCommit = false;
+        (task.NeedsCommit, partsOfCommit) = (false, 0);
         return
         [
             .. from source in sources
@@ -150,9 +171,23 @@ internal sealed class StreamTask : IStreamTask
         return earliest;
     }
 
+    /// <summary>Resumes the paused operators for one step, the last one first, so that records do not pile up at it.</summary>
+    private void ResumeOperators()
+    {
+        task.EndStep();
+        while (task.Pausables.FindLast(static each => each.IsPaused) is { } last)
+        {
+            last.Resume();
+            if (last.IsPaused)
+                break;
+        }
+
+        EndStep();
+    }
+
     private void EndStep()
     {
-        task.Resume(null);
+        task.EndStep();
         if (task.CachedBytes >= cacheBytesMax)
             FlushCaches();
     }

@@ -24,18 +24,17 @@ internal abstract class OperatorCall : AsyncCall
     public abstract void Finish();
 }
 
-/// <summary>An input record whose results are passed on later.</summary>
-internal sealed record Origin(ConsumedRecord Record, ReadOnlyMemory<RecordHeader> Headers);
-
 /// <summary>What the operators of a task share: the current record, the clocks, the host, and the handling of failures.</summary>
 internal sealed class TaskContext(Topology topology, TaskStart start, ITaskHost host, TaskMemory memory)
 {
     private const int MessageCharsMax = 1000;
+    private const int WaitingRecordsMax = 16;
 
     private readonly Dictionary<object, object> shared = new(ReferenceEqualityComparer.Instance);
     private ConsumedRecord record;
     private bool hasRecord;
     private Origin? captured;
+    private int spent;
 
     public TaskId Id => start.Id;
 
@@ -51,6 +50,16 @@ internal sealed class TaskContext(Topology topology, TaskStart start, ITaskHost 
     public List<ICache> Caches { get; } = [];
 
     public List<IAlarm> Alarms { get; } = [];
+
+    /// <summary>Gets the operators that can pause, in the order of their steps.</summary>
+    public List<IPausable> Pausables { get; } = [];
+
+    public List<Backlog> Backlogs { get; } = [];
+
+    public bool IsPaused => Pausables.Count > 0 && Pausables.Exists(static each => each.IsPaused);
+
+    /// <summary>Gets whether more records wait at a paused operator than a commit should save.</summary>
+    public bool IsCrowded => Backlogs.Exists(static backlog => backlog.Count > WaitingRecordsMax);
 
     public bool IsCaching { get; } = start.CacheBytes > 0;
 
@@ -72,7 +81,7 @@ internal sealed class TaskContext(Topology topology, TaskStart start, ITaskHost 
     public int FullOperators { get; set; }
 
     /// <summary>Gets whether all records that the consumer knows of are processed.</summary>
-    public bool IsCaughtUp => RunningCalls == 0 && Sources.TrueForAll(static source => source is { IsAtEnd: true, Count: 0 });
+    public bool IsCaughtUp => RunningCalls == 0 && !IsPaused && Sources.TrueForAll(static source => source is { IsAtEnd: true, Count: 0 });
 
     /// <summary>Gets or sets the wall time up to which the brokers have confirmed that the task has got all its records.</summary>
     public long ReadUntilMs { get; set; } = -1;
@@ -115,6 +124,22 @@ internal sealed class TaskContext(Topology topology, TaskStart start, ITaskHost 
     /// <summary>Makes a captured record the current one, or none.</summary>
     public void Resume(Origin? origin) =>
         (record, hasRecord, captured, Headers) = (origin?.Record ?? default, origin is not null, origin, origin?.Headers ?? default);
+
+    /// <summary>Counts a result of an <see cref="IPausable"/>. Returns false if this step has had enough, or calls have to end first.</summary>
+    public bool TrySpend()
+    {
+        if (spent >= start.ResultsPerStep || FullOperators > 0)
+            return false;
+        spent++;
+        return true;
+    }
+
+    /// <summary>Ends the work for a record, a call, an alarm or a flush.</summary>
+    public void EndStep()
+    {
+        Resume(null);
+        spent = 0;
+    }
 
     public void Start(OperatorCall call)
     {

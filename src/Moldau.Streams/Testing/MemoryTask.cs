@@ -42,6 +42,7 @@ internal sealed class MemoryTask : ITaskHost
         var start = new TaskStart(id, committed, application.NowMs)
         {
             CacheBytes = application.Options.CacheBytes,
+            ResultsPerStep = application.Options.ResultsPerStep,
             ChecksFutureTimes = application.Options.Start is not null,
         };
         Core = application.Topology.CreateTask(start, this);

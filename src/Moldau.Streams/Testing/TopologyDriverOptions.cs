@@ -19,4 +19,6 @@ public sealed record TopologyDriverOptions
     public IServiceProvider? Services { get; init; }
 
     internal long CacheBytes { get; init; }
+
+    internal int ResultsPerStep { get; init; } = 1024;
 }

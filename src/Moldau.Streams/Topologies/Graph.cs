@@ -97,6 +97,24 @@ internal sealed class Graph(string applicationId, SerdeSet serdes)
         return bound;
     }
 
+    /// <summary>Returns a function that has, once the topology is built, the serializer for values in a store, or null if there is none.</summary>
+    public Func<BoundSerde<T>?> BindIfKnown<T>(SerdeChoice<T> choice, StoreDefinition store)
+    {
+        BoundSerde<T>? bound = new(choice, new SerializationContext(store.Topic, RecordPart.Value), isInternal: true);
+        bindings.Add(() =>
+        {
+            try
+            {
+                bound?.Resolve(serdes);
+            }
+            catch (TopologyException)
+            {
+                bound = null;
+            }
+        });
+        return () => bound;
+    }
+
     public StoreDefinition Store(string name, StoreLayout layout, string shape, string? globalTopic = null)
     {
         CheckOpen();
