@@ -44,6 +44,8 @@ internal sealed class BrokerFetcher(BrokerEndpoint broker, Cluster cluster, int 
             Uuid topicId = known.Topic(partition.Partition.Topic)?.Id ?? Uuid.Zero;
             (long offset, int epoch) = partition.NextFetch;
             wanted[partition.Partition] = new FetchPosition(topicId, offset, epoch, metadata?.LeaderEpoch ?? -1, options.PartitionBytesMax);
+            if (partition.HighWatermark < 0)
+                session.Require(partition.Partition);
             requested[partition.Partition] = (partition, partition.Revision);
         }
 

@@ -41,6 +41,16 @@ internal sealed class FetchSession
         known = wanted;
     }
 
+    /// <summary>
+    /// Makes the next response contain a partition. The broker leaves out one that has not changed, also if the consumer has dropped what it
+    /// knew of it, as after a new assignment.
+    /// </summary>
+    public void Require(TopicPartition partition)
+    {
+        if (known.ContainsKey(partition))
+            Restart();
+    }
+
     /// <summary>Updates the session from a response.</summary>
     /// <returns>Whether the response has no error and its partitions can be read.</returns>
     public bool Handle(FetchResponse response)
