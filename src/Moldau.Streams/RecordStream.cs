@@ -168,7 +168,10 @@ public sealed class RecordStream<TKey, TValue>
         return name is null ? keyed : keyed.Repartition(name);
     }
 
-    /// <summary>Brings the records to the partitions of their keys, through an internal topic.</summary>
+    /// <summary>
+    /// Brings the records to the partitions of their keys, through an internal topic. Drops records without a key, unless a left or outer join of
+    /// a stream follows.
+    /// </summary>
     /// <param name="name">The name of the topic, between the name of the application and <c>-repartition</c>.</param>
     /// <param name="partitions">Its partitions; by default those of the topics that it is joined with, or else of its input.</param>
     public RecordStream<TKey, TValue> Repartition(string name, int? partitions = null)
@@ -361,6 +364,7 @@ public sealed class RecordStream<TKey, TValue>
         var joined = LookupJoin.Add(input, kind, static message => message.Key, task => table.Lookup(task, TableView.Latest), joiner);
         joined.Step.Reads.Add(table.Step);
         joined.Step.JoinsKeys = true;
+        joined.Step.TakesNullKeys = kind == JoinKind.Left;
         stream.Keys.AgreeWith(table.Keys);
         return With(joined);
     }
@@ -380,6 +384,7 @@ public sealed class RecordStream<TKey, TValue>
             table.Lookup,
             joiner
         );
+        joined.Step.TakesNullKeys = kind == JoinKind.Left;
         joined.Step.GlobalReads.Add(table.Store.Definition);
         return With(joined);
     }

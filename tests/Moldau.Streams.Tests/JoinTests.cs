@@ -28,6 +28,32 @@ public sealed class JoinTests
     }
 
     [Fact]
+    public async Task A_record_without_a_key_is_repartitioned_only_for_a_left_join_as_in_Kafka_Streams()
+    {
+        TopologyDriver driver = Drive(app =>
+        {
+            var input = app.Stream<string, string>("in");
+            input.Repartition("plain").To("out");
+            input.Repartition("first").Repartition("second").LeftJoin(app.Table<string, string>("rows"), (a, b) => $"{a}+{b}").To("out");
+        });
+        await driver.SendAsync("in ~ x");
+        Assert.Equal(["~ x+"], await driver.TakeAsync());
+        Assert.Equal(["NullKeyOrValue in 'sink app-plain-repartition': in-0, offset 0"], driver.Warnings);
+    }
+
+    [Fact]
+    public async Task A_tombstone_expires_the_records_of_its_side_as_in_Kafka_Streams()
+    {
+        TopologyDriver driver = Drive(app =>
+            app.Stream<string, string>("l")
+                .Join(app.Stream<string, string>("r"), Windows.Within(Seconds(6), default), (a, b) => a + b, "j")
+                .To("out")
+        );
+        await driver.SendAsync("r a 1 27", "r a 2 30", "r b ~ 41", "l a x 33");
+        Assert.Equal(["a x2"], await driver.TakeAsync());
+    }
+
+    [Fact]
     public async Task Records_with_the_same_key_and_time_are_kept_apart_over_a_restart()
     {
         TopologyDriver driver = Outer(Windows.Within(Seconds(10), default));

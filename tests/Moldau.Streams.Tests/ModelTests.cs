@@ -4,7 +4,7 @@ using Moldau.Streams.Testing;
 namespace Moldau.Streams.Tests;
 
 /// <summary>
-/// Compares applications with LINQ over their whole input. A seed chooses the records, the partitions and the size of the caches, and the order
+/// Compares applications with LINQ over their whole input. A seed chooses the records, the partitions, the sizes of caches and steps, and the order
 /// in which tasks poll, process, end calls, commit and crash.
 /// </summary>
 public sealed class ModelTests
@@ -224,7 +224,12 @@ public sealed class ModelTests
             int partitions = random.Next(1, 4);
             TopologyDriver driver = Drive(
                 define,
-                new() { Partitions = partitions, CacheBytes = random.GetItems<long>([0, 1500, 1 << 20], 1)[0] }
+                new()
+                {
+                    Partitions = partitions,
+                    CacheBytes = random.GetItems<long>([0, 1500, 1 << 20], 1)[0],
+                    ResultsPerStep = random.GetItems([1, 2, 1024], 1)[0],
+                }
             );
             MemoryApplication application = driver.Application;
             foreach (Input input in Inputs)

@@ -96,7 +96,11 @@ internal sealed class ActiveTask : ITaskHost
         if (origin!.Committed.Count == 0 && Kept.Stores.Any(static store => !store.Disk.IsEmpty))
             context.Logger.StateWithoutOffsets(context.ApplicationId, Id);
         Stores = [.. Kept.Stores.Select(static store => new TaskStore(store))];
-        var start = new TaskStart(Id, origin.Committed, context.WallTimeMs) { CacheBytes = thread.Session.TaskCacheBytes, ResultsPerStep = context.Memory.ResultsPerStep };
+        var start = new TaskStart(Id, origin.Committed, context.WallTimeMs)
+        {
+            CacheBytes = thread.Session.TaskCacheBytes,
+            ResultsPerStep = context.Memory.ResultsPerStep,
+        };
         Core = context.Topology.CreateTask(start, this);
         foreach (TopicPartition partition in Partitions)
         {

@@ -161,7 +161,8 @@ internal sealed class ForeignKeyJoin<TKey, TLeft, TForeignKey, TRight, TResult>
     /// Keeps the subscriptions under the length of the foreign key, the foreign key, and the key of the row. A change that has not reached all
     /// subscribers yet is kept under the length -1 and its foreign key, with the next subscription.
     /// </summary>
-    private sealed class ForeignSide(ForeignKeyJoin<TKey, TLeft, TForeignKey, TRight, TResult> join, Node node, StoreDefinition definition) : IPausable
+    private sealed class ForeignSide(ForeignKeyJoin<TKey, TLeft, TForeignKey, TRight, TResult> join, Node node, StoreDefinition definition)
+        : IPausable
     {
         private static readonly byte[] Unfinished = [0xff, 0xff, 0xff, 0xff];
 

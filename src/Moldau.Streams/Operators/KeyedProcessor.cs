@@ -69,7 +69,10 @@ internal sealed class KeyedProcessor<TKey, TState, TResult> : IWaitsForTime, IAl
     /// <summary>Returns what takes the records.</summary>
     /// <param name="onRecord">The delegate for records.</param>
     /// <param name="serde">The serializer for records that wait behind timers at a commit; null if there is none.</param>
-    public Action<Message<TKey, TValue>> Connect<TValue>(Action<TValue, ProcessorContext<TKey, TState, TResult>> onRecord, BoundSerde<TValue>? serde)
+    public Action<Message<TKey, TValue>> Connect<TValue>(
+        Action<TValue, ProcessorContext<TKey, TState, TResult>> onRecord,
+        BoundSerde<TValue>? serde
+    )
     {
         StateCodec<TValue>? values = serde is null ? null : new(serde, node.Name);
         if (timerStore is not null)
@@ -84,7 +87,12 @@ internal sealed class KeyedProcessor<TKey, TState, TResult> : IWaitsForTime, IAl
 
         bool TryFinishSaved(ByteReader saved, long timeMs) =>
             values is null
-                ? throw new ProcessingException(node.Name, null, null, new InvalidOperationException($"a saved record needs a serializer for {typeof(TValue)}"))
+                ? throw new ProcessingException(
+                    node.Name,
+                    null,
+                    null,
+                    new InvalidOperationException($"a saved record needs a serializer for {typeof(TValue)}")
+                )
                 : TryProcess(new Message<TKey, TValue>(keys.ReadOrNull(saved.Sized()), values.ReadOrNull(saved.Sized()), timeMs), onRecord);
     }
 
@@ -162,7 +170,11 @@ internal sealed class KeyedProcessor<TKey, TState, TResult> : IWaitsForTime, IAl
             new InvalidOperationException("timers need a delegate: pass 'onTimer' to Process")
         );
 
-    private WaitingRecord Waiting<TValue>(Message<TKey, TValue> message, Action<TValue, ProcessorContext<TKey, TState, TResult>> onRecord, StateCodec<TValue>? values) =>
+    private WaitingRecord Waiting<TValue>(
+        Message<TKey, TValue> message,
+        Action<TValue, ProcessorContext<TKey, TState, TResult>> onRecord,
+        StateCodec<TValue>? values
+    ) =>
         new(
             message.TimeMs,
             () => TryProcess(message, onRecord),

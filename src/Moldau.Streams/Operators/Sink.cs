@@ -1,11 +1,12 @@
 using Moldau.Protocol.Batches;
+using Moldau.Streams.Contract;
 using Moldau.Streams.Formats;
 using Moldau.Streams.Tasks;
 
 namespace Moldau.Streams.Operators;
 
 /// <summary>Serializes records for a topic. While a serializer asks its registry, later records wait, and the task takes no new ones.</summary>
-internal sealed class Sink<TKey, TValue>(Node node, BoundSerde<TKey> keys, BoundSerde<TValue> values)
+internal sealed class Sink<TKey, TValue>(Node node, BoundSerde<TKey> keys, BoundSerde<TValue> values, bool needsKeys)
 {
     private readonly TaskContext task = node.Task;
     private readonly string topic = keys.Place.Topic;
@@ -15,7 +16,9 @@ internal sealed class Sink<TKey, TValue>(Node node, BoundSerde<TKey> keys, Bound
 
     public void Receive(Message<TKey, TValue> message)
     {
-        if (waiting.Count == 0 && Prepare(message))
+        if (needsKeys && !message.Key.HasValue)
+            node.Report(IncidentKind.NullKeyOrValue);
+        else if (waiting.Count == 0 && Prepare(message))
             Write(message);
         else
             waiting.Enqueue((message, task.Capture()));

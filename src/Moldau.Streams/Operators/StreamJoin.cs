@@ -65,6 +65,7 @@ internal sealed class StreamJoin<TKey, TLeft, TRight, TResult> : IWaitsForTime, 
     {
         Graph graph = streams.Left.Port.Graph;
         Step step = graph.Add("join-streams", Graph.CheckName(name, "the name of a join"), streams.Left.Port.Step, streams.Right.Port.Step);
+        step.TakesNullKeys = kind != JoinKind.Inner;
         streams.Left.Keys.AgreeWith(streams.Right.Keys);
         var layout = new WindowLayout(WindowOrder.ByKey, isSession: false, window.RetentionMs);
         StoreDefinition own = graph.Store($"{name}{(kind == JoinKind.Outer ? "-outer" : "")}-this-join-store", layout, "records of a join");
@@ -145,11 +146,20 @@ internal sealed class StreamJoin<TKey, TLeft, TRight, TResult> : IWaitsForTime, 
             backlog.Add(Waiting(message, own, other, join));
     }
 
-    private WaitingRecord Waiting<TOwn, TOther>(Message<TKey, TOwn> message, Side<TOwn> own, Side<TOther> other, Func<TOwn, TOther, TResult> join) =>
+    private WaitingRecord Waiting<TOwn, TOther>(
+        Message<TKey, TOwn> message,
+        Side<TOwn> own,
+        Side<TOther> other,
+        Func<TOwn, TOther, TResult> join
+    ) =>
         new(
             message.TimeMs,
             () => TryProcess(message, own, other, join),
-            target => target.Byte(own.IsLeft ? (byte)1 : (byte)0).Sized(keys.WriteOrNull(message.Key)).Sized(own.Values.WriteOrNull(message.Value))
+            target =>
+                target
+                    .Byte(own.IsLeft ? (byte)1 : (byte)0)
+                    .Sized(keys.WriteOrNull(message.Key))
+                    .Sized(own.Values.WriteOrNull(message.Value))
         );
 
     private bool TryFinishSaved(ByteReader saved, long timeMs)
@@ -169,6 +179,8 @@ internal sealed class StreamJoin<TKey, TLeft, TRight, TResult> : IWaitsForTime, 
             return false;
         if (message.Key.HasValue && message.Value.HasValue)
             return TryJoin(message, own, other, join);
+        if (message.Key.HasValue)
+            own.SeeTombstone(message.TimeMs);
         if (message.Value.HasValue && own.StandsAlone)
             output.Send(message.With(join(message.Value.Value, default!)));
         else
@@ -256,6 +268,9 @@ internal sealed class StreamJoin<TKey, TLeft, TRight, TResult> : IWaitsForTime, 
 
         private long RetainedFromMs => clock.Value - layout.RetentionMs + 1;
 
+        /// <summary>Lets a tombstone expire older records. Kafka Streams passes it to the store of its side, whose time it moves.</summary>
+        public void SeeTombstone(long timeMs) => clock.Raise(timeMs);
+
         /// <summary>Stores a record, unless it has expired already.</summary>
         public bool TryKeep(ByteWriter key, ReadOnlyMemory<byte> value, long timeMs)
         {
@@ -284,7 +299,13 @@ internal sealed class StreamJoin<TKey, TLeft, TRight, TResult> : IWaitsForTime, 
                 (Math.Max(from.TimeMs, RetainedFromMs), Math.Min(toMs, clock.Value)),
                 this,
                 static (side, entry, stored) =>
-                    side.found.Add((side.layout.TimeOf(entry.Span), BinaryPrimitives.ReadInt32BigEndian(entry.Span[^sizeof(int)..]), side.Values.Read(stored.Value))),
+                    side.found.Add(
+                        (
+                            side.layout.TimeOf(entry.Span),
+                            BinaryPrimitives.ReadInt32BigEndian(entry.Span[^sizeof(int)..]),
+                            side.Values.Read(stored.Value)
+                        )
+                    ),
                 from.TimeMs < RetainedFromMs ? 0 : from.Number,
                 PartnersPerPage + 1
             );

@@ -28,7 +28,8 @@ internal sealed class IdleAlarm(TaskContext task, Mark clock, long idleMs, IWait
 
     public long WakeMs => AwaitsConfirmation ? long.MaxValue : DueMs;
 
-    public bool AwaitsConfirmation => quietSinceMs is not null && DueMs is var dueMs && dueMs <= task.WallTimeMs && dueMs > task.ReadUntilMs;
+    public bool AwaitsConfirmation =>
+        quietSinceMs is not null && DueMs is var dueMs && dueMs <= task.WallTimeMs && dueMs > task.ReadUntilMs;
 
     private long DueMs =>
         clock.Value < 0 || !task.IsCaughtUp ? long.MaxValue

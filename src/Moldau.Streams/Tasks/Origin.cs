@@ -12,7 +12,12 @@ internal sealed record Origin(ConsumedRecord Record, ReadOnlyMemory<RecordHeader
     public static Origin Read(ByteReader source)
     {
         var partition = new TopicPartition(Encoding.UTF8.GetString(source.Sized().Span), source.Int32());
-        (long offset, long timeMs, NullableBytes key, NullableBytes value) = (source.Int64(), source.Int64(), source.Sized(), source.Sized());
+        (long offset, long timeMs, NullableBytes key, NullableBytes value) = (
+            source.Int64(),
+            source.Int64(),
+            source.Sized(),
+            source.Sized()
+        );
         var headers = new RecordHeader[source.Int32()];
         for (int i = 0; i < headers.Length; i++)
             headers[i] = new RecordHeader(source.Sized().Memory, source.Sized());

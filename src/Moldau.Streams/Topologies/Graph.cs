@@ -187,7 +187,9 @@ internal sealed class Graph(string applicationId, SerdeSet serdes)
         BoundSerde<TKey> boundKeys = Bind(keys, topic, RecordPart.Key, isInternal);
         BoundSerde<TValue> boundValues = Bind(values, topic, RecordPart.Value, isInternal);
         step.SinkTopic = topic;
-        step.Wire = node => node.Listen(input, new Sink<TKey, TValue>(node, boundKeys, boundValues).Receive);
+        bool needsKeys = false;
+        bindings.Add(() => needsKeys = isInternal && !LeadsToOuterJoin(step, []));
+        step.Wire = node => node.Listen(input, new Sink<TKey, TValue>(node, boundKeys, boundValues, needsKeys).Receive);
     }
 
     /// <summary>Passes records through a new repartition topic.</summary>
@@ -200,5 +202,17 @@ internal sealed class Graph(string applicationId, SerdeSet serdes)
     {
         Sink(input, topic, keys, values);
         return Source(topic, keys, values);
+    }
+
+    /// <summary>Returns whether records of a step reach a join that takes null keys. Only then does Kafka Streams repartition such records.</summary>
+    private bool LeadsToOuterJoin(Step step, HashSet<Step> seen)
+    {
+        string? through = step.SinkTopic is { } topic && RepartitionNames.ContainsKey(topic) ? topic : null;
+        return step.TakesNullKeys
+            || Steps.Exists(next =>
+                (next.Inputs.Contains(step) || (through is not null && next.SourceTopic == through))
+                && seen.Add(next)
+                && LeadsToOuterJoin(next, seen)
+            );
     }
 }

@@ -28,6 +28,9 @@ internal sealed class Step(Graph graph, int id, string name, Step[] inputs)
     /// <summary>Gets or sets whether equal keys of all source topics before this step must be in one partition, although it has no store.</summary>
     public bool JoinsKeys { get; set; }
 
+    /// <summary>Gets or sets whether this is a left or outer join of a stream, which gives a result for a record without a key.</summary>
+    public bool TakesNullKeys { get; set; }
+
     /// <summary>Gets or sets whether this source step reads a topic that must be partitioned like another one.</summary>
     public bool IsCopartitioned { get; set; }
 

@@ -12,32 +12,51 @@ internal sealed class CaseGenerator(int seed)
 
     public IEnumerable<string> Generate()
     {
-        // Kafka Streams sends records without a partner up to one window later than they are due. Only a record beyond the grace could tell.
         bool isOuter = seed % 8 == 0;
         int graceMs = random.Next(12);
         if (isOuter)
-            Add("pair", Stream(0), Stream(0), Pick("left", "outer"), random.Next(1, 12), random.Next(1, 12), graceMs);
+            Add("pair", Add("stream"), Add("stream"), Pick("left", "outer"), random.Next(12), random.Next(12), graceMs);
         else
             _ = random.Next(3) == 0 ? Table(random.Next(1, 4)) : Stream(random.Next(1, 4));
 
         // RocksDB is the default of Kafka Streams, and takes ten times as long.
-        yield return $"case {seed} {(seed % 5 == 0 ? "RocksDB" : "InMemory")}{(isOuter ? " unordered" : "")}";
-        foreach (string line in operators)
-            yield return line;
+        return
+        [
+            $"case {seed} {(seed % 5 == 0 ? "RocksDB" : "InMemory")}",
+            .. operators,
+            .. isOuter ? OuterInputs(graceMs) : Inputs(),
+            "end",
+        ];
+    }
+
+    private IEnumerable<string> Inputs()
+    {
         int nowMs = Pick(0, 0, 40, 119_960);
         for (int i = 0; i < 30; i++)
-        {
-            nowMs += random.Next(5);
-            int timeMs = Math.Max(0, nowMs - (isOuter ? random.Next(graceMs + 1) : Pick(0, 0, random.Next(8), random.Next(30))));
-            string key = random.Next(15) == 0 ? "~" : $"k{random.Next(3)}";
-            string topic = Pick([.. topics]);
-            if (key != "~" || topic[0] != 'g')
-                yield return $"in {topic} {key} {(random.Next(8) == 0 ? '~' : (char)('a' + random.Next(26)))} {timeMs}";
-        }
+            yield return Input((nowMs += random.Next(5)) - Pick(0, 0, random.Next(8), random.Next(30)));
+    }
 
-        if (isOuter)
-            yield return $"in {topics[0]} last a {nowMs + 1000}";
-        yield return "end";
+    /// <summary>
+    /// Kafka Streams sends a record without a partner up to one window later than it is due, and a partner beyond the grace could still meet it.
+    /// So late records come only after a leap of time, which has made it send all earlier ones.
+    /// </summary>
+    private IEnumerable<string> OuterInputs(int graceMs)
+    {
+        int nowMs = Pick(0, 0, 40, 119_960);
+        for (int i = 0; i < 20; i++)
+            yield return Input((nowMs += random.Next(5)) - random.Next(graceMs + 1));
+        int earlierMs = nowMs;
+        yield return $"in {Pick([.. topics])} leap a {nowMs += 40}";
+        for (int i = 0; i < 20; i++)
+            yield return Input(random.Next(2) == 0 ? earlierMs - random.Next(30) : (nowMs += random.Next(5)) - random.Next(graceMs + 1));
+        yield return $"in {topics[0]} leap a {nowMs + 1000}";
+    }
+
+    private string Input(int timeMs)
+    {
+        string topic = Pick([.. topics]);
+        string key = random.Next(15) == 0 && topic[0] != 'g' ? "~" : $"k{random.Next(3)}";
+        return $"in {topic} {key} {(random.Next(8) == 0 ? '~' : (char)('a' + random.Next(26)))} {Math.Max(0, timeMs)}";
     }
 
     private T Pick<T>(params T[] choices) => choices[random.Next(choices.Length)];
@@ -46,7 +65,7 @@ internal sealed class CaseGenerator(int seed)
     {
         string id = $"n{operators.Count}";
         operators.Add($"op {id} {string.Join(' ', parts)}");
-        if (parts[0] is "stream" or "table" or "global")
+        if (parts[0] is "stream" or "timed" or "table" or "global")
             topics.Add(parts[0] is "global" ? $"g{id}" : id);
         return id;
     }
@@ -54,10 +73,10 @@ internal sealed class CaseGenerator(int seed)
     private string Stream(int depth)
     {
         int size = random.Next(1, 12);
-        return (depth == 0 ? -1 : random.Next(11)) switch
+        return (depth == 0 ? -1 : random.Next(12)) switch
         {
-            -1 => Add("stream"),
-            0 or 1 => Add(Pick("where", "select", "many", "key", "branch"), Stream(depth - 1)),
+            -1 => Add(random.Next(8) == 0 ? "timed" : "stream"),
+            0 or 1 or 11 => Add(Pick("where", "select", "many", "key", "rekey", "branch", "peek", "process"), Stream(depth - 1)),
             2 => Add("merge", Stream(depth - 1), Stream(0)),
             3 => Add("changes", Table(depth - 1)),
             4 => Add("lookup", Stream(depth - 1), Table(depth - 1), Pick("inner", "left")),

@@ -17,6 +17,7 @@ internal sealed class CaseTopology
             object result = op[2] switch
             {
                 "stream" => self.app.Stream<string, string>(id),
+                "timed" => self.app.Stream<string, string>(id, static value => DateTimeOffset.FromUnixTimeMilliseconds(Sum(value) - 'a')),
                 "table" => self.app.Table<string, string>(id),
                 _ => self.streams.TryGetValue(op[3], out var stream)
                     ? self.OfStream(id, stream, op)
@@ -100,6 +101,11 @@ internal sealed class CaseTopology
             "select" => stream.Select(static value => value + "x"),
             "many" => stream.SelectMany(static value => new[] { value + "0", value + "1" }.Take(Sum(value) % 3)),
             "key" => stream.KeyBy(static value => KeyOf(value)!).Where(static (key, _) => key is not null).Repartition($"r{id}"),
+            "rekey" => stream.KeyBy(static value => KeyOf(value)!, $"r{id}"),
+            "peek" => stream.Peek(static (_, value) => Assert.NotNull(value)),
+            "process" => stream.Process<string, string>(id, static (value, context) =>
+                context.Emit(context.State = Append(context.State ?? "^", value))
+            ),
             "merge" => stream.Merge(streams[op[4]]),
             "latest" => stream.ToTable(id),
             "count" => stream.GroupByKey().Count(id).Select(static count => $"{count}"),

@@ -5,8 +5,11 @@ import java.util.*;
 import org.apache.kafka.common.serialization.*;
 import org.apache.kafka.streams.*;
 import org.apache.kafka.streams.kstream.*;
+import org.apache.kafka.streams.processor.api.ContextualFixedKeyProcessor;
 import org.apache.kafka.streams.processor.api.ContextualProcessor;
+import org.apache.kafka.streams.processor.api.FixedKeyRecord;
 import org.apache.kafka.streams.processor.api.Record;
+import org.apache.kafka.streams.state.*;
 
 /** Runs the cases from its standard input with Kafka Streams, and prints each with all records that it has produced. CaseTopology.cs is its twin. */
 public class Oracle {
@@ -20,14 +23,19 @@ public class Oracle {
         List<String[]> lines = new ArrayList<>();
         for (String line; (line = input.readLine()) != null; ) {
             if (line.equals("end")) {
-                new Oracle().run(lines, args[0], output);
+                try {
+                    new Oracle().run(lines, args[0], output);
+                } catch (RuntimeException e) {
+                    output.println("error " + e.toString().replace('\n', ' '));
+                }
                 lines.clear();
             } else {
                 lines.add(line.split(" "));
             }
             output.println(line);
+            if (lines.isEmpty())
+                output.flush();
         }
-        output.flush();
     }
 
     void run(List<String[]> lines, String stateDirectory, PrintWriter output) {
@@ -61,6 +69,7 @@ public class Oracle {
         KStream<String, String> s = op.length > 3 ? streams.get(op[3]) : null;
         KTable<String, String> t = op.length > 3 ? tables.get(op[3]) : null;
         Object result = op[2].equals("stream") ? builder.stream(id)
+            : op[2].equals("timed") ? builder.stream(id, Consumed.with((record, time) -> record.value() == null ? record.timestamp() : sum((String) record.value()) - 'a'))
             : op[2].equals("table") ? builder.table(id, Materialized.as(id))
             : s != null ? ofStream(id, s, op)
             : ofTable(id, t, op);
@@ -85,6 +94,11 @@ public class Oracle {
             case "select": return s.mapValues(Oracle::select);
             case "many": return values.flatMapValues(v -> List.of(v + "0", v + "1").subList(0, sum(v) % 3));
             case "key": return values.selectKey((k, v) -> keyOf(v)).filter((k, v) -> k != null).repartition(Repartitioned.as("r" + id));
+            case "rekey": return values.selectKey((k, v) -> keyOf(v)).repartition(Repartitioned.as("r" + id));
+            case "peek": return s.peek((k, v) -> { });
+            case "process":
+                builder.addStateStore(Stores.keyValueStoreBuilder(Stores.inMemoryKeyValueStore(id), Serdes.String(), Serdes.String()));
+                return values.filter((k, v) -> k != null).processValues(() -> new Appending(id), id);
             case "branch":
                 var parts = s.split(Named.as(id)).branch((k, v) -> v != null && sum(v) % 2 == 0, Branched.as("a")).defaultBranch(Branched.as("b"));
                 return parts.get(id + "a").mapValues(Oracle::select).merge(parts.get(id + "b"));
@@ -179,6 +193,19 @@ public class Oracle {
             time = Math.max(time, update.timestamp());
             while (!open.isEmpty() && open.firstKey().window().end() < time - lag)
                 context().forward(open.pollFirstEntry().getValue());
+        }
+    }
+
+    static class Appending extends ContextualFixedKeyProcessor<String, String, String> {
+        final String name;
+
+        Appending(String name) { this.name = name; }
+
+        public void process(FixedKeyRecord<String, String> record) {
+            KeyValueStore<String, String> store = context().getStateStore(name);
+            String state = append(Objects.requireNonNullElse(store.get(record.key()), "^"), record.value());
+            store.put(record.key(), state);
+            context().forward(record.withValue(state));
         }
     }
 

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Text;
 using System.Text.RegularExpressions;
 using Moldau.Client.Producing;
@@ -15,23 +14,30 @@ public sealed class OracleTests
     [Fact]
     public Task Recorded_answers_of_Kafka_Streams_are_ours() => CompareAsync(File.ReadAllLines(Path.Combine(Folder, "answers.txt")));
 
-    /// <summary>MOLDAU_ORACLE chooses the cases as FIRST-LAST. MOLDAU_ORACLE_ANSWERS names a file for the answers.</summary>
+    /// <summary>MOLDAU_FIRST_SEED and MOLDAU_ORACLE_CASES or MOLDAU_MINUTES choose the cases. MOLDAU_ORACLE_ANSWERS names a file for the answers.</summary>
     [Fact]
     [Trait("category", "long")]
     public async Task Generated_topologies_give_the_results_of_Kafka_Streams()
     {
         string? libraries = FindLibraries();
-        Assert.SkipWhen(libraries is null, "../shared/peers/kafka is not there");
-        int[] range = [.. (Environment.GetEnvironmentVariable("MOLDAU_ORACLE") ?? "1000-1299").Split('-').Select(int.Parse)];
-        string[] cases =
-        [
-            .. Enumerable.Range(range[0], range[1] - range[0] + 1).SelectMany(static seed => new CaseGenerator(seed).Generate()),
-        ];
-        string[] answers = await AskAsync(libraries!, cases);
-        if (Environment.GetEnvironmentVariable("MOLDAU_ORACLE_ANSWERS") is { } file)
-            await File.WriteAllLinesAsync(file, answers);
-        Assert.Equal(cases, answers.Where(static line => !line.StartsWith("out ", StringComparison.Ordinal)));
-        await CompareAsync(answers);
+        Assert.SkipWhen(libraries is null, "needs ../shared/peers/kafka");
+        using var oracle = new JavaOracle(libraries!, Path.Combine(Folder, "Oracle.java"));
+        await using TextWriter recorded = Environment.GetEnvironmentVariable("MOLDAU_ORACLE_ANSWERS") is { } file
+            ? File.CreateText(file)
+            : TextWriter.Null;
+        await SeedSeries.RunAsync(
+            SeedSeries.Setting("MOLDAU_FIRST_SEED", 1000),
+            SeedSeries.Setting("MOLDAU_ORACLE_CASES", 300),
+            async seed =>
+            {
+                string[] lines = [.. new CaseGenerator(seed).Generate()];
+                string[] answer = await oracle.AskAsync(lines);
+                await recorded.WriteLineAsync(string.Join('\n', answer));
+                Assert.DoesNotContain(answer, static line => line.StartsWith("error ", StringComparison.Ordinal));
+                Assert.Equal(lines, answer.Where(static line => !line.StartsWith("out ", StringComparison.Ordinal)));
+                await CompareAsync(answer);
+            }
+        );
     }
 
     private static string? FindLibraries()
@@ -46,46 +52,6 @@ public sealed class OracleTests
         return null;
     }
 
-    private static async Task<string[]> AskAsync(string libraries, string[] cases)
-    {
-        DirectoryInfo state = Directory.CreateTempSubdirectory("moldau-oracle");
-        string classes = $"{libraries}/4.3/*{Path.PathSeparator}{libraries}/common/*";
-        string[] arguments =
-        [
-            "-Xmx512m",
-            "-XX:+UseSerialGC",
-            "-XX:TieredStopAtLevel=1",
-            "-Dlog4j2.level=OFF",
-            "-cp",
-            classes,
-            Path.Combine(Folder, "Oracle.java"),
-            state.FullName,
-        ];
-        var start = new ProcessStartInfo("java", arguments)
-        {
-            RedirectStandardInput = true,
-            RedirectStandardOutput = true,
-            RedirectStandardError = true,
-        };
-        using Process java = Process.Start(start)!;
-        try
-        {
-            (Task<string> output, Task<string> errors) = (java.StandardOutput.ReadToEndAsync(), java.StandardError.ReadToEndAsync());
-            Task writing = java
-                .StandardInput.WriteAsync(string.Join('\n', cases))
-                .ContinueWith(_ => java.StandardInput.Close(), TaskScheduler.Default);
-            await java.WaitForExitAsync().WaitAsync(TimeSpan.FromHours(1));
-            Assert.True(java.ExitCode == 0, await errors);
-            await writing;
-            return (await output).Split(['\r', '\n'], StringSplitOptions.RemoveEmptyEntries);
-        }
-        finally
-        {
-            java.Kill();
-            state.Delete(recursive: true);
-        }
-    }
-
     private static async Task CompareAsync(string[] answers)
     {
         Assert.NotEmpty(answers);
@@ -98,9 +64,8 @@ public sealed class OracleTests
             Dictionary<string, string[]> ours = await RunAsync(lines);
             differences.AddRange(
                 from topic in theirs.Keys.Union(ours.Keys)
-                let written = ours.GetValueOrDefault(topic, [])
-                let expected = Comparable(topic, theirs.GetValueOrDefault(topic, []), written, lines)
-                let actual = Comparable(topic, written, written, lines)
+                let expected = Comparable(topic, Kept(topic, theirs.GetValueOrDefault(topic, []), lines), lines)
+                let actual = Comparable(topic, ours.GetValueOrDefault(topic, []), lines)
                 where expected != actual
                 select $"{answers[start]}, {topic}\n  Java: {expected}\n  ours: {actual}"
             );
@@ -109,8 +74,27 @@ public sealed class OracleTests
         Assert.True(differences.Count == 0, string.Join('\n', differences));
     }
 
-    /// <summary>Leaves out what may differ, each for a reason.</summary>
-    private static string Comparable(string topic, IEnumerable<string> records, string[] ours, ILookup<string, string[]> lines)
+    /// <summary>Returns the join of streams whose records a changelog has, if any.</summary>
+    private static string[]? JoinOf(string topic, ILookup<string, string[]> lines) =>
+        lines["op"]
+            .FirstOrDefault(op => op[2] == "pair" && Regex.IsMatch(topic, $"^app-{op[1]}(-outer)?-(this|other)-join-store-changelog$"));
+
+    /// <summary>Leaves out what Kafka Streams logs although the store of a join refuses it: tombstones, and records that have expired.</summary>
+    private static IEnumerable<string> Kept(string topic, string[] records, ILookup<string, string[]> lines)
+    {
+        if (JoinOf(topic, lines) is not { } join)
+            return records;
+        long retentionMs = Math.Max(1, join[6..9].Sum(long.Parse));
+        return records.Where(
+            (record, index) =>
+                !record.Contains("=~", StringComparison.Ordinal) && TimeOf(record) > records[..(index + 1)].Max(TimeOf) - retentionMs
+        );
+
+        static long TimeOf(string record) => long.Parse(record.Split('@')[1]);
+    }
+
+    /// <summary>Leaves out what may differ. docs/streams/migration.md lists each of these.</summary>
+    private static string Comparable(string topic, IEnumerable<string> records, ILookup<string, string[]> lines)
     {
         // Our answers that only remove a stale result (SubscriptionAnswer.OnlyIfJoined), whose first byte is 0x40.
         if (topic.EndsWith("-response-topic", StringComparison.Ordinal))
@@ -123,19 +107,24 @@ public sealed class OracleTests
                 hasSessions || record.Contains("=~", StringComparison.Ordinal) ? record.Split('@')[0] : record
             );
 
-        // Kafka Streams also logs and numbers the records of a join that its store refuses. The number is the last byte of the key here.
-        if (
-            topic.EndsWith("-this-join-store-changelog", StringComparison.Ordinal)
-            || topic.EndsWith("-other-join-store-changelog", StringComparison.Ordinal)
-        )
-            records = records.Select(Unnumbered).Intersect(ours.Select(Unnumbered)).Order(StringComparer.Ordinal);
+        // The refused records take sequence numbers too, which are the last four bytes of the key.
+        if (JoinOf(topic, lines) is not null)
+            records = records.Select(static record => Regex.Replace(record, "(%..|[^%]){4}=", "="));
 
-        // The moment at which a record without a partner is sent.
-        if (lines["case"].Single()[^1] == "unordered")
-            records = records.Order(StringComparer.Ordinal);
+        // The moment at which a record without a partner is sent, and deleted from its store. All other records keep their order.
+        if (lines["op"].FirstOrDefault(static op => op[2] == "pair" && op[5] != "inner") is { } outer)
+        {
+            string? mark =
+                topic == $"o{outer[1]}" ? "_"
+                : topic.EndsWith("-shared-join-store-changelog", StringComparison.Ordinal) ? "=~"
+                : null;
+            records = records.OrderBy(
+                record => mark is not null && record.Contains(mark, StringComparison.Ordinal) ? record : "",
+                StringComparer.Ordinal
+            );
+        }
+
         return string.Join(' ', records);
-
-        static string Unnumbered(string record) => Regex.Replace(record, "(%..|.)=", "=");
     }
 
     private static async Task<Dictionary<string, string[]>> RunAsync(ILookup<string, string[]> lines)
