@@ -1,7 +1,8 @@
-using System.Globalization;
 using Moldau.Client;
+using Moldau.Client.Producing;
 using Moldau.Protocol;
 using Moldau.Streams.Cluster.Tests.Disk;
+using Moldau.Streams.Tests;
 using Moldau.Testing;
 using static Moldau.Streams.Cluster.Tests.Instances.Scenes;
 
@@ -13,28 +14,37 @@ public sealed class ApplicationSeedTests
     public static TheoryData<int> AllSeeds => Seeds.OfCost(20);
 
     [Theory, MemberData(nameof(AllSeeds))]
-    public Task Results_are_exact_whatever_happens_to_instances_and_nodes(int seed) =>
+    public Task Results_are_exact_whatever_happens_to_instances_and_nodes(int seed) => PlayShopAsync(seed, Flaw.None);
+
+    [Fact, Trait("category", "long")]
+    public Task A_series_of_seeds_gives_exact_results() =>
+        SeedSeries.RunAsync(SeedSeries.Setting("MOLDAU_FIRST_SEED", 1000), count: 3, static seed => PlayShopAsync(seed, Flaw.None));
+
+    [Theory, Trait("category", "long")]
+    [InlineData(Flaw.NoTransactions), InlineData(Flaw.StateInMemory), InlineData(Flaw.ForeignChangelogRecord)]
+    public async Task The_model_finds_a_planted_flaw(Flaw flaw)
+    {
+        var failure = await Assert.ThrowsAsync<SeedFailedException>(async () =>
+        {
+            for (int seed = 1; seed <= 10; seed++)
+                await PlayShopAsync(seed, flaw);
+        });
+        Mentions(failure.Message, "results for");
+    }
+
+    private static Task PlayShopAsync(int seed, Flaw flaw) =>
         SimulatedKafka.RunAsync(
             seed,
-            kafka => new Shop(kafka).RunAsync(),
+            kafka => new Shop(kafka, flaw).RunAsync(),
             new SimulatedKafkaOptions
             {
                 Configuration = new Dictionary<string, string> { ["default.replication.factor"] = "3", ["min.insync.replicas"] = "2" },
             }
         );
 
-    private sealed record Order(string Customer, string Product, int Amount, long TimeMs)
+    private sealed class Shop(SimulatedKafka kafka, Flaw flaw)
     {
-        public static Order Of(string customer, string text, long timeMs = 0) =>
-            new(customer, text.Split(' ')[0], int.Parse(text.Split(' ')[1], CultureInfo.InvariantCulture), timeMs);
-    }
-
-    private sealed class Shop(SimulatedKafka kafka)
-    {
-        private const int Customers = 12,
-            WindowMs = 10_000;
-
-        private static readonly string[] Outputs = ["sales", "revenue", "parities", "visits"];
+        private const int Customers = 12;
 
         private readonly Random random = kafka.Random;
         private Machine[] machines = [];
@@ -47,7 +57,8 @@ public sealed class ApplicationSeedTests
                 troubles = TroubleInstancesAsync(count: 6);
             for (int number = 1; !faults.IsCompleted || !troubles.IsCompleted; number++)
             {
-                await TrySendAsync($"c{random.Next(Customers)}", $"p{random.Next(40)} {number}");
+                await TrySendAsync("orders", $"c{random.Next(Customers)}", $"p{random.Next(20)} {number}");
+                await SendOtherInputAsync(number);
                 if (random.Next(40) == 0)
                     FailNextCommit();
                 await kafka.WaitAsync(random.NextDouble() * (number % 10 == 0 ? 5 : 0.1));
@@ -60,56 +71,33 @@ public sealed class ApplicationSeedTests
             await JudgeAsync();
         }
 
-        private static void Build(TopologyBuilder app, Func<TimeProvider> time)
-        {
-            RecordStream<string, string> orders = app.Stream<string, string>("orders");
-            orders
-                .SelectAsync(DelayAsync, parallel: 4)
-                .Join(
-                    app.GlobalTable<string, string>("regions", "regions"),
-                    static (customer, _) => customer,
-                    static (order, region) => $"{region} {order}"
-                )
-                .To("sales");
-            Table<string, long> revenue = orders
-                .GroupBy(static order => Order.Of("", order).Product, "by-product")
-                .Aggregate("revenue", 0L, static (sum, order) => sum + Order.Of("", order).Amount);
-            revenue.ToStream().Select(static sum => $"{sum}").To("revenue");
-            revenue
-                .GroupBy(static sum => $"{sum % 2}", "by-parity")
-                .Count("parities")
-                .ToStream()
-                .Select(static count => $"{count}")
-                .To("parities");
-            orders
-                .GroupByKey()
-                .Window(Windows.Tumbling(TimeSpan.FromMilliseconds(WindowMs), TimeSpan.Zero))
-                .Count("visits")
-                .WhenClosed()
-                .Select(static (window, count) => $"{window.Start.ToUnixTimeMilliseconds()} {count}")
-                .KeyBy(static (window, _) => window.Key)
-                .To("visits");
-
-            async Task<string> DelayAsync(string order, CancellationToken stop)
+        private Task SendOtherInputAsync(int number) =>
+            random.Next(12) switch
             {
-                await Task.Delay(TimeSpan.FromMilliseconds(Order.Of("", order).Amount % 7 * 20), time(), stop);
-                return order;
-            }
-        }
+                0 => TrySendAsync("payments", $"c{random.Next(Customers)}", $"{number}"),
+                1 or 2 => TrySendAsync("prices", $"p{random.Next(2)}", random.Next(5) == 0 ? null : $"{number}"),
+                < 9 => TrySendAsync("shelves", $"s{random.Next(40)}", random.Next(8) == 0 ? null : $"p{random.Next(3)}"),
+                _ => Task.CompletedTask,
+            };
 
         private Machine NewMachine(string name)
         {
             var options = new StreamsOptions
             {
+                Guarantee = flaw == Flaw.NoTransactions ? ProcessingGuarantee.AtLeastOnce : ProcessingGuarantee.ExactlyOnce,
                 Threads = 1 + random.Next(2),
                 Standbys = kafka.Seed % 2,
                 CombineUpdates = random.Next(2) == 0,
                 CommitInterval = TimeSpan.FromMilliseconds(random.Next(100, 3000)),
+                // So little that stores write files, and a few timers or partners are a burst.
                 MemoryBytes = 64 * 1024,
                 UnusedStateAge = TimeSpan.FromSeconds(30),
             };
             Machine machine = null!;
-            return machine = new Machine(kafka, name, app => Build(app, () => machine.Service.Time)) { Options = options };
+            return machine = new Machine(kafka, name, app => ShopApplication.Build(app, () => machine.Service.Time, flaw))
+            {
+                Options = options,
+            };
         }
 
         private async Task PrepareAsync()
@@ -117,19 +105,27 @@ public sealed class ApplicationSeedTests
             // Brokers before Kafka 4.0 have the earlier protocol of transactions.
             if (kafka.Seed % 3 == 0)
                 await kafka.Client.Admin.Features.UpdateAsync([new("transaction.version", 1, Client.Admin.FeatureMove.SafeDowngrade)]);
-            await kafka.CreateTopicAsync("orders", 3);
-            await kafka.CreateTopicAsync("regions", 2);
-            foreach (string topic in Outputs)
-                await kafka.CreateTopicAsync(topic);
+            foreach (string topic in ShopModel.Topics.Append("names").Append("regions"))
+                await kafka.CreateTopicAsync(topic, topic is "late" or "events" or "rows" or "shelves" ? 1 : 2);
             for (int customer = 0; customer < Customers; customer++)
+            {
                 await kafka.ProduceAsync("regions", $"c{customer}", $"near-c{customer}");
+                await kafka.ProduceAsync("names", $"c{customer}", $"dear-c{customer}");
+            }
+
+            if (flaw != Flaw.ForeignChangelogRecord)
+                return;
+            await kafka.CreateTopicAsync("app-revenue-changelog", 2, new Dictionary<string, string> { ["cleanup.policy"] = "compact" });
+            await kafka.ProduceAsync(
+                new ProducerRecord("app-revenue-changelog", "last"u8.ToArray(), new byte[] { 0, 0, 0, 0, 0, 0, 0, 1 })
+            );
         }
 
-        private async Task TrySendAsync(string customer, string order)
+        private async Task TrySendAsync(string topic, string key, string? value)
         {
             try
             {
-                await kafka.ProduceAsync("orders", customer, order);
+                await kafka.ProduceAsync(topic, key, value);
             }
             catch (Exception e) when (e is KafkaException or TimeoutException)
             {
@@ -177,66 +173,34 @@ public sealed class ApplicationSeedTests
         private async Task JudgeAsync()
         {
             // Later orders of all customers close the windows before them.
-            await kafka.WaitAsync(WindowMs / 1000.0);
-            long closedMs = kafka.Time.GetUtcNow().ToUnixTimeMilliseconds() / WindowMs * WindowMs;
+            await kafka.WaitAsync(ShopApplication.WindowMs / 1000.0);
             for (int customer = 0; customer < Customers; customer++)
-                await kafka.ProduceAsync("orders", $"c{customer}", "last 1");
-            Order[] orders =
-            [
-                .. (await kafka.ReadAllAsync("orders")).Select(static each =>
-                    Order.Of(each.Key!, each.Value!, each.Timestamp.ToUnixTimeMilliseconds())
-                ),
-            ];
-            string[] expected = Model(orders, closedMs),
+                await kafka.ProduceAsync("orders", $"c{customer}", $"{ShopApplication.Last} 0");
+            string[] expected = [],
                 actual = [];
-            for (int look = 0, same = 0; look < 60 && same < 2; look++)
+            for (int look = 0, same = 0; look < 20 && same < 2; look++)
             {
-                await kafka.WaitAsync(5);
-                actual = await ReadOutputAsync(closedMs);
+                await kafka.WaitAsync(10);
+                Dictionary<string, IReadOnlyList<TestRecord>> topics = [];
+                foreach (string topic in ShopModel.Topics)
+                    topics[topic] = await kafka.ReadAllAsync(topic);
+                var model = new ShopModel(topics);
+                (expected, actual) = (model.Expected(), model.Actual());
                 same = actual.SequenceEqual(expected) ? same + 1 : 0;
             }
 
             Assert.True(
                 actual.SequenceEqual(expected),
-                $"{actual.Length} results for {expected.Length}; missing: {string.Join(", ", expected.Except(actual).Take(5))}; wrong: {string.Join(", ", actual.Except(expected).Take(5))}\n{string.Join<Machine>('\n', machines)}"
+                $"{actual.Length} results for {expected.Length}, lag {await kafka.LagAsync("app")}; missing: {Some(expected.Except(actual))}; wrong: {Some(actual.Except(expected))}\n{string.Join<Machine>('\n', machines)}"
             );
             // Neither a crash nor a power cut may damage a store.
             Assert.All(machines, static machine => Assert.DoesNotContain(machine.Entries, static entry => entry.Id is 608 or 610));
         }
 
-        private static string[] Model(Order[] orders, long closedMs)
-        {
-            Dictionary<string, long> revenue = orders
-                .AggregateBy(static order => order.Product, 0L, static (sum, order) => sum + order.Amount)
-                .ToDictionary();
-            return Sorted([
-                .. orders.Select(static order => $"sales {order.Customer}=near-{order.Customer} {order.Product} {order.Amount}"),
-                .. revenue.Select(static each => $"revenue {each.Key}={each.Value}"),
-                .. revenue.Values.CountBy(static sum => sum % 2).Select(static each => $"parities {each.Key}={each.Value}"),
-                .. orders
-                    .Where(order => order.TimeMs < closedMs)
-                    .CountBy(static order => $"{order.Customer}={order.TimeMs / WindowMs * WindowMs}")
-                    .Select(static each => $"visits {each.Key} {each.Value}"),
-            ]);
-        }
-
-        // All records of streams, and the last one for each key of tables.
-        private async Task<string[]> ReadOutputAsync(long closedMs)
-        {
-            List<string> results = [];
-            foreach (string topic in Outputs)
-            {
-                IEnumerable<TestRecord> records = await kafka.ReadAllAsync(topic);
-                if (topic is "revenue" or "parities")
-                    records = records
-                        .GroupBy(static record => record.Key, static (_, updates) => updates.Last())
-                        .Where(static record => record.Value != "0");
-                else if (topic == "visits")
-                    records = records.Where(record => long.Parse(record.Value!.Split(' ')[0], CultureInfo.InvariantCulture) < closedMs);
-                results.AddRange(records.Select(record => $"{topic} {record.Key}={record.Value}"));
-            }
-
-            return Sorted(results);
-        }
+        private static string Some(IEnumerable<string> results) =>
+            string.Join(
+                ", ",
+                results.GroupBy(static result => result.Split(' ')[0], static (_, same) => $"{same.Count()} like '{same.First()}'")
+            );
     }
 }

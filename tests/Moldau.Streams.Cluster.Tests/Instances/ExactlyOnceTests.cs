@@ -9,7 +9,7 @@ namespace Moldau.Streams.Cluster.Tests.Instances;
 /// <summary>Tests commits that fail in each way, in virtual time. Comments name the faults that Kafka Streams had.</summary>
 public sealed class ExactlyOnceTests
 {
-    // KAFKA-7192, 9891, 10362, 20685
+    // KAFKA-7192, KAFKA-9891, KAFKA-10362, KAFKA-20685
     [Theory]
     [InlineData(ApiKey.Produce, ErrorCode.InvalidProducerEpoch)]
     [InlineData(ApiKey.TxnOffsetCommit, ErrorCode.IllegalGeneration)]
@@ -152,7 +152,7 @@ public sealed class ExactlyOnceTests
             }
         });
 
-    // KAFKA-7994, 20099, 7895
+    // KAFKA-7994, KAFKA-20099, KAFKA-7895
     [Fact]
     public Task A_closed_window_stays_closed_after_a_crash() =>
         PlayAsync(async kafka =>

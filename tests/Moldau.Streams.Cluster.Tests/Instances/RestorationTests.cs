@@ -33,7 +33,7 @@ public sealed class RestorationTests
             Assert.Empty(two.Status.Problems);
         });
 
-    // Streamiz 103, 175, 468
+    // Streamiz 103, Streamiz 175, Streamiz 468
     [Fact]
     public Task Restoration_ends_for_an_empty_changelog_one_of_aborted_records_and_a_topic_that_keeps_growing() =>
         PlayAsync(partitions: 2, test: async kafka =>
