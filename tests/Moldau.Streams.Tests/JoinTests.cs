@@ -42,7 +42,7 @@ public sealed class JoinTests
     }
 
     [Fact]
-    public async Task A_tombstone_expires_the_records_of_its_side_as_in_Kafka_Streams()
+    public async Task A_tombstone_expires_no_records_of_its_side_as_in_the_default_store_of_Kafka_Streams()
     {
         TopologyDriver driver = Drive(app =>
             app.Stream<string, string>("l")
@@ -50,7 +50,7 @@ public sealed class JoinTests
                 .To("out")
         );
         await driver.SendAsync("r a 1 27", "r a 2 30", "r b ~ 41", "l a x 33");
-        Assert.Equal(["a x2"], await driver.TakeAsync());
+        Assert.Equal(["a x1", "a x2"], await driver.TakeAsync());
     }
 
     [Fact]

@@ -179,8 +179,6 @@ internal sealed class StreamJoin<TKey, TLeft, TRight, TResult> : IWaitsForTime, 
             return false;
         if (message.Key.HasValue && message.Value.HasValue)
             return TryJoin(message, own, other, join);
-        if (message.Key.HasValue)
-            own.SeeTombstone(message.TimeMs);
         if (message.Value.HasValue && own.StandsAlone)
             output.Send(message.With(join(message.Value.Value, default!)));
         else
@@ -267,9 +265,6 @@ internal sealed class StreamJoin<TKey, TLeft, TRight, TResult> : IWaitsForTime, 
         public bool StandsAlone => standsAlone;
 
         private long RetainedFromMs => clock.Value - layout.RetentionMs + 1;
-
-        /// <summary>Lets a tombstone expire older records. Kafka Streams passes it to the store of its side, whose time it moves.</summary>
-        public void SeeTombstone(long timeMs) => clock.Raise(timeMs);
 
         /// <summary>Stores a record, unless it has expired already.</summary>
         public bool TryKeep(ByteWriter key, ReadOnlyMemory<byte> value, long timeMs)

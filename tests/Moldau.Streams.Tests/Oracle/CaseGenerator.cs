@@ -19,10 +19,12 @@ internal sealed class CaseGenerator(int seed)
         else
             _ = random.Next(3) == 0 ? Table(random.Next(1, 4)) : Stream(random.Next(1, 4));
 
-        // RocksDB is the default of Kafka Streams, and takes ten times as long.
+        // RocksDB is the default of Kafka Streams, and takes ten times as long. Joins of streams need it: in the store in memory,
+        // and only there, a tombstone expires older records.
+        bool needsRocksDb = seed % 5 == 0 || operators.Exists(static line => line.Split(' ')[2] == "pair");
         return
         [
-            $"case {seed} {(seed % 5 == 0 ? "RocksDB" : "InMemory")}",
+            $"case {seed} {(needsRocksDb ? "RocksDB" : "InMemory")}",
             .. operators,
             .. isOuter ? OuterInputs(graceMs) : Inputs(),
             "end",

@@ -79,16 +79,14 @@ public sealed class OracleTests
         lines["op"]
             .FirstOrDefault(op => op[2] == "pair" && Regex.IsMatch(topic, $"^app-{op[1]}(-outer)?-(this|other)-join-store-changelog$"));
 
-    /// <summary>Leaves out what Kafka Streams logs although the store of a join refuses it: tombstones, and records that have expired.</summary>
+    /// <summary>Leaves out what Kafka Streams logs although the store of a join never returns it: tombstones, and records that have expired.</summary>
     private static IEnumerable<string> Kept(string topic, string[] records, ILookup<string, string[]> lines)
     {
         if (JoinOf(topic, lines) is not { } join)
             return records;
         long retentionMs = Math.Max(1, join[6..9].Sum(long.Parse));
-        return records.Where(
-            (record, index) =>
-                !record.Contains("=~", StringComparison.Ordinal) && TimeOf(record) > records[..(index + 1)].Max(TimeOf) - retentionMs
-        );
+        string[] values = Array.FindAll(records, static record => !record.Contains("=~", StringComparison.Ordinal));
+        return values.Where((record, index) => TimeOf(record) > values[..(index + 1)].Max(TimeOf) - retentionMs);
 
         static long TimeOf(string record) => long.Parse(record.Split('@')[1]);
     }
@@ -107,7 +105,7 @@ public sealed class OracleTests
                 hasSessions || record.Contains("=~", StringComparison.Ordinal) ? record.Split('@')[0] : record
             );
 
-        // The refused records take sequence numbers too, which are the last four bytes of the key.
+        // The expired records take sequence numbers too, which are the last four bytes of the key.
         if (JoinOf(topic, lines) is not null)
             records = records.Select(static record => Regex.Replace(record, "(%..|[^%]){4}=", "="));
 
