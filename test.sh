@@ -149,7 +149,7 @@ wait $bringing
 # The programs of the tests find the runtime also where it is not installed in the usual place.
 export DOTNET_ROOT=${DOTNET_ROOT:-$(dotnet --list-runtimes | sed -n 's|^Microsoft.NETCore.App .* \[\(.*\).shared.Microsoft.NETCore.App\]$|\1|p' | tail -1)}
 computing=() waiting=()
-for project in tests/Moldau.* examples/Shop.*; do
+for project in tests/Moldau.* examples/Shop.* examples/Sales.Tests; do
   [[ $full = 0 && $project =~ $heavy ]] && continue
   case ${project#tests/Moldau.} in
     Fixtures | Processes) ;; # libraries
