@@ -121,7 +121,9 @@ internal sealed class MovingCluster : IAsyncDisposable
             () => ChildProcess.RunAsync(_moldau.Executable, ["cluster", "status", "--json", "--bootstrap", Bootstrap], token: token),
             IsHealthy,
             token,
-            TimeSpan.FromMinutes(3)
+            TimeSpan.FromMinutes(3),
+            // Each look starts a process, which would take a processor from the nodes.
+            pause: TimeSpan.FromSeconds(1)
         );
         Assert.True(
             IsHealthy(status),

@@ -20,7 +20,8 @@ public sealed class KillRoundsTests
     private readonly MoldauProgram _moldau = new(MoldauProgram.BuiltExecutable());
     private readonly WriterLedger[] _ledgers = [new("confluent-1"), new("confluent-2"), new("moldau-1"), new("moldau-2")];
 
-    private static int Rounds =>
+    /// <summary>Gets the number of rounds of all tests that kill nodes in turn.</summary>
+    internal static int Rounds =>
         Environment.GetEnvironmentVariable("MOLDAU_KILL_ROUNDS") is { } text
             ? int.Parse(text, CultureInfo.InvariantCulture)
             : RoundsPerCycle;

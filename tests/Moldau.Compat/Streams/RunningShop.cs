@@ -1,0 +1,120 @@
+using Moldau.Compat.Confluent;
+using Moldau.Compat.ExactlyOnce;
+using Moldau.Processes;
+
+namespace Moldau.Compat.Streams;
+
+/// <summary>Represents two processes of examples/Sales, which get the orders of one window after the other. Not thread-safe.</summary>
+internal sealed class RunningShop : IAsyncDisposable
+{
+    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(4);
+    private readonly TemporaryFolder _folder = new();
+    private readonly CancellationToken _token;
+    private readonly CancellationTokenSource _abort = new();
+    private readonly RunningProgram[] _instances;
+    private readonly ShopLedger _ledger;
+    private readonly Task _ordering;
+    private volatile bool _isStopping;
+    private int _kills;
+
+    public RunningShop(ConfluentClient client, string bootstrap, CancellationToken token)
+    {
+        _token = token;
+        _instances = [Describe(0, bootstrap), Describe(1, bootstrap)];
+        Array.ForEach(_instances, static instance => instance.Start());
+        _ledger = new ShopLedger(client);
+        _ordering = Task.Run(OrderAsync, token);
+    }
+
+    public void Start(int instance) => _instances[instance].Start();
+
+    public Task KillAsync(int instance)
+    {
+        _kills++;
+        return _instances[instance].KillAsync();
+    }
+
+    public void DeleteState(int instance)
+    {
+        // An instance that has just started may not have made it yet.
+        if (Directory.Exists(StateOf(instance)))
+            Directory.Delete(StateOf(instance), recursive: true);
+    }
+
+    /// <summary>Waits until a window that begins after this call is processed, and returns at a random moment of the next one.</summary>
+    public async Task ProgressAsync(string state)
+    {
+        int goal = _ledger.Windows + 2;
+        await UntilAsync(() => _ledger.Windows >= goal, state);
+        await Task.Delay(Random.Shared.Next(500), _token);
+    }
+
+    /// <summary>Stops the orders and the instances, checks all results, and returns their numbers.</summary>
+    public async Task<string> StopAndCheckAsync()
+    {
+        _isStopping = true;
+        await UntilAsync(() => _ordering.IsCompleted, "the last window");
+        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(_token);
+        deadline.CancelAfter(Patience);
+        foreach (RunningProgram instance in _instances)
+            Assert.True(await instance.StopAsync(deadline.Token) == 0, instance.Log);
+        return $"{_kills} instances were killed; {await _ledger.CheckAsync(Patience, _token)}";
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await _abort.CancelAsync();
+        await _ordering.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+        foreach (RunningProgram instance in _instances)
+            await instance.DisposeAsync();
+        _ledger.Dispose();
+        _abort.Dispose();
+        _folder.Dispose();
+    }
+
+    private string StateOf(int instance) => _folder.File($"state-{instance}");
+
+    private RunningProgram Describe(int instance, string bootstrap) =>
+        new(
+            ChildProcess.Describe(
+                Path.Combine(RepositoryFolder.Root, "examples", "Sales", "bin", RepositoryFolder.Configuration, "net10.0", "Sales"),
+                [
+                    $"--ConnectionStrings:kafka={bootstrap}",
+                    $"--Streams:StateDirectory={StateOf(instance)}",
+                    $"--Streams:Threads={instance + 1}",
+                    "--Streams:Standbys=1",
+                    // So little that the stores write files all the time.
+                    "--Streams:MemoryBytes=65536",
+                    "--Kafka:session.timeout.ms=6000",
+                    "--Kafka:heartbeat.interval.ms=500",
+                    "--Kafka:transaction.timeout.ms=8000",
+                    "--Logging:Console:FormatterName=simple",
+                    "--Logging:Console:FormatterOptions:SingleLine=true",
+                    "--Logging:Console:FormatterOptions:TimestampFormat=HH:mm:ss.f ",
+                ]
+            )
+        );
+
+    private async Task OrderAsync()
+    {
+        while (!_isStopping)
+            await _ledger.PlayWindowAsync(_abort.Token);
+    }
+
+    private async Task UntilAsync(Func<bool> isReached, string state)
+    {
+        await Client.EventuallyAsync(
+            () => Task.FromResult(isReached() || _ordering.IsFaulted || HasFailed()),
+            static isOver => isOver,
+            _token,
+            Patience
+        );
+        if (HasFailed() || _ordering.IsFaulted || !isReached())
+        {
+            string reason = HasFailed() ? "an instance has ended" : _ordering.Exception?.InnerException?.ToString() ?? _ledger.Awaited;
+            Assert.Fail($"{state}: {reason}\n{string.Join("\n\n", _instances.Select(static instance => instance.Log))}");
+        }
+
+        bool HasFailed() => _instances.Any(static instance => instance.HasFailed);
+    }
+}
