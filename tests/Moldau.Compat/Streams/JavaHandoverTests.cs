@@ -73,7 +73,13 @@ public sealed class JavaHandoverTests : IDisposable
     // Leaves the first minute closed, the second one in its grace, and the third one open.
     private async Task CountInJavaAsync(ConfluentClient client, string bootstrap, CommittedRecords totals)
     {
-        await using var java = new JavaApplication(_peer, "", ForeignProgramFinder.Script("WordCount.java"), bootstrap, _folder.File("java"));
+        await using var java = new JavaApplication(
+            _peer,
+            "",
+            ForeignProgramFinder.Script("WordCount.java"),
+            bootstrap,
+            _folder.File("java")
+        );
         java.Start();
         foreach (int second in new[] { 10, 50, 100, 130 })
         {
@@ -129,8 +135,15 @@ public sealed class JavaHandoverTests : IDisposable
     /// <summary>Waits for the exact total of each word. Lines with a later time could otherwise overtake others in the repartition topic.</summary>
     private async Task CatchUpAsync(CommittedRecords totals, Func<bool> hasEnded, Func<string> log)
     {
-        Dictionary<string, long> expected = _written.GroupBy(static each => each.Word).ToDictionary(static same => same.Key, Enumerable.LongCount);
-        KeyValuePair<string, long>[] missing = await Client.EventuallyAsync(MissingAsync, left => left.Length == 0 || hasEnded(), Token, Patience);
+        Dictionary<string, long> expected = _written
+            .GroupBy(static each => each.Word)
+            .ToDictionary(static same => same.Key, Enumerable.LongCount);
+        KeyValuePair<string, long>[] missing = await Client.EventuallyAsync(
+            MissingAsync,
+            left => left.Length == 0 || hasEnded(),
+            Token,
+            Patience
+        );
         Assert.True(missing.Length == 0, $"these totals did not come: {string.Join(", ", missing)}\n{log()}");
 
         async Task<KeyValuePair<string, long>[]> MissingAsync()

@@ -146,7 +146,9 @@ internal sealed class ShopLedger(ConfluentClient client) : IDisposable
                 string key = $"{region}@{StartOf(window).ToUnixTimeMilliseconds()}";
                 sums[key] = sums.GetValueOrDefault(key) + total;
                 _suspicious.Add($"{name}: {total} in {region}");
-                writing.Add(WriteAsync("orders", $"{total}", $$"""{"CustomerId":"{{name}}","Total":{{total}},"Placed":"{{placed:O}}"}""", token));
+                writing.Add(
+                    WriteAsync("orders", $"{total}", $$"""{"CustomerId":"{{name}}","Total":{{total}},"Placed":"{{placed:O}}"}""", token)
+                );
             }
 
             // Spreads a window over several transactions.
