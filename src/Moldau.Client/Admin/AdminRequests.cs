@@ -17,7 +17,10 @@ internal sealed class AdminRequests(Cluster cluster)
     /// </summary>
     public static ErrorCode Retriable(short code) => ((ErrorCode)code).IsRetriable() ? (ErrorCode)code : ErrorCode.None;
 
-    /// <summary>Sends a request to any broker. Brokers forward requests for the controller.</summary>
+    /// <summary>
+    /// Sends a request to any broker. Brokers forward requests for the controller. Those with ZooKeeper refuse them instead, and the next
+    /// attempt goes to the broker that is the controller.
+    /// </summary>
     /// <param name="what">The subject of the request, for exception messages.</param>
     /// <param name="api">The API.</param>
     /// <param name="make">Creates the request for a version.</param>
@@ -30,7 +33,26 @@ internal sealed class AdminRequests(Cluster cluster)
         Func<TResponse, ErrorCode> error,
         CancellationToken cancellation
     )
-        where TResponse : IResponse, new() => SendAsync(what, api, cluster.AnyAsync, make, error, cancellation);
+        where TResponse : IResponse, new()
+    {
+        bool wasRefused = false,
+            asksController = false;
+        return SendAsync(what, api, ConnectAsync, make, ErrorOf, cancellation);
+
+        Task<KafkaConnection> ConnectAsync(bool isRepeated, CancellationToken token)
+        {
+            // Not twice in a row: a broker that is cut off from the controllers may name itself.
+            (asksController, wasRefused) = (wasRefused && !asksController, false);
+            return asksController ? ConnectToControllerAsync(token) : cluster.AnyAsync(isRepeated, token);
+        }
+
+        ErrorCode ErrorOf(TResponse response)
+        {
+            ErrorCode code = error(response);
+            wasRefused = code == ErrorCode.NotController;
+            return code;
+        }
+    }
 
     /// <summary>
     /// Sends a request that changes topics, and again for those that the quota of the client has refused (<c>controller_mutation_rate</c>,
@@ -151,6 +173,17 @@ internal sealed class AdminRequests(Cluster cluster)
             },
             cancellation
         );
+
+    private async Task<KafkaConnection> ConnectToControllerAsync(CancellationToken cancellation)
+    {
+        await cluster.RefreshAsync(cancellation);
+        ClusterSnapshot known = cluster.Snapshot;
+        return await (
+            known.Broker(known.ControllerId) is { } controller
+                ? cluster.Links.ConnectAsync(controller, LinkPurpose.General, 0, cancellation)
+                : cluster.AnyAsync(isRepeated: true, cancellation)
+        );
+    }
 
     private Task<TResponse> SendAsync<TResponse>(
         string what,

@@ -56,20 +56,29 @@ public sealed class ClusterAdmin
         this.requests = requests;
     }
 
-    /// <summary>Returns the id and the brokers of the cluster (DescribeCluster).</summary>
+    /// <summary>Returns the id and the brokers of the cluster (DescribeCluster; before Kafka 2.8, Metadata).</summary>
     public async Task<ClusterDescription> DescribeAsync(CancellationToken cancellation = default)
     {
-        DescribeClusterResponse response = await requests.AnyAsync(
-            "the cluster",
-            ApiKey.DescribeCluster,
-            static version => new DescribeClusterRequest { IncludeFencedBrokers = version >= FirstVersionWithFenced },
-            static response => (ErrorCode)response.ErrorCode,
-            cancellation
-        );
-        return new ClusterDescription(response.ClusterId, response.ControllerId, Brokers(response, fenced: false))
+        try
         {
-            Fenced = Brokers(response, fenced: true),
-        };
+            DescribeClusterResponse response = await requests.AnyAsync(
+                "the cluster",
+                ApiKey.DescribeCluster,
+                static version => new DescribeClusterRequest { IncludeFencedBrokers = version >= FirstVersionWithFenced },
+                static response => (ErrorCode)response.ErrorCode,
+                cancellation
+            );
+            return new ClusterDescription(response.ClusterId, response.ControllerId, Brokers(response, fenced: false))
+            {
+                Fenced = Brokers(response, fenced: true),
+            };
+        }
+        catch (UnsupportedApiException)
+        {
+            IReadOnlyList<BrokerEndpoint> brokers = await requests.BrokersAsync(cancellation);
+            ClusterSnapshot known = cluster.Snapshot;
+            return new ClusterDescription(known.ClusterId ?? "", known.ControllerId, [.. brokers.OrderBy(static broker => broker.Id)]);
+        }
     }
 
     /// <summary>Returns the API versions that a broker supports, and the features of the cluster (ApiVersions).</summary>

@@ -9,6 +9,7 @@ namespace Moldau.Client.Consuming;
 /// <summary>Sends the fetch requests of a consumer to one broker, one at a time.</summary>
 internal sealed class BrokerFetcher(BrokerEndpoint broker, Cluster cluster, int owner, ConsumerOptions options, ConsumerMeter meter)
 {
+    private const short FirstVersionWithLastEpoch = 12;
     private const short FirstVersionByTopicId = 13;
     private readonly FetchSession session = new();
     private HashSet<AssignedPartition> empty = [];
@@ -62,6 +63,8 @@ internal sealed class BrokerFetcher(BrokerEndpoint broker, Cluster cluster, int 
                 RackId = partitions.Exists(static partition => partition.NeedsLeader) ? "" : options.Rack ?? "",
             };
             session.Fill(request, wanted, version >= FirstVersionByTopicId);
+            if (version < FirstVersionWithLastEpoch)
+                RemoveLastEpochs(request);
             long began = cluster.Scheduler.Time.GetTimestamp();
             FetchResponse response = await connection.FetchAsync(
                 request,
@@ -99,6 +102,13 @@ internal sealed class BrokerFetcher(BrokerEndpoint broker, Cluster cluster, int 
             .. result.Requested.Values.Select(static requested => requested.Partition).Where(partition => !filled.Contains(partition)),
         ];
         emptySince = cluster.Scheduler.Time.GetTimestamp();
+    }
+
+    // Brokers before Kafka 2.7 do not compare epochs in a fetch. A truncated log then shows only as an offset that is out of range.
+    private static void RemoveLastEpochs(FetchRequest request)
+    {
+        foreach (FetchRequest.FetchPartition partition in request.Topics.SelectMany(static topic => topic.Partitions))
+            partition.LastFetchedEpoch = -1;
     }
 }
 
