@@ -71,6 +71,29 @@ public sealed class AdminRequestTests
     }
 
     [Fact]
+    public void A_request_that_a_broker_does_not_forward_goes_to_the_controller()
+    {
+        using SimulatedWorld world = new(1);
+        var cluster = new ScriptedCluster(world, brokers: 30);
+        cluster.Special = static (broker, request) =>
+            request is CreateTopicsRequest
+                ? new CreateTopicsResponse
+                {
+                    Topics = [new() { Name = "new", ErrorCode = (short)(broker == 1 ? ErrorCode.None : ErrorCode.NotController) }],
+                }
+                : null;
+        world.Run(async () =>
+        {
+            await using KafkaClient client = cluster.Client(world, static options => options with { BootstrapServers = ["broker-7:9092"] });
+            Assert.Single(await client.Admin.Topics.CreateAsync([new NewTopic("new", 1)])).ThrowIfFailed();
+            Assert.Equal(
+                [7, 1],
+                cluster.Asked.Where(static asked => asked.Request is CreateTopicsRequest).Select(static asked => asked.Broker)
+            );
+        });
+    }
+
+    [Fact]
     public void A_streams_group_is_described_after_the_other_types_have_not_found_it()
     {
         const short NotFound = (short)ErrorCode.GroupIdNotFound;
