@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Every benchmark once; the published program (MOLDAU_EXE, or a new one), started and measured: do they run. No figure of it means anything.
-# Meanwhile a program with the client is published with Native AOT, and runs at the end, with --long also the node.
+# Meanwhile a program with the client and a stream application is published with Native AOT, and runs at the end, with --long also the node.
 set -eu
 cd "$(dirname "$0")/.."
 log=$(mktemp)
