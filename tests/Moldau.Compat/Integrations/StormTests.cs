@@ -14,7 +14,7 @@ public sealed class StormTests(LoginNode node) : IClassFixture<LoginNode>
     public async Task Spout_and_bolt_copy_each_large_order_over_TLS_although_a_write_fails()
     {
         using var job = new ExampleJob("storm");
-        await using JavaApplication topology = await StartAsync(job, "example.LargeOrders", refusedRecord: 450);
+        await using RunningProgram topology = await StartAsync(job, "example.LargeOrders", refusedRecord: 450);
 
         await AssertReachedAsync(topology, _topics.LargeOrders);
         Assert.Contains("RecordTooLargeException", topology.Log, StringComparison.Ordinal);
@@ -29,7 +29,7 @@ public sealed class StormTests(LoginNode node) : IClassFixture<LoginNode>
     {
         using var job = new ExampleJob("storm");
         // The totals are written after the state has changed, so the replay meets sums that include the batch.
-        await using JavaApplication topology = await StartAsync(job, "example.CustomerTotals", refusedRecord: 4);
+        await using RunningProgram topology = await StartAsync(job, "example.CustomerTotals", refusedRecord: 4);
 
         await AssertReachedAsync(topology, _topics.Totals);
         Assert.Contains("RecordTooLargeException", topology.Log, StringComparison.Ordinal);
@@ -39,7 +39,7 @@ public sealed class StormTests(LoginNode node) : IClassFixture<LoginNode>
         await AssertReachedAsync(topology, _topics.Totals);
     }
 
-    private async Task<JavaApplication> StartAsync(ExampleJob job, string main, int refusedRecord)
+    private async Task<RunningProgram> StartAsync(ExampleJob job, string main, int refusedRecord)
     {
         await job.CompileAsync(release: 17, "RefusedRecord", "LocalStorm");
         await _topics.CreateAsync();
@@ -47,12 +47,12 @@ public sealed class StormTests(LoginNode node) : IClassFixture<LoginNode>
         await _topics.WriteOrdersAsync();
         string client = job.ClientFile([.. await ExampleJob.LoginAsync(node), .. ExampleJob.RefusedRecord(refusedRecord)]);
         string[] arguments = job.Java($"-Dstorm.jar={job.Jar}", "LocalStorm", main, client, _topics.Input, _topics.Output);
-        var topology = new JavaApplication(ChildProcess.Describe(ForeignProgramFinder.Java.Path!, arguments));
+        var topology = new RunningProgram(ChildProcess.Describe(ForeignProgramFinder.Java.Path!, arguments));
         topology.Start();
         return topology;
     }
 
-    private async Task AssertReachedAsync(JavaApplication topology, string[] expected)
+    private async Task AssertReachedAsync(RunningProgram topology, string[] expected)
     {
         string[] latest = await Client.EventuallyAsync(
             () => Task.FromResult(_topics.ReadLatest()),
