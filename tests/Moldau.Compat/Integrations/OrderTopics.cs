@@ -1,4 +1,3 @@
-using System.Globalization;
 using System.Text;
 using Confluent.Kafka;
 using Moldau.Compat.Confluent;
@@ -20,7 +19,7 @@ internal sealed class OrderTopics(string bootstrap)
 
     /// <summary>Gets the committed orders with a total of 100 or more, in the form of <see cref="ReadOutput"/>, sorted.</summary>
     public string[] LargeOrders =>
-        [.. _committed.Where(static order => order.Total >= 100).Select(static order => $"{order.Id}\t{order.Json}").Order()];
+        [.. _committed.Where(static order => order.Total >= 100).Select(static order => $"{order.Key}\t{order.Json}").Order()];
 
     /// <summary>Gets each customer with the sum of the committed orders, in the form of <see cref="ReadOutput"/>, sorted.</summary>
     public string[] Totals =>
@@ -74,8 +73,11 @@ internal sealed class OrderTopics(string bootstrap)
         [
             .. _client
                 .ReadAll(Output, isolation: isolation)
-                .Select(static record => $"{Encoding.UTF8.GetString(record.Message.Key)}\t{Encoding.UTF8.GetString(record.Message.Value)}"),
+                .Select(static record => $"{Encoding.UTF8.GetString(record.Message.Key ?? [])}\t{Encoding.UTF8.GetString(record.Message.Value)}"),
         ];
+
+    /// <summary>Returns the records of the output without repetitions, sorted.</summary>
+    public string[] ReadDistinct() => [.. ReadOutput().Distinct().Order()];
 
     /// <summary>Returns the last record of each key of the output, sorted.</summary>
     public string[] ReadLatest() => [.. ReadOutput().GroupBy(static line => line.Split('\t')[0]).Select(Enumerable.Last).Order()];
@@ -93,6 +95,9 @@ internal sealed class OrderTopics(string bootstrap)
 
     private sealed record Order(int Id)
     {
+        // Some orders have no key, like those that "moldau produce" sends from orders.jsonl.
+        public string? Key => Id % 10 == 0 ? null : $"order-{Id}";
+
         public string Customer => $"customer-{Id % 7}";
 
         public int Total => 1 + (Id * 37 % 200);
@@ -100,6 +105,6 @@ internal sealed class OrderTopics(string bootstrap)
         public string Json => $$"""{"id":{{Id}},"customer":"{{Customer}}","total":{{Total}}}""";
 
         public Message<byte[]?, byte[]?> Message =>
-            new() { Key = Encoding.UTF8.GetBytes(Id.ToString(CultureInfo.InvariantCulture)), Value = Encoding.UTF8.GetBytes(Json) };
+            new() { Key = Key == null ? null : Encoding.UTF8.GetBytes(Key), Value = Encoding.UTF8.GetBytes(Json) };
     }
 }

@@ -34,7 +34,7 @@ public sealed class SparkTests(LoginNode node) : IClassFixture<LoginNode>
         int written = _topics.ReadOutput().Length;
         Finished repeated = await RunAsync();
 
-        // Connector 4.1.1 throws when it reports the progress of a repeated batch, which is committed by then.
+        // Connector 4.1.1 throws when it reports the progress of a repeated batch, which is committed by then (SPARK-55271).
         if (!repeated.Errors.Contains("KafkaMicroBatchStream$.metrics", StringComparison.Ordinal))
             repeated.Succeeded();
         Assert.True(File.Exists(commit), repeated.Errors);

@@ -16,12 +16,12 @@ public sealed class StormTests(LoginNode node) : IClassFixture<LoginNode>
         using var job = new ExampleJob("storm");
         await using RunningProgram topology = await StartAsync(job, "example.LargeOrders", refusedRecord: 450);
 
-        await AssertReachedAsync(topology, _topics.LargeOrders);
+        await AssertReachedAsync(topology, _topics.ReadDistinct, _topics.LargeOrders);
         Assert.Contains("RecordTooLargeException", topology.Log, StringComparison.Ordinal);
 
         await _topics.WriteOrdersAsync();
 
-        await AssertReachedAsync(topology, _topics.LargeOrders);
+        await AssertReachedAsync(topology, _topics.ReadDistinct, _topics.LargeOrders);
     }
 
     [Fact]
@@ -31,12 +31,12 @@ public sealed class StormTests(LoginNode node) : IClassFixture<LoginNode>
         // The totals are written after the state has changed, so the replay meets sums that include the batch.
         await using RunningProgram topology = await StartAsync(job, "example.CustomerTotals", refusedRecord: 4);
 
-        await AssertReachedAsync(topology, _topics.Totals);
+        await AssertReachedAsync(topology, _topics.ReadLatest, _topics.Totals);
         Assert.Contains("RecordTooLargeException", topology.Log, StringComparison.Ordinal);
 
         await _topics.WriteOrdersAsync();
 
-        await AssertReachedAsync(topology, _topics.Totals);
+        await AssertReachedAsync(topology, _topics.ReadLatest, _topics.Totals);
     }
 
     private async Task<RunningProgram> StartAsync(ExampleJob job, string main, int refusedRecord)
@@ -52,19 +52,19 @@ public sealed class StormTests(LoginNode node) : IClassFixture<LoginNode>
         return topology;
     }
 
-    private async Task AssertReachedAsync(RunningProgram topology, string[] expected)
+    private static async Task AssertReachedAsync(RunningProgram topology, Func<string[]> read, string[] expected)
     {
-        string[] latest = await Client.EventuallyAsync(
-            () => Task.FromResult(_topics.ReadLatest()),
-            read => read.SequenceEqual(expected),
+        string[] actual = await Client.EventuallyAsync(
+            () => Task.FromResult(read()),
+            records => records.SequenceEqual(expected) || topology.HasFailed,
             TestContext.Current.CancellationToken,
             patience: TimeSpan.FromMinutes(2),
             pause: TimeSpan.FromSeconds(1)
         );
         Assert.True(
-            latest.SequenceEqual(expected),
-            $"missing: {string.Join(", ", expected.Except(latest).Take(10))}\n"
-                + $"unexpected: {string.Join(", ", latest.Except(expected).Take(10))}\n{topology.Log}"
+            actual.SequenceEqual(expected),
+            $"missing: {string.Join(", ", expected.Except(actual).Take(10))}\n"
+                + $"unexpected: {string.Join(", ", actual.Except(expected).Take(10))}\n{topology.Log}"
         );
     }
 }
