@@ -73,7 +73,9 @@ internal sealed class OrderTopics(string bootstrap)
         [
             .. _client
                 .ReadAll(Output, isolation: isolation)
-                .Select(static record => $"{Encoding.UTF8.GetString(record.Message.Key ?? [])}\t{Encoding.UTF8.GetString(record.Message.Value)}"),
+                .Select(static record =>
+                    $"{Encoding.UTF8.GetString(record.Message.Key ?? [])}\t{Encoding.UTF8.GetString(record.Message.Value)}"
+                ),
         ];
 
     /// <summary>Returns the records of the output without repetitions, sorted.</summary>
