@@ -27,7 +27,7 @@ builder
     .AddStreams("native", app =>
         app.Stream<string, Order>("native.orders")
             .GroupBy(order => order.Number, name: "by-number")
-            .Window(Windows.Tumbling(TimeSpan.FromMilliseconds(100), grace: TimeSpan.Zero))
+            .Window(Windowing.Tumbling(TimeSpan.FromMilliseconds(100), grace: TimeSpan.Zero))
             .Aggregate("tallies", new Tally(0), (tally, _) => new Tally(tally.Orders + 1))
             .WhenClosed(idle: TimeSpan.FromMilliseconds(100))
             .KeyBy((window, _) => $"{window.Key}")

@@ -66,6 +66,18 @@ public sealed class TopologyTests
         Assert.Equal([("north", Noon, 30m), ("south", Noon, 12m)], await RevenueAsync());
     }
 
+    [Fact]
+    public async Task A_consumer_reads_the_key_of_a_result_with_the_serializer_of_the_windows()
+    {
+        await MoveAsync("ada", "north");
+        await OrderAsync("ada", 30, Noon);
+        await driver.AdvanceAsync(TimeSpan.FromMinutes(6), Cancellation);
+
+        byte[] key = Assert.Single(await driver.ReadAsync<byte[], decimal>("revenue", Cancellation)).Key;
+        ISerde<Windowed<string>> keys = Windowing.Tumbling(TimeSpan.FromMinutes(5), grace: TimeSpan.Zero).KeySerde(Serdes.String);
+        Assert.Equal(new("north", Noon, Noon.AddMinutes(5)), keys.Deserialize(key, new("revenue", RecordPart.Key)));
+    }
+
     private Task MoveAsync(string customer, string region) =>
         driver.WriteAsync("customers", customer, new Customer(region), cancellation: Cancellation);
 

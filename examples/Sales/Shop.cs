@@ -30,7 +30,7 @@ public static class Shop
 
         sales
             .GroupBy(sale => sale.Region, name: "by-region")
-            .Window(Windows.Tumbling(TimeSpan.FromMinutes(5), grace: TimeSpan.FromSeconds(30)))
+            .Window(Windowing.Tumbling(TimeSpan.FromMinutes(5), grace: TimeSpan.FromSeconds(30)))
             .Aggregate("revenue", 0m, (sum, sale) => sum + sale.Total)
             .WhenClosed(idle: TimeSpan.FromMinutes(1))
             .To("revenue");

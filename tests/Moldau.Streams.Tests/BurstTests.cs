@@ -90,7 +90,7 @@ public sealed class BurstTests
                 .Stream<string, string>("l")
                 .Join(
                     app.Stream<string, string>("r"),
-                    Windows.Within(Seconds(10), default),
+                    Windowing.Within(Seconds(10), default),
                     (_, b) => b == "1200" ? throw new FormatException() : b,
                     "j"
                 )
@@ -123,7 +123,7 @@ public sealed class BurstTests
 
     private static void Outer(TopologyBuilder app) =>
         app.Stream<string, string>("l")
-            .OuterJoin(app.Stream<string, string>("r"), Windows.Within(Seconds(10), default), (a, b) => $"{a}+{b}", "j")
+            .OuterJoin(app.Stream<string, string>("r"), Windowing.Within(Seconds(10), default), (a, b) => $"{a}+{b}", "j")
             .To("out");
 
     private static void Remind<T>(RecordStream<string, T> stream, TimerKind kind) =>

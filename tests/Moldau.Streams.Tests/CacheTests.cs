@@ -62,7 +62,12 @@ public sealed class CacheTests
     public async Task Sessions_that_were_merged_in_the_cache_leave_neither_results_nor_rows() // KAFKA-7652
     {
         TopologyDriver driver = DriveCached(app =>
-            app.Stream<string, string>("in").GroupByKey().Window(Windows.Session(Seconds(10), Seconds(99))).Count("s").ToStream().To("out")
+            app.Stream<string, string>("in")
+                .GroupByKey()
+                .Window(Windowing.Session(Seconds(10), Seconds(99)))
+                .Count("s")
+                .ToStream()
+                .To("out")
         );
         await driver.SendAsync("in k x 0");
         driver.Append("in k x 5", "in k x 30", "in k x 20", "in k x 12", "in k x 13");
@@ -107,7 +112,7 @@ public sealed class CacheTests
                 .Count("n")
                 .ToStream()
                 .GroupByKey()
-                .Window(Windows.Tumbling(Seconds(10), default))
+                .Window(Windowing.Tumbling(Seconds(10), default))
                 .Count("w")
         );
         driver.Append("in a x 1", "in b x 2", "in a x 50");
@@ -164,7 +169,7 @@ public sealed class CacheTests
             app.Stream<long, long>("in")
                 .Where(value => value >= 0)
                 .GroupByKey()
-                .Window(Windows.Tumbling(Seconds(60), default))
+                .Window(Windowing.Tumbling(Seconds(60), default))
                 .Count("n")
                 .WhenClosed()
                 .To("out")

@@ -43,7 +43,7 @@ public sealed class FailureTests
             app.DeadLetters("failed")
                 .Stream<string, string>("in")
                 .GroupByKey()
-                .Window(Windows.Tumbling(Seconds(1), default))
+                .Window(Windowing.Tumbling(Seconds(1), default))
                 .Count("n")
                 .WhenClosed()
                 .Select(n => 1 / (n - 1))

@@ -8,7 +8,7 @@ public sealed class JoinTests
     [Fact]
     public async Task A_left_join_gives_no_result_of_its_own_for_a_record_that_finds_a_partner_later() // KAFKA-10847, KAFKA-13721
     {
-        TopologyDriver driver = Outer(Windows.Within(Seconds(10), Seconds(5)), left: true);
+        TopologyDriver driver = Outer(Windowing.Within(Seconds(10), Seconds(5)), left: true);
         await driver.SendAsync("l a 1 0", "l b 2 0", "r x 9 15");
         await driver.RestartAsync();
         await driver.SendAsync("r a 3 10");
@@ -20,7 +20,7 @@ public sealed class JoinTests
     [Fact]
     public async Task The_sides_of_an_outer_join_close_by_their_own_lengths() // KAFKA-15417
     {
-        TopologyDriver driver = Outer(Windows.Between(before: Seconds(1), after: Seconds(100), grace: default));
+        TopologyDriver driver = Outer(Windowing.Between(before: Seconds(1), after: Seconds(100), grace: default));
         await driver.SendAsync("l a 1 0", "r b 2 5", "l x 9 7");
         Assert.Equal(["b +2"], await driver.TakeAsync());
         await driver.SendAsync("r a 3 100");
@@ -46,7 +46,7 @@ public sealed class JoinTests
     {
         TopologyDriver driver = Drive(app =>
             app.Stream<string, string>("l")
-                .Join(app.Stream<string, string>("r"), Windows.Within(Seconds(6), default), (a, b) => a + b, "j")
+                .Join(app.Stream<string, string>("r"), Windowing.Within(Seconds(6), default), (a, b) => a + b, "j")
                 .To("out")
         );
         await driver.SendAsync("r a 1 27", "r a 2 30", "r b ~ 41", "l a x 33");
@@ -56,7 +56,7 @@ public sealed class JoinTests
     [Fact]
     public async Task Records_with_the_same_key_and_time_are_kept_apart_over_a_restart()
     {
-        TopologyDriver driver = Outer(Windows.Within(Seconds(10), default));
+        TopologyDriver driver = Outer(Windowing.Within(Seconds(10), default));
         await driver.SendAsync("l a 1 5");
         await driver.RestartAsync();
         await driver.SendAsync("l a 2 5", "r a 3 5", "r x 9 99");
@@ -142,7 +142,12 @@ public sealed class JoinTests
     {
         TopologyDriver driver = Drive(
             app =>
-                app.Stream<string, string>("in").GroupByKey().Window(Windows.Tumbling(Seconds(1), default)).Count("n").ToStream().To("out"),
+                app.Stream<string, string>("in")
+                    .GroupByKey()
+                    .Window(Windowing.Tumbling(Seconds(1), default))
+                    .Count("n")
+                    .ToStream()
+                    .To("out"),
             new() { Partitions = 10 }
         );
         await driver.SendAsync("in foobar x 1", "in foobar x 2", "in foobar x 3");

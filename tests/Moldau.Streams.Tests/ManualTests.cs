@@ -25,7 +25,7 @@ public sealed class ManualTests
 
         sales
             .GroupBy(sale => sale.Region, name: "by-region")
-            .Window(Windows.Tumbling(TimeSpan.FromMinutes(5), grace: TimeSpan.FromSeconds(30)))
+            .Window(Windowing.Tumbling(TimeSpan.FromMinutes(5), grace: TimeSpan.FromSeconds(30)))
             .Aggregate("revenue", 0m, (sum, sale) => sum + sale.Total)
             .WhenClosed(idle: TimeSpan.FromMinutes(1))
             .To("revenue");
@@ -180,7 +180,7 @@ public sealed class ManualTests
         // <tumbling>
         var minutes = app.Stream<string, string>("clicks")
             .GroupByKey()
-            .Window(Windows.Tumbling(TimeSpan.FromMinutes(1), grace: TimeSpan.FromSeconds(10)));
+            .Window(Windowing.Tumbling(TimeSpan.FromMinutes(1), grace: TimeSpan.FromSeconds(10)));
         var counts = minutes.Count("per-minute");
         counts.ToStream().To("running-counts");
         counts.WhenClosed().To("final-counts");
@@ -197,7 +197,7 @@ public sealed class ManualTests
     public async Task Hopping_windows_overlap_and_stay_for_queries()
     {
         // <hopping>
-        var windows = Windows.Hopping(TimeSpan.FromMinutes(10), advance: TimeSpan.FromMinutes(5), grace: TimeSpan.Zero);
+        var windows = Windowing.Hopping(TimeSpan.FromMinutes(10), advance: TimeSpan.FromMinutes(5), grace: TimeSpan.Zero);
         app.Stream<string, string>("clicks").GroupByKey().Window(windows.KeepFor(TimeSpan.FromDays(1))).Count("recent");
         // </hopping>
         TopologyDriver driver = await RunAsync("clicks a x 400", "clicks a x 700", "clicks b x 80000");
@@ -215,7 +215,7 @@ public sealed class ManualTests
         // <sliding>
         app.Stream<string, string>("failed-logins")
             .GroupByKey()
-            .Window(Windows.Sliding(TimeSpan.FromSeconds(10), grace: TimeSpan.Zero))
+            .Window(Windowing.Sliding(TimeSpan.FromSeconds(10), grace: TimeSpan.Zero))
             .Count("attempts")
             .WhenClosed()
             .Where(count => count >= 3)
@@ -236,7 +236,7 @@ public sealed class ManualTests
         // <sessions>
         app.Stream<string, string>("pages")
             .GroupByKey()
-            .Window(Windows.Session(gap: TimeSpan.FromSeconds(30), grace: TimeSpan.FromMinutes(1)))
+            .Window(Windowing.Session(gap: TimeSpan.FromSeconds(30), grace: TimeSpan.FromMinutes(1)))
             .Aggregate("visits", "", add: (path, page) => path + page, merge: (first, second) => first + second)
             .WhenClosed()
             .To("visits");
@@ -321,8 +321,8 @@ public sealed class ManualTests
         // <stream-join>
         var orders = app.Stream<string, string>("orders");
         var payments = app.Stream<string, string>("payments");
-        var close = Windows.Within(TimeSpan.FromSeconds(10), grace: TimeSpan.Zero);
-        var withinAnHour = Windows.Between(before: TimeSpan.Zero, after: TimeSpan.FromHours(1), grace: TimeSpan.FromMinutes(1));
+        var close = Windowing.Within(TimeSpan.FromSeconds(10), grace: TimeSpan.Zero);
+        var withinAnHour = Windowing.Between(before: TimeSpan.Zero, after: TimeSpan.FromHours(1), grace: TimeSpan.FromMinutes(1));
         orders.Join(payments, close, (order, payment) => $"{order}+{payment}", name: "quick").To("paid-at-once");
         orders
             .LeftJoin(payments, withinAnHour, (order, payment) => payment ?? "unpaid", name: "due", idle: TimeSpan.FromMinutes(5))

@@ -102,9 +102,9 @@ public sealed class ModelTests
         TopologyDriver driver = await run.RunAsync(app =>
         {
             var grouped = app.Stream<string, string>("a").Where(_ => true).GroupByKey();
-            grouped.Window(Windows.Hopping(Seconds(20), Seconds(5), Seconds(20))).Count("hopping").WhenClosed(Seconds(1)).To("hopping");
-            grouped.Window(Windows.Sliding(Seconds(20), Seconds(41))).Count("sliding").WhenClosed(Seconds(1)).To("sliding");
-            grouped.Window(Windows.Session(Seconds(10), Seconds(21))).Count("sessions").WhenClosed(Seconds(1)).To("sessions");
+            grouped.Window(Windowing.Hopping(Seconds(20), Seconds(5), Seconds(20))).Count("hopping").WhenClosed(Seconds(1)).To("hopping");
+            grouped.Window(Windowing.Sliding(Seconds(20), Seconds(41))).Count("sliding").WhenClosed(Seconds(1)).To("sliding");
+            grouped.Window(Windowing.Session(Seconds(10), Seconds(21))).Count("sessions").WhenClosed(Seconds(1)).To("sessions");
         });
         ILookup<string, int> times = run.Values("a").ToLookup(input => input.Key, input => input.Seconds);
         Assert.Equal(
@@ -142,7 +142,7 @@ public sealed class ModelTests
             app.Stream<string, string>("a")
                 .OuterJoin(
                     app.Stream<string, string>("b"),
-                    Windows.Between(Seconds(3), Seconds(15), Seconds(1)),
+                    Windowing.Between(Seconds(3), Seconds(15), Seconds(1)),
                     (x, y) => $"{x}+{y}",
                     "j",
                     Seconds(1)

@@ -208,10 +208,10 @@ public sealed class TimeTests
         TopologyDriver driver = Drive(app =>
         {
             var input = app.Stream<string, string>("in");
-            input.GroupByKey().Window(Windows.Tumbling(Seconds(60), default)).Count("tumbling");
-            input.GroupByKey().Window(Windows.Sliding(Seconds(60), default)).Count("sliding");
-            input.GroupByKey().Window(Windows.Session(Seconds(10), default)).Count("sessions");
-            input.OuterJoin(input.Where(_ => true), Windows.Within(Seconds(10), default), (a, b) => a + b, "join");
+            input.GroupByKey().Window(Windowing.Tumbling(Seconds(60), default)).Count("tumbling");
+            input.GroupByKey().Window(Windowing.Sliding(Seconds(60), default)).Count("sliding");
+            input.GroupByKey().Window(Windowing.Session(Seconds(10), default)).Count("sessions");
+            input.OuterJoin(input.Where(_ => true), Windowing.Within(Seconds(10), default), (a, b) => a + b, "join");
         });
         await driver.SendAsync([.. Enumerable.Range(1, 200).Select(i => $"in k{i} x {i * 60}")]);
         int[] live = Sizes();
@@ -227,10 +227,10 @@ public sealed class TimeTests
         TopologyDriver driver = Drive(app =>
         {
             var input = app.Stream<string, string>("in");
-            input.GroupByKey().Window(Windows.Tumbling(Seconds(60), default)).Count("tumbling");
-            input.GroupByKey().Window(Windows.Sliding(Seconds(60), default)).Count("sliding");
-            input.GroupByKey().Window(Windows.Session(Seconds(10), default)).Count("sessions");
-            input.OuterJoin(input.Where(_ => true), Windows.Within(Seconds(10), default), (a, b) => a + b, "join");
+            input.GroupByKey().Window(Windowing.Tumbling(Seconds(60), default)).Count("tumbling");
+            input.GroupByKey().Window(Windowing.Sliding(Seconds(60), default)).Count("sliding");
+            input.GroupByKey().Window(Windowing.Session(Seconds(10), default)).Count("sessions");
+            input.OuterJoin(input.Where(_ => true), Windowing.Within(Seconds(10), default), (a, b) => a + b, "join");
         });
         await driver.SendAsync("in a x 1700000000", "in b x 1800000000");
         Assert.All(driver.Application.Tasks[0].Stores.Values, store => Assert.InRange(store.Scans, 0, 50));
@@ -247,7 +247,7 @@ public sealed class TimeTests
         int sent = 0;
         TopologyDriver driver = DriveCached(app =>
         {
-            var counts = app.Stream<string, string>("in").GroupByKey().Window(Windows.Tumbling(Seconds(60), default)).Count("n");
+            var counts = app.Stream<string, string>("in").GroupByKey().Window(Windowing.Tumbling(Seconds(60), default)).Count("n");
             var finals = counts.WhenClosed().Peek((_, _) => sent++);
             (hasCalls ? finals.SelectAsync((count, _) => Task.FromResult(count)) : finals).To("out");
         });
@@ -269,7 +269,7 @@ public sealed class TimeTests
     private static void Minutes(TopologyBuilder app, int graceSeconds = 0, TimeSpan? idle = null) =>
         app.Stream<string, string>("in")
             .GroupByKey()
-            .Window(Windows.Tumbling(Seconds(60), Seconds(graceSeconds)))
+            .Window(Windowing.Tumbling(Seconds(60), Seconds(graceSeconds)))
             .Count("counts")
             .WhenClosed(idle)
             .To("out");

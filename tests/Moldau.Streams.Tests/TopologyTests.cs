@@ -19,7 +19,7 @@ public sealed class TopologyTests
         ["different applications"] = app =>
             app.Stream<string, string>("in").Merge(new TopologyBuilder("other").Stream<string, string>("in")),
         ["exactly one aggregate"] = app =>
-            app.Stream<string, string>("in").GroupByKey().Window(Windows.Sliding(Seconds(1), default)).LateRecords(),
+            app.Stream<string, string>("in").GroupByKey().Window(Windowing.Sliding(Seconds(1), default)).LateRecords(),
         ["call Materialize"] = app =>
         {
             var table = app.Table<string, string>("in");
@@ -37,9 +37,9 @@ public sealed class TopologyTests
     [Fact]
     public void Windows_without_a_size_or_with_gaps_are_refused()
     {
-        Assert.Throws<ArgumentOutOfRangeException>("size", () => Windows.Tumbling(TimeSpan.FromTicks(1), default));
-        Assert.Throws<ArgumentOutOfRangeException>("advance", () => Windows.Hopping(Seconds(1), Seconds(2), default));
-        Assert.Throws<ArgumentOutOfRangeException>("grace", () => Windows.Session(Seconds(1), Seconds(-1)));
+        Assert.Throws<ArgumentOutOfRangeException>("size", () => Windowing.Tumbling(TimeSpan.FromTicks(1), default));
+        Assert.Throws<ArgumentOutOfRangeException>("advance", () => Windowing.Hopping(Seconds(1), Seconds(2), default));
+        Assert.Throws<ArgumentOutOfRangeException>("grace", () => Windowing.Session(Seconds(1), Seconds(-1)));
     }
 
     [Fact]
@@ -175,7 +175,7 @@ public sealed class TopologyTests
         {
             var input = app.Stream<string, string>("in").Repartition(topic);
             (rekeys ? input.GroupBy(value => value, "g") : input.GroupByKey())
-                .Window(Windows.Tumbling(Seconds(seconds), default))
+                .Window(Windowing.Tumbling(Seconds(seconds), default))
                 .Count("n");
         }
     }
@@ -226,8 +226,8 @@ public sealed class TopologyTests
         TopologyDriver driver = Drive(app =>
         {
             var input = app.Stream<string, string>("in").GroupByKey();
-            input.Window(Windows.Tumbling(Seconds(10), Seconds(999))).Count("tumbling");
-            input.Window(Windows.Session(Seconds(10), Seconds(999))).Count("sessions");
+            input.Window(Windowing.Tumbling(Seconds(10), Seconds(999))).Count("tumbling");
+            input.Window(Windowing.Session(Seconds(10), Seconds(999))).Count("sessions");
         });
         await driver.SendAsync("in a x 5", "in a x 15", "in ab x 20", "in a x 30", "in a x 40", "in a x 700");
         Assert.Equal(
@@ -284,7 +284,7 @@ public sealed class TopologyTests
             .KeyBy(value => value, "r")
             .Join(app.Table<string, string>("rows"), (a, b) => a + b)
             .GroupByKey()
-            .Window(Windows.Tumbling(Seconds(60), Seconds(1)))
+            .Window(Windowing.Tumbling(Seconds(60), Seconds(1)))
             .Count("n")
             .WhenClosed()
             .To("out");

@@ -38,7 +38,7 @@ public sealed class JavaHandoverTests : IDisposable
         var words = app.Stream<string, string>("lines").SelectMany(static line => line.Split(' ')).GroupBy(static word => word, "by-word");
         words.Count("totals").ToStream().To("totals");
         words
-            .Window(Windows.Tumbling(TimeSpan.FromMinutes(1), grace: TimeSpan.FromSeconds(30)))
+            .Window(Windowing.Tumbling(TimeSpan.FromMinutes(1), grace: TimeSpan.FromSeconds(30)))
             .Count("per-minute")
             .WhenClosed()
             .To("minutes");

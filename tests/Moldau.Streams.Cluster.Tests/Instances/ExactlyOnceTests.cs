@@ -190,7 +190,7 @@ public sealed class ExactlyOnceTests
             Machine one = await new Machine(kafka, "one", static app =>
                 app.Stream<string, string>("in", time: static value => DateTimeOffset.UnixEpoch.AddMinutes(value.Length))
                     .GroupByKey()
-                    .Window(Windows.Tumbling(TimeSpan.FromMinutes(1), TimeSpan.Zero))
+                    .Window(Windowing.Tumbling(TimeSpan.FromMinutes(1), TimeSpan.Zero))
                     .Count("counts")
                     .WhenClosed()
                     .KeyBy(static (window, _) => window.Key)
@@ -267,7 +267,7 @@ public sealed class ExactlyOnceTests
     private static void CountsWindows(TopologyBuilder app, TimeSpan? idle) =>
         app.Stream<string, string>("in")
             .GroupByKey()
-            .Window(Windows.Tumbling(TimeSpan.FromSeconds(10), TimeSpan.Zero))
+            .Window(Windowing.Tumbling(TimeSpan.FromSeconds(10), TimeSpan.Zero))
             .Count("windows")
             .WhenClosed(idle)
             .Select(static (window, count) => $"{window.Start.ToUnixTimeSeconds()}:{count}")

@@ -93,7 +93,7 @@ public sealed class IdleTests
         Machine one = await new Machine(kafka, "one", app =>
             before(app.Stream<string, string>("in"))
                 .GroupByKey()
-                .Window(Windows.Tumbling(TimeSpan.FromSeconds(10), TimeSpan.Zero))
+                .Window(Windowing.Tumbling(TimeSpan.FromSeconds(10), TimeSpan.Zero))
                 .Count("windows")
                 .WhenClosed(idle: TimeSpan.FromSeconds(5))
                 .Select(static count => $"{count}")

@@ -23,7 +23,7 @@ internal static class ShopApplication
     public const string Last = "last";
 
     private static readonly TimeSpan Near = TimeSpan.FromMilliseconds(NearMs);
-    private static readonly TimeWindows Tumbling = Windows.Tumbling(TimeSpan.FromMilliseconds(WindowMs), TimeSpan.Zero);
+    private static readonly TimeWindows Tumbling = Windowing.Tumbling(TimeSpan.FromMilliseconds(WindowMs), TimeSpan.Zero);
 
     public static void Build(TopologyBuilder app, Func<TimeProvider> time, Flaw flaw)
     {
@@ -55,12 +55,12 @@ internal static class ShopApplication
     private static void AddJoins(TopologyBuilder app, RecordStream<string, string> orders)
     {
         orders.LeftJoin(app.Table<string, string>("names"), Pair).Write("named");
-        JoinWindow all = Windows.Within(TimeSpan.FromHours(1), TimeSpan.Zero);
+        JoinWindow all = Windowing.Within(TimeSpan.FromHours(1), TimeSpan.Zero);
         orders.Join(app.Stream<string, string>("payments"), all, Pair, "paid").Write("paid");
 
         // Both sides come from one topic. With two, a broker that is away would decide which record is late for its partner.
         var (even, odd) = orders.Branch(static order => Order.Of(order).Amount % 2 == 0);
-        even.OuterJoin(odd, Windows.Within(Near, TimeSpan.Zero), Pair, "near")
+        even.OuterJoin(odd, Windowing.Within(Near, TimeSpan.Zero), Pair, "near")
             .Where(static pair => !pair.Contains(Last, StringComparison.Ordinal))
             .Write("near");
     }
@@ -68,7 +68,7 @@ internal static class ShopApplication
     private static void AddWindows(GroupedStream<string, string> byCustomer, GroupedStream<string, string> byProduct)
     {
         Finals(byCustomer.Window(Tumbling).Count("visits").WhenClosed()).Write("visits");
-        Finals(byCustomer.Window(Windows.Session(Near, TimeSpan.FromSeconds(1))).Count("sessions").WhenClosed()).Write("sessions");
+        Finals(byCustomer.Window(Windowing.Session(Near, TimeSpan.FromSeconds(1))).Count("sessions").WhenClosed()).Write("sessions");
 
         // Behind a repartition topic timing decides which records are late, so the model is told.
         WindowedStream<string, string> demand = byProduct.Window(Tumbling);

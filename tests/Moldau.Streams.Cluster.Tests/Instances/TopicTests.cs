@@ -120,7 +120,9 @@ public sealed class TopicTests
         {
             Machine one = new(kafka, "one", static app =>
             {
-                var input = app.Stream<string, string>("in").GroupByKey().Window(Windows.Tumbling(TimeSpan.FromMinutes(1), TimeSpan.Zero));
+                var input = app.Stream<string, string>("in")
+                    .GroupByKey()
+                    .Window(Windowing.Tumbling(TimeSpan.FromMinutes(1), TimeSpan.Zero));
                 foreach (char letter in "abcdef")
                     input.Count(new string(letter, 200));
             }) { Options = new() { Guarantee = guarantee } };

@@ -49,7 +49,7 @@ internal sealed class CaseTopology
         RecordStream<Windowed<string>, string> results;
         if (op[2] == "session")
         {
-            var sessions = grouped.Window(Windows.Session(Ms(op[6]), Ms(op[8])));
+            var sessions = grouped.Window(Windowing.Session(Ms(op[6]), Ms(op[8])));
             results =
                 op[4] == "count"
                     ? Results(sessions.Count(id))
@@ -58,7 +58,7 @@ internal sealed class CaseTopology
         else
         {
             var windows = grouped.Window(
-                op[2] == "hopping" ? Windows.Hopping(Ms(op[6]), Ms(op[7]), Ms(op[8])) : Windows.Sliding(Ms(op[6]), Ms(op[8]))
+                op[2] == "hopping" ? Windowing.Hopping(Ms(op[6]), Ms(op[7]), Ms(op[8])) : Windowing.Sliding(Ms(op[6]), Ms(op[8]))
             );
             results =
                 op[4] == "count"
@@ -86,7 +86,7 @@ internal sealed class CaseTopology
                 GlobalTable<string, string> global = app.GlobalTable<string, string>($"g{id}");
                 return op[4] == "inner" ? stream.Join(global, KeyOf, Pair) : stream.LeftJoin(global, KeyOf, Pair);
             case "pair":
-                JoinWindow window = Windows.Between(Ms(op[6]), Ms(op[7]), Ms(op[8]));
+                JoinWindow window = Windowing.Between(Ms(op[6]), Ms(op[7]), Ms(op[8]));
                 return op[5] switch
                 {
                     "inner" => stream.Join(streams[op[4]], window, Pair, id),

@@ -8,7 +8,8 @@ namespace Moldau.Streams;
 /// Creates windows of event time. Their grace is how long they wait for records that come out of order; a record after that is late. All
 /// durations count in whole milliseconds.
 /// </summary>
-public static class Windows
+// Not "Windows": ASP.NET Core has a namespace of that name, which would hide the class in every web application.
+public static class Windowing
 {
     /// <summary>Returns windows that follow each other without overlap, from 1970 on. Each record is in one.</summary>
     public static TimeWindows Tumbling(TimeSpan size, TimeSpan grace) => Hopping(size, size, grace);
@@ -41,7 +42,7 @@ public static class Windows
         new(EpochTime.ToMs(before, nameof(before)), EpochTime.ToMs(after, nameof(after)), EpochTime.ToMs(grace, nameof(grace)));
 }
 
-/// <summary>Represents tumbling, hopping or sliding windows, from <see cref="Windows"/>. Immutable.</summary>
+/// <summary>Represents tumbling, hopping or sliding windows, from <see cref="Windowing"/>. Immutable.</summary>
 public sealed class TimeWindows
 {
     internal TimeWindows(WindowDefinition definition) => Definition = definition;
@@ -55,7 +56,7 @@ public sealed class TimeWindows
     public ISerde<Windowed<TKey>> KeySerde<TKey>(ISerde<TKey> keys) => Definition.KeySerde(keys);
 }
 
-/// <summary>Represents sessions, from <see cref="Windows.Session"/>. Immutable.</summary>
+/// <summary>Represents sessions, from <see cref="Windowing.Session"/>. Immutable.</summary>
 public sealed class SessionWindows
 {
     internal SessionWindows(WindowDefinition definition) => Definition = definition;
@@ -69,7 +70,7 @@ public sealed class SessionWindows
     public ISerde<Windowed<TKey>> KeySerde<TKey>(ISerde<TKey> keys) => Definition.KeySerde(keys);
 }
 
-/// <summary>Represents how far apart the records of a join of two streams may be, from <see cref="Windows.Within"/>. Both ends are inclusive.</summary>
+/// <summary>Represents how far apart the records of a join of two streams may be, from <see cref="Windowing.Within"/>. Both ends are inclusive.</summary>
 public sealed class JoinWindow
 {
     internal JoinWindow(long beforeMs, long afterMs, long graceMs) => (BeforeMs, AfterMs, GraceMs) = (beforeMs, afterMs, graceMs);
