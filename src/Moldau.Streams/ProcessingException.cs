@@ -5,9 +5,9 @@ namespace Moldau.Streams;
 /// <summary>Thrown when a delegate or a serializer has failed, and the record did not become a dead letter. Nothing of it is committed.</summary>
 public sealed class ProcessingException : Exception
 {
-    internal ProcessingException(string operatorName, TopicPartition? partition, long? offset, Exception inner)
+    internal ProcessingException(string operatorName, TopicPartition? partition, long? offset, Exception inner, string remedy = "")
         : base(
-            $"'{operatorName}' has failed{(partition is null ? "" : $" for the record at offset {offset} of {partition}")}: {inner.Message}",
+            $"'{operatorName}' has failed{(partition is null ? "" : $" for the record at offset {offset} of {partition}")}: {inner.Message}{remedy}",
             inner
         )
     {

@@ -49,6 +49,9 @@ internal sealed record TaskStart(TaskId Id, IReadOnlyList<TaskOffset> Committed,
     /// <summary>Gets the number of timers and results of joins after which the task returns to the shell, and can be committed.</summary>
     public int ResultsPerStep { get; init; } = 1024;
 
+    /// <summary>Gets whether changelogs, output and offsets are committed together. Otherwise a crash can keep the changelogs alone.</summary>
+    public bool IsTransactional { get; init; } = true;
+
     /// <summary>Gets whether times are compared with the wall time. False in a test whose clock has nothing to do with its records.</summary>
     public bool ChecksFutureTimes { get; init; } = true;
 }

@@ -100,6 +100,7 @@ internal sealed class ActiveTask : ITaskHost
         {
             CacheBytes = thread.Session.TaskCacheBytes,
             ResultsPerStep = context.Memory.ResultsPerStep,
+            IsTransactional = context.Options.Guarantee == ProcessingGuarantee.ExactlyOnce,
         };
         Core = context.Topology.CreateTask(start, this);
         foreach (TopicPartition partition in Partitions)

@@ -59,7 +59,8 @@ internal sealed class Backlog
 
     public int Count => waiting.Count;
 
-    public bool CanSave => !waiting.TryPeek(out var first) || first.Record.Write is not null;
+    // Resume deletes the saved records, and the next commit writes them again. Without a transaction, a crash between the two would lose them.
+    public bool CanSave => !waiting.TryPeek(out var first) || (first.Record.Write is not null && node.Task.IsTransactional);
 
     /// <summary>Gets or sets the stored record at which the first record continues; null if it has not begun.</summary>
     public (long TimeMs, int Number)? Progress { get; set; }

@@ -63,6 +63,9 @@ internal sealed class TaskContext(Topology topology, TaskStart start, ITaskHost 
 
     public bool IsCaching { get; } = start.CacheBytes > 0;
 
+    /// <inheritdoc cref="TaskStart.IsTransactional"/>
+    public bool IsTransactional => start.IsTransactional;
+
     public long CachedBytes { get; set; }
 
     public long WallTimeMs { get; set; } = start.WallTimeMs;
@@ -174,8 +177,16 @@ internal sealed class TaskContext(Topology topology, TaskStart start, ITaskHost 
     {
         if (!hasRecord)
             throw new ProcessingException(name, null, null, failure);
-        if (topology.DeadLetterTopic is null || failure is OutOfMemoryException or KafkaException { IsRetriable: true })
+        if (failure is OutOfMemoryException or KafkaException { IsRetriable: true })
             throw new ProcessingException(name, record.Partition, record.Offset, failure);
+        if (topology.DeadLetterTopic is null)
+            throw new ProcessingException(
+                name,
+                record.Partition,
+                record.Offset,
+                failure,
+                " (to go on without such records, call DeadLetters)"
+            );
         string message = $"{failure.GetType().FullName}: {failure.Message}";
         RecordHeader[] headers =
         [

@@ -255,6 +255,41 @@ public sealed class ExactlyOnceTests
             Assert.Equal(guarantee == ProcessingGuarantee.ExactlyOnce, (await kafka.Client.Admin.Transactions.ListAsync()).Count > 0);
         });
 
+    [Theory, InlineData(ProcessingGuarantee.ExactlyOnce), InlineData(ProcessingGuarantee.AtLeastOnce)]
+    public Task A_crash_between_the_parts_of_a_join_loses_no_pair(ProcessingGuarantee guarantee) =>
+        PlayAsync(async kafka =>
+        {
+            string[] partners = Keys(40);
+            await kafka.CreateTopicAsync("partners");
+            foreach (string partner in partners)
+                await kafka.ProduceAsync("partners", "a", partner);
+            Machine one = await new Machine(kafka, "one", JoinsSlowly)
+            {
+                Options = new() { Guarantee = guarantee, CommitInterval = TimeSpan.FromSeconds(1) },
+            }.RunAsync();
+            await kafka.WaitUntilIdleAsync("app");
+            await kafka.SendAsync("a");
+            await kafka.WaitAsync(3.5);
+            await one.KillAsync();
+            one.Start();
+            await kafka.WaitAsync(40);
+            string[] output = await one.OutputAsync("out", 0);
+            IEnumerable<string> pairs = guarantee == ProcessingGuarantee.ExactlyOnce ? output : output.Distinct();
+            Assert.Equal(partners.Select(static partner => $"a={partner}"), pairs);
+
+            void JoinsSlowly(TopologyBuilder app) =>
+                app.Stream<string, string>("in")
+                    .Join(app.Stream<string, string>("partners"), Windowing.Within(TimeSpan.FromHours(1), default), static (_, b) => b, "j")
+                    .SelectAsync(CallAsync, parallel: 1)
+                    .To("out");
+
+            async Task<string> CallAsync(string value, CancellationToken stop)
+            {
+                await Task.Delay(TimeSpan.FromMilliseconds(200), kafka.Time, stop);
+                return value;
+            }
+        });
+
     private static void Reminds(TopologyBuilder app) =>
         app.Stream<string, string>("in")
             .Process<string, string>(
