@@ -13,7 +13,7 @@ internal static partial class LogMessages
     [LoggerMessage(601, LogLevel.Warning, "{Application}: {Problem}")]
     public static partial void ProblemLasts(this ILogger logger, string application, string problem);
 
-    [LoggerMessage(602, LogLevel.Information, "{Application}: this is over: {Problem}")]
+    [LoggerMessage(602, LogLevel.Information, "{Application}: resolved: {Problem}")]
     public static partial void ProblemEnded(this ILogger logger, string application, string problem);
 
     [LoggerMessage(603, LogLevel.Information, "Created the internal topic {Topic} with {Partitions} partitions")]

@@ -22,6 +22,7 @@ public sealed class FailureTests
         var failure = await Assert.ThrowsAsync<ProcessingException>(() => driver.SendAsync("in a 1", "in b x"));
         Assert.Equal(("select-2", 1), (failure.Operator, failure.Offset));
         Assert.IsType<FormatException>(failure.InnerException);
+        Assert.Contains("DeadLetters", failure.Message, StringComparison.Ordinal);
         Assert.Equal(["a 1"], await driver.TakeAsync());
     }
 

@@ -61,6 +61,23 @@ public sealed class TopologyTests
     }
 
     [Fact]
+    public async Task Tables_with_other_partitions_can_be_joined_as_the_refusal_says()
+    {
+        var options = new TopologyDriverOptions
+        {
+            TopicPartitions = new Dictionary<string, int> { ["a"] = 2, ["b"] = 3 },
+        };
+        var refusal = Assert.Throws<TopologyException>(() => Drive(app => Join(app, app.Table<string, string>("a")), options));
+        Assert.Contains("Stream(…).Repartition(…).ToTable(…)", refusal.Message, StringComparison.Ordinal);
+        TopologyDriver driver = Drive(app => Join(app, app.Stream<string, string>("a").Repartition("r").ToTable("t")), options);
+        await driver.SendAsync("a k 1", "b k 2");
+        Assert.Equal(["k 12"], await driver.TakeAsync());
+
+        static void Join(TopologyBuilder app, Table<string, string> first) =>
+            first.Join(app.Table<string, string>("b"), (a, b) => a + b).ToStream().To("out");
+    }
+
+    [Fact]
     public async Task Merged_topics_may_differ_in_their_partitions()
     {
         var options = new TopologyDriverOptions { TopicPartitions = new Dictionary<string, int> { ["b"] = 10 } };

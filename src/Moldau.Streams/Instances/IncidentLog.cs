@@ -29,7 +29,8 @@ internal sealed class IncidentLog(InstanceContext context)
         {
             IncidentKind.Late => "a record is too late for its window. A longer grace would include it",
             IncidentKind.NullKeyOrValue => "a record was dropped, because it has no key or no value",
-            IncidentKind.InvalidTime => "a record was dropped, because its time is negative",
+            IncidentKind.InvalidTime =>
+                "a record was dropped, because its time is before 1970. A property that its JSON lacks, or spells in another case, has the year 1",
             IncidentKind.FutureTime => "the time of a record is far in the future, and closes no windows",
             IncidentKind.WrongPartition =>
                 $"the key belongs in partition {incident.ExpectedPartition}, so that the record may miss its partner. Its producer needs Java's partitioner (in Confluent.Kafka: partitioner=murmur2_random), or the stream needs Repartition",

@@ -107,7 +107,7 @@ internal sealed class TaskStartup(InstanceContext context, ActiveTask[] tasks, D
         if (++shortLogs < ShortLogAttempts)
             throw new KafkaException(ErrorCode.OffsetNotAvailable, loss);
         throw new TopologyException(
-            $"{loss}: it was deleted or has lost records. Reset the application (StreamsInstance.ResetAsync) to compute the state again. To go on without it, set the offsets of the group anew"
+            $"{loss}: it was deleted or has lost records. Reset the application (StreamsInstance.ResetAsync) to compute the state again. To go on without it, reset the offsets of the group"
         );
     }
 

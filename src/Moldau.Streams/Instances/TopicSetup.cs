@@ -64,6 +64,8 @@ internal sealed class TopicSetup(InstanceContext context)
     {
         try
         {
+            // Requests retry for a minute before they report a wrong address.
+            await context.Client.ConnectAsync(cancellation);
             Dictionary<string, IReadOnlyDictionary<string, string>> internals = InternalTopicsOf(topology);
             string[] inputs = [.. topology.ExternalSourceTopics.Union(topology.GlobalStores.Select(static store => store.Topic))],
                 outputs = [.. topology.OutputTopics];

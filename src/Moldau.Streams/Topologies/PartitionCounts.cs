@@ -55,7 +55,7 @@ internal static class PartitionCounts
         {
             string list = string.Join(", ", fixedTopics.Select(topic => $"'{topic}' has {counts[topic]}"));
             throw new TopologyException(
-                $"topics that are joined or share state need the same number of partitions, but {list}: call Repartition on one of the streams"
+                $"topics that are joined or share state need the same number of partitions, but {list}: call Repartition on one of the streams, or read one of the tables with Stream(…).Repartition(…).ToTable(…)"
             );
         }
 

@@ -41,6 +41,18 @@ public sealed class TopicTests
         });
 
     [Fact]
+    public Task An_instance_without_a_broker_says_so_at_once_and_starts_when_there_is_one() =>
+        PlayAsync(async kafka =>
+        {
+            kafka.Kill(1);
+            Machine one = kafka.Counter("one").Start();
+            await kafka.WaitAsync(3);
+            Mentions(Assert.Single(one.Status!.Problems), "waiting for the cluster: kafka1:9092 refused");
+            await kafka.StartNodeAsync(1);
+            await one.UntilAsync(() => one.Status is { Phase: StreamsPhase.Running, Problems: [] });
+        });
+
+    [Fact]
     public Task An_instance_waits_for_its_input_and_creates_its_internal_topics_and_through_the_broker_its_output() =>
         PlayAsync(async kafka =>
         {
