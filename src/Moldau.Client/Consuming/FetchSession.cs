@@ -47,8 +47,9 @@ internal sealed class FetchSession
     /// </summary>
     public void Require(TopicPartition partition)
     {
+        // With the old id, so that the broker frees the slot of that session.
         if (known.ContainsKey(partition))
-            Restart();
+            (epoch, known) = (FirstEpoch, []);
     }
 
     /// <summary>Updates the session from a response.</summary>

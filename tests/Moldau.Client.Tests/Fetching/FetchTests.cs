@@ -40,6 +40,20 @@ public sealed class FetchTests
     }
 
     [Fact]
+    public void A_full_fetch_for_a_partition_that_is_assigned_again_closes_the_old_session()
+    {
+        var partition = new TopicPartition("t", 0);
+        Dictionary<TopicPartition, FetchPosition> wanted = new() { [partition] = default };
+        var session = new FetchSession();
+        session.Fill(new FetchRequest(), wanted, usesIds: false);
+        session.Handle(new FetchResponse { SessionId = 7 });
+        session.Require(partition);
+        var request = new FetchRequest();
+        session.Fill(request, wanted, usesIds: false);
+        Assert.Equal((7, 0, 1), (request.SessionId, request.SessionEpoch, request.Topics.Count));
+    }
+
+    [Fact]
     public void A_damaged_batch_does_not_discard_records_of_other_partitions()
     {
         using SimulatedWorld world = new(2);
