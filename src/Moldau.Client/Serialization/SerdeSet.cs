@@ -85,9 +85,14 @@ public sealed class SerdeSet
         throw new InvalidOperationException(
             json.IsEmpty
                 ? $"there is no serializer for {typeof(T)}: add one with SerdeSet.With, or a JsonSerializerContext with SerdeSet.WithJson"
-                : $"there is no serializer for {typeof(T)}: add [JsonSerializable(typeof({typeof(T).Name}))] to your JsonSerializerContext, or a serializer with SerdeSet.With"
+                : $"there is no serializer for {typeof(T)}: add [JsonSerializable(typeof({NameInCode(typeof(T))}))] to your JsonSerializerContext, or a serializer with SerdeSet.With"
         );
     }
+
+    private static string NameInCode(Type type) =>
+        type.IsSZArray ? $"{NameInCode(type.GetElementType()!)}[]"
+        : type.Name.Split('`') is [var name, _] ? $"{name}<{string.Join(", ", type.GenericTypeArguments.Select(NameInCode))}>"
+        : type.Name;
 
     private ISerde<T>? Find<T>()
     {

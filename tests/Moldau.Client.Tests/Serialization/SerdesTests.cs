@@ -19,6 +19,8 @@ public sealed class SerdesTests
         Assert.Contains("SerdeSet.WithJson", none.Message, StringComparison.Ordinal);
         InvalidOperationException unlisted = Assert.Throws<InvalidOperationException>(() => Shop.Get<SerdesTests>());
         Assert.Contains("[JsonSerializable(typeof(SerdesTests))]", unlisted.Message, StringComparison.Ordinal);
+        InvalidOperationException generic = Assert.Throws<InvalidOperationException>(() => Shop.Get<Dictionary<string, List<Order>[]>>());
+        Assert.Contains("[JsonSerializable(typeof(Dictionary<String, List<Order>[]>))]", generic.Message, StringComparison.Ordinal);
     }
 
     [Fact]
