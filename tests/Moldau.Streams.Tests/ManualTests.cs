@@ -1,3 +1,4 @@
+using Microsoft.Extensions.DependencyInjection;
 using Moldau.Client.Serialization;
 using Moldau.Streams.Testing;
 
@@ -33,7 +34,8 @@ public sealed class ManualTests
 
         // <driver>
         var noon = new DateTimeOffset(2026, 5, 4, 12, 0, 0, TimeSpan.Zero);
-        var driver = new TopologyDriver(app.Build(), new() { Partitions = 3, Services = new FraudCheck() });
+        var services = new ServiceCollection().AddSingleton<IFraudCheck, FraudCheck>().BuildServiceProvider();
+        var driver = new TopologyDriver(app.Build(), new() { Partitions = 3, Services = services });
         await driver.WriteAsync("customers", "ada", new Customer("north"));
         await driver.WriteAsync("orders", "1", new Order("ada", 30, noon));
         await driver.RestartAsync();
@@ -115,7 +117,8 @@ public sealed class ManualTests
             .SelectAsync(async (Sale sale, IFraudCheck fraud, CancellationToken stop) => await fraud.ScoreAsync(sale, stop), parallel: 32)
             .To("scores");
         // </async>
-        var driver = new TopologyDriver(app.Build(), new() { Services = new FraudCheck() });
+        var services = new ServiceCollection().AddSingleton<IFraudCheck, FraudCheck>().BuildServiceProvider();
+        var driver = new TopologyDriver(app.Build(), new() { Services = services });
         await driver.WriteAsync("sales", "a", new Sale(2000, "north"));
         Assert.Equal(["a Score { Risk = 1 }"], await driver.TakeAsync<Score>("scores"));
     }

@@ -23,14 +23,12 @@ internal sealed partial class ShopJson : JsonSerializerContext
     public static SerdeSet Serdes => SerdeSet.Default.WithJson(Default);
 }
 
-/// <summary>Finds every sale above 1,000 suspicious, and is its own provider of services.</summary>
-internal sealed class FraudCheck : IFraudCheck, IServiceProvider
+/// <summary>Finds every sale above 1,000 suspicious.</summary>
+internal sealed class FraudCheck : IFraudCheck
 {
     public async Task<Score> ScoreAsync(Sale sale, CancellationToken cancellation)
     {
         await Task.Yield();
         return new Score(sale.Total > 1000 ? 1 : 0);
     }
-
-    public object? GetService(Type serviceType) => serviceType == typeof(IFraudCheck) ? this : null;
 }
