@@ -73,7 +73,7 @@ public sealed class TopologyTests
         await OrderAsync("ada", 30, Noon);
         await driver.AdvanceAsync(TimeSpan.FromMinutes(6), Cancellation);
 
-        byte[] key = Assert.Single(await driver.ReadAsync<byte[], decimal>("revenue", Cancellation)).Key;
+        byte[]? key = Assert.Single(await driver.ReadAsync<byte[], decimal>("revenue", Cancellation)).Key;
         ISerde<Windowed<string>> keys = Windowing.Tumbling(TimeSpan.FromMinutes(5), grace: TimeSpan.Zero).KeySerde(Serdes.String);
         Assert.Equal(new("north", Noon, Noon.AddMinutes(5)), keys.Deserialize(key, new("revenue", RecordPart.Key)));
     }
