@@ -1,4 +1,5 @@
 using Moldau.Client.Consuming;
+using Moldau.Client.Producing;
 
 namespace Moldau.Streams.Contract;
 
@@ -28,6 +29,13 @@ internal abstract class StoreDescription
     /// the store from its start if it differs.
     /// </summary>
     public abstract string Layout { get; }
+
+    /// <summary>
+    /// Returns what to send for a record of the changelog. Brokers delete by timestamps, and would delete an open window of old input at once.
+    /// </summary>
+    /// <param name="record">The record of the task, with its event time.</param>
+    /// <param name="nowMs">About the time of the brokers.</param>
+    public abstract ProducerRecord ProtectFromRetention(in ProducerRecord record, long nowMs);
 
     /// <summary>Applies a record of <see cref="Topic"/>, for restoration, standbys and global stores. Only writes, and calls no serializer.</summary>
     /// <exception cref="InvalidDataException">The record is not in the format of this kind of store.</exception>

@@ -44,6 +44,9 @@ internal sealed class ActiveTask : ITaskHost
     private volatile ExceptionDispatchInfo? failure;
     private bool hasUncommitted;
 
+    // Not the wall time of the task, which tests may replace while the brokers keep theirs.
+    private long clusterTimeMs;
+
     public ActiveTask(TaskId id, ThreadParts thread)
     {
         (this.thread, context) = (thread, thread.Session.Context);
@@ -102,6 +105,7 @@ internal sealed class ActiveTask : ITaskHost
             ResultsPerStep = context.Memory.ResultsPerStep,
             IsTransactional = context.Options.Guarantee == ProcessingGuarantee.ExactlyOnce,
         };
+        clusterTimeMs = context.Time.GetUtcNow().ToUnixTimeMilliseconds();
         Core = context.Topology.CreateTask(start, this);
         foreach (TopicPartition partition in Partitions)
         {
@@ -121,6 +125,7 @@ internal sealed class ActiveTask : ITaskHost
     /// <summary>Gives the running task the time, and asks the brokers if it seems to be idle.</summary>
     public void AdvanceWallTime(long nowMs)
     {
+        clusterTimeMs = context.Time.GetUtcNow().ToUnixTimeMilliseconds();
         idle.Confirm(Core!);
         Core!.AdvanceWallTime(nowMs);
         if (Core.AwaitsConfirmation)
@@ -186,7 +191,10 @@ internal sealed class ActiveTask : ITaskHost
     void ITaskHost.Send(in ProducerRecord record, StoreDescription? changelogOf)
     {
         hasUncommitted = true;
-        thread.Outbox.Add(record, changelogOf is null ? null : Find(changelogOf));
+        if (changelogOf is null)
+            thread.Outbox.Add(record, null);
+        else
+            thread.Outbox.Add(changelogOf.ProtectFromRetention(record, clusterTimeMs), Find(changelogOf));
     }
 
     void ITaskHost.Start(AsyncCall call) => thread.Calls.Start(this, call, dropped.Token);

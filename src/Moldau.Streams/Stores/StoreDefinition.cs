@@ -1,7 +1,9 @@
 using System.Buffers.Binary;
 using Moldau.Client.Consuming;
+using Moldau.Client.Producing;
 using Moldau.Protocol.Batches;
 using Moldau.Streams.Contract;
+using Moldau.Streams.Formats;
 
 namespace Moldau.Streams.Stores;
 
@@ -20,6 +22,9 @@ internal sealed class StoreDefinition(string name, string topic, StoreLayout ent
 
     // Kafka's windowstore.changelog.additional.retention.ms.
     private const long AdditionalRetentionMs = 86_400_000;
+
+    /// <summary>The header with the time of an entry, if the timestamp of its record is a later one.</summary>
+    private static readonly byte[] TimeHeader = "moldau.time"u8.ToArray();
 
     public override string Name => name;
 
@@ -59,23 +64,36 @@ internal sealed class StoreDefinition(string name, string topic, StoreLayout ent
         }
     }
 
+    public override ProducerRecord ProtectFromRetention(in ProducerRecord record, long nowMs)
+    {
+        if (entries is not WindowLayout)
+            return record;
+        long timeMs = record.Timestamp!.Value.ToUnixTimeMilliseconds();
+        if (nowMs - timeMs < AdditionalRetentionMs / 2)
+            return record;
+        RecordHeader[] headers = [.. record.Headers.Span, new(TimeHeader, new ByteWriter().Int64(timeMs).Memory)];
+        return record with { Timestamp = EpochTime.ToTime(nowMs), Headers = headers };
+    }
+
     public override void Restore(IOrderedStore store, in ConsumedRecord record)
     {
         if (!record.Key.HasValue)
             return;
+        long timeMs = record.TimestampMs;
         if (entries is WindowLayout windows)
         {
             foreach (RecordHeader header in record.Headers)
             {
-                if (
-                    header.Key.Span.SequenceEqual(ExpiredHeader)
-                    && BinaryPrimitives.TryReadInt64BigEndian(header.Value.Span, out long before)
-                )
-                    windows.Expire(store, before);
+                if (!BinaryPrimitives.TryReadInt64BigEndian(header.Value.Span, out long valueMs))
+                    continue;
+                if (header.Key.Span.SequenceEqual(ExpiredHeader))
+                    windows.Expire(store, valueMs);
+                else if (header.Key.Span.SequenceEqual(TimeHeader))
+                    timeMs = valueMs;
             }
         }
 
-        entries.Apply(store, record.Key.Span, record.Value, record.TimestampMs);
+        entries.Apply(store, record.Key.Span, record.Value, timeMs);
     }
 
     public override IKeyValueQuery<TKey, TValue> QueryKeyValues<TKey, TValue>() =>

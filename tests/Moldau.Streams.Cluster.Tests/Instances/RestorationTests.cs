@@ -33,6 +33,35 @@ public sealed class RestorationTests
             Assert.Empty(two.Status.Problems);
         });
 
+    [Fact]
+    public Task An_open_window_of_old_records_survives_the_retention_of_its_changelog() =>
+        PlayAsync(async kafka =>
+        {
+            var record = new ProducerRecord("in", "a"u8.ToArray(), "x"u8.ToArray());
+            DateTimeOffset latest = DateTimeOffset.FromUnixTimeSeconds(9);
+            await kafka.Client.Admin.Topics.DeleteAsync(["out"]);
+            await kafka.CreateTopicAsync("out", 1, new Dictionary<string, string> { ["retention.ms"] = "-1" });
+            Machine one = await new Machine(kafka, "one", CountsMinutes).RunAsync();
+            await kafka.ProduceAsync(record with { Timestamp = latest });
+            await one.OutputAsync("out", 1);
+            await one.StopAsync();
+            await kafka.AdvanceAsync(TimeSpan.FromMinutes(6));
+            Machine two = await new Machine(kafka, "two", CountsMinutes).RunAsync();
+            await kafka.ProduceAsync(record with { Timestamp = latest.AddSeconds(-1) });
+            Assert.Equal(["a=1", "a=2"], await two.OutputAsync("out", 2));
+            Assert.Equal(latest, (await kafka.ReadAllAsync("out"))[1].Timestamp);
+
+            static void CountsMinutes(TopologyBuilder app) =>
+                app.Stream<string, string>("in")
+                    .GroupByKey()
+                    .Window(Windowing.Tumbling(TimeSpan.FromMinutes(1), TimeSpan.Zero))
+                    .Count("minutes")
+                    .ToStream()
+                    .Select(static count => $"{count}")
+                    .KeyBy(static (window, _) => window.Key)
+                    .To("out");
+        });
+
     // Streamiz 103, Streamiz 175, Streamiz 468
     [Fact]
     public Task Restoration_ends_for_an_empty_changelog_one_of_aborted_records_and_a_topic_that_keeps_growing() =>
