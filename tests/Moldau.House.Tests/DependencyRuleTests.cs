@@ -147,7 +147,8 @@ public sealed class DependencyRuleTests
         string[] missing = new[] { "src", "tests", "bench", "examples" }
             .SelectMany(folder => Directory.EnumerateFiles(Path.Combine(Repository.Root, folder), "*.csproj", SearchOption.AllDirectories))
             .Select(path => Path.GetRelativePath(Repository.Root, path).Replace('\\', '/'))
-            .Where(path => !solution.Contains(path))
+            // The peer of a benchmark, whose packages only that benchmark restores.
+            .Where(path => !solution.Contains(path) && path != "bench/Streams/Streamiz/StreamizQueries.csproj")
             .ToArray();
         Assert.Empty(missing);
     }

@@ -1,0 +1,95 @@
+using System.Diagnostics;
+using Moldau.Client;
+using Moldau.Load;
+using Moldau.Load.Compare.Runs;
+using Moldau.Processes;
+using Moldau.Streams.Bench.Engines;
+using Moldau.Streams.Bench.Workloads;
+
+namespace Moldau.Streams.Bench;
+
+/// <summary>Runs the chosen queries in the chosen engines, one at a time on one node.</summary>
+internal sealed class StreamsBench(BenchOptions options, string commandLine)
+{
+    private readonly long began = Stopwatch.GetTimestamp();
+    private bool hasFailed;
+
+    /// <summary>Returns whether all runs gave the right results.</summary>
+    public async Task<bool> RunAsync()
+    {
+        string folder = Directory.CreateTempSubdirectory("moldau-streams-").FullName;
+        try
+        {
+            var program = new MoldauProgram(MoldauProgram.BuiltExecutable());
+            List<Engine> engines = [];
+            foreach (string name in options.Engines)
+            {
+                Say($"preparing {name}");
+                engines.Add(await Engine.PrepareAsync(name, options, Directory.CreateDirectory(Path.Combine(folder, name)).FullName));
+            }
+
+            var report = new Report(await DescribeAsync(engines));
+            await MeasureAsync(program, engines, report, folder);
+            Console.WriteLine($"\n{report}");
+            if (options.Results is { } page)
+                ResultsFile.Write(page, "streams", report.ToString());
+            return !hasFailed;
+        }
+        finally
+        {
+            Directory.Delete(folder, recursive: true);
+        }
+    }
+
+    private async Task<string> DescribeAsync(List<Engine> engines)
+    {
+        string load = Pressure.Require(options.Results is null ? Pressure.Now() : await Pressure.CalmAsync(), isBusyAccepted: true);
+        string peers = string.Concat(engines.Where(static engine => engine.Details is not null).Select(static engine => $"; {engine.Title} {engine.Details}"));
+        return $"""
+            {Machine.Describe()}; commit {Machine.Commit(RepositoryFolder.Root)}; {load}{peers}.
+            `dotnet run -c Release --project bench/Streams -- {commandLine}`: exactly once, one run of each. [The method, and what limits each query](README.md#streams).
+            """;
+    }
+
+    private async Task MeasureAsync(MoldauProgram program, List<Engine> engines, Report report, string folder)
+    {
+        // The files of one run are gone before the next is measured.
+        Dictionary<string, string> settings = new() { ["log.segment.delete.delay.ms"] = "0", ["group.initial.rebalance.delay.ms"] = "0" };
+        var setup = new NodeSetup(Path.Combine(folder, "node"), FreePorts.NextPair()) { Settings = settings };
+        await using NodeProcess node = await NodeProcess.StartedAsync(program, setup, CancellationToken.None);
+        await using KafkaClient client = KafkaClient.Create(setup.Bootstrap);
+        var measurements = new Measurements(client, setup.Bootstrap, folder);
+        foreach (Query query in Query.All.Where(query => options.Queries.Contains(query.Name)))
+        {
+            foreach (Engine engine in engines)
+            {
+                int records = (int)(query.Records * options.Scale * (engine.Name == Engine.Streamiz ? query.StreamizShare : 1));
+                if (records > 0)
+                    report.Add(query, engine, await TryAsync($"{query.Name} in {engine.Title}", () => measurements.QueryAsync(engine, query, records)));
+            }
+        }
+
+        if (options.Queries.Contains(BenchOptions.State) && engines.Find(static engine => engine.Name == Engine.Ours) is { } ours)
+            report.State = await TryAsync("large state", () => measurements.StateAsync(ours, options.Scale));
+    }
+
+    private async Task<T?> TryAsync<T>(string what, Func<Task<T>> measure)
+        where T : class
+    {
+        Say(what);
+        try
+        {
+            T sample = await measure();
+            Say($"  {sample}");
+            return sample;
+        }
+        catch (TrialException failure)
+        {
+            hasFailed = true;
+            Say($"  failed: {failure.Message}");
+            return null;
+        }
+    }
+
+    private void Say(string line) => Console.WriteLine($"{Stopwatch.GetElapsedTime(began):mm\\:ss} {line}");
+}
