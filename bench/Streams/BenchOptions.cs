@@ -16,7 +16,7 @@ internal sealed record BenchOptions
         Runs queries exactly once in Moldau.Streams and its peers, on one Moldau node (MOLDAU_EXE, or the built one).
 
           --peer DIR        also in Kafka Streams, from this installation of Apache Kafka; needs a JDK
-          --streamiz        also in Streamiz, which is restored and built first
+          --streamiz        also in Streamiz; build bench/Streams/Streamiz in Release first
           --engines LIST    only some of these: moldau,kafka,streamiz
           --queries LIST    only some of q1,q3,q5,q8,q11,words,state
           --scale N         a factor for the number of records, from 0.005 to 10 (1)

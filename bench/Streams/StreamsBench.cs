@@ -21,6 +21,7 @@ internal sealed class StreamsBench(BenchOptions options, string commandLine)
         try
         {
             var program = new MoldauProgram(MoldauProgram.BuiltExecutable());
+            string load = Pressure.Require(Pressure.Now(), isBusyAccepted: true);
             List<Engine> engines = [];
             foreach (string name in options.Engines)
             {
@@ -28,11 +29,9 @@ internal sealed class StreamsBench(BenchOptions options, string commandLine)
                 engines.Add(await Engine.PrepareAsync(name, options, Directory.CreateDirectory(Path.Combine(folder, name)).FullName));
             }
 
-            var report = new Report(await DescribeAsync(engines));
+            var report = new Report(Describe(engines, load));
             await MeasureAsync(program, engines, report, folder);
             Console.WriteLine($"\n{report}");
-            if (options.Results is { } page)
-                ResultsFile.Write(page, "streams", report.ToString());
             return !hasFailed;
         }
         finally
@@ -41,13 +40,14 @@ internal sealed class StreamsBench(BenchOptions options, string commandLine)
         }
     }
 
-    private async Task<string> DescribeAsync(List<Engine> engines)
+    private string Describe(List<Engine> engines, string load)
     {
-        string load = Pressure.Require(options.Results is null ? Pressure.Now() : await Pressure.CalmAsync(), isBusyAccepted: true);
         string peers = string.Concat(engines.Where(static engine => engine.Details is not null).Select(static engine => $"; {engine.Title} {engine.Details}"));
         return $"""
             {Machine.Describe()}; commit {Machine.Commit(RepositoryFolder.Root)}; {load}{peers}.
-            `dotnet run -c Release --project bench/Streams -- {commandLine}`: exactly once, one run of each. [The method, and what limits each query](README.md#streams).
+            `dotnet run -c Release --project bench/Streams -- {commandLine}`: exactly once, one run of each, with checked results.
+            The time runs from the commit of a backlog until the engine has committed all of it, after a warm-up. Processor time and peak resident memory are those of the engine's process.
+            Streamiz gets a shorter input, and has no session windows. [The method, and what limits each query](README.md#streams).
             """;
     }
 
@@ -66,11 +66,20 @@ internal sealed class StreamsBench(BenchOptions options, string commandLine)
                 int records = (int)(query.Records * options.Scale * (engine.Name == Engine.Streamiz ? query.StreamizShare : 1));
                 if (records > 0)
                     report.Add(query, engine, await TryAsync($"{query.Name} in {engine.Title}", () => measurements.QueryAsync(engine, query, records)));
+                Save(report);
             }
         }
 
         if (options.Queries.Contains(BenchOptions.State) && engines.Find(static engine => engine.Name == Engine.Ours) is { } ours)
             report.State = await TryAsync("large state", () => measurements.StateAsync(ours, options.Scale));
+        Save(report);
+    }
+
+    // After each result, so that a run that is interrupted leaves what it has.
+    private void Save(Report report)
+    {
+        if (options.Results is { } page)
+            ResultsFile.Write(page, "streams", report.ToString());
     }
 
     private async Task<T?> TryAsync<T>(string what, Func<Task<T>> measure)
@@ -83,7 +92,7 @@ internal sealed class StreamsBench(BenchOptions options, string commandLine)
             Say($"  {sample}");
             return sample;
         }
-        catch (TrialException failure)
+        catch (Exception failure) when (failure is TrialException or KafkaException or IOException or OperationCanceledException)
         {
             hasFailed = true;
             Say($"  failed: {failure.Message}");

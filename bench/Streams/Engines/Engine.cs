@@ -1,3 +1,5 @@
+using System.Diagnostics;
+using System.Globalization;
 using Moldau.Processes;
 
 namespace Moldau.Streams.Bench.Engines;
@@ -17,12 +19,12 @@ internal sealed record Engine(string Name, string Title, string[] Command)
     /// <summary>Gets the version, and the options that are not the defaults.</summary>
     public string? Details { get; init; }
 
-    /// <summary>Compiles the queries of an engine into a folder.</summary>
+    /// <summary>Finds the program of an engine. That of Java is compiled into a folder.</summary>
     public static async Task<Engine> PrepareAsync(string name, BenchOptions options, string folder) =>
         name switch
         {
             Java => await CompileJavaAsync(options, folder),
-            Streamiz => await BuildStreamizAsync(folder),
+            Streamiz => FindStreamiz(),
             _ => new Engine(name, "Moldau.Streams", [Path.Combine(AppContext.BaseDirectory, "Moldau.Streams.Bench"), "run"]),
         };
 
@@ -37,20 +39,33 @@ internal sealed record Engine(string Name, string Title, string[] Command)
         string classes = $"{libraries}/4.3/*:{libraries}/common/*:{folder}";
         string source = Path.Combine(Sources, "Engines", "Queries.java");
         (await ChildProcess.RunAsync("javac", ["-J-XX:TieredStopAtLevel=1", "-proc:none", "-cp", classes, "-d", folder, source])).Succeeded();
-        string runtime = (await ChildProcess.RunAsync("java", ["--version"])).Succeeded().Lines[0];
         string[] heap = options.JavaHeapMb is { } megabytes ? [$"-Xmx{megabytes}m"] : [];
         // RocksDB unpacks its library into the temporary folder.
         return new Engine(Java, "Kafka Streams", ["java", .. heap, $"-Djava.io.tmpdir={folder}", "-cp", classes, "Queries"])
         {
-            Details = $"{Path.GetFileNameWithoutExtension(jar)["kafka-streams-".Length..]} on {runtime}, {heap.FirstOrDefault("default heap")}",
+            Details = $"{Path.GetFileNameWithoutExtension(jar)["kafka-streams-".Length..]} on {await DescribeJavaAsync(heap)}",
         };
     }
 
-    private static async Task<Engine> BuildStreamizAsync(string folder)
+    private static async Task<string> DescribeJavaAsync(string[] heap)
     {
-        string[] build = ["build", Path.Combine(Sources, "Streamiz"), "-c", "Release", "-o", folder, "-v", "q", "--disable-build-servers"];
-        (await ChildProcess.RunAsync("dotnet", build, timeout: Load.Limits.Publish)).Succeeded();
-        Version version = System.Reflection.AssemblyName.GetAssemblyName(Path.Combine(folder, "Streamiz.Kafka.Net.dll")).Version!;
-        return new Engine(Streamiz, "Streamiz", [Path.Combine(folder, "StreamizQueries")]) { Details = version.ToString(3) };
+        // The flags are the first line.
+        var lines = (await ChildProcess.RunAsync("java", [.. heap, "-XX:+PrintCommandLineFlags", "--version"])).Succeeded().Lines;
+        string[] flags = lines[0].Split(' ');
+        string origin = heap.FirstOrDefault("its default");
+        return $"{lines[1]}, with a heap of {Mebibytes("InitialHeapSize"):N0} MiB at first and at most {Mebibytes("MaxHeapSize"):N0} MiB ({origin})";
+
+        long Mebibytes(string flag) =>
+            long.Parse(flags.First(each => each.StartsWith($"-XX:{flag}=", StringComparison.Ordinal)).Split('=')[1], CultureInfo.InvariantCulture) >> 20;
+    }
+
+    private static Engine FindStreamiz()
+    {
+        string folder = Path.Combine(Sources, "Streamiz", "bin", "Release", "net10.0");
+        string program = Path.Combine(folder, "StreamizQueries");
+        if (!File.Exists(program))
+            throw new UsageException("--streamiz: run \"dotnet build -c Release bench/Streams/Streamiz\" first");
+        FileVersionInfo version = FileVersionInfo.GetVersionInfo(Path.Combine(folder, "Streamiz.Kafka.Net.dll"));
+        return new Engine(Streamiz, "Streamiz", [program]) { Details = version.ProductVersion?.Split('+')[0] };
     }
 }
