@@ -17,8 +17,6 @@ internal abstract class SourceQueue(TopicPartition partition)
 
     public bool IsAtEnd { get; set; }
 
-    public bool IsEndOutdated { get; set; }
-
     /// <summary>Gets the highest time of the records that were processed.</summary>
     public long TimeMs { get; protected set; }
 
@@ -170,7 +168,7 @@ internal sealed class SourceQueue<TKey, TValue> : SourceQueue
 
         state = pending is null ? Head.Decoded : Head.Preparing;
         if (pending is not null)
-            task.Start(new SchemaCall(node.Name, source.Topic, pending, Prepared));
+            task.Start(new SchemaCall(node.Name, source.Topic, pending, reads: true, Prepared));
     }
 
     private void Prepared(Exception? refusal) => (state, failure) = (refusal is null ? Head.Prepared : Head.Decoded, refusal);

@@ -42,6 +42,7 @@ internal sealed class MemoryTask : ITaskHost
         var start = new TaskStart(id, committed, application.NowMs)
         {
             CacheBytes = application.Options.CacheBytes,
+            ResultsPerStep = application.Options.ResultsPerStep,
             ChecksFutureTimes = application.Options.Start is not null,
         };
         Core = application.Topology.CreateTask(start, this);
@@ -60,6 +61,8 @@ internal sealed class MemoryTask : ITaskHost
             Core.SetPosition(partition, positions[partition], positions[partition] == log.Count);
         }
 
+        if (Core.Partitions.All(partition => positions[partition] == application.Topics.Of(partition).Count))
+            Core.ConfirmRead(application.NowMs);
         Core.AdvanceWallTime(application.NowMs);
     }
 
