@@ -34,6 +34,8 @@ var config = new StreamConfig
     StateDir = args[3],
     Guarantee = ProcessingGuarantee.EXACTLY_ONCE,
     AutoOffsetReset = AutoOffsetReset.Earliest,
+    // By default librdkafka stops fetching for a second whenever its queue is full.
+    FetchQueueBackoffMs = 10,
     Logger = LoggerFactory.Create(static logs => logs.SetMinimumLevel(LogLevel.Warning).AddConsole()),
 };
 using var stream = new KafkaStream(app.Build(), config);
@@ -58,11 +60,11 @@ void HottestAuction() =>
     Read("bids", bids)
         .GroupByKey()
         .WindowedBy(HoppingWindowOptions.Of(Durations.Window, Durations.Advance, TimeSpan.Zero))
-        .Count(RocksDbWindows.As<long, long>("counts").With(numbers, numbers))
+        .Count(RocksDbWindows.As<long, long>("counts").With(numbers, numbers).WithCachingEnabled())
         .ToStream()
         .Map((window, count, _) => KeyValuePair.Create(window.Window.StartMs, new HotItem(window.Window.StartMs, window.Key, count)))
         .GroupByKey<NumberSerDes, EventSerDes<HotItem>>()
-        .Reduce(HotItem.Hotter, RocksDb.As<long, HotItem>("hottest").With(numbers, items))
+        .Reduce(HotItem.Hotter, RocksDb.As<long, HotItem>("hottest").With(numbers, items).WithCachingEnabled())
         .ToStream()
         .To(output, numbers, items);
 
@@ -82,7 +84,7 @@ void Words() =>
     Read("lines", texts)
         .FlatMapValues((line, _) => line.Split(' '))
         .GroupBy<string, StringSerDes, StringSerDes>((_, word, _) => word)
-        .Count(RocksDb.As<string, long>("counts").With(texts, numbers))
+        .Count(RocksDb.As<string, long>("counts").With(texts, numbers).WithCachingEnabled())
         .ToStream()
         .To(output, texts, numbers);
 
