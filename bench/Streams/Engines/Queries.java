@@ -51,8 +51,8 @@ public final class Queries {
         properties.put("bootstrap.servers", args[2]);
         properties.put("state.dir", args[3]);
         properties.put("processing.guarantee", "exactly_once_v2");
-        // The sizes that Moldau.Streams has by default. Those of Kafka Streams are 16 KiB and 10 MiB.
-        properties.put("producer.batch.size", 64 << 10);
+        // The largest batch and the cache of Moldau.Streams. The defaults of Kafka Streams are 16 KiB and 10 MiB.
+        properties.put("producer.batch.size", 256 << 10);
         properties.put("statestore.cache.max.bytes", 32L << 20);
         try (var streams = new KafkaStreams(queries.app.build(), properties)) {
             streams.setStateListener((now, before) -> {

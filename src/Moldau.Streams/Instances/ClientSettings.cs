@@ -8,6 +8,12 @@ namespace Moldau.Streams.Instances;
 /// <summary>Holds the options of the consumers and producers of an instance.</summary>
 internal sealed class ClientSettings
 {
+    // A response stays in memory until its last partition is read, in a pooled array whose size is a power of two. This fits into 1 MiB.
+    private const int FetchBytesMax = 1000 * 1024;
+
+    // A commit waits for all deliveries, so a thread gains nothing from being further ahead of the brokers.
+    private const int ProducerBufferBytes = 4 << 20;
+
     private readonly string applicationId;
     private readonly StreamsOptions options;
     private readonly ProducerOptions producer;
@@ -22,8 +28,7 @@ internal sealed class ClientSettings
             AutoCommit = false,
             IsolationLevel = IsolationLevel.ReadCommitted,
             OffsetReset = OffsetReset.Earliest,
-            PollRecordsMax = 1000,
-            FetchBytesMax = 8 << 20,
+            FetchBytesMax = FetchBytesMax,
             SessionTimeout = TimeSpan.FromSeconds(20),
             HeartbeatInterval = TimeSpan.FromSeconds(2),
             Assignors = [],
@@ -39,7 +44,7 @@ internal sealed class ClientSettings
             new ProducerOptions
             {
                 TransactionTimeout = TimeSpan.FromSeconds(15),
-                BatchBytes = 64 * 1024,
+                BufferBytes = ProducerBufferBytes,
                 CloseTimeout = TimeSpan.FromSeconds(5),
             }
         );
