@@ -28,7 +28,10 @@ internal sealed class Report(string conditions)
         {
             text.Append("\n| query | engine | records | records/s | CPU-µs a record | peak MB | our speed | our memory |\n");
             text.Append("|---|---|---:|---:|---:|---:|---|---|\n");
-            text.AppendJoin("", rows.Select(row => $"| {row.Query.Title} | {row.Engine.Title} | {Cells(row.Query, row.Engine, row.Sample)} |\n"));
+            text.AppendJoin(
+                "",
+                rows.Select(row => $"| {row.Query.Title} | {row.Engine.Title} | {Cells(row.Query, row.Engine, row.Sample)} |\n")
+            );
         }
 
         return State is null ? text.ToString() : $"{text}\n{Table(State)}\n";

@@ -42,12 +42,13 @@ internal sealed class StreamsBench(BenchOptions options, string commandLine)
 
     private string Describe(List<Engine> engines, string load)
     {
-        string peers = string.Concat(engines.Where(static engine => engine.Details is not null).Select(static engine => $"; {engine.Title} {engine.Details}"));
+        string peers = string.Concat(
+            engines.Where(static engine => engine.Details is not null).Select(static engine => $"; {engine.Title} {engine.Details}")
+        );
         return $"""
             {Machine.Describe()}; commit {Machine.Commit(RepositoryFolder.Root)}; {load}{peers}.
             `dotnet run -c Release --project bench/Streams -- {commandLine}`: exactly once, one run of each, with checked results.
-            The time runs from the commit of a backlog until the engine has committed all of it, after a warm-up. Processor time and peak resident memory are those of the engine's process.
-            Streamiz gets a shorter input, and has no session windows. [The method, and what limits each query](README.md#streams).
+            [The method](README.md#streams); [what limits the queries that miss an aim](../docs/internals/performance.md#what-limits-stream-processing).
             """;
     }
 
@@ -65,7 +66,11 @@ internal sealed class StreamsBench(BenchOptions options, string commandLine)
             {
                 int records = (int)(query.Records * options.Scale * (engine.Name == Engine.Streamiz ? query.StreamizShare : 1));
                 if (records > 0)
-                    report.Add(query, engine, await TryAsync($"{query.Name} in {engine.Title}", () => measurements.QueryAsync(engine, query, records)));
+                    report.Add(
+                        query,
+                        engine,
+                        await TryAsync($"{query.Name} in {engine.Title}", () => measurements.QueryAsync(engine, query, records))
+                    );
                 Save(report);
             }
         }

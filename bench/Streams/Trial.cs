@@ -49,7 +49,10 @@ internal sealed class Trial(KafkaClient client, string id, Workload workload) : 
         {
             InputRecord next = workload.Next();
             await transaction.EnqueueAsync(
-                new ProducerRecord(topics[next.Topic], next.Key, next.Value) { Timestamp = DateTimeOffset.FromUnixTimeMilliseconds(next.TimeMs) }
+                new ProducerRecord(topics[next.Topic], next.Key, next.Value)
+                {
+                    Timestamp = DateTimeOffset.FromUnixTimeMilliseconds(next.TimeMs),
+                }
             );
         }
 
@@ -70,7 +73,10 @@ internal sealed class Trial(KafkaClient client, string id, Workload workload) : 
     public Task DrainsAsync(EngineProcess engine) =>
         WatchAsync(engine, async committed =>
             await HasAllAsync(committed, inputs)
-            && await HasAllAsync(committed, PartitionsOf((await TopicsAsync()).Where(static topic => topic.EndsWith("-repartition", StringComparison.Ordinal))))
+            && await HasAllAsync(
+                committed,
+                PartitionsOf((await TopicsAsync()).Where(static topic => topic.EndsWith("-repartition", StringComparison.Ordinal)))
+            )
         );
 
     /// <summary>Compares the committed output with what the input must give.</summary>
@@ -91,7 +97,9 @@ internal sealed class Trial(KafkaClient client, string id, Workload workload) : 
         }
 
         if (expected.Count == 0 || (found.Count, found.Sum) != (expected.Count, expected.Sum))
-            throw new TrialException($"wrong results: {found.Count} with the hash {found.Sum:x}, and not {expected.Count} with {expected.Sum:x}");
+            throw new TrialException(
+                $"wrong results: {found.Count} with the hash {found.Sum:x}, and not {expected.Count} with {expected.Sum:x}"
+            );
     }
 
     public async ValueTask DisposeAsync()
@@ -111,7 +119,9 @@ internal sealed class Trial(KafkaClient client, string id, Workload workload) : 
         ];
 
     private async Task<Dictionary<TopicPartition, long>> CommittedAsync() =>
-        (await client.Admin.Groups.OffsetsAsync(id)).Where(static each => each.Offset >= 0).ToDictionary(static each => each.Partition, static each => each.Offset);
+        (await client.Admin.Groups.OffsetsAsync(id))
+            .Where(static each => each.Offset >= 0)
+            .ToDictionary(static each => each.Partition, static each => each.Offset);
 
     // Without an open transaction a partition ends with a marker, before or behind which an engine may commit.
     private async Task<bool> HasAllAsync(Dictionary<TopicPartition, long> committed, TopicPartition[] partitions)

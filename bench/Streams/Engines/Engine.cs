@@ -38,7 +38,9 @@ internal sealed record Engine(string Name, string Title, string[] Command)
             throw new UsageException($"--peer: {ForeignProgramFinder.Javac.Absence}");
         string classes = $"{libraries}/4.3/*:{libraries}/common/*:{folder}";
         string source = Path.Combine(Sources, "Engines", "Queries.java");
-        (await ChildProcess.RunAsync("javac", ["-J-XX:TieredStopAtLevel=1", "-proc:none", "-cp", classes, "-d", folder, source])).Succeeded();
+        (
+            await ChildProcess.RunAsync("javac", ["-J-XX:TieredStopAtLevel=1", "-proc:none", "-cp", classes, "-d", folder, source])
+        ).Succeeded();
         string[] heap = options.JavaHeapMb is { } megabytes ? [$"-Xmx{megabytes}m"] : [];
         // RocksDB unpacks its library into the temporary folder.
         return new Engine(Java, "Kafka Streams", ["java", .. heap, $"-Djava.io.tmpdir={folder}", "-cp", classes, "Queries"])
@@ -56,7 +58,10 @@ internal sealed record Engine(string Name, string Title, string[] Command)
         return $"{lines[1]}, with a heap of {Mebibytes("InitialHeapSize"):N0} MiB at first and at most {Mebibytes("MaxHeapSize"):N0} MiB ({origin})";
 
         long Mebibytes(string flag) =>
-            long.Parse(flags.First(each => each.StartsWith($"-XX:{flag}=", StringComparison.Ordinal)).Split('=')[1], CultureInfo.InvariantCulture) >> 20;
+            long.Parse(
+                flags.First(each => each.StartsWith($"-XX:{flag}=", StringComparison.Ordinal)).Split('=')[1],
+                CultureInfo.InvariantCulture
+            ) >> 20;
     }
 
     private static Engine FindStreamiz()
@@ -65,7 +70,12 @@ internal sealed record Engine(string Name, string Title, string[] Command)
         string program = Path.Combine(folder, "StreamizQueries");
         if (!File.Exists(program))
             throw new UsageException("--streamiz: run \"dotnet build -c Release bench/Streams/Streamiz\" first");
-        FileVersionInfo version = FileVersionInfo.GetVersionInfo(Path.Combine(folder, "Streamiz.Kafka.Net.dll"));
-        return new Engine(Streamiz, "Streamiz", [program]) { Details = version.ProductVersion?.Split('+')[0] };
+        return new Engine(Streamiz, "Streamiz", [program])
+        {
+            Details = $"{VersionOf("Streamiz.Kafka.Net")} with RocksDB {VersionOf("RocksDbSharp")}",
+        };
+
+        string? VersionOf(string assembly) =>
+            FileVersionInfo.GetVersionInfo(Path.Combine(folder, $"{assembly}.dll")).ProductVersion?.Split('+')[0];
     }
 }

@@ -73,7 +73,12 @@ internal static class MoldauQueries
             .KeyBy(static auction => auction.Seller)
             .Select(static auction => auction.TimeMs)
             .Repartition("by-seller")
-            .Join(persons, Windows.Within(Durations.Window, Durations.WholeInput), static (timeMs, person) => person.SellsAt(timeMs), "sellers")
+            .Join(
+                persons,
+                Windows.Within(Durations.Window, Durations.WholeInput),
+                static (timeMs, person) => person.SellsAt(timeMs),
+                "sellers"
+            )
             .Where(static result => result is not null);
 
     private static RecordStream<Windowed<long>, long> Sessions(RecordStream<long, Bid> bids) =>

@@ -69,7 +69,12 @@ internal sealed class BidderSessions(long startMs) : BidWorkload(startMs)
         bool continues = isKnown && bid.TimeMs - session.EndMs <= Durations.WindowMs;
         if (isKnown && !continues)
             ended.Add(session);
-        latest[bid.Bidder] = new Session(bid.Bidder, continues ? session.StartMs : bid.TimeMs, bid.TimeMs, continues ? session.Bids + 1 : 1);
+        latest[bid.Bidder] = new Session(
+            bid.Bidder,
+            continues ? session.StartMs : bid.TimeMs,
+            bid.TimeMs,
+            continues ? session.Bids + 1 : 1
+        );
     }
 
     private readonly record struct Session(long Bidder, long StartMs, long EndMs, long Bids);

@@ -45,13 +45,30 @@ internal sealed record Person(long Id, long TimeMs, string Name, string Email, s
         timeMs / Durations.WindowMs == TimeMs / Durations.WindowMs ? $"{Name},{TimeMs - (TimeMs % Durations.WindowMs)}" : null;
 }
 
-internal sealed record Auction(long Id, long TimeMs, long Seller, long Category, long Reserve, string Item, string Description, string Extra)
-    : IEvent<Auction>
+internal sealed record Auction(
+    long Id,
+    long TimeMs,
+    long Seller,
+    long Category,
+    long Reserve,
+    string Item,
+    string Description,
+    string Extra
+) : IEvent<Auction>
 {
     public const long FirstCategory = 10;
 
     public static Auction Read(FieldReader fields) =>
-        new(fields.Number(), fields.Number(), fields.Number(), fields.Number(), fields.Number(), fields.Text(), fields.Text(), fields.Text());
+        new(
+            fields.Number(),
+            fields.Number(),
+            fields.Number(),
+            fields.Number(),
+            fields.Number(),
+            fields.Text(),
+            fields.Text(),
+            fields.Text()
+        );
 
     public void Write(FieldWriter fields) =>
         fields.Add(Id).Add(TimeMs).Add(Seller).Add(Category).Add(Reserve).Add(Item).Add(Description).Add(Extra);

@@ -11,7 +11,9 @@ internal sealed class SellerWorkload(long startMs, Func<Person, Auction, string?
 
     /// <summary>Query 3: who sells in one category in three states.</summary>
     public static SellerWorkload LocalItems(long startMs) =>
-        new(startMs, static (person, auction) => person.IsLocal && auction.Category == Auction.FirstCategory ? person.Offers(auction.Id) : null);
+        new(startMs, static (person, auction) =>
+            person.IsLocal && auction.Category == Auction.FirstCategory ? person.Offers(auction.Id) : null
+        );
 
     /// <summary>Query 8: the auctions that persons open in the window in which they have registered.</summary>
     public static SellerWorkload NewUsers(long startMs) => new(startMs, static (person, auction) => person.SellsAt(auction.TimeMs));
