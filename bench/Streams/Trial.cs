@@ -18,7 +18,7 @@ internal sealed class Trial(KafkaClient client, string id, Workload workload) : 
     public const int Partitions = 4;
 
     private static readonly TimeSpan LookPause = TimeSpan.FromMilliseconds(20),
-        StallMax = TimeSpan.FromSeconds(20);
+        StallMax = TimeSpan.FromSeconds(60);
 
     private readonly TopicPartition[] inputs = PartitionsOf(workload.Topics.Select(topic => $"{id}.{topic}"));
     private readonly Producer producer = new(
