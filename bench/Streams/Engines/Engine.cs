@@ -1,0 +1,81 @@
+using System.Diagnostics;
+using System.Globalization;
+using Moldau.Processes;
+
+namespace Moldau.Streams.Bench.Engines;
+
+/// <summary>Represents a program that runs queries. It takes the query, the application id, the broker and a folder for its state.</summary>
+/// <param name="Name">The name in options and topics.</param>
+/// <param name="Title">The name in the report.</param>
+/// <param name="Command">The program with its first arguments.</param>
+internal sealed record Engine(string Name, string Title, string[] Command)
+{
+    public const string Ours = "moldau",
+        Java = "kafka",
+        Streamiz = "streamiz";
+
+    private static readonly string Sources = Path.Combine(RepositoryFolder.Root, "bench", "Streams");
+
+    /// <summary>Gets the version, and the options that are not the defaults.</summary>
+    public string? Details { get; init; }
+
+    /// <summary>Finds the program of an engine. That of Java is compiled into a folder.</summary>
+    public static async Task<Engine> PrepareAsync(string name, BenchOptions options, string folder) =>
+        name switch
+        {
+            Java => await CompileJavaAsync(options, folder),
+            Streamiz => FindStreamiz(),
+            _ => new Engine(name, "Moldau.Streams", [Path.Combine(AppContext.BaseDirectory, "Moldau.Streams.Bench"), "run"]),
+        };
+
+    private static async Task<Engine> CompileJavaAsync(BenchOptions options, string folder)
+    {
+        string libraries = Path.GetFullPath(Path.Combine(options.Peer!, "libs"));
+        string? jar = Directory.Exists($"{libraries}/4.3") ? Directory.GetFiles($"{libraries}/4.3", "kafka-streams-4*.jar").Min() : null;
+        if (jar is null)
+            throw new UsageException($"--peer: Kafka Streams is not in {libraries}/4.3");
+        if (!ForeignProgramFinder.Javac.IsHere)
+            throw new UsageException($"--peer: {ForeignProgramFinder.Javac.Absence}");
+        string classes = $"{libraries}/4.3/*:{libraries}/common/*:{folder}";
+        string source = Path.Combine(Sources, "Engines", "Queries.java");
+        (
+            await ChildProcess.RunAsync("javac", ["-J-XX:TieredStopAtLevel=1", "-proc:none", "-cp", classes, "-d", folder, source])
+        ).Succeeded();
+        string[] heap = options.JavaHeapMb is { } megabytes ? [$"-Xmx{megabytes}m"] : [];
+        // RocksDB unpacks its library into the temporary folder.
+        return new Engine(Java, "Kafka Streams", ["java", .. heap, $"-Djava.io.tmpdir={folder}", "-cp", classes, "Queries"])
+        {
+            Details = $"{Path.GetFileNameWithoutExtension(jar)["kafka-streams-".Length..]} on {await DescribeJavaAsync(heap)}",
+        };
+    }
+
+    private static async Task<string> DescribeJavaAsync(string[] heap)
+    {
+        // The flags are the first line.
+        var lines = (await ChildProcess.RunAsync("java", [.. heap, "-XX:+PrintCommandLineFlags", "--version"])).Succeeded().Lines;
+        string[] flags = lines[0].Split(' ');
+        string origin = heap.FirstOrDefault("its default");
+        return $"{lines[1]}, with a heap of {Mebibytes("InitialHeapSize"):N0} MiB at first and at most {Mebibytes("MaxHeapSize"):N0} MiB ({origin})";
+
+        long Mebibytes(string flag) =>
+            long.Parse(
+                flags.First(each => each.StartsWith($"-XX:{flag}=", StringComparison.Ordinal)).Split('=')[1],
+                CultureInfo.InvariantCulture
+            ) >> 20;
+    }
+
+    private static Engine FindStreamiz()
+    {
+        string folder = Path.Combine(Sources, "Streamiz", "bin", "Release", "net10.0");
+        string program = Path.Combine(folder, "StreamizQueries");
+        if (!File.Exists(program))
+            throw new UsageException("--streamiz: run \"dotnet build -c Release bench/Streams/Streamiz\" first");
+        return new Engine(Streamiz, "Streamiz", [program])
+        {
+            Details = $"{VersionOf("Streamiz.Kafka.Net")} with RocksDB {VersionOf("RocksDbSharp")}",
+        };
+
+        string? VersionOf(string assembly) =>
+            FileVersionInfo.GetVersionInfo(Path.Combine(folder, $"{assembly}.dll")).ProductVersion?.Split('+')[0];
+    }
+}
