@@ -53,14 +53,14 @@ internal static class MoldauQueries
             .Repartition("by-seller")
             .Join(
                 persons.Where(static person => person.IsLocal),
-                Windows.Within(Durations.WholeInput, grace: TimeSpan.Zero),
+                Windowing.Within(Durations.WholeInput, grace: TimeSpan.Zero),
                 static (auction, person) => person.Offers(auction),
                 "sellers"
             );
 
     private static RecordStream<long, HotItem> HottestAuction(RecordStream<long, Bid> bids) =>
         bids.GroupByKey()
-            .Window(Windows.Hopping(Durations.Window, Durations.Advance, grace: TimeSpan.Zero))
+            .Window(Windowing.Hopping(Durations.Window, Durations.Advance, grace: TimeSpan.Zero))
             .Count("counts")
             .ToStream()
             .Select(static (window, count) => new HotItem(window.Start.ToUnixTimeMilliseconds(), window.Key, count))
@@ -75,7 +75,7 @@ internal static class MoldauQueries
             .Repartition("by-seller")
             .Join(
                 persons,
-                Windows.Within(Durations.Window, Durations.WholeInput),
+                Windowing.Within(Durations.Window, Durations.WholeInput),
                 static (timeMs, person) => person.SellsAt(timeMs),
                 "sellers"
             )
@@ -83,7 +83,7 @@ internal static class MoldauQueries
 
     private static RecordStream<Windowed<long>, long> Sessions(RecordStream<long, Bid> bids) =>
         bids.GroupBy(static bid => bid.Bidder, "by-bidder")
-            .Window(Windows.Session(Durations.Window, Durations.WholeInput))
+            .Window(Windowing.Session(Durations.Window, Durations.WholeInput))
             .Count("sessions")
             .ToStream();
 
