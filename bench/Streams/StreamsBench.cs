@@ -48,7 +48,7 @@ internal sealed class StreamsBench(BenchOptions options, string commandLine)
         return $"""
             {Machine.Describe()}; commit {Machine.Commit(RepositoryFolder.Root)}; {load}{peers}.
             `dotnet run -c Release --project bench/Streams -- {commandLine}`: exactly once, one run of each, with checked results.
-            [The method](README.md#streams); [what limits the queries that miss an aim](../docs/internals/performance.md#what-limits-stream-processing).
+            [The method](README.md#streams); [what limits the results](../docs/internals/performance.md#what-limits-stream-processing).
             """;
     }
 
