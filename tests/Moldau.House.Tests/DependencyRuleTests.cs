@@ -44,6 +44,7 @@ public sealed class DependencyRuleTests
         ["Moldau.Client.ApacheAvro"] = ["Moldau.Client.Schemas"],
         ["Moldau.Streams"] = ["Moldau.Client"],
         ["Moldau.Streams.Hosting"] = ["Moldau.Client.Hosting", "Moldau.Streams"],
+        ["Moldau.Tables"] = ["Moldau.Client", "Moldau.Client.Schemas", "Moldau.ObjectStores"],
         ["Moldau.Registry.Hosting"] = ["Moldau.Client", "Moldau.Registry"],
         ["Moldau.Operations"] = ["Moldau.Client", "Moldau.Client.Schemas", "Moldau.Insight", "Moldau.Registry.Hosting"],
         ["Moldau.Broker"] =

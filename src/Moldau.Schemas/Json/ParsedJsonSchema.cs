@@ -43,6 +43,9 @@ public sealed class ParsedJsonSchema : ParsedSchema
 
     private JsonRules Rules => rules ??= JsonRulesReader.Read(root, references);
 
+    /// <summary>Returns the schema and those that it uses, for following references.</summary>
+    internal JsonDocuments OpenDocuments() => new(root, references);
+
     /// <inheritdoc/>
     public override string ChangeTags(IReadOnlyCollection<SchemaTags> added, IReadOnlyCollection<SchemaTags> removed) =>
         JsonNodeTags.Change(Text, JsonSchemaPlaces.Find, added, removed);

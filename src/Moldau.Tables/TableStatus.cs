@@ -1,0 +1,106 @@
+namespace Moldau.Tables;
+
+/// <summary>Represents a table with what its worker has last published.</summary>
+public sealed record TableDescription(TableDefinition Definition, TableStatus Status);
+
+/// <summary>Represents the state of a table, as its worker publishes it after each commit and at least every 30 seconds.</summary>
+public sealed record TableStatus
+{
+    /// <summary>Gets the state.</summary>
+    public TableState State { get; init; }
+
+    /// <summary>Gets the <see cref="TableWorkerOptions.Name"/> of the worker; null if none has reported.</summary>
+    public string? Owner { get; init; }
+
+    /// <summary>Gets when the worker published this status; null if none has.</summary>
+    public DateTimeOffset? Reported { get; init; }
+
+    /// <summary>Gets the folder of the table, which a REST catalog may have chosen; null until the table exists.</summary>
+    public string? Location { get; init; }
+
+    /// <summary>Gets the number of records that were committed to the table, including those that replaced or deleted a row.</summary>
+    public long Rows { get; init; }
+
+    /// <summary>Gets the number of records that went to the table of errors.</summary>
+    public long ErrorRows { get; init; }
+
+    /// <summary>Gets the number of offsets between the table and the last stable offsets of the topic.</summary>
+    public long LagRecords { get; init; }
+
+    /// <summary>Gets how long the oldest of these offsets has waited; zero if there is none.</summary>
+    public TimeSpan Lag { get; init; }
+
+    /// <summary>Gets the time of the last commit; null before the first one.</summary>
+    public DateTimeOffset? LastCommit { get; init; }
+
+    /// <summary>Gets why the table is failing, or what hinders a running one; null if nothing does.</summary>
+    public TableProblem? Problem { get; init; }
+
+    /// <summary>Gets the latest 20 places where the table differs from the topic, the oldest first.</summary>
+    public IReadOnlyList<TableGap> Gaps { get; init; } = [];
+
+    /// <summary>Gets the number of all gaps.</summary>
+    public long GapCount { get; init; }
+
+    /// <summary>Gets the first 200 top-level columns.</summary>
+    public IReadOnlyList<TableColumn> Columns { get; init; } = [];
+}
+
+/// <summary>Specifies the state of a table.</summary>
+public enum TableState
+{
+    /// <summary>No worker has begun with the table since it was created or resumed.</summary>
+    Pending,
+
+    /// <summary>A worker writes the table.</summary>
+    Running,
+
+    /// <summary>The table is paused.</summary>
+    Paused,
+
+    /// <summary>The worker cannot write the table, and keeps trying.</summary>
+    Failing,
+
+    /// <summary>No worker has reported for two minutes.</summary>
+    Unattended,
+}
+
+/// <summary>Describes what hinders a table.</summary>
+/// <param name="Cause">The kind of cause.</param>
+/// <param name="Message">What has happened, and what to do.</param>
+/// <param name="Since">When a problem with this cause began.</param>
+public sealed record TableProblem(TableFailure Cause, string Message, DateTimeOffset Since);
+
+/// <summary>Describes a column, with a type such as <c>long</c> or <c>list&lt;string&gt;</c>.</summary>
+public sealed record TableColumn(string Name, string Type);
+
+/// <summary>Describes offsets at which a table differs from its topic.</summary>
+/// <param name="Kind">What has happened.</param>
+/// <param name="Partition">The partition; -1 for the whole topic.</param>
+/// <param name="From">The first offset; -1 for the whole topic.</param>
+/// <param name="To">The offset after the last one; -1 for the whole topic.</param>
+/// <param name="Noticed">When the worker noticed it.</param>
+public sealed record TableGap(GapKind Kind, int Partition, long From, long To, DateTimeOffset Noticed)
+{
+    /// <summary>Returns a sentence that describes the gap.</summary>
+    public override string ToString() =>
+        Kind switch
+        {
+            GapKind.Removed => $"offsets {From} to {To - 1} of partition {Partition} were removed from the topic before they were read",
+            GapKind.Truncated => $"partition {Partition} has lost offsets {From} to {To - 1}: their rows stay, and the offsets are used again",
+            _ => "the topic was deleted and created again: the table keeps its rows, and offsets are used again",
+        };
+}
+
+/// <summary>Specifies why a table differs from its topic.</summary>
+public enum GapKind
+{
+    /// <summary>Retention or DeleteRecords removed records before they were read.</summary>
+    Removed,
+
+    /// <summary>The log lost records that the table has, as after an unclean election.</summary>
+    Truncated,
+
+    /// <summary>The topic was deleted and created again.</summary>
+    TopicRecreated,
+}

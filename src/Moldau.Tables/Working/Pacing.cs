@@ -1,0 +1,38 @@
+namespace Moldau.Tables.Working;
+
+/// <summary>Represents the intervals of a worker and the thresholds of its upkeep, which only tests change.</summary>
+internal sealed record Pacing
+{
+    /// <summary>Gets the longest wait for records, definitions or a rebalance.</summary>
+    public TimeSpan Poll { get; init; } = TimeSpan.FromSeconds(1);
+
+    /// <summary>Gets the first pause after a failure. It doubles up to 32 times this.</summary>
+    public TimeSpan Backoff { get; init; } = TimeSpan.FromMilliseconds(500);
+
+    /// <summary>Gets the interval at which an idle table looks for new partitions and for a rollback.</summary>
+    public TimeSpan Check { get; init; } = TimeSpan.FromSeconds(20);
+
+    /// <summary>Gets the interval at which files are merged.</summary>
+    public TimeSpan Merge { get; init; } = TimeSpan.FromMinutes(1);
+
+    /// <summary>Gets the interval at which snapshots expire.</summary>
+    public TimeSpan Expiry { get; init; } = TimeSpan.FromMinutes(10);
+
+    /// <summary>Gets the interval at which orphans are removed.</summary>
+    public TimeSpan Orphans { get; init; } = TimeSpan.FromHours(6);
+
+    /// <summary>Gets the age of a file without a commit at which it is an orphan.</summary>
+    public TimeSpan OrphanAge { get; init; } = TimeSpan.FromDays(1);
+
+    /// <summary>Gets the time without new files after which all small files of a partition are merged.</summary>
+    public TimeSpan ColdAge { get; init; } = TimeSpan.FromHours(1);
+
+    /// <summary>Gets how many deleted keys a merge holds at once, in about 50 bytes each.</summary>
+    public int MergeKeysMax { get; init; } = 400_000;
+
+    /// <summary>Gets the size up to which the files of a latest-row table are all merged at each turn.</summary>
+    public long MergeFloorBytes { get; init; } = 4 * 1024 * 1024;
+
+    /// <summary>Returns the pause after a number of failures in a row.</summary>
+    public TimeSpan PauseAfter(int failures) => Backoff * (1 << Math.Clamp(failures - 1, 0, 5));
+}
