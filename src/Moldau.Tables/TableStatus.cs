@@ -87,7 +87,8 @@ public sealed record TableGap(GapKind Kind, int Partition, long From, long To, D
         Kind switch
         {
             GapKind.Removed => $"offsets {From} to {To - 1} of partition {Partition} were removed from the topic before they were read",
-            GapKind.Truncated => $"partition {Partition} has lost offsets {From} to {To - 1}: their rows stay, and the offsets are used again",
+            GapKind.Truncated =>
+                $"partition {Partition} has lost offsets {From} to {To - 1}: their rows stay, and the offsets are used again",
             _ => "the topic was deleted and created again: the table keeps its rows, and offsets are used again",
         };
 }

@@ -7,7 +7,7 @@ using Moldau.Tables.Working;
 
 namespace Moldau.Tables;
 
-/// <summary>Represents the options of a <see cref="TableWorker"/>. All workers of a cluster need the same places and catalogs.</summary>
+/// <summary>Represents the options of a worker. All workers of a cluster need the same places and catalogs.</summary>
 /// <remarks>A class and not a record, whose text would show the secrets.</remarks>
 public sealed class TableWorkerOptions
 {
@@ -41,7 +41,7 @@ public sealed class TableWorkerOptions
     /// <summary>Gets the factory of the logger, whose category is <c>Moldau.Tables</c>.</summary>
     public ILoggerFactory LoggerFactory { get; init; } = NullLoggerFactory.Instance;
 
-    /// <summary>Gets the factory of the meter <see cref="TableWorker.MeterName"/>; null for a meter of the worker's own.</summary>
+    /// <summary>Gets the factory of the meter <c>Moldau.Tables</c>; null for a meter of the worker's own.</summary>
     public IMeterFactory? MeterFactory { get; init; }
 
     internal Pacing Pacing { get; init; } = new();
