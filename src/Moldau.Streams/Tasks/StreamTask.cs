@@ -8,11 +8,15 @@ namespace Moldau.Streams.Tasks;
 /// <summary>Takes the records of its partitions in the order of their times, and passes each through the operators, depth first.</summary>
 internal sealed class StreamTask : IStreamTask
 {
+    // Bounds how long a commit works off waiting records, which is cheaper than to save them.
+    private const int PartsPerCommit = 64;
+
     private readonly TaskPlan plan;
     private readonly ITaskHost host;
     private readonly TaskContext task;
     private readonly SourceQueue[] sources;
     private readonly long cacheBytesMax;
+    private int partsOfCommit;
 
     public StreamTask(Topology topology, TaskPlan plan, TaskStart start, ITaskHost host)
     {
@@ -41,16 +45,18 @@ internal sealed class StreamTask : IStreamTask
 
     public int RunningCalls => task.RunningCalls;
 
-    public long NextWakeMs => task.Alarms.Count == 0 ? long.MaxValue : task.Alarms.Min(static alarm => alarm.WakeMs);
+    public long NextWakeMs => task.Alarms.Count == 0 || task.IsPaused ? long.MaxValue : task.Alarms.Min(static alarm => alarm.WakeMs);
+
+    public bool AwaitsConfirmation => task.Alarms.Exists(static alarm => alarm is IdleAlarm { AwaitsConfirmation: true });
 
     public void Add(in ConsumedRecord record) => Source(record.Partition).Add(record);
 
     public int Buffered(TopicPartition partition) => Source(partition).Count;
 
-    public void SetPosition(TopicPartition partition, long? position, bool atEnd, bool isEndOutdated = false)
+    public void SetPosition(TopicPartition partition, long? position, bool atEnd)
     {
         SourceQueue source = Source(partition);
-        (source.IsAtEnd, source.IsEndOutdated) = (atEnd, isEndOutdated);
+        source.IsAtEnd = atEnd;
         if (position is null)
             return;
         long? before = source.NextOffset;
@@ -58,10 +64,19 @@ internal sealed class StreamTask : IStreamTask
         task.NeedsCommit |= source.NextOffset != before;
     }
 
+    public void ConfirmRead(long asOfMs, bool afterOutage = false)
+    {
+        task.ReadUntilMs = asOfMs;
+        if (afterOutage)
+            task.ReconnectedMs = asOfMs;
+    }
+
     public int Process(int recordsMax)
     {
+        if (task.FullOperators == 0 && task.IsPaused)
+            ResumeOperators();
         int processed = 0;
-        for (; processed < recordsMax && task.FullOperators == 0 && Choose() is { } source; processed++)
+        for (; processed < recordsMax && task.FullOperators == 0 && !task.IsPaused && Choose() is { } source; processed++)
         {
             task.NeedsCommit = true;
             source.ProcessFirst(host);
@@ -69,7 +84,7 @@ internal sealed class StreamTask : IStreamTask
             EndStep();
         }
 
-        return processed;
+        return task.FullOperators == 0 && task.IsPaused ? recordsMax : processed;
     }
 
     public void AdvanceWallTime(long nowMs)
@@ -77,7 +92,7 @@ internal sealed class StreamTask : IStreamTask
         task.WallTimeMs = nowMs;
         foreach (IAlarm alarm in task.Alarms)
         {
-            if (alarm.WakeMs > nowMs)
+            if (alarm.WakeMs > nowMs || task.IsPaused)
                 continue;
             alarm.Ring();
             EndStep();
@@ -94,15 +109,30 @@ internal sealed class StreamTask : IStreamTask
     public bool Flush()
     {
         // The results of running calls would change the caches again.
-        if (task.RunningCalls == 0)
-            FlushCaches();
-        return task.RunningCalls == 0 && !task.HasMoreToFlush;
+        if (task.RunningCalls > 0)
+            return false;
+        FlushCaches();
+        task.EndStep();
+        if (task.RunningCalls > 0)
+            return false;
+        bool worksOff = task.IsCrowded && (task.HasMoreToFlush || partsOfCommit++ < PartsPerCommit);
+        if (worksOff || !task.Backlogs.TrueForAll(static backlog => backlog.CanSave))
+        {
+            ResumeOperators();
+            return false;
+        }
+
+        if (task.HasMoreToFlush)
+            return false;
+        foreach (Backlog backlog in task.Backlogs)
+            backlog.Save();
+        return true;
     }
 
     public IReadOnlyList<TaskOffset> TakeOffsets()
     {
         Invariant.That(task.RunningCalls == 0 && !task.HasMoreToFlush);
-        task.NeedsCommit = false;
+        (task.NeedsCommit, partsOfCommit) = (false, 0);
         return
         [
             .. from source in sources
@@ -141,9 +171,23 @@ internal sealed class StreamTask : IStreamTask
         return earliest;
     }
 
+    /// <summary>Resumes the paused operators for one step, the last one first, so that records do not pile up at it.</summary>
+    private void ResumeOperators()
+    {
+        task.EndStep();
+        while (task.Pausables.FindLast(static each => each.IsPaused) is { } last)
+        {
+            last.Resume();
+            if (last.IsPaused)
+                break;
+        }
+
+        EndStep();
+    }
+
     private void EndStep()
     {
-        task.Resume(null);
+        task.EndStep();
         if (task.CachedBytes >= cacheBytesMax)
             FlushCaches();
     }

@@ -97,6 +97,24 @@ internal sealed class Graph(string applicationId, SerdeSet serdes)
         return bound;
     }
 
+    /// <summary>Returns a function that has, once the topology is built, the serializer for values in a store, or null if there is none.</summary>
+    public Func<BoundSerde<T>?> BindIfKnown<T>(SerdeChoice<T> choice, StoreDefinition store)
+    {
+        BoundSerde<T>? bound = new(choice, new SerializationContext(store.Topic, RecordPart.Value), isInternal: true);
+        bindings.Add(() =>
+        {
+            try
+            {
+                bound?.Resolve(serdes);
+            }
+            catch (TopologyException)
+            {
+                bound = null;
+            }
+        });
+        return () => bound;
+    }
+
     public StoreDefinition Store(string name, StoreLayout layout, string shape, string? globalTopic = null)
     {
         CheckOpen();
@@ -169,7 +187,9 @@ internal sealed class Graph(string applicationId, SerdeSet serdes)
         BoundSerde<TKey> boundKeys = Bind(keys, topic, RecordPart.Key, isInternal);
         BoundSerde<TValue> boundValues = Bind(values, topic, RecordPart.Value, isInternal);
         step.SinkTopic = topic;
-        step.Wire = node => node.Listen(input, new Sink<TKey, TValue>(node, boundKeys, boundValues).Receive);
+        bool needsKeys = false;
+        bindings.Add(() => needsKeys = isInternal && !LeadsToOuterJoin(step, []));
+        step.Wire = node => node.Listen(input, new Sink<TKey, TValue>(node, boundKeys, boundValues, needsKeys).Receive);
     }
 
     /// <summary>Passes records through a new repartition topic.</summary>
@@ -182,5 +202,17 @@ internal sealed class Graph(string applicationId, SerdeSet serdes)
     {
         Sink(input, topic, keys, values);
         return Source(topic, keys, values);
+    }
+
+    /// <summary>Returns whether records of a step reach a join that takes null keys. Only then does Kafka Streams repartition such records.</summary>
+    private bool LeadsToOuterJoin(Step step, HashSet<Step> seen)
+    {
+        string? through = step.SinkTopic is { } topic && RepartitionNames.ContainsKey(topic) ? topic : null;
+        return step.TakesNullKeys
+            || Steps.Exists(next =>
+                (next.Inputs.Contains(step) || (through is not null && next.SourceTopic == through))
+                && seen.Add(next)
+                && LeadsToOuterJoin(next, seen)
+            );
     }
 }
