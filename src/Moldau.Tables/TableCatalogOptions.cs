@@ -44,4 +44,6 @@ public sealed class TableCatalogOptions
 
     /// <summary>Gets the session token of <see cref="AccessKeyId"/>, if that is temporary.</summary>
     public string? SessionToken { get; init; }
+
+    internal HttpMessageHandler? Handler { get; init; }
 }

@@ -1,0 +1,149 @@
+using System.Text.Json.Nodes;
+using Moldau.Tables.Iceberg;
+using Moldau.Tables.Places;
+using Moldau.Tables.Working;
+
+namespace Moldau.Tables.Catalogs;
+
+/// <summary>Keeps the metadata of a table in an Iceberg REST catalog, which checks the requirements of each commit.</summary>
+internal sealed class RestCatalog : ICatalog
+{
+    private const int LoadAttemptsMax = 4;
+
+    private readonly WorkerContext context;
+    private readonly RestClient client;
+    private readonly CatalogAddress address;
+    private readonly string tables;
+
+    /// <exception cref="TableException">The namespace is not allowed.</exception>
+    public RestCatalog(WorkerContext context, RestClient client, CatalogAddress address)
+    {
+        if (client.Options.Namespaces is { Count: > 0 } allowed && !allowed.Contains(address.Namespace))
+            throw new TableException(
+                TableFailure.NotAllowed,
+                $"{address} is not in a namespace where the operator allows tables. Allowed: {string.Join(", ", allowed)}"
+            );
+        (this.context, this.client, this.address) = (context, client, address);
+        tables = $"namespaces/{address.Namespace.Replace(".", "%1F", StringComparison.Ordinal)}/tables";
+    }
+
+    public async Task<TableMetadata?> LoadAsync(CancellationToken cancellation)
+    {
+        for (int attempt = 1; ; attempt++)
+        {
+            RestAnswer answer = await client.SendAsync($"{tables}/{address.Table}", null, cancellation);
+            if (!answer.IsUncertain || attempt == LoadAttemptsMax)
+                return answer.Status == 404 ? null : await ParseAsync(answer);
+            context.Logger.Retrying(address.ToString(), answer.Problem);
+            await context.Scheduler.Delay(context.Pacing.PauseAfter(attempt) / 4, cancellation);
+        }
+    }
+
+    public async Task CreateAsync(IcebergType schema, IReadOnlyDictionary<string, string> properties, CancellationToken cancellation)
+    {
+        var table = new JsonObject
+        {
+            ["name"] = address.Table,
+            ["schema"] = MetadataChange.SchemaToJson(schema, 0),
+            ["properties"] = MetadataChange.TextsToJson(properties.Append(new("format-version", "2"))),
+        };
+        if (client.Options.Location is { } folder)
+        {
+            Location location = Location.ParseDestination($"{folder.TrimEnd('/')}/{address.Namespace}/{address.Table}");
+            context.Places.Resolve(location);
+            table["location"] = location.ToString();
+        }
+        RestAnswer answer = await client.SendAsync(tables, table, cancellation);
+        // Some catalogs report a missing namespace with another status than 404.
+        if (!answer.IsSuccess && answer.Status is not (401 or 403 or 409))
+        {
+            JsonArray levels = address.Namespace.Split('.').Select(static level => (JsonNode)level).ToJsonArray();
+            RestAnswer space = await client.SendAsync(
+                "namespaces",
+                new() { ["namespace"] = levels, ["properties"] = new JsonObject() },
+                cancellation
+            );
+            answer =
+                space.IsSuccess || space.Status == 409 ? await client.SendAsync(tables, table, cancellation)
+                : answer.Status == 404 ? space
+                : answer;
+        }
+        if (answer.Status != 409)
+            answer.ToJson();
+    }
+
+    public async Task<TableMetadata?> CommitAsync(TableMetadata planned, MetadataChange change, CancellationToken cancellation)
+    {
+        var commit = new JsonObject
+        {
+            ["requirements"] = RequirementsOf(planned, change).ToJsonArray(),
+            ["updates"] = UpdatesOf(planned, change).ToJsonArray(),
+        };
+        RestAnswer answer = await client.SendAsync($"{tables}/{address.Table}", commit, cancellation);
+        if (answer.IsUncertain)
+            context.Logger.Retrying(address.ToString(), answer.Problem);
+        return answer.IsUncertain || answer.Status == 409 ? null : await ParseAsync(answer);
+    }
+
+    private static IEnumerable<JsonObject> RequirementsOf(TableMetadata planned, MetadataChange change)
+    {
+        yield return new() { ["type"] = "assert-table-uuid", ["uuid"] = planned.Uuid };
+        yield return new()
+        {
+            ["type"] = "assert-ref-snapshot-id",
+            ["ref"] = "main",
+            ["snapshot-id"] = planned.Current?.Id,
+        };
+        if (change.Schema is not null)
+        {
+            yield return new() { ["type"] = "assert-current-schema-id", ["current-schema-id"] = planned.SchemaId };
+            yield return new() { ["type"] = "assert-last-assigned-field-id", ["last-assigned-field-id"] = planned.LastColumnId };
+        }
+        if (change.Spec is not null)
+            yield return new() { ["type"] = "assert-last-assigned-partition-id", ["last-assigned-partition-id"] = planned.LastPartitionId };
+    }
+
+    // The id -1 stands for what the same commit has added.
+    private static IEnumerable<JsonObject> UpdatesOf(TableMetadata planned, MetadataChange change)
+    {
+        if (change.Schema is var (schema, lastColumnId))
+        {
+            JsonObject json = MetadataChange.SchemaToJson(schema, planned.LastSchemaId + 1);
+            yield return new()
+            {
+                ["action"] = "add-schema",
+                ["schema"] = json,
+                ["last-column-id"] = lastColumnId,
+            };
+            yield return new() { ["action"] = "set-current-schema", ["schema-id"] = -1 };
+        }
+        if (change.Spec is { } spec)
+            yield return new() { ["action"] = "add-spec", ["spec"] = spec.ToJson() };
+        if (change.Spec?.Field is not null)
+            yield return new() { ["action"] = "set-default-spec", ["spec-id"] = -1 };
+        if (change.Snapshot is { } snapshot)
+        {
+            yield return new() { ["action"] = "add-snapshot", ["snapshot"] = MetadataChange.SnapshotToJson(snapshot, planned.SchemaId) };
+            yield return new()
+            {
+                ["action"] = "set-snapshot-ref",
+                ["ref-name"] = "main",
+                ["type"] = "branch",
+                ["snapshot-id"] = snapshot.Id,
+            };
+        }
+        // Catalogs on older versions of Iceberg take one snapshot in an update.
+        foreach (long expired in change.Expired)
+            yield return new() { ["action"] = "remove-snapshots", ["snapshot-ids"] = new JsonArray(JsonValue.Create(expired)) };
+        if (change.Properties.Count > 0)
+            yield return new() { ["action"] = "set-properties", ["updates"] = MetadataChange.TextsToJson(change.Properties) };
+    }
+
+    private Task<TableMetadata> ParseAsync(RestAnswer answer) =>
+        context.ComputeAsync(() =>
+            new TableMetadata(
+                answer.ToJson()["metadata"] as JsonObject
+                    ?? throw new TableException(TableFailure.Catalog, $"{answer.Problem}, but no table")
+            )
+        );
+}

@@ -1,0 +1,193 @@
+using System.Net;
+using System.Net.Http.Headers;
+using System.Text.Json.Nodes;
+
+namespace Moldau.Tables.Catalogs;
+
+/// <summary>Represents the answer of a catalog.</summary>
+/// <param name="Status">The HTTP status; 0 if there was no answer.</param>
+/// <param name="Problem">What to report if the status is not the expected one.</param>
+internal sealed record RestAnswer(int Status, byte[] Body, string Problem)
+{
+    public bool IsSuccess => Status is >= 200 and < 300;
+
+    /// <summary>Gets whether the request may have taken effect, and may succeed when it is repeated.</summary>
+    public bool IsUncertain => Status is 0 or 408 or 429 or >= 500;
+
+    /// <exception cref="TableException">The request has failed.</exception>
+    public JsonObject ToJson()
+    {
+        try
+        {
+            return IsSuccess ? JsonAccess.ParseObject(Body) : throw new TableException(TableFailure.Catalog, Problem);
+        }
+        catch (InvalidDataException)
+        {
+            throw new TableException(TableFailure.Catalog, $"{Problem}, but no JSON: check the address of the catalog");
+        }
+    }
+}
+
+/// <summary>
+/// Sends requests to an Iceberg REST catalog, and logs in. It follows no redirect, and takes no address or credential from the catalog, so that
+/// the worker reaches only what the operator has named. Thread-safe.
+/// </summary>
+internal sealed class RestClient : IDisposable
+{
+    private readonly string name;
+    private readonly TimeProvider time;
+    private readonly HttpClient http;
+    private readonly SigV4? signer;
+    private readonly string?[] secrets;
+    private volatile string? prefix;
+    private volatile Tuple<string, DateTimeOffset>? token;
+
+    /// <exception cref="TableException">An option is not valid.</exception>
+    public RestClient(string name, TableCatalogOptions options, TimeProvider time)
+    {
+        (this.name, Options, this.time) = (name, options, time);
+        if (FindProblem(options) is { } problem)
+            throw new TableException(TableFailure.Invalid, $"the catalog '{name}' is not valid: {problem}");
+        (string? keyId, string? secret, string? session) =
+            options.AccessKeyId is null && options.SigningRegion is not null
+                ? (Variable("AWS_ACCESS_KEY_ID"), Variable("AWS_SECRET_ACCESS_KEY"), Variable("AWS_SESSION_TOKEN"))
+                : (options.AccessKeyId, options.SecretAccessKey, options.SessionToken);
+        if (options.SigningRegion is { } region)
+            signer =
+                keyId is not null && secret is not null
+                    ? new SigV4(region, options.SigningName ?? "execute-api", keyId.Trim(), secret.Trim(), session?.Trim())
+                    : throw new TableException(
+                        TableFailure.Invalid,
+                        $"the catalog '{name}' needs the id and the secret of a key for SigV4"
+                    );
+        secrets = [options.Token?.Trim(), options.Credential?.Trim().Split(':', 2)[^1], secret?.Trim(), session?.Trim()];
+        HttpMessageHandler handler = options.Handler
+            ?? new SocketsHttpHandler { AllowAutoRedirect = false, PooledConnectionLifetime = TimeSpan.FromMinutes(5) };
+        http = new HttpClient(handler, options.Handler is null)
+        {
+            Timeout = TimeSpan.FromSeconds(30),
+            MaxResponseContentBufferSize = 256 << 20,
+        };
+
+        static string? Variable(string variable) => Environment.GetEnvironmentVariable(variable) is { Length: > 0 } value ? value : null;
+    }
+
+    public TableCatalogOptions Options { get; }
+
+    /// <summary>Sends a POST with a body, or a GET, to a path below the catalog's prefix.</summary>
+    /// <exception cref="TableException">The login or the catalog's configuration cannot be had.</exception>
+    public async Task<RestAnswer> SendAsync(string path, JsonObject? body, CancellationToken cancellation)
+    {
+        if (prefix is null)
+        {
+            string query = Options.Warehouse is null ? "" : "?warehouse=" + Uri.EscapeDataString(Options.Warehouse);
+            JsonObject config = (await SendSignedAsync("config" + query, null, cancellation)).ToJson();
+            string given = config["overrides"].FindText("prefix") ?? Options.Prefix ?? config["defaults"].FindText("prefix") ?? "";
+            IEnumerable<string> parts = given.Split('/', StringSplitOptions.RemoveEmptyEntries).Select(Uri.UnescapeDataString);
+            prefix = string.Concat(parts.Where(static part => part != "..").Select(static part => Uri.EscapeDataString(part) + "/"));
+        }
+        return await SendSignedAsync(prefix + path, body?.ToUtf8(), cancellation);
+    }
+
+    public void Dispose() => http.Dispose();
+
+    private static string? FindProblem(TableCatalogOptions options) =>
+        options switch
+        {
+            _ when !IsAddress(options.Uri) || options.Uri.Query.Length > 0 || (options.TokenUri is { } other && !IsAddress(other)) =>
+                "an address begins with http:// or https://, and has no user or query",
+            _ when new[] { options.Token, options.Credential, options.SigningRegion }.Count(static way => way is not null) > 1 =>
+                "give only one of a token, an OAuth credential and a signing region",
+            { Credential: null } and not { TokenUri: null, Scope: null } => "a token address and a scope need an OAuth credential",
+            { SigningRegion: null } and not { SigningName: null, AccessKeyId: null } => "a signing name and a key need a signing region",
+            { AccessKeyId: null } and not { SecretAccessKey: null, SessionToken: null } =>
+                "a secret and a session token need the id of their key",
+            { Token: { } text } when text.Trim().Any(static letter => letter is < '!' or > '~') =>
+                "the token has characters that no token has",
+            { Location: { } folder } when Places.Location.Find(folder) is null => "its location is no folder or URL of a store",
+            _ => null,
+        };
+
+    private static bool IsAddress(Uri uri) => uri is { IsAbsoluteUri: true, Scheme: "http" or "https", UserInfo: "" };
+
+    private Uri UriOf(string path) => new($"{Options.Uri.AbsoluteUri.TrimEnd('/')}/v1/{path}");
+
+    private async Task<RestAnswer> SendSignedAsync(string path, byte[]? body, CancellationToken cancellation)
+    {
+        for (bool isFirst = true; ; isFirst = false)
+        {
+            using var request = new HttpRequestMessage(body is null ? HttpMethod.Get : HttpMethod.Post, UriOf(path));
+            if (body is not null)
+                request.Content = new ByteArrayContent(body) { Headers = { ContentType = new MediaTypeHeaderValue("application/json") } };
+            if ((Options.Credential is null ? Options.Token?.Trim() : await LogInAsync(cancellation)) is { } bearer)
+                request.Headers.TryAddWithoutValidation("Authorization", "Bearer " + bearer);
+            signer?.Sign(request, body ?? [], time.GetUtcNow());
+            RestAnswer answer = await ExchangeAsync(request, cancellation);
+            // The specification has 419 for a token that has expired.
+            if (!isFirst || Options.Credential is null || answer.Status is not (401 or 419))
+                return answer;
+            token = null;
+        }
+    }
+
+    private async Task<string> LogInAsync(CancellationToken cancellation)
+    {
+        if (token is { } known && time.GetUtcNow() < known.Item2)
+            return known.Item1;
+        string[] credential = Options.Credential!.Trim().Split(':', 2);
+        Dictionary<string, string> form = new()
+        {
+            ["grant_type"] = "client_credentials",
+            ["client_secret"] = credential[^1],
+            ["scope"] = Options.Scope ?? "catalog",
+        };
+        if (credential.Length > 1)
+            form["client_id"] = credential[0];
+        using var request = new HttpRequestMessage(HttpMethod.Post, Options.TokenUri ?? UriOf("oauth/tokens"))
+        {
+            Content = new FormUrlEncodedContent(form),
+        };
+        JsonObject answer = (await ExchangeAsync(request, cancellation)).ToJson();
+        string issued =
+            answer.FindText("access_token") is { } text && !text.Any(char.IsControl)
+                ? text
+                : throw new TableException(TableFailure.Catalog, $"the login at the catalog '{name}' has given no access token");
+        token = Tuple.Create(issued, time.GetUtcNow().AddSeconds(Math.Clamp(answer.FindNumber("expires_in") ?? 3600, 1, 86_400) * 0.8));
+        return issued;
+    }
+
+    private async Task<RestAnswer> ExchangeAsync(HttpRequestMessage request, CancellationToken cancellation)
+    {
+        string what = $"{request.Method} {request.RequestUri!.GetLeftPart(UriPartial.Path)} of the catalog '{name}'";
+        try
+        {
+            using HttpResponseMessage response = await http.SendAsync(request, cancellation);
+            byte[] body = await response.Content.ReadAsByteArrayAsync(cancellation);
+            string advice = response.StatusCode is HttpStatusCode.Unauthorized or HttpStatusCode.Forbidden
+                ? ". Check the login and its rights"
+                : "";
+            string reason = response.IsSuccessStatusCode ? "" : ReasonOf(body);
+            return new RestAnswer((int)response.StatusCode, body, $"{what} gives the status {(int)response.StatusCode}{reason}{advice}");
+        }
+        catch (Exception e) when (e is HttpRequestException or OperationCanceledException && !cancellation.IsCancellationRequested)
+        {
+            return new RestAnswer(0, [], $"{what} gets no answer: {e.GetBaseException().Message}");
+        }
+    }
+
+    private string ReasonOf(byte[] body)
+    {
+        try
+        {
+            JsonObject json = JsonAccess.ParseObject(body);
+            string text = json["error"].FindText("message") ?? json.FindText("message") ?? json.FindText("error") ?? "";
+            foreach (string secret in secrets.Append(token?.Item1).OfType<string>().Where(static secret => secret.Length > 0))
+                text = text.Replace(secret, "[hidden]", StringComparison.Ordinal);
+            return text.Length == 0 ? "" : ": " + string.Concat(text.EnumerateRunes().Take(300)).ReplaceLineEndings(" ");
+        }
+        catch (InvalidDataException)
+        {
+            return "";
+        }
+    }
+}

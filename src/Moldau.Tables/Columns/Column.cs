@@ -1,0 +1,129 @@
+using Moldau.Tables.Iceberg;
+
+namespace Moldau.Tables.Columns;
+
+/// <summary>
+/// Holds the values of one field for a batch of rows. A value belongs to a slot: a row, a value of the struct around it, or an element of the
+/// list around it. Slots only rise, and a null takes no memory, so that a record costs what it contains, however wide the table is.
+/// </summary>
+internal sealed class Column(IcebergField declared, ColumnBudget budget)
+{
+    private const int ValueBytes = sizeof(int) + sizeof(long);
+
+    private int[] slots = [];
+
+    // A number as Parquet stores it; a range of the data, see RangeOf; for a list or map the slot after its last element.
+    private long[] values = [];
+    private byte[] data = [];
+    private int dataLength;
+    private int cursor;
+
+    public IcebergField Field => declared;
+
+    public TypeKind Kind { get; } = declared.Type.Kind;
+
+    public Column[] Children { get; } = [.. declared.Type.Fields.Select(child => new Column(child, budget))];
+
+    public int Count { get; private set; }
+
+    public byte[] Data => data;
+
+    public long this[int index] => values[index];
+
+    public static long RangeOf(int start, int length) => ((long)start << 32) | (uint)length;
+
+    public static ReadOnlySpan<byte> Slice(byte[] bytes, long range) => bytes.AsSpan((int)(range >> 32), (int)range);
+
+    public IEnumerable<Column> Descendants() => Children.SelectMany(static child => child.Descendants().Prepend(child));
+
+    /// <summary>Returns whether the latest slot has a value.</summary>
+    public bool Has(int slot) => Count > 0 && slots[Count - 1] == slot;
+
+    /// <summary>Returns the index of a slot's value; negative for null. Fastest for rising slots.</summary>
+    public int IndexOf(int slot)
+    {
+        if (slot < Count && slots[slot] == slot)
+            return slot;
+        if (cursor < Count && slots[cursor] == slot)
+            return cursor++;
+        if (cursor <= Count && (cursor == Count || slots[cursor] > slot) && (cursor == 0 || slots[cursor - 1] < slot))
+            return -1;
+        int found = slots.AsSpan(0, Count).BinarySearch(slot);
+        cursor = found < 0 ? ~found : found + 1;
+        return found;
+    }
+
+    /// <summary>Returns the first slot of the elements of a list or map.</summary>
+    public int StartOf(int index) => index == 0 ? 0 : (int)values[index - 1];
+
+    public void Set(int slot, long value)
+    {
+        if (Has(slot))
+        {
+            values[Count - 1] = value;
+            return;
+        }
+        budget.Spend(ValueBytes);
+        if (Count == slots.Length)
+        {
+            Array.Resize(ref slots, Math.Max(16, Count * 2));
+            Array.Resize(ref values, slots.Length);
+        }
+        (slots[Count], values[Count]) = (slot, value);
+        Count++;
+    }
+
+    public void Set(int slot, ReadOnlySpan<byte> bytes)
+    {
+        budget.Spend(bytes.Length);
+        if (bytes.Length > data.Length - dataLength)
+            Array.Resize(ref data, Math.Max(dataLength + bytes.Length, data.Length * 2));
+        bytes.CopyTo(data.AsSpan(dataLength));
+        Set(slot, RangeOf(dataLength, bytes.Length));
+        dataLength += bytes.Length;
+    }
+
+    /// <summary>Begins a struct, list or map, unless the slot has one. Returns the slot of a struct's fields.</summary>
+    public int Open(int slot)
+    {
+        if (Has(slot))
+            return Count - 1;
+        // Each field costs time when the file is written, also a null.
+        budget.Spend(Children.Length);
+        Set(slot, Kind == TypeKind.Struct ? 0 : StartOf(Count));
+        return Count - 1;
+    }
+
+    /// <summary>Adds a null element to the open list or map, and returns its slot.</summary>
+    public int AddElement()
+    {
+        budget.Spend(2);
+        return (int)values[Count - 1]++;
+    }
+
+    /// <summary>Removes the values from a slot on.</summary>
+    public void Truncate(int slot)
+    {
+        int before = Count;
+        while (Count > 0 && slots[Count - 1] >= slot)
+            Count--;
+        if (Count == before)
+            return;
+        if (dataLength > 0)
+            dataLength = Count == 0 ? 0 : (int)(values[Count - 1] >> 32) + (int)values[Count - 1];
+        foreach (Column child in Children)
+            child.Truncate(Kind == TypeKind.Struct ? Count : StartOf(Count));
+    }
+
+    /// <summary>Removes all values. Memory is kept for the next batch only if this one has used a good part of it.</summary>
+    public void Clear()
+    {
+        if (slots.Length > 4 * Count)
+            (slots, values) = ([], []);
+        if (data.Length > 4L * dataLength)
+            data = [];
+        (Count, dataLength, cursor) = (0, 0, 0);
+        foreach (Column child in Children)
+            child.Clear();
+    }
+}

@@ -1,0 +1,85 @@
+using Moldau.Schemas;
+using Moldau.Tables.Catalogs;
+using Moldau.Tables.Decoding;
+using Moldau.Tables.Iceberg;
+using Moldau.Tables.Places;
+using Moldau.Tables.Writing;
+
+namespace Moldau.Tables.Definitions;
+
+/// <summary>Checks a definition. The worker does that again, because anyone who may write the topic can skip the admin.</summary>
+internal static class DefinitionCheck
+{
+    private const int NameLettersMax = 100,
+        SchemaLettersMax = 200_000;
+
+    /// <summary>Returns the definition with its destination in the normal form.</summary>
+    /// <exception cref="TableException">It is not valid.</exception>
+    public static TableDefinition Normalize(TableDefinition table)
+    {
+        if (
+            table.Name.Length is 0 or > NameLettersMax
+            || !table.Name.All(static c => char.IsAsciiLetterOrDigit(c) || c is '.' or '-' or '_')
+        )
+            throw Invalid($"the name of a table has 1 to {NameLettersMax} letters, digits, dots, hyphens and underscores");
+        if (table.CommitInterval < TimeSpan.FromMilliseconds(100) || table.CommitInterval > TimeSpan.FromHours(1))
+            throw Invalid("the commit interval must be between 100 milliseconds and 1 hour");
+        if (!Enum.IsDefined(table.Mode) || !Enum.IsDefined(table.Partitioning.Kind))
+            throw Invalid("the mode or the partitioning is unknown");
+        if (table.Partitioning is { Kind: PartitionKind.Value, Column: null } or { Kind: PartitionKind.None, Column: not null })
+            throw Invalid("partitioning by value needs a column, and none takes no column");
+        if (table is { Mode: TableMode.Debezium, ValueFormat: ColumnFormat.Bytes or ColumnFormat.Text })
+            throw Invalid("Debezium's events need the value format Json or Registry");
+        CheckFormat("key", table.KeyFormat, table.KeySchema);
+        CheckFormat("value", table.ValueFormat, table.ValueSchema);
+        if (table.KeyFormat != ColumnFormat.Registry && table.ValueFormat != ColumnFormat.Registry)
+            ColumnsOf(table, RecordDecoder.Of(table.KeyFormat, table.KeySchema), RecordDecoder.Of(table.ValueFormat, table.ValueSchema));
+        string destination = table.Destination.Trim();
+        return table with
+        {
+            Destination = CatalogAddress.Find(destination)?.ToString() ?? Location.ParseDestination(destination).ToString(),
+        };
+    }
+
+    /// <summary>Returns the columns that a new table gets from some keys and values.</summary>
+    /// <exception cref="TableException">They make no table, or lack the column of the partitioning.</exception>
+    public static IReadOnlyList<TableColumn> ColumnsOf(TableDefinition table, RecordDecoder? key, RecordDecoder? value)
+    {
+        try
+        {
+            var evolution = new SchemaEvolution(IcebergType.StructOf([]), 0, []);
+            new RowLayout(table).AddTo(evolution, key, value);
+            if (
+                key is not null
+                && value is not null
+                && PartitionPlan.FindSource(evolution.Schema, table.Partitioning, out _) is { } problem
+            )
+                throw Invalid(problem);
+            return evolution.Schema.Describe();
+        }
+        catch (SchemaDataException e)
+        {
+            throw Invalid($"the schema gives no columns: {e.Message}");
+        }
+    }
+
+    private static void CheckFormat(string part, ColumnFormat format, string? schema)
+    {
+        if (!Enum.IsDefined(format))
+            throw Invalid($"the {part} format is unknown");
+        if ((format == ColumnFormat.Json) != (schema is not null))
+            throw Invalid($"the {part} format Json needs a JSON Schema, and other formats take none");
+        if (schema?.Length > SchemaLettersMax)
+            throw Invalid($"the {part} schema has more than {SchemaLettersMax} characters; use a registry");
+        try
+        {
+            RecordDecoder.Of(format, schema);
+        }
+        catch (Exception e) when (e is SchemaException or SchemaDataException)
+        {
+            throw Invalid($"the {part} schema is no valid JSON Schema: {e.Message}");
+        }
+    }
+
+    private static TableException Invalid(string message) => new(TableFailure.Invalid, message);
+}

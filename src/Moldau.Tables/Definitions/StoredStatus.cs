@@ -1,0 +1,77 @@
+using System.Text.Json.Nodes;
+
+namespace Moldau.Tables.Definitions;
+
+/// <summary>Represents a record of the status topic, for a revision of a table.</summary>
+internal sealed record StoredStatus(long Revision, TableStatus Status)
+{
+    /// <exception cref="InvalidDataException">The record is damaged.</exception>
+    public static StoredStatus Parse(ReadOnlySpan<byte> value)
+    {
+        JsonObject json = JsonAccess.ParseObject(value);
+        var status = new TableStatus
+        {
+            State = json.Choice<TableState>("state"),
+            Owner = json.FindText("owner"),
+            Reported = json.FindTime("reported"),
+            Location = json.FindText("location"),
+            Rows = json.Number("rows"),
+            ErrorRows = json.Number("errorRows"),
+            LagRecords = json.Number("lagRecords"),
+            Lag = TimeSpan.FromMilliseconds(Math.Clamp(json.Number("lagMs"), 0, 1L << 48)),
+            LastCommit = json.FindTime("lastCommit"),
+            Problem = json["problem"] is { } problem
+                ? new TableProblem(problem.Choice<TableFailure>("cause"), problem.Text("message"), problem.FindTime("since") ?? default)
+                : null,
+            Gaps = [.. json.Objects("gaps").Select(ParseGap)],
+            GapCount = json.Number("gapCount"),
+            Columns = [.. json.Objects("columns").Select(static column => new TableColumn(column.Text("name"), column.Text("type")))],
+        };
+        return new StoredStatus(json.Number("revision"), status);
+    }
+
+    public static TableGap ParseGap(JsonObject gap) =>
+        new(
+            gap.Choice<GapKind>("kind"),
+            (int)gap.Number("partition"),
+            gap.Number("from"),
+            gap.Number("to"),
+            gap.FindTime("noticed") ?? default
+        );
+
+    public static JsonObject ToJson(TableGap gap) =>
+        new()
+        {
+            ["kind"] = gap.Kind.ToString(),
+            ["partition"] = gap.Partition,
+            ["from"] = gap.From,
+            ["to"] = gap.To,
+            ["noticed"] = gap.Noticed.ToUnixTimeMilliseconds(),
+        };
+
+    public byte[] ToBytes() =>
+        new JsonObject
+        {
+            ["revision"] = Revision,
+            ["state"] = Status.State.ToString(),
+            ["owner"] = Status.Owner,
+            ["reported"] = Status.Reported?.ToUnixTimeMilliseconds(),
+            ["location"] = Status.Location,
+            ["rows"] = Status.Rows,
+            ["errorRows"] = Status.ErrorRows,
+            ["lagRecords"] = Status.LagRecords,
+            ["lagMs"] = (long)Status.Lag.TotalMilliseconds,
+            ["lastCommit"] = Status.LastCommit?.ToUnixTimeMilliseconds(),
+            ["problem"] = Status.Problem is { } problem
+                ? new JsonObject
+                {
+                    ["cause"] = problem.Cause.ToString(),
+                    ["message"] = problem.Message,
+                    ["since"] = problem.Since.ToUnixTimeMilliseconds(),
+                }
+                : null,
+            ["gaps"] = Status.Gaps.Select(ToJson).ToJsonArray(),
+            ["gapCount"] = Status.GapCount,
+            ["columns"] = Status.Columns.Select(static each => new JsonObject { ["name"] = each.Name, ["type"] = each.Type }).ToJsonArray(),
+        }.ToUtf8();
+}

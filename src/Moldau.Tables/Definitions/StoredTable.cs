@@ -1,0 +1,54 @@
+using System.Text.Json.Nodes;
+
+namespace Moldau.Tables.Definitions;
+
+/// <summary>Represents a record of the topic of definitions.</summary>
+/// <param name="Id">Distinguishes the table from earlier ones with its name.</param>
+/// <param name="Revision">Rises with each pause and resume.</param>
+/// <param name="Slot">The partition of the status topic whose owner runs the table.</param>
+internal sealed record StoredTable(TableDefinition Definition, string Id, long Revision, int Slot)
+{
+    private const int Version = 1;
+
+    public string Name => Definition.Name;
+
+    /// <exception cref="InvalidDataException">The record is damaged, or of a later version.</exception>
+    public static StoredTable Parse(string name, ReadOnlySpan<byte> value)
+    {
+        JsonObject json = JsonAccess.ParseObject(value);
+        if (json.Number("version") != Version)
+            throw new InvalidDataException($"its version is not {Version}");
+        var definition = new TableDefinition(name, json.Text("topic"), json.Text("destination"))
+        {
+            KeyFormat = json.Choice<ColumnFormat>("keyFormat"),
+            ValueFormat = json.Choice<ColumnFormat>("valueFormat"),
+            KeySchema = json.FindText("keySchema"),
+            ValueSchema = json.FindText("valueSchema"),
+            Mode = json.Choice<TableMode>("mode"),
+            Partitioning = new TablePartitioning(json.Choice<PartitionKind>("partitioning"), json.FindText("partitionColumn")),
+            CommitInterval = TimeSpan.FromMilliseconds(Math.Clamp(json.Number("commitIntervalMs"), 0, int.MaxValue)),
+            IsPaused = json.Flag("paused"),
+        };
+        return new StoredTable(definition, json.Text("id"), json.Number("revision"), (int)((ulong)json.Number("slot") % TableTopics.Slots));
+    }
+
+    public byte[] ToBytes() =>
+        new JsonObject
+        {
+            ["version"] = Version,
+            ["id"] = Id,
+            ["revision"] = Revision,
+            ["slot"] = Slot,
+            ["topic"] = Definition.Topic,
+            ["destination"] = Definition.Destination,
+            ["keyFormat"] = Definition.KeyFormat.ToString(),
+            ["valueFormat"] = Definition.ValueFormat.ToString(),
+            ["keySchema"] = Definition.KeySchema,
+            ["valueSchema"] = Definition.ValueSchema,
+            ["mode"] = Definition.Mode.ToString(),
+            ["partitioning"] = Definition.Partitioning.Kind.ToString(),
+            ["partitionColumn"] = Definition.Partitioning.Column,
+            ["commitIntervalMs"] = (long)Definition.CommitInterval.TotalMilliseconds,
+            ["paused"] = Definition.IsPaused,
+        }.ToUtf8();
+}

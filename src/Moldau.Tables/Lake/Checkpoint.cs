@@ -1,0 +1,126 @@
+using System.Text.Json.Nodes;
+using Moldau.Tables.Definitions;
+using Moldau.Tables.Iceberg;
+
+namespace Moldau.Tables.Lake;
+
+/// <summary>Represents the offsets from <c>From</c> to before <c>To</c> of a partition.</summary>
+internal readonly record struct OffsetRange(int Partition, long From, long To);
+
+/// <summary>
+/// Represents how far a table has got in its topic. Each snapshot of a worker has it in its summary, so that a rollback takes it along, and the
+/// table has the latest as a property, for when others have expired all those snapshots.
+/// </summary>
+internal sealed record Checkpoint(string Topic, TableMode Mode)
+{
+    public const string Key = "moldau.checkpoint";
+
+    /// <summary>The property with the sequence number of the worker's latest snapshot.</summary>
+    public const string SequenceKey = "moldau.sequence-number";
+
+    /// <summary>The offset of a partition that has had no leader since the table began.</summary>
+    public const long Unknown = -1;
+
+    private const int GapsMax = 20;
+
+    /// <summary>Gets the id of the snapshot that has moved the table here; 0 for a new table. Upkeep does not change it.</summary>
+    public long Id { get; init; }
+
+    public string? TopicId { get; init; }
+
+    /// <summary>Gets how often offsets were used again, after a truncation or in a new topic.</summary>
+    public long Generation { get; init; }
+
+    /// <summary>Gets the next offset of each partition.</summary>
+    public long[] Offsets { get; init; } = [];
+
+    /// <summary>Gets the leader epoch of the last record of each partition; -1 if there was none.</summary>
+    public long[] Epochs { get; init; } = [];
+
+    /// <summary>Gets, in a table of errors, the records that it has beyond the offsets.</summary>
+    public IReadOnlyList<OffsetRange> Ranges { get; init; } = [];
+
+    public long Rows { get; init; }
+
+    public long ErrorRows { get; init; }
+
+    public DateTimeOffset? Time { get; init; }
+
+    public IReadOnlyList<TableGap> Gaps { get; init; } = [];
+
+    public long GapCount { get; init; }
+
+    /// <exception cref="TableException">No worker has made the table, or its offsets are lost.</exception>
+    public static Checkpoint Of(TableMetadata table)
+    {
+        string latest = table.Property(Key)
+            ?? throw new TableException(
+                TableFailure.Table,
+                $"the table at {table.Location} was not made from a topic: choose another destination"
+            );
+        Snapshot[] ancestry = [.. table.Ancestry(table.Current?.Id)];
+        if (Array.Find(ancestry, static snapshot => snapshot.Summary.ContainsKey(Key)) is { } own)
+            return Parse(own.Summary[Key]);
+        return table.Property(SequenceKey, 0) is var sequence && (sequence == 0 || ancestry.LastOrDefault()?.Sequence > sequence)
+            ? Parse(latest)
+            : throw new TableException(
+                TableFailure.Table,
+                $"the table at {table.Location} was set to a snapshot whose offsets are unknown: set it to one with '{Key}' in its summary"
+            );
+    }
+
+    public Checkpoint With(IReadOnlyList<TableGap> gaps) =>
+        this with
+        {
+            Gaps = [.. Gaps.Concat(gaps).TakeLast(GapsMax)],
+            GapCount = GapCount + gaps.Count,
+            Generation = Generation + gaps.Count(static gap => gap.Kind != GapKind.Removed),
+        };
+
+    public string ToText() =>
+        new JsonObject
+        {
+            ["id"] = Id,
+            ["topic"] = Topic,
+            ["topicId"] = TopicId,
+            ["mode"] = Mode.ToString(),
+            ["generation"] = Generation,
+            ["offsets"] = ToJson(Offsets),
+            ["epochs"] = ToJson(Epochs),
+            ["ranges"] = ToJson(Ranges.SelectMany(static range => new[] { range.Partition, range.From, range.To })),
+            ["rows"] = Rows,
+            ["errorRows"] = ErrorRows,
+            ["time"] = Time?.ToUnixTimeMilliseconds(),
+            ["gaps"] = Gaps.Select(StoredStatus.ToJson).ToJsonArray(),
+            ["gapCount"] = GapCount,
+        }.ToJsonString();
+
+    private static JsonArray ToJson(IEnumerable<long> numbers) => numbers.Select(static number => (JsonNode)number).ToJsonArray();
+
+    private static Checkpoint Parse(string text)
+    {
+        JsonObject json = JsonAccess.ParseObject(System.Text.Encoding.UTF8.GetBytes(text));
+        (long[] offsets, long[] epochs, long[] ranges) = (Numbers("offsets"), Numbers("epochs"), Numbers("ranges"));
+        if (epochs.Length != offsets.Length || ranges.Length % 3 != 0)
+            throw Damaged();
+        return new Checkpoint(json.Text("topic"), json.Choice<TableMode>("mode"))
+        {
+            Id = json.Number("id"),
+            TopicId = json.FindText("topicId"),
+            Generation = json.Number("generation"),
+            Offsets = offsets,
+            Epochs = epochs,
+            Ranges = [.. ranges.Chunk(3).Select(static range => new OffsetRange((int)range[0], range[1], range[2]))],
+            Rows = json.Number("rows"),
+            ErrorRows = json.Number("errorRows"),
+            Time = json.FindTime("time"),
+            Gaps = [.. json.Objects("gaps").Select(StoredStatus.ParseGap)],
+            GapCount = json.Number("gapCount"),
+        };
+
+        long[] Numbers(string name) =>
+            [.. (json[name] as JsonArray ?? throw Damaged()).Select(static item => item.AsNumber() ?? throw Damaged())];
+
+        static InvalidDataException Damaged() => new($"'{Key}' is damaged");
+    }
+}

@@ -1,0 +1,48 @@
+using Microsoft.Extensions.Logging;
+
+namespace Moldau.Tables;
+
+internal static partial class LogMessages
+{
+    [LoggerMessage(9700, LogLevel.Warning, "The table worker cannot work, and tries again: {Reason}")]
+    public static partial void WorkerFailed(this ILogger logger, string reason);
+
+    [LoggerMessage(9701, LogLevel.Warning, "The definition of a table at offset {Offset} is ignored: {Reason}")]
+    public static partial void DefinitionUnreadable(this ILogger logger, long offset, string reason);
+
+    [LoggerMessage(9702, LogLevel.Information, "Table {Table} is written to {Location}")]
+    public static partial void TableOpened(this ILogger logger, string table, string location);
+
+    [LoggerMessage(9703, LogLevel.Warning, "Table {Table}: {Problem}")]
+    public static partial void TableHindered(this ILogger logger, Exception? defect, string table, string problem);
+
+    [LoggerMessage(9704, LogLevel.Warning, "Table {Table} differs from its topic: {Gap}")]
+    public static partial void GapFound(this ILogger logger, string table, TableGap gap);
+
+    [LoggerMessage(9705, LogLevel.Information, "Table {Table} drops what it has not committed, and continues at its offsets: {Reason}")]
+    public static partial void Superseded(this ILogger logger, string table, string reason);
+
+    [LoggerMessage(9706, LogLevel.Warning, "Table {Table}: {Count} records do not fit, and are in {Destination} with the reasons")]
+    public static partial void ErrorRowsCommitted(this ILogger logger, string table, long count, string destination);
+
+    [LoggerMessage(9707, LogLevel.Debug, "Table {Table} has committed {Rows} rows in {Files} files")]
+    public static partial void Committed(this ILogger logger, string table, long rows, int files);
+
+    [LoggerMessage(9708, LogLevel.Information, "Table {Table} cannot {Task}: {Reason}")]
+    public static partial void ChoreFailed(this ILogger logger, string table, string task, string reason);
+
+    [LoggerMessage(9709, LogLevel.Information, "The table at {Location} has the schema {SchemaId} now")]
+    public static partial void SchemaChanged(this ILogger logger, string location, int schemaId);
+
+    [LoggerMessage(9710, LogLevel.Information, "A request for the table at {Location} has failed, and is repeated: {Reason}")]
+    public static partial void Retrying(this ILogger logger, string location, string reason);
+
+    [LoggerMessage(9711, LogLevel.Warning, "Table {Table}: records have the field {Field}, which their schema has not. It gets no column")]
+    public static partial void FieldUnknown(this ILogger logger, string table, string field);
+
+    [LoggerMessage(9712, LogLevel.Information, "The file {Path} is not merged: {Reason}")]
+    public static partial void FileLeftAlone(this ILogger logger, string path, string reason);
+
+    [LoggerMessage(9713, LogLevel.Debug, "The table at {Location} has removed {Count} {Things}")]
+    public static partial void Removed(this ILogger logger, string location, int count, string things);
+}

@@ -1,0 +1,137 @@
+using System.Buffers;
+using System.Buffers.Binary;
+using System.Runtime.InteropServices;
+using Moldau.Protocol.Compression;
+
+namespace Moldau.Tables.Parquet;
+
+/// <summary>Describes one leaf of a row group in a file.</summary>
+/// <param name="Start">The position of its first page, which is the dictionary if it has one.</param>
+/// <param name="DataStart">The position of its first page of data.</param>
+/// <param name="PlainBytes">Its size without compression.</param>
+internal sealed record Chunk(long Start, long DataStart, long PlainBytes, LeafBounds Bounds);
+
+/// <summary>
+/// Writes leaves as pages of Parquet's version 1, with a dictionary or plain, and compressed with Zstandard: what every reader of Iceberg
+/// reads. Its buffers serve one leaf after the other.
+/// </summary>
+internal sealed class ChunkWriter
+{
+    private const int PageBytes = 1024 * 1024,
+        PageEntries = 128 * 1024,
+        ZstdLevel = 3;
+
+    private readonly ValueDictionary dictionary = new();
+    private readonly ArrayBufferWriter<byte> page = new();
+    private long savedBytes;
+
+    /// <summary>Returns the bytes that a value takes in the plain encoding; one for a boolean.</summary>
+    public static int SizeOf(Leaf leaf, long value) =>
+        leaf.Physical switch
+        {
+            PhysicalType.Boolean => 1,
+            PhysicalType.Int32 or PhysicalType.Float => 4,
+            PhysicalType.Bytes => 4 + (int)value,
+            PhysicalType.FixedBytes => leaf.Length,
+            _ => 8,
+        };
+
+    /// <summary>Appends a leaf to an output whose first byte is at a position of the file.</summary>
+    public Chunk Write(TableLeaf leaf, LeafValues source, ArrayBufferWriter<byte> output, long position)
+    {
+        long start = position + output.WrittenCount;
+        bool hasDictionary = dictionary.TryBuild(leaf, source);
+        var bounds = new LeafBounds(leaf);
+        bounds.Add(source, CollectionsMarshal.AsSpan(hasDictionary ? dictionary.Entries : source.Values));
+        savedBytes = 0;
+        if (hasDictionary)
+        {
+            WritePlain(leaf, source, CollectionsMarshal.AsSpan(dictionary.Entries));
+            EndPage(PageKind.Dictionary, dictionary.Entries.Count, PageEncoding.PlainDictionary, output);
+        }
+        long dataStart = position + output.WrittenCount;
+        for ((int entry, int value) = (0, 0); entry < source.Definitions.Count; )
+        {
+            (int entryEnd, int valueEnd) = FindPageEnd(leaf, source, entry, value, hasDictionary);
+            WriteLevels(CollectionsMarshal.AsSpan(source.Repetitions)[entry..entryEnd], leaf.RepetitionMax);
+            WriteLevels(CollectionsMarshal.AsSpan(source.Definitions)[entry..entryEnd], leaf.DefinitionMax);
+            if (hasDictionary)
+                WriteIndexes(CollectionsMarshal.AsSpan(dictionary.Indexes)[value..valueEnd]);
+            else
+                WritePlain(leaf, source, CollectionsMarshal.AsSpan(source.Values)[value..valueEnd]);
+            EndPage(PageKind.Data, entryEnd - entry, hasDictionary ? PageEncoding.PlainDictionary : PageEncoding.Plain, output);
+            (entry, value) = (entryEnd, valueEnd);
+        }
+        bounds.SizeBytes = position + output.WrittenCount - start;
+        return new Chunk(start, dataStart, bounds.SizeBytes + savedBytes, bounds);
+    }
+
+    // A page ends with a row.
+    private static (int Entry, int Value) FindPageEnd(Leaf leaf, LeafValues source, int entry, int value, bool hasDictionary)
+    {
+        ReadOnlySpan<byte> definitions = CollectionsMarshal.AsSpan(source.Definitions);
+        ReadOnlySpan<byte> repetitions = CollectionsMarshal.AsSpan(source.Repetitions);
+        (int limit, long bytes, int max, bool isSized) = (entry + PageEntries, 0, leaf.DefinitionMax, leaf.HasBytes && !hasDictionary);
+        for (; entry < definitions.Length && ((entry < limit && bytes < PageBytes) || repetitions[entry] != 0); entry++)
+        {
+            if (definitions[entry] != max)
+                continue;
+            bytes += isSized ? (int)source.Values[value] : 0;
+            value++;
+        }
+        return (entry, value);
+    }
+
+    private void WriteLevels(ReadOnlySpan<byte> levels, int max)
+    {
+        if (max == 0)
+            return;
+        int start = page.WrittenCount;
+        page.Write(stackalloc byte[sizeof(int)]);
+        HybridRle.Write(levels, HybridRle.WidthOf(max), page);
+        BinaryPrimitives.WriteInt32LittleEndian(
+            MemoryMarshal.AsMemory(page.WrittenMemory).Span[start..],
+            page.WrittenCount - start - sizeof(int)
+        );
+    }
+
+    private void WriteIndexes(ReadOnlySpan<int> indexes)
+    {
+        int width = Math.Max(1, HybridRle.WidthOf(dictionary.Entries.Count - 1));
+        page.Write([(byte)width]);
+        HybridRle.Write(indexes, width, page);
+    }
+
+    private void WritePlain(Leaf leaf, LeafValues source, ReadOnlySpan<long> values)
+    {
+        if (leaf.Physical == PhysicalType.Boolean)
+        {
+            HybridRle.PackBits(values, 1, page);
+            return;
+        }
+        foreach (long value in values)
+        {
+            // The low bytes of the eight are a smaller number, or the length of a range.
+            int size = SizeOf(leaf, value);
+            Span<byte> target = page.GetSpan(size + sizeof(long));
+            BinaryPrimitives.WriteInt64LittleEndian(target, value);
+            if (leaf.HasBytes)
+                source.BytesOf(value).CopyTo(target[(size - (int)value)..]);
+            page.Advance(size);
+        }
+    }
+
+    private void EndPage(PageKind kind, int count, PageEncoding encoding, ArrayBufferWriter<byte> output)
+    {
+        using var compressed = new PooledBuffer();
+        RecordCompression.Compress(CompressionType.Zstd, ZstdLevel, page.WrittenSpan, compressed);
+        ThriftWriter header = new ThriftWriter(output).Int(1, (int)kind).Int(2, page.WrittenCount).Int(3, compressed.Length);
+        header.Begin(kind == PageKind.Data ? 5 : 7).Int(1, count).Int(2, (int)encoding);
+        if (kind == PageKind.Data)
+            header.Int(3, (int)PageEncoding.Rle).Int(4, (int)PageEncoding.Rle);
+        header.End().End();
+        output.Write(compressed.Span);
+        savedBytes += page.WrittenCount - compressed.Length;
+        page.ResetWrittenCount();
+    }
+}
