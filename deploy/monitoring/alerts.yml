@@ -131,6 +131,19 @@ groups:
         annotations:
           summary: "The newest complete backup that {{ $labels.instance }} finds is {{ $value | humanizeDuration }} old"
 
+      - alert: MoldauTableBehind
+        expr: moldau_table_lag_seconds > 300
+        labels: {severity: warning}
+        annotations:
+          summary: "Table {{ $labels.table }} is {{ $value | humanizeDuration }} behind"
+
+      - alert: MoldauTableFailing
+        expr: moldau_table_failing > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} cannot write the table {{ $labels.table }}"
+
       - alert: MoldauSlowProduce
         expr: kafka_network_requestmetrics_totaltimems{request="Produce",quantile="0.99"} > 1000
         for: 10m

@@ -57,7 +57,10 @@ public sealed record NodeConfiguration(NodeOptions Options, IReadOnlyList<string
         string[] named = [.. given.Keys];
         bool isTiered = StoreOptions.TurnOnForUrl(given);
         // Those who read these keys report the ones without effect.
-        bool IsRead(string name) => (hasAuthorizer && AuthorizerOptions.IsKey(name)) || (isTiered && StoreOptions.IsPluginKey(name, given));
+        bool IsRead(string name) =>
+            (hasAuthorizer && AuthorizerOptions.IsKey(name))
+            || (isTiered && StoreOptions.IsPluginKey(name, given))
+            || TableOptions.IsNestedKey(name);
         warnings.AddRange(EffectNotes.Each(named.Select(name => (name, IsRead(name) ? KeyEffect.InForce : EffectOf(name)))));
         foreach ((string name, string value) in fileText is null ? DefaultsWithoutFile : [])
             given.TryAdd(name, value);
@@ -73,6 +76,30 @@ public sealed record NodeConfiguration(NodeOptions Options, IReadOnlyList<string
             complaints.Check(() => warnings.AddRange(SegmentObjectOptions.From(values).Warnings));
         complaints.ThrowIfAny();
         return new NodeConfiguration(new NodeOptions(values) { FormatsOnStart = fileText is null }, warnings);
+    }
+
+    /// <summary>Reads and validates the keys of a worker for tables that runs without a node. One warning lists all other keys.</summary>
+    /// <inheritdoc cref="Load(string, IEnumerable{KeyValuePair{string, string}}, IConfigSources)"/>
+    internal static NodeConfiguration LoadForTables(
+        string? fileText,
+        IEnumerable<KeyValuePair<string, string>> sets,
+        IConfigSources sources
+    )
+    {
+        ILookup<bool, KeyValuePair<string, string>> byUse = (fileText is null ? [] : ParseFile(fileText))
+            .Concat(sets)
+            .ToLookup(static pair =>
+                pair.Key.StartsWith(TableKeys.Prefix, StringComparison.Ordinal)
+                || pair.Key.StartsWith(NodeKeys.ConfigProviders.Name, StringComparison.Ordinal)
+            );
+        NodeConfiguration loaded = Load(null, byUse[true], sources);
+        string ignored = string.Join(", ", byUse[false].Select(static pair => pair.Key).Distinct().Order(StringComparer.Ordinal));
+        return ignored.Length == 0
+            ? loaded
+            : loaded with
+            {
+                Warnings = [.. loaded.Warnings, $"a worker reads only the keys {TableKeys.Prefix}*, and ignores {ignored}"],
+            };
     }
 
     /// <summary>Parses a setting in the form <c>key=value</c>.</summary>
@@ -141,7 +168,10 @@ public sealed record NodeConfiguration(NodeOptions Options, IReadOnlyList<string
 
     // Names for single listeners are checked when the listeners are known (ListenerKeyChecks).
     private static bool IsKnown(string name) =>
-        ConfigCatalog.Broker.TryGet(name, out _) || ListenerPrefix.IsOfListener(name) || ForeignKeys.IsOfPlugin(name);
+        ConfigCatalog.Broker.TryGet(name, out _)
+        || ListenerPrefix.IsOfListener(name)
+        || ForeignKeys.IsOfPlugin(name)
+        || TableOptions.IsNestedKey(name);
 
     private static ConfigValues Parse(Dictionary<string, string> given, Complaints complaints)
     {

@@ -19,6 +19,8 @@ internal static class ConsolePages
             ["/schemas"] = SchemasPage.WriteAsync,
             ["/schema"] = SchemaPage.WriteAsync,
             ["/edit-schema"] = SchemaEditor.WriteAsync,
+            ["/tables"] = TablesPage.WriteListAsync,
+            ["/table"] = TablesPage.WriteDetailsAsync,
             ["/groups"] = GroupsPage.WriteAsync,
             ["/group"] = GroupPage.WriteAsync,
             ["/offsets"] = OffsetsPage.WriteAsync,

@@ -15,6 +15,7 @@ internal static class PageFrame
         ("records", "Records"),
         ("groups", "Groups"),
         ("schemas", "Schemas"),
+        ("tables", "Tables"),
         ("transactions", "Transactions"),
         ("clients", "Clients"),
         ("events", "Events"),

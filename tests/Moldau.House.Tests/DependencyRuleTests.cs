@@ -46,7 +46,7 @@ public sealed class DependencyRuleTests
         ["Moldau.Streams.Hosting"] = ["Moldau.Client.Hosting", "Moldau.Streams"],
         ["Moldau.Tables"] = ["Moldau.Client", "Moldau.Client.Schemas", "Moldau.ObjectStores"],
         ["Moldau.Registry.Hosting"] = ["Moldau.Client", "Moldau.Registry"],
-        ["Moldau.Operations"] = ["Moldau.Client", "Moldau.Client.Schemas", "Moldau.Insight", "Moldau.Registry.Hosting"],
+        ["Moldau.Operations"] = ["Moldau.Client", "Moldau.Client.Schemas", "Moldau.Insight", "Moldau.Registry.Hosting", "Moldau.Tables"],
         ["Moldau.Broker"] =
         [
             "Moldau.Protocol",
@@ -79,6 +79,7 @@ public sealed class DependencyRuleTests
             "Moldau.Operations",
             "Moldau.Registry",
             "Moldau.Registry.Hosting",
+            "Moldau.Tables",
             "Moldau.Web",
             "Moldau.Web.Console",
         ],

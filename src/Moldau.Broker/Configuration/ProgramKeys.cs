@@ -9,7 +9,7 @@ internal static class ProgramKeys
     private const string NoBalancing =
         "only the nodes of 'moldau start' and 'moldau dev' balance by themselves, and this one runs inside another program; use 'moldau cluster rebalance'";
 
-    private static readonly ConfigKey[] Listeners = [MoldauKeys.ConsoleListener, MoldauKeys.RegistryListener];
+    private static readonly ConfigKey[] Services = [MoldauKeys.ConsoleListener, MoldauKeys.RegistryListener, TableKeys.Places];
 
     /// <summary>Returns the error for values that turn on automatic balancing; null for others.</summary>
     public static ConfigException? Objection(ConfigValues values) => values.Get(MoldauKeys.AutoBalanceEnable) ? Refusal() : null;
@@ -25,9 +25,9 @@ internal static class ProgramKeys
             ? Refusal()
             : null;
 
-    /// <summary>Returns a sentence for each listener that is not served. Released versions start with them, so they are no errors.</summary>
+    /// <summary>Returns a sentence for each key that is not served. Released versions start with them, so they are no errors.</summary>
     public static IEnumerable<string> Warnings(ConfigValues values) =>
-        from key in Listeners
+        from key in Services
         where values.Text(key) is { Length: > 0 }
         select $"{key.Name} has no effect: only 'moldau start' serves it, and this node runs inside another program";
 

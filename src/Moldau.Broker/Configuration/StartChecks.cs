@@ -40,6 +40,7 @@ internal static class StartChecks
         complaints.Check(() => AuthorizerOptions.From(values));
         complaints.Check(() => StoreOptions.Check(values, warnings));
         complaints.Check(() => BackupOptions.Check(values, warnings));
+        complaints.Check(() => TableOptions.Check(values, warnings));
         complaints.Check(() => CheckTieredStorage(values));
         complaints.Check(() => CheckOffsetsCodec(values));
         complaints.Check(() => NetworkOptions.From(values));

@@ -111,19 +111,23 @@ internal static class StoreOptions
     public static IObjectStore OpenOther(string url, ConfigValues values, IScheduler scheduler, IEnumerable<IStoreProvider> providers) =>
         StoreSettings.ParseOther(url, PluginKeys(values)).Open(scheduler, providers);
 
-    private static void Check(StoreSettings settings, ConfigValues values, ICollection<string> warnings)
+    /// <summary>Reports the keys of a store that are unknown or have no effect.</summary>
+    /// <exception cref="ConfigException">An unknown key looks like a typo.</exception>
+    public static void CheckKeys(string prefix, IEnumerable<string> unknowns, IEnumerable<string> ineffective, ICollection<string> warnings)
     {
-        string prefix = values.Get(PrefixKey)!;
-        foreach (string unknown in settings.UnknownKeys)
+        foreach (string unknown in unknowns)
         {
             if (NearestName.Among(StoreSettings.KnownKeys, unknown.Replace('_', '.').Replace('-', '.').ToLowerInvariant(), 2) is { } meant)
                 throw ConfigException.Unknown(prefix + unknown, prefix + meant);
             warnings.Add($"{prefix}{unknown}: no key of a store, and ignored");
         }
 
-        foreach (string note in EffectNotes.Each(settings.IneffectiveKeys.Select(key => (prefix + key, KeyEffect.None))))
+        foreach (string note in EffectNotes.Each(ineffective.Select(key => (prefix + key, KeyEffect.None))))
             warnings.Add(note);
     }
+
+    private static void Check(StoreSettings settings, ConfigValues values, ICollection<string> warnings) =>
+        CheckKeys(values.Get(PrefixKey)!, settings.UnknownKeys, settings.IneffectiveKeys, warnings);
 
     private static T Translate<T>(ConfigValues values, Func<T> read)
     {

@@ -38,7 +38,8 @@ public sealed class ConfigCatalog
             SaslKeys.Section,
             OAuthKeys.Section,
             MoldauKeys.Section,
-            BackupConfigKeys.Section
+            BackupConfigKeys.Section,
+            TableKeys.Section
         );
 
     /// <summary>Gets the keys of the authorizer, which are set in the file of a node.</summary>
@@ -46,6 +47,9 @@ public sealed class ConfigCatalog
 
     /// <summary>Gets the keys of <c>__remote_log_metadata</c>, which are set in the file of a node with a prefix.</summary>
     public static ConfigCatalog RemoteLogTopic { get; } = new("remote log metadata", RemoteLogTopicKeys.Section);
+
+    /// <summary>Gets the keys of a REST catalog for tables, which are set in the file of a node with a prefix.</summary>
+    public static ConfigCatalog TableCatalog { get; } = new("table catalog", TableCatalogKeys.Section);
 
     /// <summary>Gets the keys of a topic.</summary>
     public static ConfigCatalog Topic { get; } = new("topic", TopicKeys.Section);

@@ -51,6 +51,10 @@ public static class ConfigMarkdown
         "These keys are set in the file of a node with the prefix `rlmm.config.`. Other keys with that prefix, such as those of Kafka's "
         + "inner clients, have no effect: the node reads and writes `__remote_log_metadata` with its connections between brokers.";
 
+    private const string TableCatalogNote =
+        "These keys are set in the file of a node or worker with the prefix `moldau.tables.catalog.NAME.`, where `NAME` is the catalog in "
+        + "the destinations of [tables](../tables.md#rest-catalogs).";
+
     /// <summary>Returns the page.</summary>
     public static string Write()
     {
@@ -58,6 +62,7 @@ public static class ConfigMarkdown
         Catalog(page, ConfigCatalog.Broker, "Node", "changes", Changes);
         Catalog(page, ConfigCatalog.Authorizer, "Authorizer", "changes", Changes);
         Catalog(page, ConfigCatalog.RemoteLogTopic, "Metadata of tiered segments", "changes", Changes, RemoteLogTopicNote);
+        Catalog(page, ConfigCatalog.TableCatalog, "REST catalog for tables", "changes", Changes, TableCatalogNote);
         Catalog(page, ConfigCatalog.Topic, "Topic", "falls back to", Fallback);
         Catalog(page, ConfigCatalog.Group, "Group", "falls back to", Fallback);
         Catalog(page, ConfigCatalog.ClientMetrics, "Client metrics subscription", "falls back to", Fallback);

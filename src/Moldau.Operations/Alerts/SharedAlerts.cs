@@ -37,6 +37,15 @@ internal static class SharedAlerts
             "Group {{ $labels.group }} is {{ $value | humanizeDuration }} behind"
         );
 
+    public static AlertRule TableBehind { get; } =
+        new(
+            "MoldauTableBehind",
+            "moldau_table_lag_seconds",
+            '>',
+            300,
+            "Table {{ $labels.table }} is {{ $value | humanizeDuration }} behind"
+        );
+
     public static AlertRule CertificateExpires { get; } =
         new(
             "MoldauCertificateExpires",

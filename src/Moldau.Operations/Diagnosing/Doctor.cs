@@ -20,6 +20,7 @@ internal static class Doctor
         RebalanceRules.Apply,
         LagRules.Apply,
         RetentionRules.Apply,
+        TableRules.Apply,
         TransactionRules.Apply,
         HotPartitionRules.Apply,
         RefusalRules.Apply,

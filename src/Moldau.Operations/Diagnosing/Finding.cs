@@ -22,11 +22,12 @@ internal enum SubjectKind
     Group,
     Transaction,
     Client,
+    Table,
 }
 
 /// <summary>Represents what a finding is about.</summary>
 /// <param name="Kind">The kind.</param>
-/// <param name="Name">The node id, topic, group id, transactional id or client id; empty for the cluster.</param>
+/// <param name="Name">The node id, topic, group id, transactional id, client id or table; empty for the cluster.</param>
 internal readonly record struct Subject(SubjectKind Kind, string Name)
 {
     public static Subject Cluster => new(SubjectKind.Cluster, "");
@@ -40,6 +41,8 @@ internal readonly record struct Subject(SubjectKind Kind, string Name)
     public static Subject Transaction(string id) => new(SubjectKind.Transaction, id);
 
     public static Subject Client(string id) => new(SubjectKind.Client, id);
+
+    public static Subject Table(string name) => new(SubjectKind.Table, name);
 }
 
 /// <summary>Represents a step that helps.</summary>

@@ -34,6 +34,11 @@ internal static class RuleNames
     public const string GroupRetention = "group-retention";
     public const string TransactionOpen = "transaction-open";
     public const string TransactionFailing = "transaction-failing";
+    public const string TableFailing = "table-failing";
+    public const string TableUnattended = "table-unattended";
+    public const string TableBehind = "table-behind";
+    public const string TableGaps = "table-gaps";
+    public const string TableErrorRows = "table-error-rows";
     public const string HotPartition = "hot-partition";
     public const string RecordsRefused = "records-refused";
     public const string ClientThrottled = "client-throttled";

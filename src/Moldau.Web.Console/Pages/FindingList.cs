@@ -51,6 +51,7 @@ internal static class FindingList
             SubjectKind.Topic => "topic?name=",
             SubjectKind.Transaction => "transactions?q=",
             SubjectKind.Client => "client?id=",
+            SubjectKind.Table => "table?name=",
             // A voter need not be a broker.
             SubjectKind.Broker when finding.Rule != RuleNames.VoterMissing => "broker?id=",
             _ => null,

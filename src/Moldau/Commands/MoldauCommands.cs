@@ -16,6 +16,7 @@ using Moldau.Commands.Schemas;
 using Moldau.Commands.Security;
 using Moldau.Commands.Storage;
 using Moldau.Commands.Stores;
+using Moldau.Commands.Tables;
 using Moldau.Commands.Topics;
 using Moldau.Commands.Transactions;
 using Moldau.Metadata.Configuration;
@@ -38,6 +39,7 @@ internal static class MoldauCommands
         ("produce", ProduceCommand.Create),
         ("consume", ConsumeCommand.Create),
         ("schema", SchemaCommand.Create),
+        ("table", TableCommand.Create),
         ("group", GroupCommand.Create),
         ("transaction", TransactionCommand.Create),
         ("client", ClientCommand.Create),

@@ -29,6 +29,14 @@ internal static class StartCommand
         HelpName = "URL",
     };
 
+    private static readonly Option<string[]> Tables = new("--tables")
+    {
+        Description =
+            "Write topics as tables, and allow them below this folder or URL of a store; overrides moldau.tables.places. Repeatable. See 'moldau table create'.",
+        HelpName = "PLACE",
+        DefaultValueFactory = _ => [],
+    };
+
     private static readonly Option<string?> Listen = new("--listen")
     {
         Description = "The address for clients; overrides listeners. Default without --config: 127.0.0.1:9092",
@@ -76,14 +84,14 @@ internal static class StartCommand
         DefaultValueFactory = _ => [],
     };
 
-    private static readonly Option<LogLevel> Level = new("--log-level")
+    public static readonly Option<LogLevel> Level = new("--log-level")
     {
         Description = "The minimum level to log: trace, debug, information, warning, error or none.",
         HelpName = "LEVEL",
         DefaultValueFactory = _ => LogLevel.Information,
     };
 
-    private static readonly Option<LogFormat> Format = new("--log-format")
+    public static readonly Option<LogFormat> Format = new("--log-format")
     {
         Description = "How to write the log: text, or json with an object on each line.",
         HelpName = "FORMAT",
@@ -99,6 +107,7 @@ internal static class StartCommand
             Config,
             Data,
             Store,
+            Tables,
             Listen,
             Cluster,
             Node,
@@ -122,6 +131,7 @@ internal static class StartCommand
                 )
                 {
                     Store = parsed.GetValue(Store),
+                    Tables = parsed.GetValue(Tables)!,
                     Cluster = parsed.GetValue(Cluster),
                     Node = parsed.GetValue(Node),
                     Metrics = parsed.GetValue(Metrics),
@@ -139,6 +149,7 @@ internal static class StartCommand
             "moldau start --listen 0.0.0.0:9092 --set advertised.listeners=PLAINTEXT://broker1.example:9092",
             "moldau start --config server.properties",
             "moldau start --store s3://bucket/prod",
+            "moldau start --tables s3://bucket/lake",
             "moldau start --metrics 9404",
             "moldau start --console 8080 --registry 8081",
             "moldau start --node 1 --cluster 127.0.0.1:9092,127.0.0.1:9093,127.0.0.1:9094"

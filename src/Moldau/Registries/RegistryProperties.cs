@@ -11,7 +11,7 @@ internal static class RegistryProperties
 {
     public const string Address = "schema.registry.url";
 
-    private const string Login = "basic.auth.user.info",
+    public const string Login = "basic.auth.user.info",
         Token = "bearer.auth.token",
         Prefix = "schema.registry.";
 

@@ -17,4 +17,10 @@ internal static partial class LogMessages
 
     [LoggerMessage(4, LogLevel.Information, "The schema registry is at {Url}")]
     public static partial void ServingSchemas(this ILogger logger, string url);
+
+    [LoggerMessage(21, LogLevel.Warning, "Tables cannot be written below {Place} now: {Reason}")]
+    public static partial void TablePlaceUnusable(this ILogger logger, string place, string reason);
+
+    [LoggerMessage(22, LogLevel.Error, "The worker for tables has ended because of a defect, and starts again in {Seconds} s")]
+    public static partial void TableWorkerEnded(this ILogger logger, double seconds);
 }

@@ -2,6 +2,7 @@ using System.Diagnostics;
 using Microsoft.Extensions.Logging;
 using Moldau.Broker;
 using Moldau.Output;
+using Moldau.Starting.Tables;
 using Moldau.Storage.Files;
 
 namespace Moldau.Starting;
@@ -23,6 +24,7 @@ internal static class NodeRun
         var guard = new CopyGuard(configuration.Options, new PhysicalFileSystem());
         await guard.CheckAsync();
         await using var pages = new NodePages(configuration.Options, host.Time, logger);
+        NodeTables? tables = await NodeTables.PrepareAsync(configuration.Options, host.Time, host.Loggers);
         BrokerNode node = host.Nodes.Create(configuration.Options, host.Loggers);
         var progress = new RecoveryProgressLine(Terminal.IsInteractive && !quiet ? Console.Error : null, host.Time);
         try
@@ -39,6 +41,7 @@ internal static class NodeRun
         StartupGarbage.Collect();
         pages.Serve(node, host.Time, logger);
         NodeBalancing.Start(node);
+        tables?.Start(node);
         var notice = new SystemdNotifier(Environment.GetEnvironmentVariable("NOTIFY_SOCKET"));
         notice.Ready();
         if (OperatingSystem.IsWindows())
@@ -53,8 +56,8 @@ internal static class NodeRun
                 logger.ServiceStopRequested();
             else
                 logger.StopRequested(signals.First.Result);
-            // Their client would wait for a node that is gone.
-            await pages.DisposeAsync();
+            // Their clients would wait for a node that is gone.
+            await Task.WhenAll(pages.DisposeAsync().AsTask(), tables?.StopAsync() ?? Task.CompletedTask);
             await node.StopAsync();
         }
 

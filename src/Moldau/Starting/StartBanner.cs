@@ -2,6 +2,7 @@ using Moldau.Broker;
 using Moldau.Broker.Configuration;
 using Moldau.Hosting;
 using Moldau.Metadata.Configuration;
+using Moldau.Starting.Tables;
 
 namespace Moldau.Starting;
 
@@ -18,6 +19,8 @@ internal static class StartBanner
             target.WriteLine($"  backup   {BackupOf(options)}");
         }
 
+        if (NodeTables.OptionsOf(options) is { } tables)
+            target.WriteLine($"  tables   {string.Join(", ", tables.Places)}");
         if (pages?.ConsoleUrl is { } console)
             target.WriteLine($"  console  {console}");
         if (pages?.RegistryUrl is { } registry)

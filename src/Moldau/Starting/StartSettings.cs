@@ -3,6 +3,7 @@ using Moldau.Broker.Backups.Restoring;
 using Moldau.Hosting;
 using Moldau.Metadata.Configuration;
 using Moldau.Operations;
+using Moldau.Starting.Tables;
 using Moldau.Storage.Files;
 
 namespace Moldau.Starting;
@@ -31,6 +32,9 @@ internal sealed record StartSettings(string? ConfigFile, string? DataDirectory, 
 
     /// <summary>Gets <c>--store</c>: the folder or URL of the object store.</summary>
     public string? Store { get; init; }
+
+    /// <summary>Gets <c>--tables</c>: the places below which tables may be written.</summary>
+    public IReadOnlyList<string> Tables { get; init; } = [];
 
     /// <summary>Returns the node's configuration.</summary>
     /// <exception cref="ConfigException">The configuration is invalid.</exception>
@@ -112,6 +116,8 @@ internal sealed record StartSettings(string? ConfigFile, string? DataDirectory, 
             sets.Add(
                 new("moldau.store", Store.Trim().Length > 0 ? Store : throw new UsageException("the folder or URL of the store is empty"))
             );
+        if (Tables.Count > 0)
+            sets.Add(TablePlaces.SettingOf(Tables));
         sets.AddRange(Sets.Select(NodeConfiguration.ParseSet));
         return sets;
     }
@@ -142,7 +148,9 @@ internal sealed record StartSettings(string? ConfigFile, string? DataDirectory, 
         return home.Length > 0 ? Path.Join(home, "moldau") : Path.GetFullPath("moldau-data");
     }
 
-    private static string ReadFile(string path)
+    /// <summary>Returns the text of the file of <c>--config</c>.</summary>
+    /// <exception cref="IOException">It cannot be read.</exception>
+    public static string ReadFile(string path)
     {
         try
         {

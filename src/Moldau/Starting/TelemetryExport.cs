@@ -1,3 +1,4 @@
+using Moldau.Tables;
 using OpenTelemetry;
 using OpenTelemetry.Metrics;
 using OpenTelemetry.Resources;
@@ -21,7 +22,11 @@ internal sealed class TelemetryExport : IDisposable
     public TelemetryExport()
     {
         ResourceBuilder resource = ResourceBuilder.CreateEmpty().AddService("moldau").AddTelemetrySdk().AddEnvironmentVariableDetector();
-        metrics = Sdk.CreateMeterProviderBuilder().SetResourceBuilder(resource).AddMeter(Source).AddOtlpExporter().Build();
+        metrics = Sdk.CreateMeterProviderBuilder()
+            .SetResourceBuilder(resource)
+            .AddMeter(Source, TableWorker.MeterName)
+            .AddOtlpExporter()
+            .Build();
         traces = Sdk.CreateTracerProviderBuilder().SetResourceBuilder(resource).AddSource(Source).AddOtlpExporter().Build();
     }
 

@@ -37,6 +37,9 @@ public sealed partial class ClusterMetricsTests
                     "up",
                     // Only with a listener for TLS.
                     "moldau_listener_certificate_remaining_seconds",
+                    // The program adds them, and its tests look for them.
+                    "moldau_table_lag_seconds",
+                    "moldau_table_failing",
                 ];
                 string folder = Path.Combine(Facts.Repository, "deploy", "monitoring");
                 HashSet<string> named =

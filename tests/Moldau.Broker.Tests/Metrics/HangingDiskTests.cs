@@ -30,7 +30,7 @@ public sealed class HangingDiskTests
                 );
                 var health = new NodeHealth(node, isBroker: false, static () => NodeState.Running, static () => []);
                 IListener listener = world.Driver.Transport.Listen("driver", 0);
-                var monitor = new NodeMonitor(metrics, health, () => hanging.RunBlocking(static () => { }), hanging);
+                var monitor = new NodeMonitor(metrics, health.Problems, () => hanging.RunBlocking(static () => { }), hanging);
                 IAsyncDisposable server = MonitoringServer.Start(monitor, listener, world.Driver.Scheduler, NullLogger.Instance);
                 var http = new HttpClientOfWorld(world.Driver.Transport, "driver", listener.Local.Port);
                 long start = world.Driver.Scheduler.Time.GetTimestamp();

@@ -7,6 +7,7 @@ using Moldau.Operations.Diagnosing.Observing;
 using Moldau.Operations.Health;
 using Moldau.Operations.Insight;
 using Moldau.Protocol;
+using Moldau.Tables;
 
 namespace Moldau.Cli.Tests.Diagnosing;
 
@@ -111,6 +112,47 @@ public sealed class RuleTests
             Moving = new Dictionary<TopicPartition, PartitionReassignment> { [Orders] = new(Orders, [1, 2, 3], [3], [2]) },
         };
         Assert.Contains("The moves of orders-0 cannot end.", Texts(evidence with { Status = evidence.Status with { View = view } }));
+    }
+
+    [Fact]
+    public void A_table_is_found_when_it_fails_has_no_worker_is_late_or_lacks_records()
+    {
+        DateTimeOffset now = DateTimeOffset.FromUnixTimeMilliseconds(NowMs);
+        var running = new TableStatus
+        {
+            State = TableState.Running,
+            Owner = "broker-1",
+            Reported = now,
+            Rows = 5,
+            LagRecords = 1,
+        };
+        TableStatus paused = running with { State = TableState.Paused, Lag = TimeSpan.FromMinutes(30) };
+        TableGap gap = new(GapKind.Removed, 0, 3, 7, now);
+        string With(TableStatus status, int? workers = 1)
+        {
+            Evidence evidence = Of([]) with
+            {
+                Tables = new WatchedTables([new(new TableDefinition("sales", "orders", "/lake/sales"), status)], workers),
+                Settings = new Dictionary<(string, string), string> { [("orders", TopicKeys.RetentionMs)] = "3600000" },
+            };
+            return string.Join(", ", Doctor.Diagnose(evidence).Findings.Select(static each => $"{each.Severity} {each.Rule}"));
+        }
+
+        Assert.Equal("", With(running with { Lag = TimeSpan.FromSeconds(315) }));
+        Assert.Equal("Warning table-behind", With(running with { Lag = TimeSpan.FromSeconds(316) }));
+        Assert.Equal("", With(paused));
+        Assert.Equal("Critical table-behind", With(paused with { Lag = TimeSpan.FromMinutes(46) }));
+        Assert.Equal(
+            "Warning table-failing",
+            With(running with { State = TableState.Failing, Problem = new(TableFailure.Store, "no", now) })
+        );
+        Assert.Equal("", With(new TableStatus()));
+        Assert.Equal("Warning table-unattended", With(new TableStatus(), workers: 0));
+        Assert.Equal("Critical table-unattended", With(running with { State = TableState.Unattended, Reported = now.AddHours(-1) }));
+        Assert.Equal("Warning table-gaps", With(running with { Gaps = [gap], GapCount = 1 }));
+        Assert.Equal("Notice table-gaps", With(running with { Gaps = [gap with { Noticed = now.AddDays(-1) }], GapCount = 1 }));
+        Assert.Equal("Notice table-error-rows", With(running with { ErrorRows = 5 }));
+        Assert.Equal("Warning table-error-rows", With(running with { ErrorRows = 6 }));
     }
 
     [Fact]

@@ -14,11 +14,11 @@ internal delegate IAsyncDisposable ServeMonitor(NodeMonitor monitor, IListener l
 
 /// <summary>Offers the metrics and health of a node, also while it starts or a disk hangs. Thread-safe.</summary>
 /// <param name="metrics">The metrics.</param>
-/// <param name="health">The health.</param>
+/// <param name="findProblems">Returns why the node is not ready. May block.</param>
 /// <param name="refresh">Reads what metrics cannot read while they are written, because it comes from disks, other threads or nodes.
 /// Awaited for <see cref="Limits.RefreshTime"/>.</param>
 /// <param name="scheduler">Runs what may block.</param>
-internal sealed class NodeMonitor(NodeMetrics metrics, NodeHealth health, Func<Task> refresh, IScheduler scheduler)
+internal sealed class NodeMonitor(NodeMetrics metrics, Func<IReadOnlyList<string>> findProblems, Func<Task> refresh, IScheduler scheduler)
 {
     /// <summary>Size of a part of the metrics, after which it is sent. Bounds the memory of a scrape with many partitions.</summary>
     private const int MetricsPartBytes = 256 * 1024;
@@ -33,7 +33,7 @@ internal sealed class NodeMonitor(NodeMetrics metrics, NodeHealth health, Func<T
     public async Task<IReadOnlyList<string>> FindProblemsAsync()
     {
         IReadOnlyList<string> problems = [];
-        await scheduler.RunBlockingOn(OwnThreads, () => problems = health.Problems());
+        await scheduler.RunBlockingOn(OwnThreads, () => problems = findProblems());
         return problems;
     }
 

@@ -43,7 +43,7 @@ internal sealed class MonitoringPart(NodeContext node, NodeRoles roles, LifeSign
         IListener listener = Listen(address);
         Address = (address with { Port = listener.Local.Port }).ToString();
         health = new NodeHealth(node, roles.IsBroker, () => life.State, () => Part<StoragePart>()!.Store.Directories);
-        server = serve(new NodeMonitor(Metrics, health, RefreshAsync, node.Scheduler), listener, node.Scheduler, node.Logger);
+        server = serve(new NodeMonitor(Metrics, health.Problems, RefreshAsync, node.Scheduler), listener, node.Scheduler, node.Logger);
         // Requests are summed up only for a node that is scraped.
         var requests = new RequestStatistics(node.Scheduler.Time);
         node.Requests.Statistics = requests;

@@ -48,6 +48,9 @@ internal sealed record Evidence(ClusterStatus Status, DoctorOptions Options)
     public IReadOnlyDictionary<TopicPartition, IReadOnlyList<SampledRecord>> Samples { get; init; } =
         new Dictionary<TopicPartition, IReadOnlyList<SampledRecord>>();
 
+    /// <summary>Gets the topics that are written as tables; null if there are none.</summary>
+    public WatchedTables? Tables { get; init; }
+
     /// <summary>Gets what <c>cluster rebalance</c> would do; null while the cluster is not healthy, or moves partitions.</summary>
     public BalancePlan? Plan { get; init; }
 

@@ -26,6 +26,7 @@ internal static class Examination
             Groups = groups,
             Transactions = await TransactionSearch.RunAsync(probe, partitions),
             Settings = await SettingsAsync(probe),
+            Tables = await WatchedTables.FindAsync(probe),
             Plan = await SeesAllTopicsAsync(probe) ? await PlanAsync(probe) : null,
             Insight = await InsightAsync(probe),
             NowMs = probe.NowMs,

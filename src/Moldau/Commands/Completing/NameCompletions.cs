@@ -6,10 +6,11 @@ using Moldau.Commands.Profiles;
 using Moldau.Commands.Schemas;
 using Moldau.Operations.Registries;
 using Moldau.Output;
+using Moldau.Tables;
 
 namespace Moldau.Commands.Completing;
 
-/// <summary>Completes the names of topics, groups and subjects, which it asks the cluster or the registry of the command line for, and of profiles.</summary>
+/// <summary>Completes the names of topics, groups, tables and subjects, which it asks the cluster or the registry of the command line for, and of profiles.</summary>
 internal static class NameCompletions
 {
     /// <summary>Nobody waits longer after the tab key.</summary>
@@ -49,6 +50,7 @@ internal static class NameCompletions
         {
             ("TOPIC" or "SOURCE", _, _) => Topics,
             ("NAME", "topic", not "create") => Topics,
+            ("TABLE", _, _) => TableNames,
             ("GROUP", _, _) => Groups,
             ("NAME", "profile", not "add") => Profiles,
             ("SUBJECT", _, _) => Subjects,
@@ -73,6 +75,11 @@ internal static class NameCompletions
     private static IEnumerable<CompletionItem> Groups(CompletionContext context) =>
         Ask(context, static async (client, cancellation) =>
             (await client.Admin.Groups.ListAsync(cancellation)).Select(static group => group.Id)
+        );
+
+    private static IEnumerable<CompletionItem> TableNames(CompletionContext context) =>
+        Ask(context, static async (client, cancellation) =>
+            (await new TableAdmin(client).ListAsync(cancellation)).Select(static table => table.Definition.Name)
         );
 
     private static IEnumerable<CompletionItem> Profiles(CompletionContext context)

@@ -31,15 +31,22 @@ internal static class SchemaFile
             "protobuf" or ".proto" => SchemaType.Protobuf,
             _ => throw new UsageException($"{path}: add --type avro, json or protobuf"),
         };
+        return new SchemaDocument(
+            type,
+            ReadText(path),
+            [.. parsed.GetValue(References)!.Select(static text => SchemaText.ParseReference(References.Name, text))]
+        );
+    }
+
+    /// <summary>Reads the text of a schema in any encoding of Unicode.</summary>
+    /// <exception cref="UsageException">The file does not exist or is no Unicode.</exception>
+    public static string ReadText(string path)
+    {
         try
         {
-            return new SchemaDocument(
-                type,
-                TextOf(path),
-                [.. parsed.GetValue(References)!.Select(static text => SchemaText.ParseReference(References.Name, text))]
-            );
+            return TextOf(path);
         }
-        catch (Exception e) when (e is FileNotFoundException or DirectoryNotFoundException)
+        catch (Exception e) when (e is FileNotFoundException or DirectoryNotFoundException or ArgumentException)
         {
             throw new UsageException($"{path}: no such file");
         }

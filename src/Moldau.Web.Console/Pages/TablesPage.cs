@@ -1,0 +1,83 @@
+using Moldau.Operations.Tables;
+using Moldau.Tables;
+using Moldau.Web.Markup;
+
+namespace Moldau.Web.Pages;
+
+/// <summary>Lists the topics that are written as tables, and shows one of them. The reader needs Read on the two topics of tables.</summary>
+internal static class TablesPage
+{
+    private const int PageSize = 100,
+        RefreshSeconds = 10;
+
+    /// <summary>Writes the list.</summary>
+    public static async Task WriteListAsync(PageRequest page, Html html)
+    {
+        var list = new NamedList(page, PageSize);
+        TableDescription[] tables = list.Select(await ListAsync(page), static table => table.Definition.Name);
+        PageFrame.Begin(html, "Tables", "tables", RefreshSeconds);
+        html.Write($"<form action=\"tables\">");
+        list.WriteField(html, "Table", "orders-*");
+        html.Write($"<button>Show</button></form>");
+        list.Write(html, RowsOf(tables), tables.Length, "table", "There are none.");
+        html.Write(
+            $"<p class=\"hint\"><code>moldau table create TOPIC --to DESTINATION</code> writes a topic as an Apache Iceberg table.</p>"
+        );
+        PageFrame.End(html);
+    }
+
+    /// <summary>Writes the details of a table.</summary>
+    public static async Task WriteDetailsAsync(PageRequest page, Html html)
+    {
+        string name = page.Required("name");
+        TableDescription table = (await ListAsync(page)).FirstOrDefault(each => each.Definition.Name == name)
+            ?? throw new PageException(404, $"There is no table '{name}'.");
+        PageFrame.Begin(html, $"Table {name}", "tables", RefreshSeconds);
+        html.Write($"<p class=\"links\"><a href=\"{Cell.Topic(table.Definition.Topic).Link}\">Its topic</a></p><dl>");
+        foreach ((string title, string text) in TableFacts.Of(table).Concat(TableFacts.Of(table.Definition)))
+            html.Write($"<dt>{title}</dt><dd>{text}</dd>");
+        html.Write($"</dl><h2>Columns</h2>");
+        HtmlTable.Write(html, TableFacts.Of(table.Status.Columns), "No worker has written the table yet.");
+        PageFrame.End(html);
+    }
+
+    private static Task<IReadOnlyList<TableDescription>> ListAsync(PageRequest page) =>
+        new TableAdmin(page.Cluster.Client).ListAsync(page.Cluster.Cancellation);
+
+    private static Table RowsOf(TableDescription[] tables)
+    {
+        var rows = new Table(
+            new("Table", "name"),
+            new("Topic", "topic"),
+            new("State", "state"),
+            new("Rows", "rows", true),
+            new("Error rows", "errors", true),
+            new("Lag", "lag", true),
+            new("Lag (time)", "time", true),
+            new("Destination", "destination")
+        );
+        foreach ((TableDefinition table, TableStatus status) in tables)
+        {
+            rows.Add(
+                new Cell(table.Name) { Link = $"table?name={Uri.EscapeDataString(table.Name)}" },
+                Cell.Topic(table.Topic),
+                new Cell(TableFacts.Word(status.State)) { Tone = ToneOf(status) },
+                Cell.Count(status.Rows),
+                Cell.Count(status.ErrorRows),
+                Cell.Count(status.LagRecords),
+                Cell.Seconds((long)status.Lag.TotalSeconds),
+                new Cell(table.Destination) { IsLong = true }
+            );
+        }
+
+        return rows;
+    }
+
+    private static Tone ToneOf(TableStatus status) =>
+        status.State switch
+        {
+            TableState.Running when status.Problem is null => Tone.Good,
+            TableState.Failing or TableState.Unattended => Tone.Bad,
+            _ => Tone.Warning,
+        };
+}

@@ -1,0 +1,75 @@
+using System.CommandLine;
+using Moldau.Protocol;
+using Moldau.Tables;
+
+namespace Moldau.Commands.Tables;
+
+/// <summary><c>moldau table pause</c>, <c>resume</c> and <c>delete</c>.</summary>
+internal static class TableChangeCommand
+{
+    private static readonly Argument<string[]> Names = new("TABLE") { Description = "The tables.", Arity = ArgumentArity.OneOrMore };
+    private static readonly Option<bool> IfExists = new("--if-exists") { Description = "Succeed if the table does not exist." };
+
+    public static Command Pause() =>
+        TableCommand
+            .SetAction(
+                new Command("pause", "Stop writing tables. Their topics must keep the records until they are resumed.") { Names },
+                static session => RunAsync(session, "paused", (admin, name) => admin.PauseAsync(name, session.Cancellation))
+            )
+            .WithExamples("moldau table pause orders");
+
+    public static Command Resume() =>
+        TableCommand
+            .SetAction(
+                new Command("resume", "Continue tables that are paused, or whose topic was created again.") { Names },
+                static session => RunAsync(session, "resumed", (admin, name) => admin.ResumeAsync(name, session.Cancellation))
+            )
+            .WithExamples("moldau table resume orders");
+
+    public static Command Delete() =>
+        TableCommand
+            .SetAction(
+                new Command("delete", "Delete the definitions of tables. Their files stay, and readers keep reading them.")
+                {
+                    Names,
+                    IfExists,
+                    DryRun.Option,
+                },
+                static session =>
+                    RunAsync(session, DryRun.Verb(session, "deleted", "delete"), (admin, name) =>
+                        DryRun.IsRequested(session)
+                            ? admin.DescribeAsync(name, session.Cancellation)
+                            : admin.DeleteAsync(name, session.Cancellation)
+                    )
+            )
+            .WithExamples("moldau table delete orders", "moldau table delete orders --dry-run");
+
+    private static async Task<int> RunAsync(Session session, string verb, Func<TableAdmin, string, Task> change)
+    {
+        var admin = new TableAdmin(session.Client);
+        var report = new ResultReport(session.Json, verb);
+        foreach (string name in session.Parsed.GetValue(Names)!.Distinct())
+        {
+            try
+            {
+                await change(admin, name);
+                report.Add(name, ErrorCode.None, null);
+            }
+            catch (TableException e)
+                when (e.Failure == TableFailure.NotFound && session.IsSpecified(IfExists) && session.Parsed.GetValue(IfExists))
+            {
+                report.AddUnchanged(name, "does not exist");
+            }
+            catch (TableException e) when (e.Failure is TableFailure.NotFound or TableFailure.Topic)
+            {
+                report.Add(
+                    name,
+                    e.Failure == TableFailure.Topic ? ErrorCode.UnknownTopicOrPartition : ErrorCode.ResourceNotFound,
+                    e.Message
+                );
+            }
+        }
+
+        return report.Complete();
+    }
+}

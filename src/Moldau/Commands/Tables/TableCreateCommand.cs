@@ -1,0 +1,163 @@
+using System.CommandLine;
+using System.Text.Json.Nodes;
+using Moldau.Client;
+using Moldau.Client.Schemas;
+using Moldau.Operations.Formats;
+using Moldau.Operations.Registries;
+using Moldau.Operations.Tables;
+using Moldau.Output;
+using Moldau.Protocol;
+using Moldau.Registries;
+using Moldau.Security;
+using Moldau.Tables;
+
+namespace Moldau.Commands.Tables;
+
+/// <summary><c>moldau table create</c>.</summary>
+internal static class TableCreateCommand
+{
+    private static readonly TimeSpan LookPause = TimeSpan.FromMilliseconds(250);
+
+    // The worker of a node that has just started needs a moment to join its group.
+    private static readonly TimeSpan JoinTime = TimeSpan.FromSeconds(5);
+
+    private static readonly Option<double> Wait = new("--wait")
+    {
+        Description = "How long to wait for a worker to begin with the table, in seconds. 0 only defines it.",
+        HelpName = "SECONDS",
+        DefaultValueFactory = static _ => 30,
+    };
+
+    public static Command Create()
+    {
+        Command command = TableArguments.AddTo(new Command("create", "Make each committed record of a topic a row of an Iceberg table."));
+        command.Add(Wait);
+        command.Add(DryRun.Option);
+        return TableCommand
+            .SetAction(command, RunAsync)
+            .WithExamples(
+                "moldau table create orders --to lake/orders",
+                "moldau table create orders --to s3://bucket/lake/orders --partition-by 'day(ordered_at)'",
+                "moldau table create orders --to hdfs://namenode/lake/orders --dry-run",
+                "moldau table create customers --to catalog://lake/shop/customers --mode latest"
+            );
+    }
+
+    private static async Task<int> RunAsync(Session session)
+    {
+        TimeSpan wait = TimeArgument.Period(Wait.Name, session.Parsed.GetValue(Wait), TimeSpan.FromSeconds(1), "seconds");
+        (TableDefinition given, bool hasKeyFormat, bool hasValueFormat) = TableArguments.Read(session.Parsed);
+        TableProposal proposal = await ProposeAsync(session, given, hasKeyFormat, hasValueFormat);
+        if (!session.Json)
+            Show(proposal, given);
+        if (DryRun.IsRequested(session))
+        {
+            JsonObject json = TableOutput.ToJson(proposal.Definition, proposal.Columns);
+            json["sampled"] = proposal.Sampled;
+            Conclude(session, json, $"would create {given.Name}");
+            return ExitCode.Success;
+        }
+
+        var admin = new TableAdmin(session.Client);
+        TableDescription table = await admin.CreateAsync(proposal.Definition, session.Cancellation);
+        string? objection = null;
+        if (wait > TimeSpan.Zero)
+            (table, objection) = await AwaitWorkerAsync(session, admin, given.Name, wait);
+        Conclude(session, TableOutput.ToJson(table), objection is null ? $"created {given.Name}" : null);
+        if (objection is null)
+            return ExitCode.Success;
+        Terminal.Error(objection);
+        return ExitCode.Failure;
+    }
+
+    private static async Task<TableProposal> ProposeAsync(Session session, TableDefinition given, bool keepKey, bool keepValue)
+    {
+        using var topic = new SchemaTopicReader(session);
+        using var registry = new SchemaRegistryClient(RegistryProperties.Find(session.Properties) ?? topic.Options);
+        try
+        {
+            return await new TableAdmin(session.Client, registry).ProposeAsync(given, keepKey, keepValue, session.Cancellation);
+        }
+        catch (KafkaException e)
+            when (e is SchemaRegistryException or { Code: ErrorCode.UnknownTopicOrPartition } || AccessErrors.IsRefusal(e.Code))
+        {
+            // Only the worker needs the schemas. If it is the topic that was refused, this fails too.
+            TableProposal proposal = await new TableAdmin(session.Client).ProposeAsync(given, keepKey, keepValue, session.Cancellation);
+            Terminal.Warning($"the columns of the registry's schemas are not shown: {e.Message}");
+            return proposal;
+        }
+    }
+
+    private static void Show(TableProposal proposal, TableDefinition given)
+    {
+        TableDefinition table = proposal.Definition;
+        TableOutput.Write(TableFacts.Of(table));
+        ShowSchema("key", given.KeySchema is null ? table.KeySchema : null, proposal.Sampled);
+        ShowSchema("value", given.ValueSchema is null ? table.ValueSchema : null, proposal.Sampled);
+        TableOutput.WriteColumns(proposal.Columns);
+        Console.Out.WriteLine();
+    }
+
+    private static void ShowSchema(string part, string? proposed, int sampled)
+    {
+        if (TableOutput.SchemaOf(proposed) is not { } schema)
+            return;
+        Console.Out.WriteLine();
+        Console.Out.WriteLine(
+            $"The schema of {part}s, proposed from {Numbers.Of(sampled, "record")} (--{part}-schema FILE gives another):"
+        );
+        JsonText.Write(schema);
+    }
+
+    private static void Conclude(Session session, JsonObject json, string? line)
+    {
+        if (session.Json)
+            JsonText.Write(json);
+        else if (line is not null)
+            Console.Out.WriteLine(line);
+    }
+
+    // Only workers know which places are allowed. Returns why the table is not written, or null.
+    private static async Task<(TableDescription, string?)> AwaitWorkerAsync(Session session, TableAdmin admin, string name, TimeSpan wait)
+    {
+        long begun = session.Time.GetTimestamp();
+        while (true)
+        {
+            await Task.Delay(LookPause, session.Time, session.Cancellation);
+            TableDescription table = await admin.DescribeAsync(name, session.Cancellation);
+            if (table.Status.State != TableState.Pending)
+                return (
+                    table,
+                    table.Status is { State: TableState.Failing, Problem: { } problem }
+                        ? await RefuseAsync(session, admin, name, problem)
+                        : null
+                );
+            TimeSpan waited = session.Time.GetElapsedTime(begun);
+            if ((waited >= JoinTime || waited >= wait) && await TableWorkerGroup.CountAsync(session) == 0)
+                return (
+                    table,
+                    $"the table '{name}' is defined, but no worker runs. {TableWorkerGroup.HowToStart} It then begins with the table."
+                );
+            if (waited >= wait)
+                return (
+                    table,
+                    $"the table '{name}' is defined, but no worker has begun with it within {wait.TotalSeconds:0.#} s. See 'moldau table describe {name}' and the logs of the workers."
+                );
+        }
+    }
+
+    private static async Task<string> RefuseAsync(Session session, TableAdmin admin, string name, TableProblem problem)
+    {
+        string message = problem.Message.TrimEnd('.');
+        if (problem.Cause is not (TableFailure.NotAllowed or TableFailure.Invalid))
+            return $"the table '{name}' is defined, but cannot be written: {message}. The worker keeps trying; 'moldau table delete {name}' ends that.";
+        // Waiting does not help here, and the name must be free for the corrected command.
+        await admin.DeleteAsync(name, session.Cancellation);
+        return $"the table '{name}' was not created: {message}."
+            + (
+                problem.Cause == TableFailure.NotAllowed
+                    ? " Choose a folder below an allowed place, or start the workers with --tables PLACE for this one."
+                    : ""
+            );
+    }
+}

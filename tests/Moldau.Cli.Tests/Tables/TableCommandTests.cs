@@ -1,0 +1,138 @@
+using System.Net;
+using System.Text;
+using System.Text.Json;
+using Moldau.Cli.Tests.Consoles;
+using Moldau.Client;
+using Moldau.Client.Producing;
+using Moldau.Processes;
+
+namespace Moldau.Cli.Tests.Tables;
+
+/// <summary>Tests <c>moldau table</c> and the pages of the console against a node that runs a worker.</summary>
+public sealed class TableCommandTests(TablesNode node) : IClassFixture<TablesNode>
+{
+    private const string Order = """{"customer":"ann","total":12.5}""";
+
+    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
+
+    [Fact]
+    public async Task A_destination_that_is_not_allowed_fails_with_the_remedy_and_leaves_no_table()
+    {
+        string topic = await node.TopicWithAsync(Order);
+        Finished refused = await node.RunAsync("table", "create", topic, "--to", node.PathOf("elsewhere"));
+        Assert.Equal(1, refused.ExitCode);
+        Assert.Matches("was not created: .*new/lake.*--tables PLACE", refused.Errors);
+        Assert.False(Directory.Exists(node.PathOf("elsewhere")));
+        Assert.Equal(1, (await node.RunAsync("table", "describe", topic)).ExitCode);
+    }
+
+    [Theory]
+    [InlineData("is no partitioning", "--partition-by", "week")]
+    [InlineData("between 100 milliseconds and 1 hour", "--commit-interval", "7200")]
+    [InlineData("no such file", "--value-schema", "/there/is/no/such/file")]
+    [InlineData("come from a registry", "--value-format", "text", "--value-schema", "any.json")]
+    public async Task An_invalid_definition_exits_with_2(string reason, params string[] options)
+    {
+        Finished run = await node.RunAsync(["table", "create", await node.TopicWithAsync(Order), "--to", "any", .. options]);
+        Assert.Equal(2, run.ExitCode);
+        Assert.Contains(reason, run.Errors, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_topic_of_JSON_becomes_a_table_that_is_listed_measured_paused_and_deleted()
+    {
+        string topic = await node.TopicWithAsync(Order, Order, Order);
+        Finished created = (await node.CreateAsync(topic)).Succeeded();
+        Assert.Contains("proposed from 3 records", created.Output, StringComparison.Ordinal);
+        Assert.Contains("total\tdouble", created.Lines);
+        Assert.Equal($"created {topic}", created.Lines[^1]);
+
+        await TablesNode.UntilRowsAsync(node.RunAsync, topic, 3);
+        Assert.NotEmpty(Directory.GetFiles(Path.Combine(node.Lake, topic), "*.parquet", SearchOption.AllDirectories));
+        Assert.Contains((await node.RunAsync("table", "list")).Lines, line =>
+            line.StartsWith($"{topic}\t{topic}\trunning\t3\t0\t", StringComparison.Ordinal)
+        );
+        string[] metrics = await TablesNode.ScrapeAsync(node.MetricsPort);
+        Assert.Contains($"moldau_table_rows_total{{table=\"{topic}\"}} 3", metrics);
+        Assert.Contains($"moldau_table_failing{{table=\"{topic}\"}} 0", metrics);
+        Assert.Contains(metrics, line => line.StartsWith($"moldau_table_lag_seconds{{table=\"{topic}\"}} ", StringComparison.Ordinal));
+
+        Assert.Equal([$"paused {topic}"], (await node.RunAsync("table", "pause", topic)).Succeeded().Lines);
+        Assert.Equal([$"would delete {topic}"], (await node.RunAsync("table", "delete", topic, "--dry-run")).Succeeded().Lines);
+        Assert.Matches(@"State +paused", (await node.RunAsync("table", "describe", topic)).Output);
+        Assert.Equal([$"resumed {topic}"], (await node.RunAsync("table", "resume", topic)).Succeeded().Lines);
+        Assert.Equal([$"deleted {topic}"], (await node.RunAsync("table", "delete", topic)).Succeeded().Lines);
+        Assert.Equal(1, (await node.RunAsync("table", "pause", topic)).ExitCode);
+        (await node.RunAsync("table", "delete", topic, "--if-exists")).Succeeded();
+    }
+
+    [Theory]
+    [InlineData("utf-8")]
+    [InlineData("utf-16")]
+    public async Task A_dry_run_reads_a_schema_file_of_Windows_makes_the_path_absolute_and_defines_nothing(string encoding)
+    {
+        string topic = await node.TopicWithAsync(Order),
+            file = node.PathOf($"{topic}.json");
+        const string Schema = "{\r\n\"type\": \"object\",\r\n\"properties\": {\"größe\": {\"type\": \"integer\"}}\r\n}\r\n";
+        await File.WriteAllTextAsync(file, Schema, Encoding.GetEncoding(encoding), Cancellation);
+        Finished run = await node.RunAsync("table", "create", topic, "--to", "lake/x", "--value-schema", file, "--dry-run", "--json");
+        JsonElement proposal = JsonDocument.Parse(run.Succeeded().Output).RootElement;
+        Assert.Contains("größe", ColumnsOf(proposal));
+        Assert.EndsWith(
+            Path.GetFullPath("lake/x").Replace('\\', '/'),
+            proposal.GetProperty("destination").GetString(),
+            StringComparison.Ordinal
+        );
+        Assert.Equal(1, (await node.RunAsync("table", "describe", topic)).ExitCode);
+    }
+
+    [Fact]
+    public async Task The_worker_reads_the_schemas_of_the_cluster_also_those_registered_later()
+    {
+        string topic = MoldauCli.NewName("avro");
+        const string First = """{"name":"id","type":"int"}""";
+        await using KafkaClient client = KafkaClient.Create(node.Bootstrap);
+        await using var producer = new Producer(client);
+        byte[] first = [0, 0, 0, 0, await RegisterAsync(topic, First), 2];
+        await producer.ProduceAsync(new ProducerRecord(topic, default, first), Cancellation);
+        Assert.Contains("id\tint", (await node.CreateAsync(topic)).Succeeded().Lines);
+        await TablesNode.UntilRowsAsync(node.RunAsync, topic, 1);
+
+        byte[] second = [0, 0, 0, 0, await RegisterAsync(topic, First + """,{"name":"added","type":"long","default":0}"""), 4, 6];
+        await producer.ProduceAsync(new ProducerRecord(topic, default, second), Cancellation);
+        Assert.Contains("added", ColumnsOf(await TablesNode.UntilRowsAsync(node.RunAsync, topic, 2)));
+    }
+
+    [Fact]
+    public async Task The_console_escapes_names_and_shows_tables_only_to_those_who_may_read_their_topics()
+    {
+        string topic = await node.TopicWithAsync("""{"<b>x</b>":1}""");
+        (await node.CreateAsync(topic)).Succeeded();
+        using var admin = new Browser(node.ConsoleUrl, "admin");
+        await admin.LogInAsync(TablesNode.Password);
+        string details = await admin.UntilAsync(PageText.LinkTo(await admin.PageAsync($"tables?q={topic}"), topic), "<b>x</b>");
+        Assert.DoesNotContain("<b>x", details, StringComparison.Ordinal);
+        Assert.Equal(HttpStatusCode.NotFound, (await admin.OpenAsync("table?name=none")).Status);
+
+        using var eve = new Browser(node.ConsoleUrl, "eve");
+        await eve.LogInAsync(TablesNode.Password);
+        Assert.Equal(HttpStatusCode.Forbidden, (await eve.OpenAsync("tables")).Status);
+        Assert.Equal(HttpStatusCode.Forbidden, (await eve.OpenAsync($"table?name={topic}")).Status);
+    }
+
+    private static IEnumerable<string?> ColumnsOf(JsonElement table) =>
+        table.GetProperty("columns").EnumerateArray().Select(static column => column.GetProperty("name").GetString());
+
+    private async Task<byte> RegisterAsync(string topic, string fields)
+    {
+        string file = node.PathOf($"{topic}.avsc");
+        await File.WriteAllTextAsync(file, $$"""{"type":"record","name":"Order","fields":[{{fields}}]}""", Cancellation);
+        string[] login = ["--registry", node.RegistryUrl, "-X", $"basic.auth.user.info=admin:{TablesNode.Password}", "--json"];
+        Finished run = await ChildProcess.RunAsync(
+            MoldauCli.Executable,
+            ["schema", "register", $"{topic}-value", file, .. login],
+            token: Cancellation
+        );
+        return JsonDocument.Parse(run.Succeeded().Output).RootElement[0].GetProperty("id").GetByte();
+    }
+}

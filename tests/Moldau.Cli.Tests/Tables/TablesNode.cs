@@ -1,0 +1,97 @@
+using System.Diagnostics;
+using System.Text.Json;
+using Moldau.Processes;
+
+namespace Moldau.Cli.Tests.Tables;
+
+/// <summary>Runs a node with tables, metrics, a console and a registry. The user admin may do everything, and eve nothing.</summary>
+public sealed class TablesNode : IAsyncLifetime
+{
+    public const string Password = "secret";
+
+    private readonly string folder = Directory.CreateTempSubdirectory("moldau-tables-").FullName;
+    private readonly int console = FreePorts.NextPair(),
+        registry = FreePorts.NextPair();
+
+    private NodeProcess? node;
+
+    public int MetricsPort { get; } = FreePorts.NextPair();
+
+    /// <summary>Gets the allowed place, which the node has created.</summary>
+    public string Lake => Path.Combine(folder, "new", "lake");
+
+    public string Bootstrap => node!.Setup.Bootstrap;
+
+    public string ConsoleUrl => $"http://127.0.0.1:{console}/";
+
+    public string RegistryUrl => $"http://127.0.0.1:{registry}";
+
+    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
+
+    public async ValueTask InitializeAsync()
+    {
+        NodeSetup setup = LoginListener.NodeWith(
+            Path.Combine(folder, "node"),
+            console,
+            "PLAIN",
+            $"plain.PlainLoginModule required user_admin=\"{Password}\" user_eve=\"{Password}\"",
+            ("group.initial.rebalance.delay.ms", "0"),
+            ("offsets.topic.num.partitions", "1"),
+            ("transaction.state.log.num.partitions", "1"),
+            ("moldau.registry.listener", $"{registry}"),
+            ("moldau.metrics.listener", $"{MetricsPort}"),
+            ("moldau.tables.places", Lake.Replace('\\', '/'))
+        );
+        node = await NodeProcess.StartedAsync(new MoldauProgram(MoldauCli.Executable), setup, CancellationToken.None);
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        if (node is not null)
+            await node.DisposeAsync();
+        Directory.Delete(folder, recursive: true);
+    }
+
+    /// <summary>Returns a path outside of <see cref="Lake"/>.</summary>
+    public string PathOf(string name) => Path.Combine(folder, name);
+
+    /// <summary>Runs a command on the listener without a login.</summary>
+    public Task<Finished> RunAsync(params string[] arguments) => RunWithInputAsync(null, arguments);
+
+    /// <summary>Returns the name of a new topic with a record for each line.</summary>
+    public async Task<string> TopicWithAsync(params string[] lines)
+    {
+        string topic = MoldauCli.NewName("orders");
+        (await RunWithInputAsync(string.Join('\n', lines), ["produce", topic])).Succeeded();
+        return topic;
+    }
+
+    /// <summary>Creates a table in <see cref="Lake"/> that commits soon.</summary>
+    public Task<Finished> CreateAsync(string topic, params string[] options) =>
+        RunAsync(["table", "create", topic, "--to", Path.Combine(Lake, topic), "--commit-interval", "0.1", .. options]);
+
+    /// <summary>Describes a table until it has a number of rows.</summary>
+    public static async Task<JsonElement> UntilRowsAsync(Func<string[], Task<Finished>> run, string table, long rows)
+    {
+        long begun = Stopwatch.GetTimestamp();
+        while (true)
+        {
+            string json = (await run(["table", "describe", table, "--json"])).Succeeded().Output;
+            JsonElement described = JsonDocument.Parse(json).RootElement;
+            if (described.GetProperty("rows").GetInt64() == rows)
+                return described;
+            Assert.True(Stopwatch.GetElapsedTime(begun) < TimeSpan.FromMinutes(1), json);
+            await Task.Delay(TimeSpan.FromMilliseconds(200), Cancellation);
+        }
+    }
+
+    /// <summary>Returns the lines of the metrics on a port.</summary>
+    public static async Task<string[]> ScrapeAsync(int port)
+    {
+        using var http = new HttpClient();
+        return (await http.GetStringAsync(new Uri($"http://127.0.0.1:{port}/metrics"), Cancellation)).Split('\n');
+    }
+
+    private Task<Finished> RunWithInputAsync(string? input, string[] arguments) =>
+        ChildProcess.RunAsync(MoldauCli.Executable, [.. arguments, "--bootstrap", Bootstrap], input, token: Cancellation);
+}
