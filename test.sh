@@ -154,7 +154,7 @@ for project in tests/Moldau.* examples/Shop.* examples/Sales.Tests; do
   case ${project#tests/Moldau.} in
     Fixtures | Processes) ;; # libraries
     Compat | Client.Tests | Testing.Tests) waiting=("$project" "${waiting[@]}") ;; # they wait most, and so come first
-    Coordinators.* | House.* | Load.* | Metadata.* | Protocol.* | Raft.* | Registry.* | Replication.* | Schemas.* | Security.* | Simulation.* | Storage.* | Streams.Tests | Tiering.*)
+    Coordinators.* | House.* | Load.* | Metadata.* | Protocol.* | Raft.* | Registry.* | Replication.* | Schemas.* | Security.* | Simulation.* | Storage.* | Streams.Tests | Tables.* | Tiering.*)
       computing+=("$project") ;;
     *) waiting+=("$project") ;;
   esac

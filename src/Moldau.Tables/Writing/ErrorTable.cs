@@ -15,6 +15,7 @@ internal sealed class ErrorTable
         ReasonLettersMax = 1000;
 
     private readonly WorkerContext context;
+    private readonly string topicId;
     private readonly RowLayout layout;
     private readonly RecordDecoder bytes = RecordDecoder.Of(ColumnFormat.Bytes, null)!;
     private readonly List<OffsetRange> added = [];
@@ -24,9 +25,10 @@ internal sealed class ErrorTable
     private long[] offsets = [];
     private long pending;
 
-    private ErrorTable(WorkerContext context, TableDefinition table) =>
-        (this.context, layout) = (
+    private ErrorTable(WorkerContext context, TableDefinition table, string topicId) =>
+        (this.context, this.topicId, layout) = (
             context,
+            topicId,
             new RowLayout(
                 new TableDefinition(table.Name, table.Topic, table.ErrorDestination) { ValueFormat = ColumnFormat.Bytes },
                 holdsErrors: true
@@ -38,9 +40,14 @@ internal sealed class ErrorTable
     public bool IsFull => added.Count >= RangesMax || writer?.Batch.IsFull(context.BatchBytesMax / 4) == true;
 
     /// <summary>Reads the table, if it exists. This must precede reading the other one, or another worker could move both in between.</summary>
-    public static async Task<ErrorTable> OpenAsync(WorkerContext context, TableDefinition table, CancellationToken cancellation)
+    public static async Task<ErrorTable> OpenAsync(
+        WorkerContext context,
+        TableDefinition table,
+        string topicId,
+        CancellationToken cancellation
+    )
     {
-        var errors = new ErrorTable(context, table);
+        var errors = new ErrorTable(context, table, topicId);
         await errors.OpenAsync(creates: false, cancellation);
         return errors;
     }
@@ -48,7 +55,7 @@ internal sealed class ErrorTable
     /// <summary>Takes over what the table has, unless its offsets are those of a log that is gone.</summary>
     public void Align(Checkpoint rows)
     {
-        Checkpoint? own = writer?.Committed.Generation == rows.Generation ? writer.Committed : null;
+        Checkpoint? own = writer?.Committed is { } last && (last.TopicId, last.Generation) == (topicId, rows.Generation) ? last : null;
         offsets = own?.Offsets ?? [];
         ahead = (own?.Ranges ?? [])
             .GroupBy(static range => range.Partition)
@@ -96,13 +103,15 @@ internal sealed class ErrorTable
     {
         if (pending == 0)
             return;
-        long[] floor = [.. rows.Offsets.Select((offset, partition) => Math.Max(offset, offsets.ElementAtOrDefault(partition)))];
+        long[] floor = new long[Math.Max(offsets.Length, rows.Offsets.Length)];
+        for (int i = 0; i < floor.Length; i++)
+            floor[i] = Math.Max(offsets.ElementAtOrDefault(i), rows.Offsets.ElementAtOrDefault(i));
         Checkpoint next = writer!.Committed with
         {
-            TopicId = rows.TopicId,
+            TopicId = topicId,
             Generation = rows.Generation,
             Offsets = floor,
-            Epochs = rows.Epochs,
+            Epochs = [.. floor.Select(static _ => -1L)],
             Ranges =
             [
                 .. ahead

@@ -59,7 +59,7 @@ internal sealed class TableRun
         var layout = new RowLayout(definition);
         // Names the destination, and not that of the errors, if neither is allowed.
         context.OpenCatalog(definition.Destination);
-        ErrorTable errors = await ErrorTable.OpenAsync(context, definition, cancellation);
+        ErrorTable errors = await ErrorTable.OpenAsync(context, definition, topic.Id, cancellation);
         TableWriter writer = (await TableWriter.OpenAsync(context, layout, creates: true, cancellation))!;
         var run = new TableRun(layout, progress, topic, writer, errors);
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
@@ -123,7 +123,10 @@ internal sealed class TableRun
 
     private void Measure()
     {
-        (long committed, long end) = (writer.Committed.Offsets.Sum(static offset => Math.Max(0, offset)), reader.CatchUp());
+        (long committed, long end) = (
+            Math.Max(reader.StartSum, writer.Committed.Offsets.Sum(static offset => Math.Max(0, offset))),
+            reader.CatchUp()
+        );
         progress.Measure(committed, end);
         if (!reader.IsAt(writer.Committed))
             commitDue ??= context.Now + definition.CommitInterval;

@@ -12,6 +12,8 @@ internal sealed class TopicGuard(WorkerContext context, StoredTable table, Uuid 
 {
     private readonly ReadGrant grant = new(context.Client, table, topicId);
 
+    public string Id => topicId.ToString();
+
     /// <exception cref="TableException">The topic is missing, or nobody has asked for it.</exception>
     public static async Task<TopicGuard> OpenAsync(WorkerContext context, StoredTable table, CancellationToken cancellation)
     {
@@ -37,7 +39,7 @@ internal sealed class TopicGuard(WorkerContext context, StoredTable table, Uuid 
     /// <summary>Commits the offsets of the table to its group.</summary>
     public async Task RenewAsync(Checkpoint checkpoint, CancellationToken cancellation)
     {
-        if (checkpoint.TopicId != topicId.ToString())
+        if (checkpoint.TopicId != Id)
             return;
         try
         {

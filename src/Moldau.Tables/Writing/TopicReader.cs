@@ -36,6 +36,9 @@ internal sealed class TopicReader(WorkerContext context, Checkpoint start) : IAs
             AllowTopicCreation = false,
         };
 
+    /// <summary>Gets the sum of the offsets at which a new table has begun, which are no lag.</summary>
+    public long StartSum { get; private set; }
+
     /// <summary>Returns a checkpoint with the offsets that the caller has reached.</summary>
     public Checkpoint Mark(Checkpoint checkpoint) => checkpoint with { TopicId = topicId, Offsets = [.. offsets], Epochs = [.. epochs] };
 
@@ -61,6 +64,7 @@ internal sealed class TopicReader(WorkerContext context, Checkpoint start) : IAs
         foreach ((TopicPartition partition, PartitionMetadata metadata) in added.Zip(unread))
         {
             (int number, long first) = (partition.Partition, starts[partition]);
+            StartSum += offsets[number] == Checkpoint.Unknown ? first : 0;
             long wanted = offsets[number] == Checkpoint.Unknown ? first : offsets[number];
             long next = Math.Max(first, Math.Min(wanted, stable[partition]));
             if (epochs[number] >= 0 && metadata.LeaderEpoch > epochs[number])

@@ -1,0 +1,228 @@
+using System.Text;
+using System.Text.Json.Nodes;
+using Moldau.Client;
+using Moldau.Client.Producing;
+using Moldau.Client.Schemas;
+using Moldau.ObjectStores;
+using Moldau.Protocol.Transport;
+using Moldau.Simulation;
+using Moldau.Tables.Iceberg;
+using Moldau.Tables.Lake;
+using Moldau.Tables.Working;
+using Moldau.Testing;
+
+namespace Moldau.Tables.Tests;
+
+/// <summary>Represents a simulated cluster with a store, a registry and a catalog, and the table <c>t</c> of the topic <c>t</c>.</summary>
+internal sealed class Scene
+{
+    public const string Folder = "s3://bucket/lake/t";
+
+    private readonly WorkerContext reading;
+    private int workers;
+
+    private Scene(SimulatedKafka kafka)
+    {
+        (Kafka, Admin) = (kafka, new TableAdmin(kafka.Client));
+        Store = new SimulatedObjectStore(kafka.Client.Scheduler, (ulong)kafka.Seed) { Latency = TimeSpan.FromMilliseconds(4) };
+        reading = new WorkerContext(
+            kafka.Client,
+            OptionsOf("reader", Store.Inner, new() { Uri = new Uri("http://catalog.test"), Handler = Catalog.Direct })
+        );
+    }
+
+    public static TableDefinition Definition { get; } =
+        new("t", "t", Folder)
+        {
+            KeyFormat = ColumnFormat.Text,
+            ValueFormat = ColumnFormat.Json,
+            ValueSchema = """{"properties":{"n":{"type":"integer"},"g":{"type":"string"}}}""",
+            CommitInterval = TimeSpan.FromSeconds(1),
+        };
+
+    public SimulatedKafka Kafka { get; }
+
+    public TableAdmin Admin { get; }
+
+    public SimulatedObjectStore Store { get; }
+
+    public ScriptedRegistry Registry { get; } = new();
+
+    public ScriptedCatalog Catalog { get; } = new();
+
+    public TableCatalogOptions? CatalogOptions { get; set; }
+
+    public Pacing Pacing { get; set; } = new() { Check = TimeSpan.FromSeconds(3) };
+
+    public TableDefinition Table { get; private set; } = Definition;
+
+    public static Task RunAsync(Func<Scene, Task> test, int nodes = 1, int seeds = 1, bool hasTier = false) =>
+        SimulatedKafka.RunAsync(..seeds, kafka => test(new Scene(kafka)), new SimulatedKafkaOptions { Nodes = nodes, HasStore = hasTier });
+
+    public async Task CreateAsync(TableDefinition? table = null, int partitions = 1)
+    {
+        if (partitions > 0)
+            await Kafka.CreateTopicAsync("t", partitions);
+        await Admin.CreateAsync(Table = table ?? Definition);
+    }
+
+    public SimulatedService StartWorker()
+    {
+        string name = $"worker-{++workers}";
+        return Kafka.StartService(name, async service =>
+        {
+            KafkaClient client = service.CreateClient();
+            TableCatalogOptions catalog = CatalogOptions ?? new() { Uri = new Uri("http://catalog.test"), Handler = Catalog };
+            using var worker = new TableWorker(client, OptionsOf(name, Store, catalog));
+            await worker.RunAsync(CancellationToken.None);
+        });
+    }
+
+    public static ProducerRecord RecordOf(string? key, string? value) =>
+        new("t", key is null ? null : Encoding.UTF8.GetBytes(key), value is null ? null : Encoding.UTF8.GetBytes(MemoryTable.Quote(value)));
+
+    public Task ProduceAsync(int from, int count, int? partition = null) =>
+        ProduceAsync(Enumerable.Range(from, count).Select(n => RecordOf($"k{n}", $"{{'n':{n}}}") with { Partition = partition }));
+
+    public async Task ProduceAsync(params IEnumerable<ProducerRecord> records)
+    {
+        await using var producer = new Producer(Kafka.Client);
+        List<Delivery> sent = [];
+        foreach (ProducerRecord record in records)
+            sent.Add(await producer.EnqueueAsync(record));
+        foreach (Delivery delivery in sent)
+            await delivery;
+    }
+
+    public Task PassAsync(double seconds) => Kafka.AdvanceAsync(TimeSpan.FromSeconds(seconds));
+
+    public async Task<TableStatus> UntilAsync(Func<TableStatus, bool> condition)
+    {
+        TableStatus status = new();
+        await UntilAsync(async () => condition(status = (await Admin.DescribeAsync(Table.Name)).Status), () => status.ToString());
+        return status;
+    }
+
+    public async Task UntilAsync(Func<Task<bool>> condition, Func<string>? describe = null)
+    {
+        for (int left = 200; !await condition(); left--)
+        {
+            if (left == 0)
+                Assert.Fail(describe?.Invoke() ?? (await Admin.DescribeAsync(Table.Name)).Status.ToString());
+            await PassAsync(1);
+        }
+    }
+
+    public Task<TableStatus> UntilRowsAsync(long rows, long errors = 0) =>
+        UntilAsync(status => (status.Rows, status.ErrorRows) == (rows, errors));
+
+    public async Task<TableProblem> UntilFailingAsync() => (await UntilAsync(static status => status.State == TableState.Failing)).Problem!;
+
+    /// <summary>Opens the table without the faults and delays of the store.</summary>
+    public async Task<LakeTable> OpenAsync(bool errors = false)
+    {
+        Catalogs.ICatalog catalog = reading.OpenCatalog(errors ? Table.ErrorDestination : Table.Destination);
+        return new LakeTable(reading, catalog, (await catalog.LoadAsync(default))!);
+    }
+
+    public async Task<List<ManifestEntry>> FilesAsync(bool errors = false)
+    {
+        LakeTable lake = await OpenAsync(errors);
+        List<ManifestEntry> files = [];
+        foreach (ManifestFile manifest in await lake.ReadManifestsAsync(lake.Metadata.Current, default))
+            await lake.ScanAsync(manifest, files.Add, default);
+        return files;
+    }
+
+    /// <summary>Returns the rows that no equality delete removes.</summary>
+    public async Task<List<JsonObject>> RowsAsync(bool errors = false)
+    {
+        List<ManifestEntry> files = await FilesAsync(errors);
+        IcebergType schema = (await OpenAsync(errors)).Metadata.Schema;
+        string key = schema.Find("_kafka_key_bytes")?.Name ?? "_kafka_key";
+        ILookup<string, long?> deletes = files
+            .Where(static file => file.Content == FileContent.EqualityDeletes)
+            .SelectMany(Read, (file, row) => (Key: (string)row[key]!, file.Sequence))
+            .ToLookup(static each => each.Key, static each => each.Sequence);
+        return
+        [
+            .. files
+                .Where(static file => file.Content == FileContent.Data)
+                .SelectMany(file =>
+                    Read(file).Where(row => deletes.Count == 0 || !deletes[(string)row[key]!].Any(at => at > file.Sequence))
+                )
+                .OrderBy(static row => ((long)row["_kafka_partition"]!, (long)row["_kafka_offset"]!)),
+        ];
+
+        List<JsonObject> Read(ManifestEntry file) => ParquetRows.Read(Store.Memory.Find(KeyOf(file.Path))!, schema);
+    }
+
+    public async Task<string[]> ValuesAsync() => [.. (await RowsAsync()).Select(ParquetRows.ValueOf)];
+
+    public async Task AssertNumbersAsync(params IEnumerable<int> expected) =>
+        Assert.Equal(expected.Order(), (await RowsAsync()).Select(static row => (int)(long)row["n"]!).Order());
+
+    public static string KeyOf(string path) => path["s3://bucket/lake/".Length..];
+
+    /// <summary>Commits other metadata to the folder, as another engine would.</summary>
+    public async Task EditAsync(Action<JsonObject, TableMetadata> edit)
+    {
+        TableMetadata table;
+        JsonObject json;
+        do
+        {
+            table = (await OpenAsync()).Metadata;
+            edit(json = table.CopyJson(), table);
+        } while (!await Store.Inner.PutIfAbsentAsync($"t/metadata/v{table.Version + 1}.metadata.json", json.ToUtf8(), default));
+    }
+
+    public Task RollBackAsync(long snapshot) =>
+        EditAsync((json, _) => (json["current-snapshot-id"], json["refs"]!["main"]!["snapshot-id"]) = (snapshot, snapshot));
+
+    /// <summary>Commits a snapshot without a checkpoint, with the files of the current one.</summary>
+    public async Task CommitForeignAsync(string operation, bool expiresOthers = false)
+    {
+        LakeTable lake = await OpenAsync();
+        long id = reading.NextId();
+        await lake.CommitAsync(
+            async table =>
+            {
+                Snapshot parent = table.Current!;
+                string key = $"metadata/snap-{id}.avro";
+                await lake.Folder.PutAsync(key, await lake.Folder.GetAsync(lake.Folder.KeyOf(parent.ManifestList), default), default);
+                var snapshot = new Snapshot(
+                    id,
+                    parent.Id,
+                    table.LastSequence + 1,
+                    parent.TimeMs,
+                    lake.Folder.PathOf(key),
+                    new() { ["operation"] = operation }
+                );
+                return table.Snapshots.ContainsKey(id)
+                    ? null
+                    : new MetadataChange { Snapshot = snapshot, Expired = expiresOthers ? [.. table.Snapshots.Keys] : [] };
+            },
+            default
+        );
+    }
+
+    private TableWorkerOptions OptionsOf(string name, IObjectStore store, TableCatalogOptions catalog) =>
+        new()
+        {
+            Name = name,
+            AllowedPlaces = ["s3://bucket/lake?region=test"],
+            StoreProviders = [new GivenStore(store)],
+            Catalogs = new Dictionary<string, TableCatalogOptions> { ["c"] = catalog },
+            Registry = new SchemaRegistryClient(SchemaRegistryOptions.For("http://registry.test") with { Handler = Registry, Retries = 0 }),
+            MemoryBytesMax = 8 * 1024 * 1024,
+            SessionTimeout = TimeSpan.FromSeconds(6),
+            Pacing = Pacing,
+        };
+
+    private sealed class GivenStore(IObjectStore store) : IStoreProvider
+    {
+        public StoreKind Kind => StoreKind.S3;
+
+        public IObjectStore Open(StoreSettings settings, IScheduler scheduler) => store;
+    }
+}

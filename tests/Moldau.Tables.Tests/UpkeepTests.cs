@@ -1,0 +1,170 @@
+using System.Text.Json.Nodes;
+using Moldau.ObjectStores;
+using Moldau.Tables.Iceberg;
+using Moldau.Tables.Lake;
+using Moldau.Tables.Upkeep;
+using Moldau.Testing;
+
+namespace Moldau.Tables.Tests;
+
+public sealed class UpkeepTests
+{
+    [Fact]
+    public Task Files_and_manifests_are_merged_and_expiry_leaves_only_what_is_used() =>
+        Scene.RunAsync(async scene =>
+        {
+            LakeTable lake = await FillAsync(scene, 9);
+            Assert.True(await new FileMerge(lake, null).RunAsync(default));
+            await scene.EditAsync(static (json, _) => json["properties"]!["history.expire.max-snapshot-age-ms"] = "0");
+            await SnapshotExpiry.RunAsync(lake, default);
+            await scene.AssertNumbersAsync(Enumerable.Range(0, 9));
+            Assert.Single(lake.Metadata.Snapshots);
+            Assert.Equal((1, 2), (Count(scene, ".parquet"), Count(scene, ".avro")));
+            Assert.Equal([9], Checkpoint.Of(lake.Metadata).Offsets);
+        });
+
+    [Fact]
+    public Task A_tag_keeps_its_files_and_a_table_without_gc_keeps_all() =>
+        Scene.RunAsync(async scene =>
+        {
+            LakeTable lake = await FillAsync(scene, 8);
+            long second = lake.Metadata.Snapshots.Values.Single(static each => each.Summary["total-records"] == "2").Id;
+            await new FileMerge(lake, null).RunAsync(default);
+            await scene.EditAsync(
+                (json, _) =>
+                {
+                    json["refs"]!["audit"] = new JsonObject { ["type"] = "tag", ["snapshot-id"] = second };
+                    (json["properties"]!["history.expire.max-snapshot-age-ms"], json["properties"]!["gc.enabled"]) = ("0", "false");
+                }
+            );
+            await SnapshotExpiry.RunAsync(lake, default);
+            Assert.Equal(9, Count(scene, ".parquet"));
+            await scene.EditAsync(static (json, _) => json["properties"]!["gc.enabled"] = "true");
+            await SnapshotExpiry.RunAsync(lake, default);
+            Assert.Equal(3, Count(scene, ".parquet"));
+            await scene.RollBackAsync(second);
+            await scene.AssertNumbersAsync(0, 1);
+        });
+
+    [Fact]
+    public Task A_file_that_cannot_be_read_is_left_alone() =>
+        Scene.RunAsync(async scene =>
+        {
+            LakeTable lake = await FillAsync(scene, 9);
+            ManifestEntry odd = (await scene.FilesAsync())[3];
+            byte[] content = scene.Store.Memory.Find(Scene.KeyOf(odd.Path))!;
+            // The type of the first page, as that of version 2.
+            await scene.Store.Inner.PutAsync(Scene.KeyOf(odd.Path), (byte[])[.. content[..5], 6, .. content[6..]], default);
+            await new FileMerge(lake, null).RunAsync(default);
+            Assert.Equal([1, 8], (await scene.FilesAsync()).Select(static file => file.Rows).Order());
+            await scene.Store.Inner.PutAsync(Scene.KeyOf(odd.Path), content, default);
+            await scene.AssertNumbersAsync(Enumerable.Range(0, 9));
+        });
+
+    [Fact]
+    public Task Files_with_deletes_of_another_writer_are_left_alone() =>
+        Scene.RunAsync(async scene =>
+        {
+            LakeTable lake = await FillAsync(scene, 8);
+            ManifestEntry deletes = (await scene.FilesAsync())[0] with { Sequence = null, FileSequence = null };
+            (deletes.File["content"], deletes.File["file_path"]) = (
+                (int)FileContent.PositionDeletes,
+                Scene.Folder + "/data/deletes.parquet"
+            );
+            var draft = new SnapshotDraft(lake);
+            draft.Add(lake.Metadata.Specs[^1], deletes);
+            await draft.CommitAsync("delete", Checkpoint.Of, default);
+            await new FileMerge(lake, null).RunAsync(default);
+            Assert.Equal(9, (await scene.FilesAsync()).Count);
+            Assert.Equal(2, (await lake.ReadManifestsAsync(lake.Metadata.Current, default)).Count);
+        });
+
+    [Theory]
+    [InlineData("append", 1)]
+    [InlineData("delete", 8)]
+    public Task A_merge_is_dropped_if_another_writer_has_done_more_than_append(string operation, int files) =>
+        Scene.RunAsync(async scene =>
+        {
+            scene.Pacing = scene.Pacing with { Merge = TimeSpan.FromSeconds(60) };
+            await FillAsync(scene, 8, stops: false);
+            (bool isHeld, var released) = (false, new TaskCompletionSource());
+            scene.Store.BeforeRequest = request =>
+                request.Kind == StoreRequestKind.Read && (isHeld = true) ? released.Task : Task.CompletedTask;
+            await scene.UntilAsync(() => Task.FromResult(isHeld));
+            await scene.CommitForeignAsync(operation);
+            released.SetResult();
+            await scene.PassAsync(5);
+            Assert.Equal(files, (await scene.FilesAsync()).Count);
+            await scene.AssertNumbersAsync(Enumerable.Range(0, 8));
+        });
+
+    [Fact]
+    public Task Files_that_were_removed_as_orphans_cannot_be_committed() =>
+        Scene.RunAsync(async scene =>
+        {
+            scene.Pacing = scene.Pacing with
+            {
+                Expiry = TimeSpan.FromSeconds(5),
+                Orphans = TimeSpan.FromSeconds(5),
+                OrphanAge = TimeSpan.FromSeconds(5),
+            };
+            await FillAsync(scene, 1, stops: false);
+            await scene.Store.Inner.PutAsync("t/data/00000-0-of-spark.parquet", new byte[1], default);
+            string? written = null;
+            var released = new TaskCompletionSource();
+            scene.Store.AfterRequest = request =>
+                request.Key.StartsWith("t/data/", StringComparison.Ordinal)
+                && request.Kind == StoreRequestKind.Put
+                && (written ??= request.Key) == request.Key
+                    ? released.Task
+                    : Task.CompletedTask;
+            await scene.ProduceAsync(1, 1);
+            await scene.UntilAsync(() => Task.FromResult(written is not null && scene.Store.Memory.Find(written) is null));
+            released.SetResult();
+            await scene.UntilRowsAsync(2);
+            await scene.AssertNumbersAsync(0, 1);
+            Assert.NotNull(scene.Store.Memory.Find("t/data/00000-0-of-spark.parquet"));
+        });
+
+    [Fact]
+    public void A_partition_is_merged_by_tiers_until_it_is_cold()
+    {
+        LiveFile[] files =
+        [
+            .. Enumerable
+                .Range(0, 10)
+                .Select(static n => new LiveFile(
+                    $"{n}",
+                    n < 8 ? 1000
+                        : n < 9 ? 1 << 20
+                        : 1 << 26,
+                    1,
+                    1,
+                    new(0, null),
+                    default,
+                    "",
+                    5
+                )),
+        ];
+        Assert.Empty(FileInventory.ChooseSmall(files[1..], coldMs: 4));
+        Assert.Equal(files[..8], FileInventory.ChooseSmall(files, coldMs: 4));
+        Assert.Equal(files[..9], FileInventory.ChooseSmall(files, coldMs: 5));
+    }
+
+    private static int Count(Scene scene, string end) => scene.Store.Memory.Keys.Count(key => key.EndsWith(end, StringComparison.Ordinal));
+
+    // Commits one file for each record.
+    private static async Task<LakeTable> FillAsync(Scene scene, int files, bool stops = true)
+    {
+        await scene.CreateAsync();
+        SimulatedService worker = scene.StartWorker();
+        for (int n = 0; n < files; n++)
+        {
+            await scene.ProduceAsync(n, 1);
+            await scene.UntilRowsAsync(n + 1);
+        }
+        if (stops)
+            worker.Kill();
+        return await scene.OpenAsync();
+    }
+}
