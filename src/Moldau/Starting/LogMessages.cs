@@ -18,7 +18,7 @@ internal static partial class LogMessages
     [LoggerMessage(4, LogLevel.Information, "The schema registry is at {Url}")]
     public static partial void ServingSchemas(this ILogger logger, string url);
 
-    [LoggerMessage(21, LogLevel.Warning, "Tables cannot be written below {Place} now: {Reason}")]
+    [LoggerMessage(21, LogLevel.Warning, "The place {Place} for tables fails a test read: {Reason}")]
     public static partial void TablePlaceUnusable(this ILogger logger, string place, string reason);
 
     [LoggerMessage(22, LogLevel.Error, "The worker for tables has ended because of a defect, and starts again in {Seconds} s")]

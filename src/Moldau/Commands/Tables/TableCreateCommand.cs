@@ -129,7 +129,7 @@ internal static class TableCreateCommand
                 return (
                     table,
                     table.Status is { State: TableState.Failing, Problem: { } problem }
-                        ? await RefuseAsync(session, admin, name, problem)
+                        ? await RefuseAsync(session, admin, table.Definition, problem)
                         : null
                 );
             TimeSpan waited = session.Time.GetElapsedTime(begun);
@@ -146,18 +146,19 @@ internal static class TableCreateCommand
         }
     }
 
-    private static async Task<string> RefuseAsync(Session session, TableAdmin admin, string name, TableProblem problem)
+    private static async Task<string> RefuseAsync(Session session, TableAdmin admin, TableDefinition table, TableProblem problem)
     {
+        (string name, _, string destination) = table;
         string message = problem.Message.TrimEnd('.');
         if (problem.Cause is not (TableFailure.NotAllowed or TableFailure.Invalid))
             return $"the table '{name}' is defined, but cannot be written: {message}. The worker keeps trying; 'moldau table delete {name}' ends that.";
         // Waiting does not help here, and the name must be free for the corrected command.
         await admin.DeleteAsync(name, session.Cancellation);
-        return $"the table '{name}' was not created: {message}."
-            + (
-                problem.Cause == TableFailure.NotAllowed
-                    ? " Choose a folder below an allowed place, or start the workers with --tables PLACE for this one."
-                    : ""
-            );
+        string remedy =
+            problem.Cause != TableFailure.NotAllowed ? ""
+            : destination.StartsWith("catalog://", StringComparison.Ordinal)
+                ? " Workers allow catalogs with the keys moldau.tables.catalog.NAME.*, and their folders with --tables PLACE."
+            : " Choose a folder below an allowed place, or start the workers with --tables PLACE for this one.";
+        return $"the table '{name}' was not created: {message}.{remedy}";
     }
 }
