@@ -84,7 +84,11 @@ internal sealed class ScriptedCatalog : HttpMessageHandler
                 return Answer(200, "{'overrides':{'prefix':'p','uri':'http://elsewhere.test'}}");
             case ["p", "namespaces"]:
                 return Answer(namespaces.Add(string.Join("%1F", body!["namespace"]!.AsArray())) ? 200 : 409);
-            case ["p", "namespaces", var space, "tables"] when namespaces.Contains(space):
+            case ["p", "namespaces", var space]:
+                return Answer(namespaces.Contains(space) ? 200 : 404);
+            // As in SeaweedFS, the namespace must exist before the first request for a table in it.
+            case ["p", "namespaces", var space, "tables"]:
+                Assert.Contains(space, namespaces);
                 string created = body.Text("name");
                 Dictionary<string, string> properties = body!["properties"]!
                     .AsObject()

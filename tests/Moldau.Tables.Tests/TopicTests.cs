@@ -188,6 +188,35 @@ public sealed class TopicTests
         );
 
     [Fact]
+    public Task A_record_in_each_of_thousands_of_hours_gets_its_file() =>
+        Scene.RunAsync(async scene =>
+        {
+            await scene.CreateAsync(
+                Scene.Definition with
+                {
+                    Partitioning = new(PartitionKind.Hour),
+                    CommitInterval = TimeSpan.FromSeconds(20),
+                }
+            );
+            scene.Store.Latency = TimeSpan.Zero;
+            await scene.ProduceAsync(
+                Enumerable
+                    .Range(0, 4200)
+                    .Select(static n =>
+                        Scene.RecordOf(new string('k', 32), $"{{'n':{n},'g':'{n:d32}'}}") with
+                        {
+                            Timestamp = DateTimeOffset.UnixEpoch.AddHours(n * 9),
+                        }
+                    )
+            );
+            scene.StartWorker();
+            await scene.UntilRowsAsync(4200);
+            LakeTable lake = await scene.OpenAsync();
+            List<ManifestFile> manifests = await lake.ReadManifestsAsync(lake.Metadata.Current, default);
+            Assert.Equal(4200, manifests.Sum(static manifest => manifest.LiveFiles));
+        });
+
+    [Fact]
     public Task Rows_beyond_the_memory_go_to_several_files_of_their_own_hours() =>
         Scene.RunAsync(async scene =>
         {

@@ -127,6 +127,29 @@ public sealed class UpkeepTests
         });
 
     [Fact]
+    public void A_file_has_a_name_like_those_of_Iceberg_that_only_its_table_recognizes()
+    {
+        TableMetadata[] tables =
+        [
+            .. Enumerable
+                .Range(1, 2)
+                .Select(static n => new TableMetadata(
+                    Catalogs.MetadataFile.Create(
+                        new Guid(n, 0, 0, new byte[8]),
+                        "/t",
+                        new MemoryTable().Schema,
+                        new Dictionary<string, string>(),
+                        0
+                    )
+                )),
+        ];
+        var file = new OwnFile(0x0123_4567_89ab, long.MaxValue);
+        string key = file.ManifestKey(tables[0]);
+        Assert.Equal("metadata/00000001-0123-4567-89ab-ffffffffffff-m32767.avro", key);
+        Assert.Equal([file, null], tables.Select(table => OwnFile.Find(key, table)));
+    }
+
+    [Fact]
     public void A_partition_is_merged_by_tiers_until_it_is_cold()
     {
         LiveFile[] files =

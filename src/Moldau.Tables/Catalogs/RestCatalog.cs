@@ -13,7 +13,7 @@ internal sealed class RestCatalog : ICatalog
     private readonly WorkerContext context;
     private readonly RestClient client;
     private readonly CatalogAddress address;
-    private readonly string tables;
+    private readonly string space;
 
     /// <exception cref="TableException">The namespace is not allowed.</exception>
     public RestCatalog(WorkerContext context, RestClient client, CatalogAddress address)
@@ -24,14 +24,14 @@ internal sealed class RestCatalog : ICatalog
                 $"{address} is not in a namespace where the operator allows tables. Allowed: {string.Join(", ", allowed)}"
             );
         (this.context, this.client, this.address) = (context, client, address);
-        tables = $"namespaces/{address.Namespace.Replace(".", "%1F", StringComparison.Ordinal)}/tables";
+        space = "namespaces/" + address.Namespace.Replace(".", "%1F", StringComparison.Ordinal);
     }
 
     public async Task<TableMetadata?> LoadAsync(CancellationToken cancellation)
     {
         for (int attempt = 1; ; attempt++)
         {
-            RestAnswer answer = await client.SendAsync($"{tables}/{address.Table}", null, cancellation);
+            RestAnswer answer = await client.SendAsync($"{space}/tables/{address.Table}", null, cancellation);
             if (!answer.IsUncertain || attempt == LoadAttemptsMax)
                 return answer.Status == 404 ? null : await ParseAsync(answer);
             context.Logger.Retrying(address.ToString(), answer.Problem);
@@ -53,23 +53,13 @@ internal sealed class RestCatalog : ICatalog
             context.Places.Resolve(location);
             table["location"] = location.ToString();
         }
-        RestAnswer answer = await client.SendAsync(tables, table, cancellation);
-        // Some catalogs report a missing namespace with another status than 404.
-        if (!answer.IsSuccess && answer.Status is not (401 or 403 or 409))
+        // The namespace comes first: after a request for a table in a missing one, SeaweedFS can no longer create it.
+        if ((await client.SendAsync(space, null, cancellation)).Status == 404)
         {
             JsonArray levels = address.Namespace.Split('.').Select(static level => (JsonNode)level).ToJsonArray();
-            RestAnswer space = await client.SendAsync(
-                "namespaces",
-                new() { ["namespace"] = levels, ["properties"] = new JsonObject() },
-                cancellation
-            );
-            answer =
-                space.IsSuccess || space.Status == 409 ? await client.SendAsync(tables, table, cancellation)
-                : answer.Status == 404 ? space
-                : answer;
+            await CreateAsync("namespaces", new() { ["namespace"] = levels, ["properties"] = new JsonObject() }, cancellation);
         }
-        if (answer.Status != 409)
-            answer.ToJson();
+        await CreateAsync($"{space}/tables", table, cancellation);
     }
 
     public async Task<TableMetadata?> CommitAsync(TableMetadata planned, MetadataChange change, CancellationToken cancellation)
@@ -79,7 +69,7 @@ internal sealed class RestCatalog : ICatalog
             ["requirements"] = RequirementsOf(planned, change).ToJsonArray(),
             ["updates"] = UpdatesOf(planned, change).ToJsonArray(),
         };
-        RestAnswer answer = await client.SendAsync($"{tables}/{address.Table}", commit, cancellation);
+        RestAnswer answer = await client.SendAsync($"{space}/tables/{address.Table}", commit, cancellation);
         if (answer.IsUncertain)
             context.Logger.Retrying(address.ToString(), answer.Problem);
         return answer.IsUncertain || answer.Status == 409 ? null : await ParseAsync(answer);
@@ -137,6 +127,13 @@ internal sealed class RestCatalog : ICatalog
             yield return new() { ["action"] = "remove-snapshots", ["snapshot-ids"] = new JsonArray(JsonValue.Create(expired)) };
         if (change.Properties.Count > 0)
             yield return new() { ["action"] = "set-properties", ["updates"] = MetadataChange.TextsToJson(change.Properties) };
+    }
+
+    // A conflict means that another worker was first.
+    private async Task CreateAsync(string path, JsonObject body, CancellationToken cancellation)
+    {
+        if (await client.SendAsync(path, body, cancellation) is { IsSuccess: false, Status: not 409 } refusal)
+            throw new TableException(TableFailure.Catalog, refusal.Problem);
     }
 
     private Task<TableMetadata> ParseAsync(RestAnswer answer) =>

@@ -1,0 +1,59 @@
+using Moldau.Client.Producing;
+
+namespace Moldau.Tables.Tests;
+
+public sealed class AdminTests
+{
+    [Fact]
+    public Task A_table_needs_a_topic_a_name_and_a_folder_of_its_own() =>
+        Scene.RunAsync(async scene =>
+        {
+            await scene.CreateAsync();
+            TableDefinition other = Scene.Definition with { Name = "u", Destination = "s3://bucket/lake/u" };
+            (TableDefinition Table, TableFailure Failure)[] refused =
+            [
+                (other with { Name = "t" }, TableFailure.Exists),
+                (other with { Destination = Scene.Folder + "/inner" }, TableFailure.Exists),
+                (other with { Destination = Scene.Folder + "_errors" }, TableFailure.Exists),
+                (other with { Topic = "missing" }, TableFailure.Topic),
+                (other with { ValueSchema = "{" }, TableFailure.Invalid),
+                (other with { Partitioning = new(PartitionKind.Day, "g") }, TableFailure.Invalid),
+                (other with { Mode = TableMode.Debezium }, TableFailure.Invalid),
+            ];
+            foreach ((TableDefinition table, TableFailure failure) in refused)
+                Assert.Equal(failure, (await Assert.ThrowsAsync<TableException>(() => scene.Admin.CreateAsync(table))).Failure);
+            Assert.Equal(TableState.Pending, Assert.Single(await scene.Admin.ListAsync()).Status.State);
+        });
+
+    [Theory]
+    [InlineData("000000000102", ColumnFormat.Registry)]
+    [InlineData("7B226E223A317D", ColumnFormat.Json)]
+    [InlineData("6869", ColumnFormat.Text)]
+    [InlineData("FF00", ColumnFormat.Bytes)]
+    public Task A_proposal_has_the_format_of_most_records(string hex, ColumnFormat format) =>
+        Scene.RunAsync(async scene =>
+        {
+            await scene.Kafka.CreateTopicAsync("t");
+            await scene.ProduceAsync([
+                .. Enumerable.Repeat(new ProducerRecord("t", Convert.FromHexString(hex)), 10),
+                Scene.RecordOf(null, "odd"),
+            ]);
+            TableProposal proposal = await scene.Admin.ProposeAsync(new TableDefinition("t", "t", Scene.Folder));
+            Assert.Equal((format, 11), (proposal.Definition.ValueFormat, proposal.Sampled));
+        });
+
+    [Fact]
+    public Task The_lag_grows_while_the_store_is_down() =>
+        Scene.RunAsync(async scene =>
+        {
+            await scene.CreateAsync();
+            scene.StartWorker();
+            await scene.ProduceAsync(0, 1);
+            await scene.UntilRowsAsync(1);
+            scene.Store.IsDown = true;
+            await scene.ProduceAsync(1, 2);
+            await scene.UntilAsync(static status => status is { LagRecords: 2, Lag.TotalSeconds: > 20, Problem.Cause: TableFailure.Store });
+            scene.Store.IsDown = false;
+            await scene.UntilAsync(static status => status is { Rows: 3, LagRecords: 0, State: TableState.Running });
+        });
+}
