@@ -127,6 +127,22 @@ public sealed class UpkeepTests
         });
 
     [Fact]
+    public Task Full_manifests_leave_the_memory_before_their_commit() =>
+        Scene.RunAsync(async scene =>
+        {
+            LakeTable lake = await FillAsync(scene, 1);
+            ManifestEntry entry = (await scene.FilesAsync())[0];
+            entry.File["file_path"] = new string('x', ManifestWriter.BytesMax / 2);
+            (var draft, int before) = (new SnapshotDraft(lake), Count(scene, ".avro"));
+            for (int i = 0; i < 5; i++)
+                draft.Add(lake.Metadata.Specs[^1], entry);
+            await draft.SpillAsync(default);
+            Assert.Equal(before + 2, Count(scene, ".avro"));
+            await draft.CommitAsync("append", Checkpoint.Of, default);
+            Assert.Equal(6, (await scene.FilesAsync()).Count);
+        });
+
+    [Fact]
     public void A_file_has_a_name_like_those_of_Iceberg_that_only_its_table_recognizes()
     {
         TableMetadata[] tables =

@@ -1,0 +1,146 @@
+using System.Text.Json;
+using Moldau.Schemas.Json;
+using Moldau.Tables.Iceberg;
+
+namespace Moldau.Tables.Decoding;
+
+/// <summary>Finds the shape that holds the values of some parts of a JSON schema, following references and combinations.</summary>
+internal sealed class JsonShapeBuilder(JsonDocuments documents)
+{
+    private const int StepsMax = 100 * Shape.CountMax;
+
+    private static readonly string[] Order = ["boolean", "integer", "number", "string", "array", "object"];
+
+    // The references that lead to the current part.
+    private readonly HashSet<string> open = ["mem://input/#"];
+    private int count;
+    private int steps;
+
+    public JsonShape Build(IEnumerable<JsonPlace> places, int depth)
+    {
+        Shape.Count(ref count);
+        List<(string Type, JsonPlace Place)> found = [];
+        HashSet<string> entered = [];
+        if (!places.All(place => Collect(place, found, entered, 0)))
+            return Any();
+        open.UnionWith(entered);
+        bool hasReals = found.Exists(static each => each.Type == "number");
+        ILookup<string, JsonPlace> byType = found.ToLookup(
+            each => hasReals && each.Type == "integer" ? "number" : each.Type,
+            each => each.Place
+        );
+        string[] types = [.. Order.Where(byType.Contains)];
+        JsonShape[] members = [.. types.Select(type => TypeShape(type, [.. byType[type]], types.Length > 1 ? depth + 1 : depth))];
+        open.ExceptWith(entered);
+        foreach (JsonShape member in members)
+            member.Name = member.TypeName;
+        return members switch
+        {
+            [] => new(TypeKind.String) { IsAny = true, IsNull = found.Count > 0 },
+            [var only] => only,
+            _ when members.Any(static member => member.IsAny) => Any(),
+            _ => new(TypeKind.Struct, members) { IsUnion = true },
+        };
+    }
+
+    private static JsonShape Any() => new(TypeKind.String) { IsAny = true };
+
+    private static JsonElement Keyword(JsonPlace place, string name) =>
+        place.Schema.ValueKind == JsonValueKind.Object && place.Schema.TryGetProperty(name, out JsonElement value) ? value : default;
+
+    private static JsonElement[] ItemsOf(JsonElement value) =>
+        value.ValueKind switch
+        {
+            JsonValueKind.Undefined => [],
+            JsonValueKind.Array => [.. value.EnumerateArray()],
+            _ => [value],
+        };
+
+    private static bool Has(JsonPlace place, string name) => Keyword(place, name).ValueKind != JsonValueKind.Undefined;
+
+    private static IEnumerable<string> TypesOf(JsonPlace place) =>
+        Has(place, "type") ? ItemsOf(Keyword(place, "type")).Select(static type => type.ToString())
+        : Has(place, "const") ? [TypeOf(Keyword(place, "const"))]
+        : Has(place, "enum") ? ItemsOf(Keyword(place, "enum")).Select(TypeOf).Distinct()
+        : Has(place, "properties") ? ["object"]
+        : Has(place, "items") ? ["array"]
+        : [];
+
+    private static string TypeOf(JsonElement value) =>
+        value.ValueKind switch
+        {
+            JsonValueKind.True or JsonValueKind.False => "boolean",
+            JsonValueKind.Number when value.TryGetInt64(out _) => "integer",
+            var other => other.ToString().ToLowerInvariant(),
+        };
+
+    // Returns false if a value may have any type, or contains itself.
+    private bool Collect(JsonPlace place, List<(string, JsonPlace)> found, HashSet<string> entered, int level)
+    {
+        if (++steps > StepsMax || level > Shape.DepthMax)
+            return false;
+        int before = found.Count;
+        found.AddRange(TypesOf(place).Select(type => (type, place)));
+        if (Keyword(place, "$ref") is { ValueKind: JsonValueKind.String } reference)
+        {
+            JsonPlace target = documents.Find(place, reference.GetString()!, out string name);
+            if (open.Contains(name))
+                return false;
+            entered.Add(name);
+            if (!Collect(target, found, entered, level + 1) && found.Count == before)
+                return false;
+        }
+        foreach (JsonElement part in ItemsOf(Keyword(place, "allOf")))
+            Collect(documents.Enter(place, part), found, entered, level + 1);
+        bool isTyped = found.Count > before;
+        foreach (JsonElement part in ItemsOf(Keyword(place, "anyOf")).Concat(ItemsOf(Keyword(place, "oneOf"))))
+        {
+            if (!Collect(documents.Enter(place, part), found, entered, level + 1) && !isTyped)
+                return false;
+        }
+        return found.Count > before;
+    }
+
+    private JsonShape TypeShape(string type, JsonPlace[] places, int depth) =>
+        type switch
+        {
+            "boolean" => new(TypeKind.Boolean),
+            "integer" => new(TypeKind.Long),
+            "number" => new(TypeKind.Double),
+            "string" when places.All(static place => Keyword(place, "format").ToString() == "date-time") => new(TypeKind.TimestampTz),
+            "string" when places.All(static place => Keyword(place, "format").ToString() == "date") => new(TypeKind.Date),
+            "string" => new(TypeKind.String),
+            _ when depth >= Shape.DepthMax => Any(),
+            "array" => new(TypeKind.List, places.Any(static place => Has(place, "prefixItems")) ? Any() : PartOf(places, "items", depth)),
+            _ => ObjectOf(places, depth),
+        };
+
+    private JsonShape PartOf(JsonPlace[] places, string keyword, int depth) =>
+        Build(places.Where(place => Has(place, keyword)).Select(place => documents.Enter(place, Keyword(place, keyword))), depth + 1);
+
+    private JsonShape ObjectOf(JsonPlace[] places, int depth)
+    {
+        JsonShape[] fields =
+        [
+            .. places
+                .Where(static place => Keyword(place, "properties").ValueKind == JsonValueKind.Object)
+                .SelectMany(place =>
+                    Keyword(place, "properties").EnumerateObject().Select(p => (p.Name, Place: documents.Enter(place, p.Value)))
+                )
+                .GroupBy(static property => property.Name, static property => property.Place)
+                .Select(same =>
+                {
+                    JsonShape shape = Build(same, depth + 1);
+                    shape.Name = same.Key;
+                    return shape;
+                }),
+        ];
+        bool hasPatterns = places.Any(static place => Has(place, "patternProperties"));
+        bool isClosed = !hasPatterns && places.All(static place => Keyword(place, "additionalProperties").ValueKind == JsonValueKind.False);
+        if (fields.Length > 0 || isClosed)
+            return new(TypeKind.Struct, fields) { IsClosed = isClosed };
+        return !hasPatterns && places.Any(static place => Keyword(place, "additionalProperties").ValueKind == JsonValueKind.Object)
+            ? new(TypeKind.Map, new(TypeKind.String), PartOf(places, "additionalProperties", depth))
+            : Any();
+    }
+}
