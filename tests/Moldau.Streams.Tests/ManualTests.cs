@@ -1,3 +1,4 @@
+using Microsoft.Extensions.DependencyInjection;
 using Moldau.Client.Serialization;
 using Moldau.Streams.Testing;
 
@@ -25,7 +26,7 @@ public sealed class ManualTests
 
         sales
             .GroupBy(sale => sale.Region, name: "by-region")
-            .Window(Windows.Tumbling(TimeSpan.FromMinutes(5), grace: TimeSpan.FromSeconds(30)))
+            .Window(Windowing.Tumbling(TimeSpan.FromMinutes(5), grace: TimeSpan.FromSeconds(30)))
             .Aggregate("revenue", 0m, (sum, sale) => sum + sale.Total)
             .WhenClosed(idle: TimeSpan.FromMinutes(1))
             .To("revenue");
@@ -33,7 +34,8 @@ public sealed class ManualTests
 
         // <driver>
         var noon = new DateTimeOffset(2026, 5, 4, 12, 0, 0, TimeSpan.Zero);
-        var driver = new TopologyDriver(app.Build(), new() { Partitions = 3, Services = new FraudCheck() });
+        var services = new ServiceCollection().AddSingleton<IFraudCheck, FraudCheck>().BuildServiceProvider();
+        var driver = new TopologyDriver(app.Build(), new() { Partitions = 3, Services = services });
         await driver.WriteAsync("customers", "ada", new Customer("north"));
         await driver.WriteAsync("orders", "1", new Order("ada", 30, noon));
         await driver.RestartAsync();
@@ -115,7 +117,8 @@ public sealed class ManualTests
             .SelectAsync(async (Sale sale, IFraudCheck fraud, CancellationToken stop) => await fraud.ScoreAsync(sale, stop), parallel: 32)
             .To("scores");
         // </async>
-        var driver = new TopologyDriver(app.Build(), new() { Services = new FraudCheck() });
+        var services = new ServiceCollection().AddSingleton<IFraudCheck, FraudCheck>().BuildServiceProvider();
+        var driver = new TopologyDriver(app.Build(), new() { Services = services });
         await driver.WriteAsync("sales", "a", new Sale(2000, "north"));
         Assert.Equal(["a Score { Risk = 1 }"], await driver.TakeAsync<Score>("scores"));
     }
@@ -180,7 +183,7 @@ public sealed class ManualTests
         // <tumbling>
         var minutes = app.Stream<string, string>("clicks")
             .GroupByKey()
-            .Window(Windows.Tumbling(TimeSpan.FromMinutes(1), grace: TimeSpan.FromSeconds(10)));
+            .Window(Windowing.Tumbling(TimeSpan.FromMinutes(1), grace: TimeSpan.FromSeconds(10)));
         var counts = minutes.Count("per-minute");
         counts.ToStream().To("running-counts");
         counts.WhenClosed().To("final-counts");
@@ -197,7 +200,7 @@ public sealed class ManualTests
     public async Task Hopping_windows_overlap_and_stay_for_queries()
     {
         // <hopping>
-        var windows = Windows.Hopping(TimeSpan.FromMinutes(10), advance: TimeSpan.FromMinutes(5), grace: TimeSpan.Zero);
+        var windows = Windowing.Hopping(TimeSpan.FromMinutes(10), advance: TimeSpan.FromMinutes(5), grace: TimeSpan.Zero);
         app.Stream<string, string>("clicks").GroupByKey().Window(windows.KeepFor(TimeSpan.FromDays(1))).Count("recent");
         // </hopping>
         TopologyDriver driver = await RunAsync("clicks a x 400", "clicks a x 700", "clicks b x 80000");
@@ -215,7 +218,7 @@ public sealed class ManualTests
         // <sliding>
         app.Stream<string, string>("failed-logins")
             .GroupByKey()
-            .Window(Windows.Sliding(TimeSpan.FromSeconds(10), grace: TimeSpan.Zero))
+            .Window(Windowing.Sliding(TimeSpan.FromSeconds(10), grace: TimeSpan.Zero))
             .Count("attempts")
             .WhenClosed()
             .Where(count => count >= 3)
@@ -236,7 +239,7 @@ public sealed class ManualTests
         // <sessions>
         app.Stream<string, string>("pages")
             .GroupByKey()
-            .Window(Windows.Session(gap: TimeSpan.FromSeconds(30), grace: TimeSpan.FromMinutes(1)))
+            .Window(Windowing.Session(gap: TimeSpan.FromSeconds(30), grace: TimeSpan.FromMinutes(1)))
             .Aggregate("visits", "", add: (path, page) => path + page, merge: (first, second) => first + second)
             .WhenClosed()
             .To("visits");
@@ -321,8 +324,8 @@ public sealed class ManualTests
         // <stream-join>
         var orders = app.Stream<string, string>("orders");
         var payments = app.Stream<string, string>("payments");
-        var close = Windows.Within(TimeSpan.FromSeconds(10), grace: TimeSpan.Zero);
-        var withinAnHour = Windows.Between(before: TimeSpan.Zero, after: TimeSpan.FromHours(1), grace: TimeSpan.FromMinutes(1));
+        var close = Windowing.Within(TimeSpan.FromSeconds(10), grace: TimeSpan.Zero);
+        var withinAnHour = Windowing.Between(before: TimeSpan.Zero, after: TimeSpan.FromHours(1), grace: TimeSpan.FromMinutes(1));
         orders.Join(payments, close, (order, payment) => $"{order}+{payment}", name: "quick").To("paid-at-once");
         orders
             .LeftJoin(payments, withinAnHour, (order, payment) => payment ?? "unpaid", name: "due", idle: TimeSpan.FromMinutes(5))
