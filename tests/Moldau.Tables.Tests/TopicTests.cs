@@ -222,4 +222,23 @@ public sealed class TopicTests
                     Assert.Equal(file.Partition.Number, (long)row["_kafka_timestamp"]! / 3_600_000_000);
             }
         });
+
+    [Fact]
+    public Task A_leader_that_is_older_than_the_table_does_not_move_it_back() =>
+        Scene.RunAsync(async scene =>
+        {
+            await scene.CreateAsync();
+            SimulatedService worker = scene.StartWorker();
+            await scene.ProduceAsync(0, 2);
+            await scene.UntilRowsAsync(2);
+            worker.Kill();
+            // What a worker has committed that has read from a later leader.
+            LakeTable lake = await scene.OpenAsync();
+            await new SnapshotDraft(lake).CommitAsync("append", static table => Checkpoint.Of(table) with { Offsets = [5] }, default);
+            scene.StartWorker();
+            Assert.Equal(TableFailure.Topic, (await scene.UntilFailingAsync()).Cause);
+            await scene.ProduceAsync(2, 4);
+            Assert.Empty((await scene.UntilRowsAsync(3)).Gaps);
+            await scene.AssertNumbersAsync(0, 1, 5);
+        });
 }

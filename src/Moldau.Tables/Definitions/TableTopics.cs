@@ -129,13 +129,24 @@ internal sealed class TableTopics(KafkaClient client)
         IsolationLevel isolation,
         CancellationToken cancellation
     ) =>
-        (await client.Admin.Partitions.ListOffsetsAsync(partitions, spec, isolation, cancellation)).ToDictionary(
-            static listed => listed.Partition,
-            static listed =>
-                listed.Error == ErrorCode.None
-                    ? listed.Offset
-                    : throw new KafkaException(listed.Error, $"cannot list the offsets of {listed.Partition}: {listed.Error}")
+        (await ListAsync(partitions, spec, isolation, cancellation)).ToDictionary(
+            static each => each.Partition,
+            static each => each.Offset
         );
+
+    /// <summary>Returns an offset of each partition with its leader epoch.</summary>
+    public async Task<IReadOnlyList<ListedOffset>> ListAsync(
+        IEnumerable<TopicPartition> partitions,
+        OffsetSpec spec,
+        IsolationLevel isolation,
+        CancellationToken cancellation
+    )
+    {
+        IReadOnlyList<ListedOffset> all = await client.Admin.Partitions.ListOffsetsAsync(partitions, spec, isolation, cancellation);
+        return all.FirstOrDefault(static each => each.Error != ErrorCode.None) is { } failed
+            ? throw new KafkaException(failed.Error, $"cannot list the offsets of {failed.Partition}: {failed.Error}")
+            : all;
+    }
 
     private async Task ReadAsync(string topic, int[] numbers, Action<ConsumedRecord> read, CancellationToken cancellation)
     {

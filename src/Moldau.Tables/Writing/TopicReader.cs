@@ -65,8 +65,8 @@ internal sealed class TopicReader(WorkerContext context, Checkpoint start) : IAs
         {
             (int number, long first) = (partition.Partition, starts[partition]);
             StartSum += offsets[number] == Checkpoint.Unknown ? first : 0;
-            long wanted = offsets[number] == Checkpoint.Unknown ? first : offsets[number];
-            long next = Math.Max(first, Math.Min(wanted, stable[partition]));
+            long wanted = offsets[number] = offsets[number] == Checkpoint.Unknown ? first : offsets[number];
+            long next = Math.Max(first, stable[partition] >= wanted ? wanted : await FindEndAsync(partition, cancellation));
             if (epochs[number] >= 0 && metadata.LeaderEpoch > epochs[number])
                 next = await search.FindAsync(partition, first, next, epochs[number], cancellation);
             if (next != wanted)
@@ -127,6 +127,23 @@ internal sealed class TopicReader(WorkerContext context, Checkpoint start) : IAs
 
     private IEnumerable<PartitionMetadata> Unread(TopicMetadata topic) =>
         topic.Partitions.Where(each => each.LeaderId >= 0 && !ends.ContainsKey(new TopicPartition(topic.Name, each.Number)));
+
+    // Returns the table's offset, or the end of a log that has lost it. Only an election truncates a log, so a leader with no later epoch
+    // than the table's last record is one that does not know yet that it was replaced. Its last stable offset proves nothing either.
+    private async Task<long> FindEndAsync(TopicPartition partition, CancellationToken cancellation)
+    {
+        (long wanted, long epoch) = (offsets[partition.Partition], epochs[partition.Partition]);
+        ListedOffset end = (await context.Topics.ListAsync([partition], OffsetSpec.Latest, IsolationLevel.ReadUncommitted, cancellation))[
+            0
+        ];
+        return end.Offset >= wanted || end.LeaderEpoch > epoch || end.LeaderEpoch < 0
+            ? Math.Min(wanted, end.Offset)
+            : throw new TableException(
+                TableFailure.Topic,
+                $"the leader of {partition} ends at offset {end.Offset} in epoch {end.LeaderEpoch}, and the table has the offsets before "
+                    + $"{wanted} from epoch {epoch}: the table waits for a later leader"
+            );
+    }
 
     // A new table begins with the oldest records that exist. Later partitions and topics begin at zero.
     private List<TableGap> Adopt(TopicMetadata topic)
