@@ -219,6 +219,38 @@ public sealed class CommitTests
             await scene.UntilRowsAsync(1);
         });
 
+    [Fact]
+    public Task The_errors_of_a_dropped_table_hide_no_record_of_its_successor() =>
+        Scene.RunAsync(async scene =>
+        {
+            await scene.CreateAsync(Scene.Definition with { ValueSchema = """{"properties":{"n":{"type":"string"}}}""" });
+            scene.StartWorker();
+            await scene.ProduceAsync(0, 3);
+            await scene.UntilRowsAsync(0, 3);
+            await scene.Admin.DeleteAsync("t");
+            await scene.PassAsync(3);
+            await scene.Store.Inner.DeleteAsync(
+                [.. scene.Store.Memory.Keys.Where(static key => key.StartsWith("t/", StringComparison.Ordinal))],
+                default
+            );
+            await scene.CreateAsync(partitions: 0);
+            await scene.UntilRowsAsync(3);
+            await scene.AssertNumbersAsync(0, 1, 2);
+        });
+
+    [Fact]
+    public Task The_offsets_of_errors_are_not_repeated_in_each_snapshot() =>
+        Scene.RunAsync(async scene =>
+        {
+            await scene.CreateAsync();
+            await scene.ProduceAsync(Enumerable.Range(0, 400).Select(static n => Scene.RecordOf("k", n % 2 == 0 ? "bad" : "{}")));
+            scene.StartWorker();
+            await scene.UntilRowsAsync(200, 200);
+            TableMetadata errors = (await scene.OpenAsync(errors: true)).Metadata;
+            Assert.Equal(200, Checkpoint.Of(errors).Ranges.Count);
+            Assert.InRange(errors.Current!.Summary[Checkpoint.Key].Length, 1, 500);
+        });
+
     private static HttpResponseMessage Lose(Func<HttpResponseMessage> execute)
     {
         execute().Dispose();

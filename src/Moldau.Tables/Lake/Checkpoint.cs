@@ -37,7 +37,10 @@ internal sealed record Checkpoint(string Topic, TableMode Mode)
     /// <summary>Gets the leader epoch of the last record of each partition; -1 if there was none.</summary>
     public long[] Epochs { get; init; } = [];
 
-    /// <summary>Gets, in a table of errors, the records that it has beyond the offsets.</summary>
+    /// <summary>Gets, in a table of errors, the UUID of the table whose offsets it has.</summary>
+    public string? RowTable { get; init; }
+
+    /// <summary>Gets, in a table of errors, the records that it has beyond the offsets. They are many, so only the property has them.</summary>
     public IReadOnlyList<OffsetRange> Ranges { get; init; } = [];
 
     public long Rows { get; init; }
@@ -59,9 +62,10 @@ internal sealed record Checkpoint(string Topic, TableMode Mode)
                 $"the table at {table.Location} was not made from a topic: choose another destination"
             );
         Snapshot[] ancestry = [.. table.Ancestry(table.Current?.Id)];
+        long sequence = table.Property(SequenceKey, 0);
         if (Array.Find(ancestry, static snapshot => snapshot.Summary.ContainsKey(Key)) is { } own)
-            return Parse(own.Summary[Key]);
-        return table.Property(SequenceKey, 0) is var sequence && (sequence == 0 || ancestry.LastOrDefault()?.Sequence > sequence)
+            return Parse(own.Sequence == sequence ? latest : own.Summary[Key]);
+        return sequence == 0 || ancestry.LastOrDefault()?.Sequence > sequence
             ? Parse(latest)
             : throw new TableException(
                 TableFailure.Table,
@@ -87,6 +91,7 @@ internal sealed record Checkpoint(string Topic, TableMode Mode)
             ["generation"] = Generation,
             ["offsets"] = ToJson(Offsets),
             ["epochs"] = ToJson(Epochs),
+            ["rowTable"] = RowTable,
             ["ranges"] = ToJson(Ranges.SelectMany(static range => new[] { range.Partition, range.From, range.To })),
             ["rows"] = Rows,
             ["errorRows"] = ErrorRows,
@@ -110,6 +115,7 @@ internal sealed record Checkpoint(string Topic, TableMode Mode)
             Generation = json.Number("generation"),
             Offsets = offsets,
             Epochs = epochs,
+            RowTable = json.FindText("rowTable"),
             Ranges = [.. ranges.Chunk(3).Select(static range => new OffsetRange((int)range[0], range[1], range[2]))],
             Rows = json.Number("rows"),
             ErrorRows = json.Number("errorRows"),

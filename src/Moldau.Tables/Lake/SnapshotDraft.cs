@@ -90,7 +90,8 @@ internal sealed class SnapshotDraft(LakeTable lake)
             throw new SupersededException("another writer has replaced the same manifests");
         manifests = [.. written, .. manifests.Where(static manifest => manifest.LiveFiles > 0)];
         Dictionary<string, string> summary = Summarize(operation, manifests);
-        Properties[Checkpoint.Key] = summary[Checkpoint.Key] = checkpoint.ToText();
+        summary[Checkpoint.Key] = (checkpoint with { Ranges = [] }).ToText();
+        Properties[Checkpoint.Key] = checkpoint.ToText();
         Properties[Checkpoint.SequenceKey] = (table.LastSequence + 1).ToString();
         string key = NewManifestKey();
         long now = Math.Max(lake.Context.Now.ToUnixTimeMilliseconds(), table.Current?.TimeMs ?? 0);

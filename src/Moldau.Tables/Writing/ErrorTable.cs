@@ -52,10 +52,11 @@ internal sealed class ErrorTable
         return errors;
     }
 
-    /// <summary>Takes over what the table has, unless its offsets are those of a log that is gone.</summary>
-    public void Align(Checkpoint rows)
+    /// <summary>Takes over what the table has, unless its offsets are those of a log or of a table that is gone.</summary>
+    /// <param name="rows">The writer of the other table.</param>
+    public void Align(TableWriter rows)
     {
-        Checkpoint? own = writer?.Committed is { } last && (last.TopicId, last.Generation) == (topicId, rows.Generation) ? last : null;
+        Checkpoint? own = writer?.Committed is { } last && Adopt(last, rows) == last ? last : null;
         offsets = own?.Offsets ?? [];
         ahead = (own?.Ranges ?? [])
             .GroupBy(static range => range.Partition)
@@ -98,18 +99,16 @@ internal sealed class ErrorTable
     }
 
     /// <summary>Commits the records that were added.</summary>
-    /// <param name="rows">The checkpoint that the other table has.</param>
-    public async Task CommitAsync(Checkpoint rows, CancellationToken cancellation)
+    /// <param name="rows">The writer of the other table.</param>
+    public async Task CommitAsync(TableWriter rows, CancellationToken cancellation)
     {
         if (pending == 0)
             return;
-        long[] floor = new long[Math.Max(offsets.Length, rows.Offsets.Length)];
+        long[] floor = new long[Math.Max(offsets.Length, rows.Committed.Offsets.Length)];
         for (int i = 0; i < floor.Length; i++)
-            floor[i] = Math.Max(offsets.ElementAtOrDefault(i), rows.Offsets.ElementAtOrDefault(i));
-        Checkpoint next = writer!.Committed with
+            floor[i] = Math.Max(offsets.ElementAtOrDefault(i), rows.Committed.Offsets.ElementAtOrDefault(i));
+        Checkpoint next = Adopt(writer!.Committed, rows) with
         {
-            TopicId = topicId,
-            Generation = rows.Generation,
             Offsets = floor,
             Epochs = [.. floor.Select(static _ => -1L)],
             Ranges =
@@ -127,6 +126,14 @@ internal sealed class ErrorTable
         added.Clear();
         Align(rows);
     }
+
+    private Checkpoint Adopt(Checkpoint own, TableWriter rows) =>
+        own with
+        {
+            TopicId = topicId,
+            RowTable = rows.Lake.Metadata.Uuid,
+            Generation = rows.Committed.Generation,
+        };
 
     private async Task OpenAsync(bool creates, CancellationToken cancellation)
     {

@@ -88,7 +88,7 @@ internal sealed class TableRun
         {
             throw new TableException(TableFailure.Table, $"the schema does not fit the table at {definition.Destination}: {e.Message}");
         }
-        errors.Align(writer.Committed);
+        errors.Align(writer);
         progress.Show(writer.Committed, writer.Lake.Metadata);
         await CheckAsync(cancellation);
         context.Logger.TableOpened(definition.Name, writer.Lake.Metadata.Location);
@@ -195,7 +195,7 @@ internal sealed class TableRun
             return;
         await topic.DescribeAsync(cancellation);
         (Checkpoint before, (long rows, long errorRows)) = (writer.Committed, router.Pending);
-        await errors.CommitAsync(before, cancellation);
+        await errors.CommitAsync(writer, cancellation);
         await writer.CommitAsync(
             reader.Mark(before).With(gaps) with
             {
@@ -205,7 +205,7 @@ internal sealed class TableRun
             cancellation
         );
         router.Pending = default;
-        errors.Align(writer.Committed);
+        errors.Align(writer);
         progress.Show(writer.Committed, writer.Lake.Metadata);
         foreach (TableGap gap in gaps)
             context.Logger.GapFound(definition.Name, gap);
