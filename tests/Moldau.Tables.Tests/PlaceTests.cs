@@ -96,4 +96,21 @@ public sealed class PlaceTests
         Assert.Single(Directory.GetFiles(Path.Join(lake, "plain", "data")));
         root.Delete(recursive: true);
     }
+
+    [Theory]
+    [InlineData("hdfs://namenode:8020/lake/t/metadata/a", "metadata/a")]
+    [InlineData("hdfs:///lake/t/metadata/a", "metadata/a")]
+    [InlineData("hdfs:/lake/t/metadata/a", "metadata/a")]
+    [InlineData("/lake/t/metadata/a", "metadata/a")]
+    [InlineData("/lake/t/../u/metadata/a", null)]
+    [InlineData("hdfs://namenode/lake/u/metadata/a", null)]
+    [InlineData("file:/lake/t/metadata/a", null)]
+    public Task Another_writer_may_spell_the_folder_on_HDFS_otherwise(string path, string? key) =>
+        Scene.RunAsync(scene =>
+        {
+            var options = new TableWorkerOptions { Name = "w", AllowedPlaces = ["hdfs://namenode/lake?endpoint=http://127.0.0.1:1"] };
+            using var context = new WorkerContext(scene.Kafka.Client, options);
+            Assert.Equal(key, new TableFolder(context, Location.ParseDestination("hdfs://namenode/lake/t")).FindKey(path));
+            return Task.CompletedTask;
+        });
 }

@@ -29,7 +29,19 @@ internal sealed class TableFolder
     public string PathOf(string key) => $"{Location}/{key}";
 
     /// <summary>Returns the key of a path in the metadata; null if the file is not in this folder.</summary>
-    public string? FindKey(string path) => Location.KeyOf(Location.Find(path));
+    /// <remarks>
+    /// Spark's Hadoop catalog names manifests as its warehouse is spelled, which on HDFS may be with or without a port, NameNode or scheme.
+    /// </remarks>
+    public string? FindKey(string path)
+    {
+        string? absolute = (Location.Scheme, path.Split('/')) switch
+        {
+            ("hdfs", ["hdfs:", "", _, .. var parts]) => string.Join('/', parts),
+            ("hdfs", ["hdfs:" or "", .. var parts]) => string.Join('/', parts),
+            _ => null,
+        };
+        return Location.KeyOf(Location.Find(absolute is null ? path : $"hdfs://{Location.Authority}/{absolute}"));
+    }
 
     /// <exception cref="TableException">The file is not in this folder.</exception>
     public string KeyOf(string path) =>
@@ -67,9 +79,6 @@ internal sealed class TableFolder
         await CheckLinksAsync(key);
         return place.Store.BeginUpload(prefix + key);
     }
-
-    public Task AbortUploadsAsync(string key, CancellationToken cancellation) =>
-        RepeatAsync(key, () => DoneAsync(place.Store.AbortUploadsAsync(prefix + key, cancellation)), cancellation);
 
     public async Task DeleteAsync(IEnumerable<string> keys, CancellationToken cancellation)
     {
