@@ -86,5 +86,27 @@ public sealed class RegistryTests
             Assert.Equal(TypeKind.Long, (await scene.OpenAsync()).Metadata.Schema.Find("n")!.Type.Kind);
         });
 
+    [Fact]
+    public Task Bytes_that_look_like_a_global_id_do_not_stop_a_table_whose_registry_has_none() =>
+        Scene.RunAsync(async scene =>
+        {
+            await scene.CreateAsync(Registered);
+            scene.Registry.Failure = HttpStatusCode.NotFound;
+            await scene.ProduceAsync(Of([1, .. new byte[20]]));
+            scene.StartWorker();
+            await scene.UntilRowsAsync(0, 1);
+        });
+
+    [Fact]
+    public Task Small_numbers_as_keys_are_not_taken_for_ids_of_schemas() =>
+        Scene.RunAsync(async scene =>
+        {
+            await scene.Kafka.CreateTopicAsync("t");
+            await scene.ProduceAsync(
+                Enumerable.Range(1, 20).Select(static n => Of("{}"u8.ToArray()) with { Key = (byte[])[.. new byte[7], (byte)n] })
+            );
+            Assert.Equal(ColumnFormat.Bytes, (await scene.Admin.ProposeAsync(Registered)).Definition.KeyFormat);
+        });
+
     private static ProducerRecord Of(byte[] value) => new("t", value);
 }

@@ -56,8 +56,10 @@ internal readonly record struct SchemaId(int Number, Guid Global)
 
     private static SchemaId? Read(ref ReadOnlySpan<byte> data)
     {
+        // Registries count from 1, and five zeros begin any small number of eight bytes.
         SchemaId? id =
-            data is [0, < 0x80, _, _, _, ..] ? new SchemaId(BinaryPrimitives.ReadInt32BigEndian(data[1..]), default)
+            data is [0, < 0x80, _, _, _, ..] and not [0, 0, 0, 0, 0, ..]
+                ? new SchemaId(BinaryPrimitives.ReadInt32BigEndian(data[1..]), default)
             : data is [1, ..] && data.Length >= 17 ? new SchemaId(-1, new Guid(data[1..17], bigEndian: true))
             : null;
         if (id is not null)

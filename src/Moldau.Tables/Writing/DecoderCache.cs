@@ -63,11 +63,16 @@ internal sealed class DecoderCache(TableDefinition definition, bool isKey, Schem
         if (schemas.Count >= EntriesMax)
             schemas.Clear();
         SchemaId id = SchemaId.Find(record, isKey, out _)!.Value;
+        // Any bytes after a 1 look like a global id, for which older registries have no path. Serializers write such ids into headers.
+        bool isDoubtful = id.Number < 0 && !SchemaId.HeaderOf(record, isKey).HasValue;
         try
         {
             schemas[id] = ((await id.FetchAsync(registry!, cancellation)).Schema, null);
         }
-        catch (Exception e) when (e is SchemaException or SchemaRegistryException { IsServiceFailure: false })
+        catch (Exception e)
+            when (e is SchemaException or SchemaRegistryException { IsServiceFailure: false }
+                || (isDoubtful && e is SchemaRegistryException { Status: 404 })
+            )
         {
             schemas[id] = (null, $"the schema {id} cannot be had: {e.Message}");
         }
