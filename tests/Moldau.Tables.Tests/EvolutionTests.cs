@@ -85,4 +85,34 @@ public sealed class EvolutionTests
             table.Rows()
         );
     }
+
+    [Theory]
+    [InlineData("int32", "08 01", "bool", "08 01", "{'f':1}", "{'f_boolean':true}")]
+    [InlineData("int32", "08 01", "E", "08 01", "{'f':1}", "{'f_string':'B'}")]
+    [InlineData("E", "08 01", "int64", "08 01", "{'f':'B'}", "{'f_long':1}")]
+    [InlineData("string", "0A 01 61", "repeated string", "0A 01 61", "{'f':'a'}", "{'f_list':['a']}")]
+    [InlineData("repeated string", "0A 01 61", "string", "0A 01 61", "{'f':['a']}", "{'f_string':'a'}")]
+    public void A_compatible_change_of_Protobuf_gets_a_second_column(
+        string oldType,
+        string oldValue,
+        string newType,
+        string newValue,
+        string oldRow,
+        string newRow
+    )
+    {
+        Assert.Equal([oldRow, newRow], new MemoryTable().AddProto(Of(oldType), oldValue).AddProto(Of(newType), newValue).Rows());
+
+        static string Of(string type) => $"syntax = 'proto3'; message M {{ {type} f = 1; }} enum E {{ A = 0; B = 1; }}";
+    }
+
+    [Fact]
+    public void A_property_may_lose_its_type_and_an_object_may_get_properties() =>
+        Assert.Equal(
+            ["{'a':1,'b':'{}'}", "{'a_string':'true','b_struct':{'c':2}}"],
+            new MemoryTable()
+                .AddJson("{'properties':{'a':{'type':'integer'},'b':{'type':'object'}}}", "{'a':1,'b':{}}")
+                .AddJson("{'properties':{'a':{},'b':{'properties':{'c':{'type':'integer'}}}}}", "{'a':true,'b':{'c':2}}")
+                .Rows()
+        );
 }

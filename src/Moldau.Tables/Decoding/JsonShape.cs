@@ -29,6 +29,9 @@ internal sealed class JsonShape(TypeKind kind, params JsonShape[] parts) : Shape
         return new Builder(documents).Build([documents.Root], 0);
     }
 
+    // What has no type, or no properties, is a column of text.
+    public override bool IsCompatibleWith(IcebergType type) => IsAny || (type.Kind == TypeKind.String && Kind >= TypeKind.Struct);
+
     private static JsonShape Any() => new(TypeKind.String) { IsAny = true };
 
     private static JsonElement Keyword(JsonPlace place, string name) =>

@@ -76,6 +76,13 @@ internal sealed class ProtoShape(ProtoShape.Reading how, TypeKind kind, params P
             0
         );
 
+    // Integers, booleans and enums are all varints, and a text or message is encoded as a list of one.
+    public override bool IsCompatibleWith(IcebergType type) =>
+        how == Reading.Repeated ? Parts[0].Wire == ProtoWireType.Bytes
+        : type.Kind == TypeKind.List ? Wire == ProtoWireType.Bytes
+        : Wire == ProtoWireType.Varint
+            && type.Kind is TypeKind.Boolean or TypeKind.Int or TypeKind.Long or TypeKind.Decimal or TypeKind.String;
+
     private static ProtoShape ScalarOf(string type) =>
         type switch
         {

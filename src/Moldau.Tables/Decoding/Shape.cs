@@ -40,6 +40,9 @@ internal class Shape(TypeKind kind, params Shape[] children)
 
     public string TypeName => IsUnion ? "union" : IcebergType.NameOf(kind);
 
+    /// <summary>Returns whether only this language calls a change between the shape and a type of another kind compatible.</summary>
+    public virtual bool IsCompatibleWith(IcebergType type) => false;
+
     /// <summary>Counts a shape. A few named types that use each other twice would expand to millions.</summary>
     public static void Count(ref int count)
     {

@@ -100,6 +100,7 @@ internal sealed class SchemaEvolution(IcebergType schema, int lastId, IReadOnlyC
             (TypeKind.Binary, TypeKind.Decimal) or (TypeKind.Decimal, TypeKind.Binary) => Fit.Beside,
             // A type has become a union, or a union one of its types.
             _ when shape.IsUnion || (type.Kind == TypeKind.Struct && type.Find(shape.TypeName) is not null) => Fit.Beside,
+            _ when shape.IsCompatibleWith(type) => Fit.Beside,
             _ => Fit.No,
         };
 
