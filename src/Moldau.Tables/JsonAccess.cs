@@ -14,11 +14,12 @@ internal static class JsonAccess
     {
         try
         {
+            CheckTexts(json);
             return JsonNode.Parse(json, null, new JsonDocumentOptions { MaxDepth = DepthMax, AllowDuplicateProperties = false })
                     as JsonObject
                 ?? throw new InvalidDataException("expected a JSON object");
         }
-        catch (JsonException e)
+        catch (Exception e) when (e is JsonException or InvalidOperationException)
         {
             throw new InvalidDataException($"expected JSON: {e.Message}");
         }
@@ -63,6 +64,18 @@ internal static class JsonAccess
         (Member(node, name) as JsonArray)?.OfType<JsonObject>() ?? [];
 
     public static JsonNode? Member(this JsonNode? node, string name) => (node as JsonObject)?[name];
+
+    // A node decodes its text only when it is read, and would throw there.
+    private static void CheckTexts(ReadOnlySpan<byte> json)
+    {
+        if (!System.Text.Unicode.Utf8.IsValid(json))
+            throw new InvalidDataException("expected JSON in UTF-8");
+        for (var reader = new Utf8JsonReader(json, new JsonReaderOptions { MaxDepth = DepthMax }); reader.Read(); )
+        {
+            if (reader.ValueIsEscaped)
+                _ = reader.GetString();
+        }
+    }
 
     private static InvalidDataException Missing(string name) => new($"'{name}' is missing or invalid");
 }
