@@ -107,4 +107,44 @@ public sealed class RestCatalogTests
         ];
         Assert.All(wrong, static options => Assert.Throws<TableException>(() => new RestClient("c", options, TimeProvider.System)));
     }
+
+    [Fact]
+    public Task A_catalog_that_ignores_a_change_is_reported() =>
+        Scene.RunAsync(async scene =>
+        {
+            string latest = "";
+            scene.Catalog.Intercept = (_, body, execute) =>
+            {
+                if (body.Contains("add-spec", StringComparison.Ordinal))
+                    return new HttpResponseMessage { Content = new StringContent(latest) };
+                using HttpResponseMessage answer = execute();
+                using var reader = new StreamReader(answer.Content.ReadAsStream());
+                return new HttpResponseMessage(answer.StatusCode) { Content = new StringContent(latest = reader.ReadToEnd()) };
+            };
+            await scene.CreateAsync(Scene.Definition with { Destination = "catalog://c/db/t" });
+            scene.StartWorker();
+            Assert.Contains("does not keep", (await scene.UntilFailingAsync()).Message);
+        });
+
+    [Fact]
+    public Task A_commit_keeps_the_retention_of_the_main_branch() =>
+        Scene.RunAsync(async scene =>
+        {
+            const string Retention = "\"min-snapshots-to-keep\":7";
+            bool isKept = false;
+            scene.Catalog.Intercept = (_, body, execute) =>
+            {
+                isKept |= body.Contains(Retention, StringComparison.Ordinal);
+                using HttpResponseMessage answer = execute();
+                using var reader = new StreamReader(answer.Content.ReadAsStream());
+                string json = reader.ReadToEnd().Replace(Retention + ",", "").Replace("\"main\":{", $"\"main\":{{{Retention},");
+                return new HttpResponseMessage(answer.StatusCode) { Content = new StringContent(json) };
+            };
+            await scene.CreateAsync(Scene.Definition with { Destination = "catalog://c/db/t" });
+            scene.StartWorker();
+            await scene.UntilAsync(static status => status.LastCommit is not null);
+            await scene.ProduceAsync(0, 1);
+            await scene.UntilRowsAsync(1);
+            Assert.True(isKept);
+        });
 }

@@ -124,13 +124,10 @@ internal sealed class RestCatalog : ICatalog
         if (change.Snapshot is { } snapshot)
         {
             yield return new() { ["action"] = "add-snapshot", ["snapshot"] = MetadataChange.SnapshotToJson(snapshot, planned.SchemaId) };
-            yield return new()
-            {
-                ["action"] = "set-snapshot-ref",
-                ["ref-name"] = "main",
-                ["type"] = "branch",
-                ["snapshot-id"] = snapshot.Id,
-            };
+            // The update replaces the whole branch, with its retention.
+            JsonObject main = planned.CopyMainBranch();
+            (main["action"], main["ref-name"], main["type"], main["snapshot-id"]) = ("set-snapshot-ref", "main", "branch", snapshot.Id);
+            yield return main;
         }
         // Catalogs on older versions of Iceberg take one snapshot in an update.
         foreach (long expired in change.Expired)

@@ -81,6 +81,9 @@ internal sealed class TableMetadata
 
     public JsonObject CopyJson() => json.DeepClone().AsObject();
 
+    /// <summary>Returns the reference of the main branch; an empty one without a snapshot.</summary>
+    public JsonObject CopyMainBranch() => json["refs"].Member("main")?.DeepClone() as JsonObject ?? [];
+
     /// <summary>Returns how long a branch keeps its snapshots and how many at least, if it says so.</summary>
     public IEnumerable<(long Head, long? AgeMs, long? Count)> Branches() =>
         (json["refs"] as JsonObject ?? [])

@@ -12,7 +12,8 @@ namespace Moldau.Tables.Writing;
 /// <summary>Writes batches of rows to the files of one Iceberg table, and commits them if the table is where they begin.</summary>
 internal sealed class TableWriter
 {
-    private const int PutsMax = 8;
+    private const int PutsMax = 8,
+        EvolutionsMax = 5;
 
     private readonly WorkerContext context;
     private readonly RowLayout layout;
@@ -63,10 +64,18 @@ internal sealed class TableWriter
     /// <exception cref="SchemaDataException">They do not fit the table.</exception>
     public async Task EvolveAsync(RecordDecoder? key, RecordDecoder? value, CancellationToken cancellation)
     {
-        TableMetadata table;
+        TableMetadata table = Lake.Metadata;
         // The partitioning may need a column of the new schema.
-        do table = await Lake.CommitAsync(current => context.ComputeAsync(() => PlanEvolution(current, key, value)), cancellation);
-        while (await context.ComputeAsync(() => PlanEvolution(table, key, value)) is not null);
+        for (int left = EvolutionsMax; await context.ComputeAsync(() => PlanEvolution(table, key, value)) is not null; left--)
+        {
+            table =
+                left > 0
+                    ? await Lake.CommitAsync(current => context.ComputeAsync(() => PlanEvolution(current, key, value)), cancellation)
+                    : throw new TableException(
+                        TableFailure.Catalog,
+                        $"the catalog accepts changes of the columns or the partitioning of {table.Location}, but does not keep them"
+                    );
+        }
         if (Batch is not null && table.SchemaId != Batch.Table.SchemaId)
             context.Logger.SchemaChanged(table.Location, table.SchemaId);
         Batch = new RowBatch(table, layout, context.NextId());
