@@ -40,7 +40,7 @@ internal sealed record Checkpoint(string Topic, TableMode Mode)
     /// <summary>Gets, in a table of errors, the UUID of the table whose offsets it has.</summary>
     public string? RowTable { get; init; }
 
-    /// <summary>Gets, in a table of errors, the records that it has beyond the offsets. They are many, so only the property has them.</summary>
+    /// <summary>Gets, in a table of errors, the records that it has beyond the offsets. Only the property keeps them.</summary>
     public IReadOnlyList<OffsetRange> Ranges { get; init; } = [];
 
     public long Rows { get; init; }
