@@ -27,4 +27,7 @@ internal sealed class JsonShape(TypeKind kind, params JsonShape[] parts) : Shape
         JsonDocuments documents = schema.OpenDocuments();
         return new JsonShapeBuilder(documents).Build([documents.Root], 0);
     }
+
+    // What has no type, or no properties, is a column of text.
+    public override bool IsCompatibleWith(IcebergType type) => IsAny || (type.Kind == TypeKind.String && Kind >= TypeKind.Struct);
 }
