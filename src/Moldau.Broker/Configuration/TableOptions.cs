@@ -25,7 +25,7 @@ internal sealed class TableOptions
     private TableOptions(ConfigValues values)
     {
         Values = values;
-        Places = JoinEndpoints(values.Get(TableKeys.Places) ?? []);
+        Places = JoinEndpoints(values.Get(TableKeys.Places) ?? []).ConvertAll(Resolve);
         StoreKeys = values
             .Others.Where(static pair => pair.Key.StartsWith(StorePrefix, StringComparison.Ordinal))
             .ToDictionary(static pair => pair.Key[TableKeys.Prefix.Length..], static pair => pair.Value);
@@ -38,7 +38,7 @@ internal sealed class TableOptions
     /// <summary>Gets the values of <see cref="TableKeys"/>.</summary>
     public ConfigValues Values { get; }
 
-    /// <summary>Gets the folders and URLs below which tables may be written.</summary>
+    /// <summary>Gets the absolute paths and URLs below which tables may be written.</summary>
     public IReadOnlyList<string> Places { get; }
 
     /// <summary>Gets the keys of the stores, without <see cref="TableKeys.Prefix"/>.</summary>
@@ -52,7 +52,7 @@ internal sealed class TableOptions
         name.StartsWith(StorePrefix, StringComparison.Ordinal) || name.StartsWith(TableCatalogKeys.Prefix, StringComparison.Ordinal);
 
     /// <summary>Returns the options; null if no place is allowed.</summary>
-    /// <exception cref="ConfigException">A key of a catalog is unknown or invalid.</exception>
+    /// <exception cref="ConfigException">A place is mistyped, or a key of a catalog is unknown or invalid.</exception>
     public static TableOptions? Find(ConfigValues values) => values.Get(TableKeys.Places) is { Count: > 0 } ? new(values) : null;
 
     /// <summary>Checks the keys, without a request.</summary>
@@ -87,12 +87,27 @@ internal sealed class TableOptions
     }
 
     /// <summary>Returns the error for a place whose store cannot be described or opened. It quotes no part that could hold a secret.</summary>
-    public static ConfigException Refusal(string place, StoreSettingException failure)
+    public static ConfigException Refusal(string place, StoreSettingException failure) =>
+        failure.Key is null ? Refusal(place, failure.Reason) : ConfigException.Secret(TableKeys.Prefix + failure.Key, failure.Reason);
+
+    /// <summary>Returns a URL as it is, and a folder as an absolute path.</summary>
+    /// <exception cref="ConfigException">The place would become a local folder named <c>s3:</c> or <c>~</c>, since missing ones are created.</exception>
+    public static string Resolve(string place) =>
+        place.Split('/', '\\')[0] switch
+        {
+            _ when place.Contains("://", StringComparison.Ordinal) => place,
+            // Hadoop writes file:/path.
+            "file:" => "file://" + place["file:".Length..],
+            // One letter is a drive of Windows.
+            [_, _, .., ':'] scheme => throw Refusal(place, $"a URL has two slashes after {scheme}"),
+            "~" => throw Refusal(place, "only a shell expands ~. Give the whole path"),
+            _ => Path.GetFullPath(place),
+        };
+
+    private static ConfigException Refusal(string place, string reason)
     {
-        if (failure.Key is not null)
-            return ConfigException.Secret(TableKeys.Prefix + failure.Key, failure.Reason);
         string shown = place.Contains('@') ? "…" + place[place.LastIndexOf('@')..] : place;
-        return ConfigException.Secret(TableKeys.Places.Name, $"{shown.Split('?')[0]}: {failure.Reason}");
+        return ConfigException.Secret(TableKeys.Places.Name, $"{shown.Split('?')[0]}: {reason}");
     }
 
     private static bool NeedsPlaces(string name) =>
@@ -104,6 +119,8 @@ internal sealed class TableOptions
         List<string> places = [];
         foreach (string entry in entries)
         {
+            if (entry.Length == 0)
+                throw ConfigException.Secret(TableKeys.Places.Name, "a place is empty. Remove its comma");
             if (
                 places is [.., var last]
                 && last.Contains("endpoint=", StringComparison.Ordinal)

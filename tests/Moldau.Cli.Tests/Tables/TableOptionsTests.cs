@@ -15,6 +15,9 @@ public sealed class TableOptionsTests
     [InlineData("did you mean moldau.tables.places", "moldau.tables.place=/lake")]
     [InlineData("moldau.tables.places: …@bucket/lake: ", "moldau.tables.places=/lake,s3://user:SECRET@bucket/lake")]
     [InlineData("moldau.tables.places: s3://bucket: its query", "moldau.tables.places=s3://bucket?key=SECRET")]
+    [InlineData("s3:/bucket: a URL has two slashes", "moldau.tables.places=s3:/bucket?key=SECRET")]
+    [InlineData("~/lake: only a shell expands", "moldau.tables.places=~/lake")]
+    [InlineData("moldau.tables.places", "moldau.tables.places=/one,,/two")]
     [InlineData("did you mean moldau.tables.storage.aws.secret.access.key", Place, "moldau.tables.storage.aws.secret.acess.key=SECRET")]
     [InlineData("moldau.tables.storage.s3.region: ", Place, "moldau.tables.storage.s3.region=no where")]
     [InlineData("moldau.tables.storage.s3.bucket.name: the URLs", Place, "moldau.tables.storage.s3.bucket.name=other")]
@@ -63,6 +66,13 @@ public sealed class TableOptionsTests
             $"{each.Value} {string.Join(' ', each.Synonyms)}".Contains("SECRET", StringComparison.Ordinal)
         );
     }
+
+    [Fact]
+    public void A_relative_folder_and_a_path_of_Hadoop_become_absolute() =>
+        Assert.Equal(
+            [Path.GetFullPath("lake"), "file:///data/lake"],
+            TableOptions.Find(Load("moldau.tables.places=lake,file:/data/lake").Options.Values)!.Places
+        );
 
     [Fact]
     public void A_worker_takes_its_keys_from_the_file_of_a_node_and_names_the_others()

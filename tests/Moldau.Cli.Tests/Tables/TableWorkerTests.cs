@@ -66,7 +66,10 @@ public sealed class TableWorkerTests(MoldauCli cli) : IClassFixture<MoldauCli>
     [InlineData(2, "give --tables PLACE", "table", "worker")]
     [InlineData(2, "--tables: the folder or URL is empty", "table", "worker", "--tables", " ")]
     [InlineData(3, "moldau.tables.places: ftp://host/lake", "table", "worker", "--tables", "ftp://host/lake")]
-    public async Task A_worker_without_a_valid_place_does_not_start(int code, string reason, params string[] arguments)
+    [InlineData(3, "s3:/bucket/lake: a URL has two slashes", "table", "worker", "--tables", "s3:/bucket/lake")]
+    [InlineData(2, "--name: the name is empty", "table", "worker", "--name", " ")]
+    [InlineData(2, "use --log-format json", "table", "worker", "--json")]
+    public async Task A_worker_with_an_invalid_option_does_not_start(int code, string reason, params string[] arguments)
     {
         Finished run = await cli.RunAsync(arguments);
         Assert.Equal(code, run.ExitCode);

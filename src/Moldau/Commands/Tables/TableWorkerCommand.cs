@@ -80,6 +80,11 @@ internal static class TableWorkerCommand
     private static async Task<int> RunAsync(Session session)
     {
         ParseResult parsed = session.Parsed;
+        if (session.Json)
+            throw new UsageException($"a worker has no result for {Session.JsonOption.Name}. For its log, use --log-format json");
+        string name = parsed.GetValue(Name)?.Trim() ?? $"{Dns.GetHostName()}-{Environment.ProcessId}";
+        if (name.Length == 0)
+            throw new UsageException($"{Name.Name}: the name is empty");
         TableOptions options = Load(parsed);
         using var loggers = new LineLogger(
             parsed.GetValue(StartCommand.Level),
@@ -88,7 +93,6 @@ internal static class TableWorkerCommand
             parsed.GetValue(StartCommand.Format)
         );
         using TelemetryExport? telemetry = TelemetryExport.IsWanted ? new TelemetryExport() : null;
-        string name = parsed.GetValue(Name) ?? $"{Dns.GetHostName()}-{Environment.ProcessId}";
         TableService service = await TableService.PrepareAsync(
             options,
             name,

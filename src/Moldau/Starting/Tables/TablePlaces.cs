@@ -12,6 +12,7 @@ internal static class TablePlaces
 {
     /// <summary>Returns the setting that the options <c>--tables</c> stand for.</summary>
     /// <exception cref="UsageException">A place is empty, as from a shell variable that is not set.</exception>
+    /// <exception cref="ConfigException">A place is mistyped.</exception>
     public static KeyValuePair<string, string> SettingOf(IEnumerable<string> places) =>
         new(TableKeys.Places.Name, string.Join(',', places.Select(static place => AsEntry(place.Trim()))));
 
@@ -69,7 +70,7 @@ internal static class TablePlaces
     {
         if (place.Length == 0)
             throw new UsageException("--tables: the folder or URL is empty");
-        string whole = IsUrl(place) ? place : Path.GetFullPath(place);
+        string whole = TableOptions.Resolve(place);
         return whole.Contains(',')
             ? (IsUrl(whole) ? whole : new Uri(whole).AbsoluteUri).Replace(",", "%2C", StringComparison.Ordinal)
             : whole;
