@@ -22,7 +22,7 @@ internal sealed class TableService
     private readonly TimeProvider time;
     private readonly ILoggerFactory loggers;
     private readonly SchemaRegistryOptions? remoteRegistry;
-    private volatile TableWorker? running;
+    private TableWorker? running;
 
     private TableService(TableOptions options, string name, TimeProvider time, ILoggerFactory loggers, SchemaRegistryOptions? registry)
     {
@@ -31,7 +31,7 @@ internal sealed class TableService
     }
 
     /// <summary>Gets the metrics of the tables that the worker owns.</summary>
-    public IEnumerable<MetricFamily> Metrics => new TableMetrics(() => running?.Tables ?? []).Create();
+    public IEnumerable<MetricFamily> Metrics => new TableMetrics(() => Volatile.Read(ref running)?.Tables ?? []).Create();
 
     /// <summary>Creates the local places, and finds wrong settings without a request.</summary>
     /// <param name="options">The keys.</param>
@@ -87,9 +87,10 @@ internal sealed class TableService
         using var own = new ClusterSchemas(cluster);
         using var registry = new SchemaRegistryClient(remoteRegistry ?? own.Options);
         using var worker = new TableWorker(cluster.Client, WorkerOptions(registry));
-        running = worker;
+        Volatile.Write(ref running, worker);
         await worker.RunAsync(cluster.Cancellation);
-        running = null;
+        // A node of 'moldau dev' can start again while its previous worker still closes.
+        Interlocked.CompareExchange(ref running, null, worker);
     }
 
     private TableWorkerOptions WorkerOptions(SchemaRegistryClient? registry) =>
