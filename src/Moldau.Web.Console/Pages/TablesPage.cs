@@ -14,7 +14,8 @@ internal static class TablesPage
     public static async Task WriteListAsync(PageRequest page, Html html)
     {
         var list = new NamedList(page, PageSize);
-        TableDescription[] tables = list.Select(await ListAsync(page), static table => table.Definition.Name);
+        IReadOnlyList<TableDescription> all = await new TableAdmin(page.Cluster.Client).ListAsync(page.Cluster.Cancellation);
+        TableDescription[] tables = list.Select(all, static table => table.Definition.Name);
         PageFrame.Begin(html, "Tables", "tables", RefreshSeconds);
         html.Write($"<form action=\"tables\">");
         list.WriteField(html, "Table", "orders-*");
@@ -30,8 +31,7 @@ internal static class TablesPage
     public static async Task WriteDetailsAsync(PageRequest page, Html html)
     {
         string name = page.Required("name");
-        TableDescription table = (await ListAsync(page)).FirstOrDefault(each => each.Definition.Name == name)
-            ?? throw new PageException(404, $"There is no table '{name}'.");
+        TableDescription table = await FindAsync(page, name);
         PageFrame.Begin(html, $"Table {name}", "tables", RefreshSeconds);
         html.Write($"<p class=\"links\"><a href=\"{Cell.Topic(table.Definition.Topic).Link}\">Its topic</a></p><dl>");
         foreach ((string title, string text) in TableFacts.Of(table).Concat(TableFacts.Of(table.Definition)))
@@ -41,8 +41,17 @@ internal static class TablesPage
         PageFrame.End(html);
     }
 
-    private static Task<IReadOnlyList<TableDescription>> ListAsync(PageRequest page) =>
-        new TableAdmin(page.Cluster.Client).ListAsync(page.Cluster.Cancellation);
+    private static async Task<TableDescription> FindAsync(PageRequest page, string name)
+    {
+        try
+        {
+            return await new TableAdmin(page.Cluster.Client).DescribeAsync(name, page.Cluster.Cancellation);
+        }
+        catch (TableException e) when (e.Failure == TableFailure.NotFound)
+        {
+            throw new PageException(404, $"There is no table '{name}'.");
+        }
+    }
 
     private static Table RowsOf(TableDescription[] tables)
     {
