@@ -86,7 +86,7 @@ public sealed class TableAdmin(KafkaClient client, SchemaRegistryClient? registr
         await topics.CreateAsync(cancellation);
         Dictionary<string, StoredTable> others = await topics.ReadDefinitionsAsync(cancellation);
         if (others.ContainsKey(definition.Name))
-            throw new TableException(TableFailure.Exists, $"the table '{definition.Name}' exists");
+            throw new TableException(TableFailure.Exists, $"the table '{definition.Name}' exists: delete it, or choose another name");
         if (others.Values.FirstOrDefault(other => Overlap(other.Definition, definition)) is { } near)
             throw new TableException(
                 TableFailure.Exists,

@@ -29,7 +29,7 @@ internal static class DefinitionCheck
         if (table.Partitioning is { Kind: PartitionKind.Value, Column: null } or { Kind: PartitionKind.None, Column: not null })
             throw Invalid("partitioning by value needs a column, and none takes no column");
         if (table is { Mode: TableMode.Debezium, ValueFormat: ColumnFormat.Bytes or ColumnFormat.Text })
-            throw Invalid("Debezium's events need the value format Json or Registry");
+            throw Invalid("Debezium's events need the value format json or registry");
         CheckFormat("key", table.KeyFormat, table.KeySchema);
         CheckFormat("value", table.ValueFormat, table.ValueSchema);
         if (table.KeyFormat != ColumnFormat.Registry && table.ValueFormat != ColumnFormat.Registry)
@@ -54,7 +54,9 @@ internal static class DefinitionCheck
                 && value is not null
                 && PartitionPlan.FindSource(evolution.Schema, table.Partitioning, out _) is { } problem
             )
-                throw Invalid(problem);
+                throw Invalid(
+                    $"{problem}. The columns: {string.Join(", ", evolution.Schema.Describe().Select(static c => c.Name).Take(50))}"
+                );
             return evolution.Schema.Describe();
         }
         catch (SchemaDataException e)
@@ -68,7 +70,11 @@ internal static class DefinitionCheck
         if (!Enum.IsDefined(format))
             throw Invalid($"the {part} format is unknown");
         if ((format == ColumnFormat.Json) != (schema is not null))
-            throw Invalid($"the {part} format Json needs a JSON Schema, and other formats take none");
+            throw Invalid(
+                schema is null
+                    ? $"the {part} format json needs a JSON Schema. Give one: it is proposed only if nine in ten of the latest {part}s are JSON objects"
+                    : $"only the {part} format json takes a JSON Schema"
+            );
         if (schema?.Length > SchemaLettersMax)
             throw Invalid($"the {part} schema has more than {SchemaLettersMax} characters; use a registry");
         try

@@ -50,6 +50,6 @@ internal sealed class ReadGrant(KafkaClient client, StoredTable table, Uuid topi
             : throw new KafkaException(
                 result.Error,
                 $"the table '{table.Name}' needs Read on the topic '{table.Definition.Topic}' and on the groups "
-                    + $"'{TableAdmin.TableGroupPrefix}*': {result.Error}"
+                    + $"'{TableAdmin.TableGroupPrefix}*': {result.Error.KafkaName()}"
             );
 }

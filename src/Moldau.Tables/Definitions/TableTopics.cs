@@ -65,7 +65,7 @@ internal sealed class TableTopics(KafkaClient client)
             if (result.Error is not (ErrorCode.None or ErrorCode.TopicAlreadyExists))
                 throw new KafkaException(
                     result.Error,
-                    $"cannot create the topic {result.Name}: {result.Message ?? result.Error.ToString()}"
+                    $"cannot create the topic {result.Name}, which is missing or may not be read: {result.Message ?? result.Error.KafkaName()}"
                 );
         }
     }
@@ -78,7 +78,11 @@ internal sealed class TableTopics(KafkaClient client)
         {
             ErrorCode.None => found,
             ErrorCode.UnknownTopicOrPartition or ErrorCode.InvalidTopicException => null,
-            _ => throw new KafkaException(found.Error, $"cannot describe the topic '{topic}': {found.Error}"),
+            ErrorCode.TopicAuthorizationFailed => throw new KafkaException(
+                found.Error,
+                $"Read on the topic '{topic}' is needed: {found.Error.KafkaName()}"
+            ),
+            _ => throw new KafkaException(found.Error, $"cannot describe the topic '{topic}': {found.Error.KafkaName()}"),
         };
     }
 

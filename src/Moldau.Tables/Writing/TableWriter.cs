@@ -142,7 +142,7 @@ internal sealed class TableWriter
         if (!HasOwnColumns(table))
             throw new TableException(
                 TableFailure.Table,
-                $"the {SchemaEvolution.OwnPrefix} columns of {table.Location} were renamed or dropped, or are of another key format: restore them"
+                $"the {SchemaEvolution.OwnPrefix} columns of {table.Location} were renamed or dropped, or are of another key format: restore them, or choose another destination"
             );
         if (RowBatch.Evolve(table, layout, key, value) is { IsChanged: true } evolution)
             return new MetadataChange { Schema = (evolution.Schema, evolution.LastId) };

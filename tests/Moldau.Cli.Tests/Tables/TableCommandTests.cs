@@ -30,12 +30,64 @@ public sealed class TableCommandTests(TablesNode node) : IClassFixture<TablesNod
     [InlineData("is no partitioning", "--partition-by", "week")]
     [InlineData("between 100 milliseconds and 1 hour", "--commit-interval", "7200")]
     [InlineData("no such file", "--value-schema", "/there/is/no/such/file")]
+    [InlineData("a folder, and no file", "--value-schema", ".")]
     [InlineData("come from a registry", "--value-format", "text", "--value-schema", "any.json")]
     public async Task An_invalid_definition_exits_with_2(string reason, params string[] options)
     {
         Finished run = await node.RunAsync(["table", "create", await node.TopicWithAsync(Order), "--to", "any", .. options]);
         Assert.Equal(2, run.ExitCode);
         Assert.Contains(reason, run.Errors, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_name_or_folder_of_another_table_fails_and_leaves_no_table()
+    {
+        string first = await node.TopicWithAsync(Order),
+            second = await node.TopicWithAsync(Order);
+        (await node.CreateAsync(first)).Succeeded();
+        await TablesNode.UntilRowsAsync(node.RunAsync, first, 1);
+        Finished tried = await node.CreateAsync(first, "--dry-run");
+        Assert.Equal((1, $"moldau: the table '{first}' exists"), (tried.ExitCode, tried.Errors.Trim()));
+
+        (await node.RunAsync("table", "delete", first)).Succeeded();
+        Finished refused = await node.RunAsync("table", "create", second, "--to", Path.Combine(node.Lake, first));
+        Assert.Equal(1, refused.ExitCode);
+        Assert.Matches($"was not created: .*holds the topic '{first}'", refused.Errors);
+        Assert.Equal(1, (await node.RunAsync("table", "describe", second)).ExitCode);
+    }
+
+    [Fact]
+    public async Task A_table_without_the_fields_of_its_values_gets_a_warning_unless_that_was_asked_for()
+    {
+        string topic = await node.TopicWithAsync(Order, "no JSON"),
+            record = node.PathOf($"{topic}.json");
+        await File.WriteAllTextAsync(record, Order, Cancellation);
+        Assert.Contains("nine in ten", await WarningsAsync(), StringComparison.Ordinal);
+        Assert.Contains("Is it a record", await WarningsAsync("--value-schema", record), StringComparison.Ordinal);
+        Assert.Contains("no schema in this registry", await WarningsAsync("--value-format", "registry"), StringComparison.Ordinal);
+        Assert.Empty(await WarningsAsync("--value-format", "text"));
+
+        async Task<string> WarningsAsync(params string[] options) =>
+            (await node.CreateAsync(topic, ["--dry-run", .. options])).Succeeded().Errors;
+    }
+
+    [Fact]
+    public async Task A_refused_user_is_told_the_missing_permission()
+    {
+        string topic = await node.TopicWithAsync(Order);
+        string[] create = ["table", "create", topic, "--to", Path.Combine(node.Lake, topic)];
+        Assert.Contains("Read on the topic '_moldau_tables' is needed", await RefusalAsync("table", "list"), StringComparison.Ordinal);
+        (await node.RunAsync("acl", "add", "ann", "read", "topic:_moldau_table*", "group:moldau-table-*")).Succeeded();
+        Assert.Contains($"Read on the topic '{topic}' is needed", await RefusalAsync(create), StringComparison.Ordinal);
+        (await node.CreateAsync(topic)).Succeeded();
+        Assert.Contains("needs Write on the topic '_moldau_tables'", await RefusalAsync("table", "pause", topic), StringComparison.Ordinal);
+
+        async Task<string> RefusalAsync(params string[] arguments)
+        {
+            Finished run = await node.RunAsAsync("ann", arguments);
+            Assert.Equal(1, run.ExitCode);
+            return run.Errors;
+        }
     }
 
     [Fact]
@@ -104,7 +156,7 @@ public sealed class TableCommandTests(TablesNode node) : IClassFixture<TablesNod
     }
 
     [Fact]
-    public async Task The_console_escapes_names_and_shows_tables_only_to_those_who_may_read_their_topics()
+    public async Task The_console_escapes_names_and_shows_tables_only_to_those_who_may_read_the_definitions()
     {
         string topic = await node.TopicWithAsync("""{"<b>x</b>":1}""");
         (await node.CreateAsync(topic)).Succeeded();

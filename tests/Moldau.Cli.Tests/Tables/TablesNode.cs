@@ -4,7 +4,7 @@ using Moldau.Processes;
 
 namespace Moldau.Cli.Tests.Tables;
 
-/// <summary>Runs a node with tables, metrics, a console and a registry. The user admin may do everything, and eve nothing.</summary>
+/// <summary>Runs a node with tables, metrics, a console and a registry. The user admin may do everything, eve nothing, and ann what a test allows.</summary>
 public sealed class TablesNode : IAsyncLifetime
 {
     public const string Password = "secret";
@@ -34,7 +34,7 @@ public sealed class TablesNode : IAsyncLifetime
             Path.Combine(folder, "node"),
             console,
             "PLAIN",
-            $"plain.PlainLoginModule required user_admin=\"{Password}\" user_eve=\"{Password}\"",
+            $"plain.PlainLoginModule required user_admin=\"{Password}\" user_eve=\"{Password}\" user_ann=\"{Password}\"",
             ("group.initial.rebalance.delay.ms", "0"),
             ("offsets.topic.num.partitions", "1"),
             ("transaction.state.log.num.partitions", "1"),
@@ -57,6 +57,18 @@ public sealed class TablesNode : IAsyncLifetime
 
     /// <summary>Runs a command on the listener without a login.</summary>
     public Task<Finished> RunAsync(params string[] arguments) => RunWithInputAsync(null, arguments);
+
+    /// <summary>Runs a command with a login.</summary>
+    public Task<Finished> RunAsAsync(string user, params string[] arguments)
+    {
+        string address = node!.Setup.Settings["listeners"].Split(',')[0].Split("://")[1];
+        string[] login = ["security.protocol=SASL_PLAINTEXT", "sasl.mechanism=PLAIN", $"sasl.username={user}", $"sasl.password={Password}"];
+        return ChildProcess.RunAsync(
+            MoldauCli.Executable,
+            [.. arguments, "--bootstrap", address, .. login.SelectMany(static property => (string[])["-X", property])],
+            token: Cancellation
+        );
+    }
 
     /// <summary>Returns the name of a new topic with a record for each line.</summary>
     public async Task<string> TopicWithAsync(params string[] lines)

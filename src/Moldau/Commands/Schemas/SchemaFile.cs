@@ -42,6 +42,8 @@ internal static class SchemaFile
     /// <exception cref="UsageException">The file does not exist or is no Unicode.</exception>
     public static string ReadText(string path)
     {
+        if (Directory.Exists(path))
+            throw new UsageException($"{path}: a folder, and no file");
         try
         {
             return TextOf(path);

@@ -1,6 +1,8 @@
 using System.CommandLine;
+using Moldau.Client;
 using Moldau.Operations;
 using Moldau.Output;
+using Moldau.Protocol;
 using Moldau.Tables;
 
 namespace Moldau.Commands.Tables;
@@ -38,6 +40,12 @@ internal static class TableCommand
             catch (TableException e)
             {
                 Terminal.Error(e.Message);
+                return ExitCode.Failure;
+            }
+            catch (KafkaException e) when (e.Code == ErrorCode.ClusterAuthorizationFailed)
+            {
+                // A user who may write no topic is refused the id of a producer, before the topic is named.
+                Terminal.Error($"a change of tables needs Write on the topic '{TableAdmin.DefinitionTopic}': {e.Code.KafkaName()}");
                 return ExitCode.Failure;
             }
         });

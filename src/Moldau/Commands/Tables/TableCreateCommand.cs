@@ -47,45 +47,69 @@ internal static class TableCreateCommand
     {
         TimeSpan wait = TimeArgument.Period(Wait.Name, session.Parsed.GetValue(Wait), TimeSpan.FromSeconds(1), "seconds");
         (TableDefinition given, bool hasKeyFormat, bool hasValueFormat) = TableArguments.Read(session.Parsed);
-        TableProposal proposal = await ProposeAsync(session, given, hasKeyFormat, hasValueFormat);
+        (TableProposal proposal, string? doubt) = await ProposeAsync(session, given, hasKeyFormat, hasValueFormat);
         if (!session.Json)
             Show(proposal, given);
+        if (doubt is not null)
+            Terminal.Warning(doubt);
+        var admin = new TableAdmin(session.Client);
         if (DryRun.IsRequested(session))
         {
             JsonObject json = TableOutput.ToJson(proposal.Definition, proposal.Columns);
             json["sampled"] = proposal.Sampled;
-            Conclude(session, json, $"would create {given.Name}");
-            return ExitCode.Success;
+            bool exists = (await admin.ListAsync(session.Cancellation)).Any(each => each.Definition.Name == given.Name);
+            return Conclude(session, json, $"would create {given.Name}", exists ? $"the table '{given.Name}' exists" : null);
         }
 
-        var admin = new TableAdmin(session.Client);
         TableDescription table = await admin.CreateAsync(proposal.Definition, session.Cancellation);
         string? objection = null;
         if (wait > TimeSpan.Zero)
             (table, objection) = await AwaitWorkerAsync(session, admin, given.Name, wait);
-        Conclude(session, TableOutput.ToJson(table), objection is null ? $"created {given.Name}" : null);
-        if (objection is null)
-            return ExitCode.Success;
-        Terminal.Error(objection);
-        return ExitCode.Failure;
+        return Conclude(session, TableOutput.ToJson(table), $"created {given.Name}", objection);
     }
 
-    private static async Task<TableProposal> ProposeAsync(Session session, TableDefinition given, bool keepKey, bool keepValue)
+    // Also returns why the columns may not be those that the user expects, or null.
+    private static async Task<(TableProposal, string?)> ProposeAsync(Session session, TableDefinition given, bool keepKey, bool keepValue)
     {
         using var topic = new SchemaTopicReader(session);
         using var registry = new SchemaRegistryClient(RegistryProperties.Find(session.Properties) ?? topic.Options);
         try
         {
-            return await new TableAdmin(session.Client, registry).ProposeAsync(given, keepKey, keepValue, session.Cancellation);
+            var admin = new TableAdmin(session.Client, registry);
+            TableProposal proposal = await admin.ProposeAsync(given, keepKey, keepValue, session.Cancellation);
+            return (proposal, FindDoubt(proposal, keepValue));
         }
         catch (KafkaException e)
             when (e is SchemaRegistryException or { Code: ErrorCode.UnknownTopicOrPartition } || AccessErrors.IsRefusal(e.Code))
         {
             // Only the worker needs the schemas. If it is the topic that was refused, this fails too.
             TableProposal proposal = await new TableAdmin(session.Client).ProposeAsync(given, keepKey, keepValue, session.Cancellation);
-            Terminal.Warning($"the columns of the registry's schemas are not shown: {e.Message}");
-            return proposal;
+            return (proposal, $"the columns of the registry's schemas are not shown: {e.Message}");
         }
+    }
+
+    // The usual mistakes with formats all end in a table without the fields of the values.
+    private static string? FindDoubt(TableProposal proposal, bool hasValueFormat)
+    {
+        string[] columns =
+        [
+            .. proposal
+                .Columns.Select(static column => column.Name)
+                .Where(static name => !name.StartsWith("_kafka_", StringComparison.Ordinal)),
+        ];
+        return (proposal.Definition.ValueFormat, columns) switch
+        {
+            (ColumnFormat.Text or ColumnFormat.Bytes, _) when !hasValueFormat =>
+                "fewer than nine in ten of the latest values are JSON objects or have a schema's id, so that each value is one column. "
+                    + "For a column of each field, give --value-schema FILE or --value-format registry",
+            (ColumnFormat.Json, ["value"])
+                when TableOutput.SchemaOf(proposal.Definition.ValueSchema) is JsonObject schema
+                    && !schema.Any(static each => each.Key is "type" or "properties" or "$ref") =>
+                "the file of --value-schema has no type and no properties, so that each value is one column. Is it a record, and no JSON Schema?",
+            (ColumnFormat.Registry, []) when proposal.Sampled > 0 =>
+                "the latest values have no schema in this registry. Records whose schema the worker does not find become error rows",
+            _ => null,
+        };
     }
 
     private static void Show(TableProposal proposal, TableDefinition given)
@@ -109,12 +133,16 @@ internal static class TableCreateCommand
         JsonText.Write(schema);
     }
 
-    private static void Conclude(Session session, JsonObject json, string? line)
+    private static int Conclude(Session session, JsonObject json, string success, string? objection)
     {
         if (session.Json)
             JsonText.Write(json);
-        else if (line is not null)
-            Console.Out.WriteLine(line);
+        else if (objection is null)
+            Console.Out.WriteLine(success);
+        if (objection is null)
+            return ExitCode.Success;
+        Terminal.Error(objection);
+        return ExitCode.Failure;
     }
 
     // Only workers know which places are allowed. Returns why the table is not written, or null.
@@ -141,7 +169,7 @@ internal static class TableCreateCommand
             if (waited >= wait)
                 return (
                     table,
-                    $"the table '{name}' is defined, but no worker has begun with it within {wait.TotalSeconds:0.#} s. See 'moldau table describe {name}' and the logs of the workers."
+                    $"the table '{name}' is defined, but no worker has begun with it within {wait.TotalSeconds:0.#} s. Its store may not answer: see 'moldau table describe {name}' and the logs of the workers."
                 );
         }
     }
@@ -150,7 +178,7 @@ internal static class TableCreateCommand
     {
         (string name, _, string destination) = table;
         string message = problem.Message.TrimEnd('.');
-        if (problem.Cause is not (TableFailure.NotAllowed or TableFailure.Invalid))
+        if (problem.Cause is not (TableFailure.NotAllowed or TableFailure.Invalid or TableFailure.Table))
             return $"the table '{name}' is defined, but cannot be written: {message}. The worker keeps trying; 'moldau table delete {name}' ends that.";
         // Waiting does not help here, and the name must be free for the corrected command.
         await admin.DeleteAsync(name, session.Cancellation);
