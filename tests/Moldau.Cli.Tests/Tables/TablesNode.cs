@@ -62,7 +62,8 @@ public sealed class TablesNode : IAsyncLifetime
     public Task<Finished> RunAsAsync(string user, params string[] arguments)
     {
         string address = node!.Setup.Settings["listeners"].Split(',')[0].Split("://")[1];
-        string[] login = ["security.protocol=SASL_PLAINTEXT", "sasl.mechanism=PLAIN", $"sasl.username={user}", $"sasl.password={Password}"];
+        string module = $"org.apache.kafka.common.security.plain.PlainLoginModule required username=\"{user}\" password=\"{Password}\"";
+        string[] login = ["security.protocol=SASL_PLAINTEXT", "sasl.mechanism=PLAIN", $"sasl.jaas.config={module};"];
         return ChildProcess.RunAsync(
             MoldauCli.Executable,
             [.. arguments, "--bootstrap", address, .. login.SelectMany(static property => (string[])["-X", property])],
