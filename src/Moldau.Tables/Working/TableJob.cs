@@ -123,7 +123,7 @@ internal sealed class TableJob(WorkerContext context, StoredTable table, TableSt
         }
         catch (OperationCanceledException) when (stopping.IsCancellationRequested)
         {
-            // The next owner does it.
+            // The job is stopping, which is no failure of the table.
         }
     }
 }

@@ -10,7 +10,7 @@ using Moldau.Tables;
 
 namespace Moldau.Commands.Completing;
 
-/// <summary>Completes the names of topics, groups, tables and subjects, which it asks the cluster or the registry of the command line for, and of profiles.</summary>
+/// <summary>Completes the names of profiles, and those of topics, groups, tables and subjects from the cluster or its registry.</summary>
 internal static class NameCompletions
 {
     /// <summary>Nobody waits longer after the tab key.</summary>

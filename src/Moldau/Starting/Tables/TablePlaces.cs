@@ -55,7 +55,7 @@ internal static class TablePlaces
                 }
                 catch (OperationCanceledException) when (stopping.IsCancellationRequested)
                 {
-                    // Nobody needs the answer.
+                    // The worker is stopping, so the result of the check is no longer needed.
                 }
             })
         );
