@@ -12,6 +12,9 @@ public sealed partial class ColdRegionTests : IDisposable
     private const int FileBytes = 4_000_000,
         DropPages = 4;
 
+    // Asking for a missing page makes Linux read it. A fast disk sometimes delivers it within that call, so that it seems to be cached.
+    private const int AttemptsMax = 50;
+
     private readonly string path = Path.GetTempFileName();
 
     private static CancellationToken Token => TestContext.Current.CancellationToken;
@@ -37,10 +40,13 @@ public sealed partial class ColdRegionTests : IDisposable
         ValueTask<IConnection?> accept = listener.AcceptAsync(Token);
         await using IConnection client = await transport.ConnectAsync("127.0.0.1", listener.Local.Port, Token);
         await using IConnection server = (await accept)!;
-        file.Drop();
         WireSegment[] segments = [new(new byte[10]), new(new FileRegion(file, 100_000, regionBytes)), new(new byte[10]), new(new byte[10])];
         byte[] expected = [.. new byte[10], .. file.Content.AsSpan(100_000, regionBytes), .. new byte[20]];
-        Assert.Equal(expected, await SendAsync());
+        for (int attempt = 0; attempt < AttemptsMax && reads == 0; attempt++)
+        {
+            file.Drop();
+            Assert.Equal(expected, await SendAsync());
+        }
         Assert.InRange(reads, 1, 4);
         int before = reads;
         Assert.Equal(expected, await SendAsync());
@@ -85,9 +91,12 @@ public sealed partial class ColdRegionTests : IDisposable
         new Random(8).NextBytes(content);
         File.WriteAllBytes(path, content);
         var file = new DroppableFile(path, content);
-        file.Drop();
-        if (!PageCache.Holds(file.Handle, FileBytes - 1))
-            return file;
+        for (int attempt = 0; attempt < AttemptsMax; attempt++)
+        {
+            file.Drop();
+            if (!PageCache.Holds(file.Handle, FileBytes - 1))
+                return file;
+        }
         file.Dispose();
         Assert.Skip("needs Linux and a temporary folder on a disk");
         return file;
