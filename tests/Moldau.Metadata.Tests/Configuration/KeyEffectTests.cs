@@ -58,6 +58,7 @@ public sealed class KeyEffectTests
             ConfigCatalog.Broker.Keys.Count
                 + ConfigCatalog.Authorizer.Keys.Count
                 + ConfigCatalog.RemoteLogTopic.Keys.Count
+                + ConfigCatalog.TableCatalog.Keys.Count
                 + ConfigCatalog.Topic.Keys.Count
                 + ConfigCatalog.Group.Keys.Count
                 + ConfigCatalog.ClientMetrics.Keys.Count,
