@@ -1,0 +1,1 @@
+SELECT customer, sum(total) FROM lake.orders GROUP BY customer ORDER BY customer;
