@@ -9,6 +9,9 @@ public static class UnixSignal
     private const int SigHup = 1,
         SigTerm = 15;
 
+    private static readonly int SigStop = OperatingSystem.IsMacOS() ? 17 : 19,
+        SigCont = OperatingSystem.IsMacOS() ? 19 : 18;
+
     /// <summary>Sends SIGTERM. Does nothing if the process has exited. Kills the process on Windows.</summary>
     public static void Terminate(Process process)
     {
@@ -20,6 +23,12 @@ public static class UnixSignal
 
     /// <summary>Sends SIGHUP, like a closing terminal.</summary>
     public static void HangUp(Process process) => _ = Signal(process.Id, SigHup);
+
+    /// <summary>Sends SIGSTOP, which suspends the process without notice.</summary>
+    public static void Suspend(Process process) => _ = Signal(process.Id, SigStop);
+
+    /// <summary>Sends SIGCONT.</summary>
+    public static void Resume(Process process) => _ = Signal(process.Id, SigCont);
 
     [DllImport("libc", EntryPoint = "kill"), DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
     private static extern int Signal(int processId, int signal);

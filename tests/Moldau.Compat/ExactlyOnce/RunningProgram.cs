@@ -45,6 +45,11 @@ internal class RunningProgram(ProcessStartInfo start) : IAsyncDisposable
         return _process.ExitCode;
     }
 
+    /// <summary>Suspends the program with SIGSTOP.</summary>
+    public void Suspend() => UnixSignal.Suspend(_process!);
+
+    public void Resume() => UnixSignal.Resume(_process!);
+
     /// <summary>Kills the program with SIGKILL.</summary>
     public async Task KillAsync()
     {

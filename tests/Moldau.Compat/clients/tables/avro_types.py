@@ -1,0 +1,218 @@
+"""Random Avro schemas. fastavro writes their records."""
+
+import io
+import json
+import uuid
+
+import fastavro
+import shapes
+from shapes import DAY_MICROS, between, chance, date_of, instant_of, local_of, name, rng, same, signed, some
+
+
+def timed(count, convert, unit=1):
+    return count // unit, convert(count // unit * unit)
+
+
+def nanos():
+    count = signed(64)
+    return count, instant_of(count // 1000)
+
+
+# By logical or primitive type: the primitive type, the type of the column, and a sample.
+LEAVES = {
+    "boolean": ("boolean", "boolean", lambda: same(chance(0.5))),
+    "int": ("int", "int", lambda: same(signed(32))),
+    "long": ("long", "long", lambda: same(signed(64))),
+    "float": ("float", "float", lambda: same(shapes.single())),
+    "double": ("double", "double", lambda: same(shapes.double())),
+    "string": ("string", "string", lambda: same(shapes.text())),
+    "bytes": ("bytes", "binary", lambda: same(shapes.blob())),
+    "uuid": ("string", "string", lambda: same(str(uuid.UUID(int=rng.getrandbits(128))))),
+    "date": ("int", "date", lambda: timed(shapes.days(), date_of)),
+    "time-millis": ("int", "long", lambda: timed(between(0, DAY_MICROS - 1), int, 1000)),
+    "time-micros": ("long", "long", lambda: same(between(0, DAY_MICROS - 1))),
+    "timestamp-millis": ("long", "timestamptz", lambda: timed(shapes.micros(), instant_of, 1000)),
+    "timestamp-micros": ("long", "timestamptz", lambda: timed(shapes.micros(), instant_of)),
+    "timestamp-nanos": ("long", "timestamptz", nanos),
+    "local-timestamp-millis": ("long", "timestamp", lambda: timed(shapes.micros(), local_of, 1000)),
+    "local-timestamp-micros": ("long", "timestamp", lambda: timed(shapes.micros(), local_of)),
+}
+
+
+class AvroType(shapes.Type):
+    """A type with its name as the branch of a union (branch), and as the field of that union's column (column)."""
+
+
+class Leaf(AvroType):
+    def __init__(self, kind=None):
+        self.become(kind or rng.choice(list(LEAVES)))
+
+    def become(self, kind):
+        self.kind = kind
+        self.branch, self.column, self.sample = LEAVES[kind]
+
+    def schema(self):
+        return self.kind if self.kind == self.branch else {"type": self.branch, "logicalType": self.kind}
+
+    def evolve(self):
+        if chance(0.5):
+            self.become({"int": "long", "float": "double"}.get(self.kind, self.kind))
+
+
+class Decimal(AvroType):
+    def __init__(self):
+        self.precision, self.scale = shapes.digits()
+        self.is_fixed = chance(0.5)
+        self.branch, self.column = same(name("Decimal")) if self.is_fixed else ("bytes", "decimal")
+
+    def schema(self):
+        base = {"type": "fixed", "name": self.branch, "size": 16} if self.is_fixed else {"type": "bytes"}
+        return base | {"logicalType": "decimal", "precision": self.precision, "scale": self.scale}
+
+    def sample(self):
+        return same(shapes.decimal_of(shapes.unscaled(self.precision), self.scale))
+
+    def evolve(self):
+        if chance(0.5):
+            self.precision = rng.randint(self.precision, 38)
+
+
+class Fixed(AvroType):
+    def __init__(self):
+        self.branch = self.column = name("Fixed")
+        self.size = rng.randint(1, 20)
+
+    def schema(self):
+        return {"type": "fixed", "name": self.branch, "size": self.size}
+
+    def sample(self):
+        return same(rng.randbytes(self.size))
+
+
+class Enum(AvroType):
+    def __init__(self):
+        self.branch = self.column = name("Enum")
+        self.symbols = [name("S"), name("S")]
+
+    def schema(self):
+        return {"type": "enum", "name": self.branch, "symbols": list(self.symbols)}
+
+    def sample(self):
+        return same(rng.choice(self.symbols))
+
+    def evolve(self):
+        self.symbols.insert(0, name("S"))
+
+
+class Array(AvroType):
+    branch, column = "array", "list"
+
+    def __init__(self, depth):
+        self.parts = [any_type(depth + 1)]
+
+    def schema(self):
+        return {"type": "array", "items": self.parts[0].schema()}
+
+    def sample(self):
+        items = some(self.parts[0].sample)
+        return [written for written, _ in items], [read for _, read in items]
+
+
+class Map(Array):
+    branch = column = "map"
+
+    def schema(self):
+        return {"type": "map", "values": self.parts[0].schema()}
+
+    def sample(self):
+        items = dict(some(lambda: (shapes.text(), self.parts[0].sample())))
+        return {key: written for key, (written, _) in items.items()}, [(key, read) for key, (_, read) in items.items()]
+
+
+class Union(AvroType):
+    def __init__(self, depth, count=None, is_nullable=None):
+        self.members = []
+        self.is_nullable = chance(0.7) if is_nullable is None else is_nullable
+        self.depth = depth
+        for _ in range(count or rng.choice([1, 1, 1, 2, 4])):
+            self.add()
+
+    def add(self):
+        member = branch_type(self.depth + 1)
+        if all(member.branch != other.branch and member.column != other.column for other in self.members):
+            self.members.append(member)
+
+    def schema(self):
+        return ["null"] * self.is_nullable + [member.schema() for member in self.members]
+
+    def sample(self):
+        if self.is_nullable and chance(0.3):
+            return None, None
+        member = rng.choice(self.members)
+        written, read = member.sample()
+        return (member.branch, written), {member.column: read} if len(self.members) > 1 else read
+
+    def evolve(self):
+        # A branch that is widened gets another name, and so another column.
+        for member in self.members:
+            if len(self.members) == 1 or not isinstance(member, Leaf):
+                member.evolve()
+        if len(self.members) > 1 and chance(0.3):
+            self.add()
+
+
+class Record(AvroType):
+    def __init__(self, depth):
+        self.branch = self.column = name("Record")
+        self.depth = depth
+        self.fields = [self.field(any_type(depth + 1)) for _ in range(rng.randint(1, 10 if depth == 0 else 3))]
+
+    @staticmethod
+    def field(type, **more):
+        column = name("f")
+        return {"column": column, "name": column, "type": type} | more
+
+    def schema(self):
+        fields = [{key: value for key, value in field.items() if key != "column"} | {"type": field["type"].schema()} for field in self.fields]
+        return {"type": "record", "name": self.branch, "fields": fields}
+
+    def sample(self):
+        values = [(field, field["type"].sample()) for field in self.fields]
+        return {field["name"]: written for field, (written, _) in values}, {field["column"]: read for field, (_, read) in values}
+
+    def evolve(self):
+        for field in self.fields:
+            field["type"].evolve()
+            if chance(0.1) and "aliases" not in field:
+                field["name"], field["aliases"] = name("renamed"), [field["name"]]
+        if len(self.fields) > 1 and chance(0.3):
+            self.fields.remove(rng.choice(self.fields))
+        if chance(0.6):
+            self.fields.append(self.field(Union(self.depth + 1, is_nullable=True), default=None))
+        rng.shuffle(self.fields)
+
+
+def branch_type(depth):
+    if depth < 4 and chance(0.4):
+        return rng.choice([Record, Array, Map])(depth)
+    return rng.choice([Leaf, Leaf, Leaf, Leaf, Decimal, Fixed, Enum])()
+
+
+def any_type(depth):
+    return Union(depth) if chance(0.35) else branch_type(depth)
+
+
+class Topic:
+    def __init__(self):
+        self.root = Record(0)
+
+    def schema(self):
+        schema = self.root.schema()
+        self.parsed = fastavro.parse_schema(json.loads(json.dumps(schema)))
+        return json.dumps(schema)
+
+    def sample(self):
+        written, read = self.root.sample()
+        output = io.BytesIO()
+        fastavro.schemaless_writer(output, self.parsed, written)
+        return output.getvalue(), read

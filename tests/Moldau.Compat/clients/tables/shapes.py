@@ -1,0 +1,104 @@
+"""Random types and values that Avro, Protobuf and JSON Schema have in common.
+
+A type's sample() returns a value to write and the value that a reader of the table must return. evolve() changes the type
+in a way that a registry calls backward compatible.
+"""
+
+import datetime
+import decimal
+import itertools
+import random
+import struct
+
+rng = random.Random()
+numbers = itertools.count(1)
+EPOCH = datetime.datetime(1970, 1, 1)
+DAY_MICROS = 86_400_000_000
+TEXTS = ["", " ", "a/b=c%20d+e", "null", "Žluťoučký kůň", "\U0001f600" * 20, "\U0010ffff" * 20, "\ud7ff" * 20, "x" * 300, 'q"\\\n\0']
+REALS = [0.0, -0.0, 1.5, float("inf"), float("-inf"), float("nan")]
+
+
+def name(stem):
+    return f"{stem}{next(numbers)}"
+
+
+def chance(share):
+    return rng.random() < share
+
+
+def between(low, high):
+    """Returns an integer, often one at an end of the range or near zero."""
+    near_zero = max(low, min(high, rng.randint(-130, 130)))
+    return rng.choice([low, high, near_zero, near_zero, rng.randint(low, high), rng.randint(low, high)])
+
+
+def signed(bits):
+    return between(-(2 ** (bits - 1)), 2 ** (bits - 1) - 1)
+
+
+def text():
+    return rng.choice(TEXTS) if chance(0.4) else "".join(rng.choices("abcXYZ09 é€", k=rng.randint(1, 24)))
+
+
+def blob():
+    return rng.choice([b"", b"\xff" * 20, rng.randbytes(rng.randint(1, 40))])
+
+
+def double():
+    return rng.choice(REALS) if chance(0.2) else rng.uniform(-1, 1) * 10 ** rng.randint(-30, 30)
+
+
+def single():
+    return struct.unpack("f", struct.pack("f", double()))[0]
+
+
+def days():
+    """Returns a day of the years 1 to 9999, which Python can hold."""
+    return between(-719_160, 2_932_890)
+
+
+def micros():
+    return days() * DAY_MICROS + between(0, DAY_MICROS - 1)
+
+
+def date_of(count):
+    return EPOCH.date() + datetime.timedelta(days=count)
+
+
+def local_of(count):
+    return EPOCH + datetime.timedelta(microseconds=count)
+
+
+def instant_of(count):
+    return local_of(count).replace(tzinfo=datetime.timezone.utc)
+
+
+def digits():
+    """Returns a precision and a scale. Parquet has a physical type for up to 9, up to 18, and more digits."""
+    precision = rng.choice([1, 9, 10, 18, 19, 38, rng.randint(1, 38)])
+    return precision, rng.randint(0, precision)
+
+
+def unscaled(precision):
+    return between(1 - 10**precision, 10**precision - 1)
+
+
+def decimal_of(count, scale):
+    return decimal.Decimal(f"{count}e-{scale}")
+
+
+def same(value):
+    return value, value
+
+
+def some(make):
+    """Returns the elements of a list or map."""
+    return [make() for _ in range(rng.choice([0, 0, 1, 2, 3, 9]))]
+
+
+class Type:
+    parts = ()
+
+    def evolve(self):
+        for part in self.parts:
+            part.evolve()
