@@ -39,7 +39,9 @@ internal sealed class MoldauWriter(string bootstrap, WriterLedger ledger, Cancel
     {
         await using Transaction transaction = await producer.BeginTransactionAsync();
         string value = ledger.Begin();
-        await Task.WhenAll(Enumerable.Range(0, WriterLedger.Partitions).Select(partition => transaction.ProduceAsync(Format(value, partition))));
+        await Task.WhenAll(
+            Enumerable.Range(0, WriterLedger.Partitions).Select(partition => transaction.ProduceAsync(Format(value, partition)))
+        );
         await Task.Delay(OpenTime);
         if (ledger.IsToAbort)
             return;

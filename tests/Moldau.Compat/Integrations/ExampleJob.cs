@@ -103,11 +103,10 @@ internal sealed class ExampleJob : IDisposable
 
     private static string RequireLake()
     {
-        string? lake = RepositoryFolder.Shared is { } shared ? Path.Combine(shared, "peers", "lake", "bin", "lake") : null;
-        if (!File.Exists(lake))
+        if (RepositoryFolder.Shared is null || !File.Exists(LakePeer.Launcher))
             Assert.Skip("needs ../shared: Hadoop, Spark and Storm are in its peers/lake");
         Client.Require(ForeignProgramFinder.Java);
         Client.Require(ForeignProgramFinder.Javac);
-        return lake;
+        return LakePeer.Launcher;
     }
 }

@@ -7,7 +7,8 @@ namespace Moldau.Compat.Tables;
 /// <summary>Relays connections to a server of S3 on loopback, and makes requests fail or wait. Thread-safe.</summary>
 internal sealed class FailingStore : IDisposable
 {
-    private static readonly byte[] Refusal = "HTTP/1.1 503 Service Unavailable\r\nContent-Length: 0\r\nConnection: close\r\n\r\n"u8.ToArray();
+    private static readonly byte[] Refusal =
+        "HTTP/1.1 503 Service Unavailable\r\nContent-Length: 0\r\nConnection: close\r\n\r\n"u8.ToArray();
     private readonly TcpListener _listener = new(IPAddress.Loopback, 0);
     private readonly CancellationTokenSource _closed = new();
     private readonly int _serverPort;

@@ -25,18 +25,14 @@ public sealed class GeneratedSchemaTests(Lake lake)
         lake.RequirePyiceberg();
         await using TableNode node = await TableNode.StartAsync();
 
-        await CheckAsync(
-            node,
-            await GenerateAsync(FirstSeed, SeedsForPyiceberg),
-            async topic =>
-            {
-                // pyiceberg 0.11 rebuilds lists and maps of structs without their nulls. Spark keeps them.
-                topic.AssertRows(await lake.ScanAsync(FolderOf(topic, node)), emptiesNulls: true);
-                JsonElement[] columns = await lake.StatisticsAsync(FolderOf(topic, node));
-                Assert.Contains(columns, static column => column.GetProperty("upper_bound").ValueKind != JsonValueKind.Null);
-                Assert.All(columns, static column => Assert.True(column.GetProperty("holds").GetBoolean(), $"{column}"));
-            }
-        );
+        await CheckAsync(node, await GenerateAsync(FirstSeed, SeedsForPyiceberg), async topic =>
+        {
+            // pyiceberg 0.11 rebuilds lists and maps of structs without their nulls. Spark keeps them.
+            topic.AssertRows(await lake.ScanAsync(FolderOf(topic, node)), emptiesNulls: true);
+            JsonElement[] columns = await lake.StatisticsAsync(FolderOf(topic, node));
+            Assert.Contains(columns, static column => column.GetProperty("upper_bound").ValueKind != JsonValueKind.Null);
+            Assert.All(columns, static column => Assert.True(column.GetProperty("holds").GetBoolean(), $"{column}"));
+        });
     }
 
     [Fact]
@@ -46,16 +42,16 @@ public sealed class GeneratedSchemaTests(Lake lake)
         await using TableNode node = await TableNode.StartAsync();
         string catalog = await lake.FolderCatalogAsync(node.Folder);
 
-        await CheckAsync(
-            node,
-            await GenerateAsync(FirstSeed + SeedsForPyiceberg, SeedsForSpark),
-            async topic => topic.AssertRows(await lake.SqlAsync($"SELECT * FROM {catalog}.{topic.Name}"))
+        await CheckAsync(node, await GenerateAsync(FirstSeed + SeedsForPyiceberg, SeedsForSpark), async topic =>
+            topic.AssertRows(await lake.SqlAsync($"SELECT * FROM {catalog}.{topic.Name}"))
         );
     }
 
     private static async Task<GeneratedTopic[]> GenerateAsync(int firstSeed, int count)
     {
-        GeneratedTopic[][] topics = await Task.WhenAll(Enum.GetValues<SchemaType>().Select(each => GeneratedTopic.GenerateAsync(each, firstSeed, count)));
+        GeneratedTopic[][] topics = await Task.WhenAll(
+            Enum.GetValues<SchemaType>().Select(each => GeneratedTopic.GenerateAsync(each, firstSeed, count))
+        );
         return [.. topics.SelectMany(static each => each)];
     }
 
@@ -69,14 +65,15 @@ public sealed class GeneratedSchemaTests(Lake lake)
         for (int wave = 0; wave < GeneratedTopic.Waves; wave++)
         {
             await Task.WhenAll(topics.Select(topic => topic.WriteAsync(node, wave)));
-            await node.User.UntilAsync(
-                "each record is read",
-                tables => tables.Where(table => table.Status.Rows + table.Status.ErrorRows < byName[table.Definition.Name].Count)
+            await node.User.UntilAsync("each record is read", tables =>
+                tables.Where(table => table.Status.Rows + table.Status.ErrorRows < byName[table.Definition.Name].Count)
             );
         }
 
         await Assert.AllAsync(topics, assertRows);
-        await node.User.UntilAsync("files are merged", tables => tables.Where(table => !HasMerged(FolderOf(byName[table.Definition.Name], node))));
+        await node.User.UntilAsync("files are merged", tables =>
+            tables.Where(table => !HasMerged(FolderOf(byName[table.Definition.Name], node)))
+        );
         await Assert.AllAsync(topics, assertRows);
     }
 
@@ -95,6 +92,7 @@ public sealed class GeneratedSchemaTests(Lake lake)
     private static bool HasMerged(string folder)
     {
         string version = File.ReadAllText(Path.Combine(folder, "metadata", "version-hint.text"));
-        return File.ReadAllText(Path.Combine(folder, "metadata", $"v{version}.metadata.json")).Contains("deleted-data-files", StringComparison.Ordinal);
+        return File.ReadAllText(Path.Combine(folder, "metadata", $"v{version}.metadata.json"))
+            .Contains("deleted-data-files", StringComparison.Ordinal);
     }
 }

@@ -65,7 +65,9 @@ internal sealed class GeneratedTopic
     /// <param name="emptiesNulls">Whether the reader may return an empty list or map for null.</param>
     public void AssertRows(JsonElement[] rows, bool emptiesNulls = false)
     {
-        Dictionary<string, JsonElement> read = rows.ToDictionary(static row => $"{row.GetProperty("_kafka_partition")}@{row.GetProperty("_kafka_offset")}");
+        Dictionary<string, JsonElement> read = rows.ToDictionary(static row =>
+            $"{row.GetProperty("_kafka_partition")}@{row.GetProperty("_kafka_offset")}"
+        );
         Assert.Equal(_rows.Keys.Order(), read.Keys.Order());
         foreach ((string position, JsonNode row) in _rows)
         {
@@ -116,5 +118,6 @@ internal sealed class GeneratedTopic
             Headers = Enumerable.Range(0, _random.Next(3)).Select(_ => new RecordHeader("trace", RandomBytes())).ToArray(),
         };
 
-    private byte[]? RandomBytes() => _random.Next(-1, 4) is >= 0 and var length ? _random.GetItems<byte>([0, 0x7F, 0x80, 0xFF], length) : null;
+    private byte[]? RandomBytes() =>
+        _random.Next(-1, 4) is >= 0 and var length ? _random.GetItems<byte>([0, 0x7F, 0x80, 0xFF], length) : null;
 }

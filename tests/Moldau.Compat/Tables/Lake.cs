@@ -48,7 +48,11 @@ public sealed class Lake : ICollectionFixture<Lake>, IAsyncDisposable
 
     /// <summary>Returns the rows of a statement, sorted, each with blanks between its columns.</summary>
     internal async Task<string[]> LinesAsync(string statement) =>
-        [.. (await SqlAsync(statement)).Select(static row => string.Join(' ', row.EnumerateObject().Select(static each => each.Value))).Order()];
+        [
+            .. (await SqlAsync(statement))
+                .Select(static row => string.Join(' ', row.EnumerateObject().Select(static each => each.Value)))
+                .Order(),
+        ];
 
     /// <summary>Returns the rows of a table in a folder, as pyiceberg reads them.</summary>
     internal Task<JsonElement[]> ScanAsync(string location) => _pyiceberg!.AskAsync(new { location, statistics = false });

@@ -51,6 +51,9 @@ public sealed class QueryTests(Lake lake)
         int day = id / OrdersPerDay;
         DateTime shipped = DateTime.UnixEpoch.AddHours(day - 2).AddSeconds(id);
         string json = $$$"""{"id":{{{id}}},"customer":"día {{{day}}}/a=b","shipping":{"weight":{{{id}}}.5,"at":"{{{shipped:O}}}"}}""";
-        return new("orders", Encoding.UTF8.GetBytes(json)) { Timestamp = new DateTimeOffset(2025, 1, 1 + day, 0, 0, 0, default).AddMinutes(id) };
+        return new("orders", Encoding.UTF8.GetBytes(json))
+        {
+            Timestamp = new DateTimeOffset(2025, 1, 1 + day, 0, 0, 0, default).AddMinutes(id),
+        };
     }
 }

@@ -29,13 +29,14 @@ public sealed class SparkUpkeepTests(Lake lake)
         await node.User.CreateTableAsync(Table, $"{place}/{mode}/{Table}", "--mode", mode, "--partition-by", "none");
         await accounts.CommittedAsync();
         // Spark needs longer for a commit than the worker, and loses most races.
-        await lake.SqlAsync($"ALTER TABLE {catalog}.{Table} SET TBLPROPERTIES ('commit.retry.num-retries'='50', 'commit.retry.max-wait-ms'='500')");
+        await lake.SqlAsync(
+            $"ALTER TABLE {catalog}.{Table} SET TBLPROPERTIES ('commit.retry.num-retries'='50', 'commit.retry.max-wait-ms'='500')"
+        );
         await lake.SqlAsync($"INSERT OVERWRITE DIRECTORY '{place}/{mode}/{Table}/data/stray' USING parquet SELECT 1");
         await WriteAsync(accounts, waves: 3);
 
         Task upkeep = KeepUpAsync(catalog, DateTimeOffset.UtcNow);
-        do
-            await WriteAsync(accounts, waves: 1);
+        do await WriteAsync(accounts, waves: 1);
         while (await Task.WhenAny(upkeep, Task.Delay(TimeSpan.FromSeconds(1), Token)) != upkeep);
         await upkeep;
 
@@ -50,7 +51,10 @@ public sealed class SparkUpkeepTests(Lake lake)
         await WriteAsync(accounts, waves: 8);
         // The worker reads Spark's file, and merges it with its own.
         string files = $"SELECT count(*) FROM {catalog}.{Table}.files";
-        Assert.Equal(["1"], await Client.EventuallyAsync(() => lake.LinesAsync(files), static count => count is ["1"], Token, MergeTime, MergeTime / 40));
+        Assert.Equal(
+            ["1"],
+            await Client.EventuallyAsync(() => lake.LinesAsync(files), static count => count is ["1"], Token, MergeTime, MergeTime / 40)
+        );
 
         Assert.Equal(accounts.Rows, await lake.LinesAsync(Accounts.Query(catalog)));
         Assert.Null((await node.User.Admin.DescribeAsync(Table, Token)).Status.Problem);

@@ -49,7 +49,11 @@ public sealed class TableKillRoundsTests(Lake lake) : IAsyncDisposable
         using var stop = new CancellationTokenSource();
         Task writing = Task.WhenAll(
             _ledgers.Select(ledger =>
-                new MoldauWriter(_cluster.Bootstrap, ledger, stop.Token) { Format = RecordOf, OpenTime = TimeSpan.FromMilliseconds(50) }.RunAsync()
+                new MoldauWriter(_cluster.Bootstrap, ledger, stop.Token)
+                {
+                    Format = RecordOf,
+                    OpenTime = TimeSpan.FromMilliseconds(50),
+                }.RunAsync()
             )
         );
         try
@@ -112,7 +116,9 @@ public sealed class TableKillRoundsTests(Lake lake) : IAsyncDisposable
     /// <summary>Registers a schema with one more field. In a record, the field <c>addedN</c> has the value N.</summary>
     private async Task ChangeSchemaAsync()
     {
-        string added = string.Concat(Enumerable.Range(1, _schemaIds.Count).Select(static n => $$""",{"name":"added{{n}}","type":"long","default":0}"""));
+        string added = string.Concat(
+            Enumerable.Range(1, _schemaIds.Count).Select(static n => $$""",{"name":"added{{n}}","type":"long","default":0}""")
+        );
         string schema = $$"""{"type":"record","name":"Entry","fields":[{"name":"entry","type":"string"}{{added}}]}""";
         int id = await _registry.RegisterAsync($"{Topic}-value", ParsedSchema.Parse(SchemaType.Avro, schema), cancellation: Token);
         lock (_schemaIds)
@@ -146,7 +152,7 @@ public sealed class TableKillRoundsTests(Lake lake) : IAsyncDisposable
             0 => ($"worker killed at {step}", KillWorkerAsync(step)),
             1 => ("node killed", KillNodesAsync([cycle % MovingCluster.Size])),
             2 => ($"worker suspended at {step}", SuspendWorkerAsync(step)),
-            _ => ("all killed", Task.WhenAll(RestartWorkerAsync(), KillNodesAsync([0, 1, 2]))),
+            _ => ("all killed", KillAllAsync()),
         };
         await caused;
         await ProgressAsync($"after round {round + 1}, {fault}");
@@ -159,9 +165,10 @@ public sealed class TableKillRoundsTests(Lake lake) : IAsyncDisposable
         await _cluster.RestartAsync(nodes, Token);
     }
 
-    private async Task RestartWorkerAsync()
+    // A worker does not start without a cluster.
+    private async Task KillAllAsync()
     {
-        await _worker.KillAsync();
+        await Task.WhenAll(_worker.KillAsync(), KillNodesAsync([.. Enumerable.Range(0, MovingCluster.Size)]));
         _worker.Start();
     }
 
@@ -169,7 +176,8 @@ public sealed class TableKillRoundsTests(Lake lake) : IAsyncDisposable
     private async Task KillWorkerAsync(string step)
     {
         using IDisposable held = await _workerStore.HoldAsync(step, Token);
-        await RestartWorkerAsync();
+        await _worker.KillAsync();
+        _worker.Start();
     }
 
     /// <summary>Suspends the worker until a node has committed to its table. The store gets the worker's request only then.</summary>
@@ -197,13 +205,17 @@ public sealed class TableKillRoundsTests(Lake lake) : IAsyncDisposable
         Assert.True(IsComplete(log), "the topic does not have exactly the committed records");
         return log;
 
-        Entry[] ReadLog() => [.. Enumerable.Range(0, WriterLedger.Partitions).SelectMany(i => _cluster.Client.ReadAll(Topic, i)).Select(EntryOf)];
+        Entry[] ReadLog() =>
+            [.. Enumerable.Range(0, WriterLedger.Partitions).SelectMany(i => _cluster.Client.ReadAll(Topic, i)).Select(EntryOf)];
 
         bool IsComplete(Entry[] read)
         {
             HashSet<string> visible = [.. read.Select(static each => each.Text)];
             IEnumerable<string> committed = _ledgers.SelectMany(ledger => ledger.Expected(visible));
-            return committed.SelectMany(static text => Enumerable.Repeat(text, WriterLedger.Partitions)).Order().SequenceEqual(read.Select(static each => each.Text).Order());
+            return committed
+                .SelectMany(static text => Enumerable.Repeat(text, WriterLedger.Partitions))
+                .Order()
+                .SequenceEqual(read.Select(static each => each.Text).Order());
         }
     }
 
@@ -225,10 +237,17 @@ public sealed class TableKillRoundsTests(Lake lake) : IAsyncDisposable
         string query = $"SELECT _kafka_partition, _kafka_offset, entry, concat_ws('+'{added}) FROM {catalog}";
         for (int i = 0; i < Partitionings.Length; i++)
             Assert.Equal(log.Select(static each => each.Row).Order(), await lake.LinesAsync($"{query}.all{i}"));
-        Assert.Equal(log.GroupBy(static each => each.Key).Select(static same => same.Last().Row).Order(), await lake.LinesAsync($"{query}.latest"));
-        Assert.All(await _user.Admin.ListAsync(Token), table => Assert.Equal((log.Length, 0L, 0L), (table.Status.Rows, table.Status.ErrorRows, table.Status.GapCount)));
+        Assert.Equal(
+            log.GroupBy(static each => each.Key).Select(static same => same.Last().Row).Order(),
+            await lake.LinesAsync($"{query}.latest")
+        );
+        Assert.All(await _user.Admin.ListAsync(Token), table =>
+            Assert.Equal((log.Length, 0L, 0L), (table.Status.Rows, table.Status.ErrorRows, table.Status.GapCount))
+        );
         Say($"{log.Length} rows; {string.Join("; ", _ledgers.AsEnumerable())}");
-        Say($"{_nodeStore.Refused + _workerStore.Refused} requests refused, {_nodeStore.UnansweredCommits + _workerStore.UnansweredCommits} commits without an answer");
+        Say(
+            $"{_nodeStore.Refused + _workerStore.Refused} requests refused, {_nodeStore.UnansweredCommits + _workerStore.UnansweredCommits} commits without an answer"
+        );
     }
 
     private sealed record Entry(string Key, string Text, string Row);

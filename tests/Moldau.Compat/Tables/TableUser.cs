@@ -69,9 +69,8 @@ internal sealed class TableUser : IAsyncDisposable
 
     /// <summary>Waits until the worker reports a number of rows in a table, and in its table of errors.</summary>
     public Task RowsAsync(string table, long rows, long errors = 0) =>
-        UntilAsync(
-            $"{table} has {rows} rows and {errors} errors",
-            tables => tables.Where(each => each.Definition.Name == table && (each.Status.Rows, each.Status.ErrorRows) != (rows, errors))
+        UntilAsync($"{table} has {rows} rows and {errors} errors", tables =>
+            tables.Where(each => each.Definition.Name == table && (each.Status.Rows, each.Status.ErrorRows) != (rows, errors))
         );
 
     /// <summary>Waits until no table is behind a goal.</summary>
@@ -84,7 +83,9 @@ internal sealed class TableUser : IAsyncDisposable
             Patience,
             pause: TimeSpan.FromMilliseconds(250)
         );
-        IEnumerable<string> lines = behind.Select(static each => $"{each.Definition.Name}: {JsonSerializer.Serialize(each.Status with { Columns = [] })}");
+        IEnumerable<string> lines = behind.Select(static each =>
+            $"{each.Definition.Name}: {JsonSerializer.Serialize(each.Status with { Columns = [] })}"
+        );
         Assert.True(behind.Length == 0, $"expected that {goal}\n{string.Join('\n', lines)}");
     }
 
