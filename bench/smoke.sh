@@ -34,6 +34,7 @@ dotnet run -c Release --no-build --project bench/Load -- startup --quick --node 
 dotnet run -c Release --no-build --project bench/Load -- compare --quick --busy-ok --driver wire --cells produce-small,consume-big,end-to-end-1k,t1-latency,tls,console --node "$node"
 dotnet run -c Release --no-build --project bench/Load -- compare --quick --busy-ok --cells rebalance --node "$node"
 dotnet run -c Release --no-build --project bench/Load -- tier --quick --node "$node"
+dotnet run -c Release --no-build --project bench/Load -- tables --quick --node "$node"
 
 wait $compiler
 dotnet run -c Release --no-build --project bench/Load -- client "$published/client/Native" "$node"

@@ -3,6 +3,7 @@ using Moldau.Load.Compare;
 using Moldau.Load.Compare.Runs;
 using Moldau.Load.Partitions;
 using Moldau.Load.Startup;
+using Moldau.Load.Tables;
 using Moldau.Load.Tier;
 using Moldau.Processes;
 
@@ -19,6 +20,9 @@ try
             return 0;
         case ["tier", .. var rest]:
             await TierBench.RunAsync(TierOptions.Parse(rest));
+            return 0;
+        case ["tables", .. var rest]:
+            await TablesBench.RunAsync(TablesOptions.Parse(rest));
             return 0;
         // Started by the benchmark of the tier.
         case ["read-cold", var bootstrap, var end, var seconds, var bytesPerSecond]:

@@ -1,0 +1,74 @@
+using System.Text;
+using Moldau.Client;
+using Moldau.Client.Admin;
+using Moldau.Client.Producing;
+using Moldau.Processes;
+
+namespace Moldau.Load.Tables;
+
+/// <summary>Represents a topic of seeded orders, each with a key, seven fields and one to three items.</summary>
+/// <param name="Name">The name of the topic and of its tables.</param>
+/// <param name="SchemaId">The id of <see cref="AvroSchema"/>; null for JSON without a registry.</param>
+/// <param name="Records">The number of orders, whose ids count from 0.</param>
+/// <param name="Partitions">The number of partitions.</param>
+/// <param name="Days">The number of days, of which each order has a random one.</param>
+internal sealed record OrderTopic(string Name, int? SchemaId, int Records, int Partitions = 6, int Days = 1)
+{
+    public const string AvroSchema = """
+        {"type":"record","name":"Order","fields":[
+          {"name":"id","type":"long"},{"name":"customer","type":"string"},{"name":"status","type":"string"},
+          {"name":"total","type":"double"},{"name":"at","type":{"type":"long","logicalType":"timestamp-millis"}},
+          {"name":"note","type":["null","string"]},
+          {"name":"items","type":{"type":"array","items":{"type":"record","name":"Item","fields":[
+            {"name":"sku","type":"string"},{"name":"quantity","type":"long"}]}}}]}
+        """;
+
+    private static readonly string[] Statuses = ["new", "paid", "shipped", "returned"];
+    private static readonly DateTimeOffset First = new(2023, 1, 1, 0, 0, 0, TimeSpan.Zero);
+
+    public async Task WriteAsync(KafkaClient client)
+    {
+        var topic = new NewTopic(Name, Partitions) { Configs = new Dictionary<string, string> { ["retention.ms"] = "-1" } };
+        (await client.Admin.Topics.CreateAsync([topic]))[0].ThrowIfFailed();
+        var random = new Random(1);
+        await using var producer = new Producer(client, new ProducerOptions { Linger = TimeSpan.FromMilliseconds(500) });
+        for (int id = 0; id < Records; id++)
+            await producer.EnqueueAsync(Order(id, random));
+        await producer.FlushAsync();
+    }
+
+    private ProducerRecord Order(int id, Random random)
+    {
+        (string customer, string status) = ($"customer-{random.Next(100_000)}", Statuses[random.Next(Statuses.Length)]);
+        double total = random.Next(100, 100_000) / 100.0;
+        DateTimeOffset at = First.AddDays(random.Next(Days)).AddMilliseconds(id * 86_400_000L / Records);
+        string? note = random.Next(10) == 0 ? $"leave it at door {random.Next(1000)}" : null;
+        (string Sku, int Quantity)[] items = new (string, int)[random.Next(1, 4)];
+        for (int i = 0; i < items.Length; i++)
+            items[i] = ($"sku-{random.Next(5000)}", random.Next(1, 10));
+        byte[] value = SchemaId is { } schema ? SchemaWire.Frame(schema, Avro()) : Encoding.UTF8.GetBytes(Json());
+        return new ProducerRecord(Name, Encoding.UTF8.GetBytes($"order-{id}"), value) { Timestamp = at };
+
+        byte[] Avro() =>
+            SchemaWire.Avro([
+                id,
+                customer,
+                status,
+                total,
+                at.ToUnixTimeMilliseconds(),
+                .. note is null ? [0] : (object[])[1, note],
+                items.Length,
+                .. items.SelectMany(static item => (object[])[item.Sku, item.Quantity]),
+                0,
+            ]);
+
+        string Json()
+        {
+            string list = string.Join(',', items.Select(static item => $$"""{"sku":"{{item.Sku}}","quantity":{{item.Quantity}}}"""));
+            string quoted = note is null ? "null" : $"\"{note}\"";
+            return FormattableString.Invariant(
+                $$"""{"id":{{id}},"customer":"{{customer}}","status":"{{status}}","total":{{total:0.00}},"at":"{{at:yyyy-MM-dd'T'HH:mm:ss.fff}}Z","note":{{quoted}},"items":[{{list}}]}"""
+            );
+        }
+    }
+}

@@ -1,0 +1,59 @@
+"""Streams topics into Iceberg tables: spark_ingest.py BOOTSTRAP AVRO_SCHEMA CHECKPOINTS TOPIC...
+
+For each topic it prints a line of JSON. It fails unless its table and the worker's have the same rows.
+"""
+
+import json
+import os
+import sys
+import time
+
+from pyspark.sql import SparkSession
+from pyspark.sql import functions as f
+from pyspark.sql.avro.functions import from_avro
+
+JSON_SCHEMA = "id long, customer string, status string, total double, at timestamp, note string, items array<struct<sku string, quantity long>>"
+KAFKA_COLUMNS = ["partition", "offset", "timestamp", "key", "headers"]
+
+
+def rows(topic, source):
+    value = from_avro(f.expr("substring(value, 6)"), avro_schema) if "avro" in topic else f.from_json(f.col("value").cast("string"), JSON_SCHEMA)
+    own = [(f.col(name).cast("string") if name == "key" else f.col(name)).alias(f"_kafka_{name}") for name in KAFKA_COLUMNS]
+    return source.select(value.alias("value"), *own).select("value.*", *(f"_kafka_{name}" for name in KAFKA_COLUMNS))
+
+
+def ingest(topic):
+    options = {"kafka.bootstrap.servers": bootstrap, "kafka.isolation.level": "read_committed", "subscribe": topic}
+    stream = rows(topic, spark.readStream.format("kafka").options(**options, startingOffsets="earliest", includeHeaders=True).load())
+    columns = ", ".join(f"{field.name} {field.dataType.simpleString()}" for field in stream.schema)
+    spark.sql(f"CREATE TABLE lake.spark.{topic} ({columns}) USING iceberg PARTITIONED BY (days(_kafka_timestamp)) TBLPROPERTIES ('write.distribution-mode'='none')")
+    began, used = time.monotonic(), processor_seconds()
+    writer = stream.writeStream.format("iceberg").trigger(availableNow=True).option("fanout-enabled", True)
+    writer.option("checkpointLocation", f"{checkpoints}/{topic}").toTable(f"lake.spark.{topic}").awaitTermination()
+    return {"topic": topic, "seconds": time.monotonic() - began, "processorSeconds": processor_seconds() - used, "peakBytes": peak_bytes()}
+
+
+def processor_seconds():
+    with open(f"/proc/{jvm}/stat") as stat:
+        return sum(map(int, stat.read().split()[13:15])) / os.sysconf("SC_CLK_TCK")
+
+
+def peak_bytes():
+    with open(f"/proc/{jvm}/status") as status:
+        return next(int(line.split()[1]) * 1024 for line in status if line.startswith("VmHWM"))
+
+
+def digest(table):
+    columns = "id, customer, status, total, at, note, items, _kafka_partition, _kafka_offset, _kafka_timestamp, _kafka_key"
+    return spark.sql(f"SELECT count(*), sum(hash({columns})) FROM lake.{table}").first()
+
+
+bootstrap, avro_schema, checkpoints, *topics = sys.argv[1:]
+spark = SparkSession.builder.getOrCreate()
+# spark-submit is the virtual machine, and has started this script.
+jvm = os.getppid()
+for topic in topics:
+    print(json.dumps(ingest(topic)), flush=True)
+for topic in topics:
+    if digest(f"spark.{topic}") != digest(f"moldau.{topic}"):
+        sys.exit(f"the tables of {topic} differ")
