@@ -35,6 +35,7 @@ dotnet run -c Release --no-build --project bench/Load -- compare --quick --busy-
 dotnet run -c Release --no-build --project bench/Load -- compare --quick --busy-ok --cells rebalance --node "$node"
 dotnet run -c Release --no-build --project bench/Load -- tier --quick --node "$node"
 dotnet run -c Release --no-build --project bench/Load -- tables --quick --node "$node"
+MOLDAU_EXE=$node dotnet run -c Release --no-build --project bench/Streams -- --scale 0.005 --queries q3,state
 
 wait $compiler
 dotnet run -c Release --no-build --project bench/Load -- client "$published/client/Native" "$node"
