@@ -176,6 +176,22 @@ public sealed class MembershipTests
             }
         );
 
+    [Theory, InlineData(1, true), InlineData(2, false)]
+    public void A_static_member_whose_new_id_is_fenced_before_its_assignment_asks_once_for_another(int refusals, bool joins) =>
+        Run(
+            async (cluster, client) =>
+            {
+                cluster.Relay.Answer = api =>
+                    api == ApiKey.SyncGroup && refusals-- > 0
+                        ? new SyncGroupResponse { ErrorCode = (short)ErrorCode.FencedInstanceId }
+                        : null;
+                await using var consumer = new Consumer(client, Options with { GroupInstanceId = "one" });
+                consumer.Subscribe([Topic]);
+                Exception? failure = await Record.ExceptionAsync(() => ReadAsync(consumer, 10));
+                Assert.Equal(joins ? null : ErrorCode.FencedInstanceId, ((KafkaException?)failure)?.Code);
+            }
+        );
+
     [Fact]
     public void A_replaced_static_member_returns_no_further_records() =>
         Run(

@@ -363,6 +363,11 @@ internal sealed class ClassicMembership : IGroupMembership
                     );
                     LosePartitions(ErrorCode.UnknownMemberId, null);
                     break;
+                case HeartbeatResult.Fenced when rebalance is { Ended: null } && GroupJoin.IsNew(of.MemberId, current):
+                    // The join gets the same answer, and decides.
+                    StopHeartbeats();
+                    mustRejoin = true;
+                    break;
                 default:
                     Fence(cause!);
                     break;

@@ -62,14 +62,21 @@ internal sealed class GroupJoin(
         generation = was.Id;
         Backoff backoff = cluster.Retries.NewBackoff();
         ErrorCode last = ErrorCode.None;
+        bool mayRenewId = true;
         for (int attempts = 1; ; attempts++)
         {
             try
             {
                 return await TryAsync(offer, reason, cancellation);
             }
+            catch (KafkaException e) when (e.Code == ErrorCode.FencedInstanceId && mayRenewId && IsNew(memberId, was))
+            {
+                // Only once for each failure of the coordinator: two consumers with one instance id would replace each other endlessly.
+                (memberId, generation, mayRenewId) = ("", -1, false);
+            }
             catch (KafkaException e) when (CanRetry(e))
             {
+                mayRenewId |= e.IsRetriable;
                 if (e.Code is ErrorCode.UnknownMemberId or ErrorCode.IllegalGeneration && offer.Owned.Count > 0)
                     return null;
                 // The coordinator waits for all members to join again, so that the first retry needs no pause.
@@ -83,6 +90,12 @@ internal sealed class GroupJoin(
             }
         }
     }
+
+    /// <summary>
+    /// Returns whether a member has got its id in the join in progress. A coordinator may store that id only with the assignment. If it
+    /// fails before, its successor knows a static member by an earlier id, and answers FENCED_INSTANCE_ID although nobody has replaced it.
+    /// </summary>
+    public static bool IsNew(string memberId, Generation was) => memberId.Length > 0 && memberId != was.MemberId;
 
     /// <summary>
     /// Returns the member id of the join in progress; empty if the coordinator has not assigned one. The coordinator assigns the id with

@@ -35,17 +35,7 @@ internal sealed class ManagedMember(SimulatedProcess process, ClusterLedger ledg
         using var watch = new PositionWatch();
         await using KafkaClient client = ManagedClient.On(process, ledger.Servers, watch);
         while (true)
-        {
-            try
-            {
-                await LiveAsync(client);
-            }
-            catch (KafkaException fenced) when (fenced.Code == ErrorCode.FencedInstanceId && Protocol == GroupProtocol.Classic)
-            {
-                // The id of a member is written with the assignment, as in Kafka. Before that, another coordinator knows only the former one of a
-                // static member that has come back. Applications begin anew.
-            }
-        }
+            await LiveAsync(client);
     }
 
     private async Task LiveAsync(KafkaClient client)

@@ -16,6 +16,10 @@ public sealed class ApplicationSeedTests
     [Theory, MemberData(nameof(AllSeeds))]
     public Task Results_are_exact_whatever_happens_to_instances_and_nodes(int seed) => PlayShopAsync(seed, Flaw.None);
 
+    [Fact]
+    public Task A_restarted_instance_survives_a_coordinator_that_fails_before_it_has_stored_its_member_id() =>
+        PlayShopAsync(200349, Flaw.None);
+
     [Fact, Trait("category", "long")]
     public Task A_series_of_seeds_gives_exact_results() =>
         SeedSeries.RunAsync(SeedSeries.Setting("MOLDAU_FIRST_SEED", 1000), count: 3, static seed => PlayShopAsync(seed, Flaw.None));
