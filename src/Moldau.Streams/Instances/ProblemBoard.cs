@@ -22,6 +22,7 @@ internal sealed class ProblemBoard(string applicationId, ILogger logger, TimePro
     /// <summary>Returns whether work that has failed can succeed later, if need be from the last commit and with a new producer.</summary>
     public static bool IsTemporary(KafkaException failure) =>
         failure.IsRetriable
+        || IsFaultOfBroker(failure.GetBaseException())
         || (failure is TransactionFailedException { InnerException: KafkaException cause } && IsTemporary(cause))
         || failure.Code
             is ErrorCode.ProducerFenced
@@ -64,4 +65,9 @@ internal sealed class ProblemBoard(string applicationId, ILogger logger, TimePro
         if (isSolved)
             logger.ProblemEnded(applicationId, problem.Text);
     }
+
+    // Apache Kafka has this answer for some requests while a node is away. Defects of the client and refusals of a registry have the same
+    // code, but another type or cause.
+    private static bool IsFaultOfBroker(Exception cause) =>
+        cause.GetType() == typeof(KafkaException) && cause is KafkaException { Code: ErrorCode.UnknownServerError };
 }

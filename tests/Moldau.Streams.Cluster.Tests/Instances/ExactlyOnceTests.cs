@@ -15,6 +15,9 @@ public sealed class ExactlyOnceTests
     [InlineData(ApiKey.TxnOffsetCommit, ErrorCode.IllegalGeneration)]
     [InlineData(ApiKey.EndTxn, ErrorCode.ProducerFenced)]
     [InlineData(ApiKey.EndTxn, ErrorCode.InvalidTxnState)]
+    [InlineData(ApiKey.Produce, ErrorCode.UnknownServerError)]
+    [InlineData(ApiKey.TxnOffsetCommit, ErrorCode.UnknownServerError)]
+    [InlineData(ApiKey.EndTxn, ErrorCode.UnknownServerError)]
     public Task Aborted_writes_do_not_survive_in_the_store(ApiKey api, ErrorCode error) =>
         PlayAsync(async kafka =>
         {
@@ -30,6 +33,19 @@ public sealed class ExactlyOnceTests
             await one.StopAsync();
             await kafka.SendAsync("a");
             Assert.Equal(["a=1", "a=2", "a=3"], await one.Start().OutputAsync("out", 3));
+        });
+
+    [Theory]
+    [InlineData(ApiKey.FindCoordinator), InlineData(ApiKey.InitProducerId), InlineData(ApiKey.JoinGroup), InlineData(ApiKey.SyncGroup)]
+    [InlineData(ApiKey.OffsetFetch), InlineData(ApiKey.ListOffsets), InlineData(ApiKey.Fetch), InlineData(ApiKey.CreateTopics)]
+    public Task An_unknown_error_of_a_broker_does_not_end_an_instance_that_starts(ApiKey api) =>
+        PlayAsync(async kafka =>
+        {
+            await kafka.SendAsync("a", "a");
+            kafka.FailNext(api, ErrorCode.UnknownServerError, times: 3);
+            Machine one = await kafka.Counter("one").RunAsync();
+            await kafka.WaitAsync(20);
+            Assert.Equal(["a=1", "a=2"], await one.OutputAsync("out", 2));
         });
 
     [Theory, InlineData(ApiKey.EndTxn), InlineData(ApiKey.TxnOffsetCommit)]
