@@ -49,6 +49,11 @@ public sealed class TableAdmin(KafkaClient client, SchemaRegistryClient? registr
                 TableFailure.Topic,
                 $"the topic '{definition.Topic}' has no record to take the format from: produce one, or give the format of its values"
             );
+        if (definition.Mode != TableMode.Append && sample is { Count: > 0, HasKeys: false })
+            throw new TableException(
+                TableFailure.Topic,
+                $"the latest records of '{definition.Topic}' have no keys, which a table of the latest rows needs: choose the mode append"
+            );
         (ColumnFormat keyFormat, string? keySchema) = Choose(
             sample.Propose(isKey: true),
             keepKey,
@@ -85,15 +90,7 @@ public sealed class TableAdmin(KafkaClient client, SchemaRegistryClient? registr
         TopicMetadata topic = await TopicOfAsync(definition, cancellation);
         await topics.CreateAsync(cancellation);
         Dictionary<string, StoredTable> others = await topics.ReadDefinitionsAsync(cancellation);
-        if (others.ContainsKey(definition.Name))
-            throw new TableException(TableFailure.Exists, $"the table '{definition.Name}' exists: delete it, or choose another name");
-        if (others.Values.FirstOrDefault(other => Overlap(other.Definition, definition)) is { } near)
-            throw new TableException(
-                TableFailure.Exists,
-                $"the table '{near.Name}' uses {near.Definition.Destination}: choose a folder apart"
-            );
-        if (others.Count >= TableTopics.TablesMax)
-            throw new TableException(TableFailure.Invalid, $"a cluster may have {TableTopics.TablesMax} tables");
+        CheckRoom(definition, others);
         byte[] id = new byte[6];
         client.Scheduler.FillRandom(id);
         int slot = Enumerable.Range(0, TableTopics.Slots).MinBy(each => others.Values.Count(other => other.Slot == each));
@@ -102,6 +99,10 @@ public sealed class TableAdmin(KafkaClient client, SchemaRegistryClient? registr
         await WriteAsync(TableTopics.DefinitionRecord(table.Name, table.ToBytes()), cancellation);
         return Describe(table, null);
     }
+
+    /// <summary>Throws if a definition is not valid, or another table has its name or its folder. Changes nothing.</summary>
+    public async Task CheckAsync(TableDefinition definition, CancellationToken cancellation = default) =>
+        CheckRoom(DefinitionCheck.Normalize(definition), await topics.ReadDefinitionsAsync(cancellation));
 
     /// <summary>Returns all tables, ordered by name. Creates no topic.</summary>
     public async Task<IReadOnlyList<TableDescription>> ListAsync(CancellationToken cancellation = default)
@@ -142,7 +143,24 @@ public sealed class TableAdmin(KafkaClient client, SchemaRegistryClient? registr
         bool keep,
         ColumnFormat format,
         string? schema
-    ) => keep ? (format, schema ?? (format == ColumnFormat.Json ? found.Schema : null)) : found;
+    )
+    {
+        (format, schema) = keep ? (format, schema) : (found.Format, null);
+        return (format, schema ?? (format == ColumnFormat.Json ? found.Schema : null));
+    }
+
+    private static void CheckRoom(TableDefinition definition, Dictionary<string, StoredTable> others)
+    {
+        if (others.ContainsKey(definition.Name))
+            throw new TableException(TableFailure.Exists, $"the table '{definition.Name}' exists: delete it, or choose another name");
+        if (others.Values.FirstOrDefault(other => Overlap(other.Definition, definition)) is { } near)
+            throw new TableException(
+                TableFailure.Exists,
+                $"the table '{near.Name}' uses {near.Definition.Destination}: choose a folder apart"
+            );
+        if (others.Count >= TableTopics.TablesMax)
+            throw new TableException(TableFailure.Invalid, $"a cluster may have {TableTopics.TablesMax} tables");
+    }
 
     private static bool Overlap(TableDefinition one, TableDefinition other)
     {

@@ -89,6 +89,8 @@ public sealed record TableGap(GapKind Kind, int Partition, long From, long To, D
             GapKind.Removed => $"offsets {From} to {To - 1} of partition {Partition} were removed from the topic before they were read",
             GapKind.Truncated =>
                 $"partition {Partition} has lost offsets {From} to {To - 1}: their rows stay, and the offsets are used again",
+            GapKind.Compacted =>
+                $"offsets {From} to {To - 1} of partition {Partition} were unread for longer than delete.retention.ms: rows whose tombstones compaction has removed stay",
             _ => "the topic was deleted and created again: the table keeps its rows, and offsets are used again",
         };
 }
@@ -104,4 +106,7 @@ public enum GapKind
 
     /// <summary>The topic was deleted and created again.</summary>
     TopicRecreated,
+
+    /// <summary>A latest-row table was behind for so long that compaction may have removed tombstones before they were read.</summary>
+    Compacted,
 }

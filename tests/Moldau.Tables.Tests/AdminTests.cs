@@ -43,6 +43,34 @@ public sealed class AdminTests
         });
 
     [Fact]
+    public Task One_bad_record_among_few_does_not_decide_a_proposal_and_the_latest_row_needs_keys() =>
+        Scene.RunAsync(async scene =>
+        {
+            await scene.Kafka.CreateTopicAsync("t");
+            await scene.ProduceAsync(Scene.RecordOf(null, "{'n':1}"), Scene.RecordOf(null, "odd"), Scene.RecordOf(null, "{'n':2}"));
+            var table = new TableDefinition("t", "t", Scene.Folder);
+            Assert.Equal(new TableColumn("n", "long"), (await scene.Admin.ProposeAsync(table)).Columns[0]);
+            var refusal = await Assert.ThrowsAsync<TableException>(() => scene.Admin.ProposeAsync(table with { Mode = TableMode.Latest }));
+            Assert.Equal(TableFailure.Topic, refusal.Failure);
+        });
+
+    [Fact]
+    public Task The_status_names_a_store_that_does_not_answer() =>
+        Scene.RunAsync(async scene =>
+        {
+            await scene.CreateAsync();
+            scene.StartWorker();
+            await scene.ProduceAsync(0, 1);
+            await scene.UntilRowsAsync(1);
+            var released = new TaskCompletionSource();
+            scene.Store.BeforeRequest = _ => released.Task;
+            await scene.ProduceAsync(1, 1);
+            await scene.UntilAsync(static status => status is { State: TableState.Running, Problem.Cause: TableFailure.Store });
+            released.SetResult();
+            await scene.UntilAsync(static status => status is { Rows: 2, Problem: null });
+        });
+
+    [Fact]
     public Task The_lag_grows_while_the_store_is_down() =>
         Scene.RunAsync(async scene =>
         {

@@ -12,6 +12,33 @@ public sealed class LatestRowTests
     };
 
     [Theory]
+    [InlineData("compact", 0, 70, true)]
+    [InlineData("compact", 0, 30, false)]
+    [InlineData("compact", 70, 0, false)]
+    [InlineData("delete", 0, 70, false)]
+    public Task Records_that_were_unread_for_longer_than_tombstones_are_kept_are_a_gap(string policy, int idle, int unread, bool isGap) =>
+        RunAsync(async scene =>
+        {
+            await scene.Kafka.CreateTopicAsync(
+                "t",
+                configuration: new Dictionary<string, string> { ["cleanup.policy"] = policy, ["delete.retention.ms"] = "60000" }
+            );
+            await scene.CreateAsync(Latest, partitions: 0);
+            scene.StartWorker();
+            await scene.ProduceAsync(0, 2);
+            await scene.UntilRowsAsync(2);
+            await scene.Admin.PauseAsync("t");
+            await scene.PassAsync(5 + idle);
+            await scene.ProduceAsync(RecordOf("k0", null));
+            await scene.PassAsync(unread);
+            await scene.ProduceAsync(2, 1);
+            await scene.Admin.ResumeAsync("t");
+            TableStatus status = await scene.UntilRowsAsync(4);
+            Assert.Equal(isGap ? [(GapKind.Compacted, 2, 3)] : [], status.Gaps.Select(static gap => (gap.Kind, gap.From, gap.To)));
+            await scene.AssertNumbersAsync(1, 2);
+        });
+
+    [Theory]
     [InlineData(1)]
     [InlineData(1000)]
     public Task A_row_moves_between_partitions_and_a_merge_removes_the_deletes(int keysAtOnce) =>

@@ -24,6 +24,21 @@ public sealed class UpkeepTests
         });
 
     [Fact]
+    public Task A_table_that_fails_more_often_than_files_are_merged_is_still_merged() =>
+        Scene.RunAsync(async scene =>
+        {
+            await FillAsync(scene, 8, stops: false);
+            for (int failure = 0; failure < 4; failure++)
+            {
+                scene.Store.IsDown = true;
+                await scene.UntilFailingAsync();
+                scene.Store.IsDown = false;
+                await scene.PassAsync(40);
+            }
+            Assert.Single(await scene.FilesAsync());
+        });
+
+    [Fact]
     public Task A_tag_keeps_its_files_and_a_table_without_gc_keeps_all() =>
         Scene.RunAsync(async scene =>
         {

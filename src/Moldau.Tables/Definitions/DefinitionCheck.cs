@@ -72,7 +72,7 @@ internal static class DefinitionCheck
         if ((format == ColumnFormat.Json) != (schema is not null))
             throw Invalid(
                 schema is null
-                    ? $"the {part} format json needs a JSON Schema. Give one: it is proposed only if nine in ten of the latest {part}s are JSON objects"
+                    ? $"the {part} format json needs a JSON Schema. Give one: none of the latest {part}s is a JSON object from which to propose it"
                     : $"only the {part} format json takes a JSON Schema"
             );
         if (schema?.Length > SchemaLettersMax)

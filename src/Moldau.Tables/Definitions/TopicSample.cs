@@ -21,6 +21,8 @@ internal sealed class TopicSample(List<ConsumedRecord> records)
 
     public int Count => records.Count;
 
+    public bool HasKeys => records.Exists(static record => record.Key.HasValue);
+
     public static async Task<TopicSample> TakeAsync(KafkaClient client, TopicMetadata topic, CancellationToken cancellation)
     {
         var topics = new TableTopics(client);
@@ -56,12 +58,14 @@ internal sealed class TopicSample(List<ConsumedRecord> records)
         return new TopicSample(records);
     }
 
-    /// <summary>Returns the format that nine of ten keys or values have, so that a few bad records do not decide it.</summary>
+    /// <summary>
+    /// Returns the format that nine of ten keys or values have, or all but one, so that a few bad records do not decide it. The schema is
+    /// that of the JSON objects among them, whatever the format; null if there are none.
+    /// </summary>
     public (ColumnFormat Format, string? Schema) Propose(bool isKey)
     {
         List<ConsumedRecord> present = records.FindAll(record => DataOf(record, isKey).HasValue);
-        var inference = new JsonInference();
-        int most = present.Count - (present.Count / 10);
+        int most = present.Count - Math.Max(present.Count / 10, present.Count > 2 ? 1 : 0);
         if (present.Count == 0)
             return (isKey ? ColumnFormat.Text : ColumnFormat.Bytes, null);
         // Numbers of eight bytes begin with a zero too.
@@ -69,12 +73,15 @@ internal sealed class TopicSample(List<ConsumedRecord> records)
         List<SchemaId> ids = [.. present.Select(record => SchemaId.Find(record, isKey, out _)).OfType<SchemaId>()];
         if (ids.Count >= most && !(areNumbers && ids.Distinct().Count() > 3))
             return (ColumnFormat.Registry, null);
-        if (present.Count(record => inference.TryAdd(DataOf(record, isKey).Memory)) >= most)
-            return (ColumnFormat.Json, inference.ToSchema());
+        var inference = new JsonInference();
+        int objects = present.Count(record => inference.TryAdd(DataOf(record, isKey).Memory));
+        string? schema = objects > 0 ? inference.ToSchema() : null;
+        if (objects >= most)
+            return (ColumnFormat.Json, schema);
         bool isText = present.TrueForAll(record =>
             Utf8.IsValid(DataOf(record, isKey).Span) && !DataOf(record, isKey).Span.Contains((byte)0)
         );
-        return (isText ? ColumnFormat.Text : ColumnFormat.Bytes, null);
+        return (isText ? ColumnFormat.Text : ColumnFormat.Bytes, schema);
     }
 
     /// <summary>Returns the decoder of the latest key or value; null if it needs a schema that cannot be had.</summary>

@@ -78,7 +78,7 @@ internal sealed record Checkpoint(string Topic, TableMode Mode)
         {
             Gaps = [.. Gaps.Concat(gaps).TakeLast(GapsMax)],
             GapCount = GapCount + gaps.Count,
-            Generation = Generation + gaps.Count(static gap => gap.Kind != GapKind.Removed),
+            Generation = Generation + gaps.Count(static gap => gap.Kind is GapKind.Truncated or GapKind.TopicRecreated),
         };
 
     public string ToText() =>

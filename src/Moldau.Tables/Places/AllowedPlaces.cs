@@ -5,7 +5,7 @@ namespace Moldau.Tables.Places;
 
 /// <summary>Represents an allowed place with its store.</summary>
 /// <param name="Folder">The folder on this machine; null for other stores.</param>
-internal sealed record Place(Location Location, IObjectStore Store, string? Folder);
+internal sealed record Place(Location Location, IObjectStore Store, string? Folder, OpenRequests Requests);
 
 /// <summary>Holds the only stores that a worker opens: those of the operator. A destination chooses one, and adds nothing but a key.</summary>
 internal sealed class AllowedPlaces : IDisposable
@@ -38,6 +38,10 @@ internal sealed class AllowedPlaces : IDisposable
                     + (places.Count == 0 ? "none" : string.Join(", ", places.Select(static place => place.Location)))
             );
 
+    /// <summary>Returns the place of a table if a request to it has been waiting for longer than a time.</summary>
+    public Location? FindSilent(string table, TimeSpan time) =>
+        places.Find(place => place.Requests.LongestWait > time && place.Location.KeyOf(Location.Find(table)) is not null)?.Location;
+
     public void Dispose() => places.ForEach(static place => place.Store.Dispose());
 
     private static Place Open(string text, TableWorkerOptions options, IScheduler scheduler)
@@ -52,6 +56,6 @@ internal sealed class AllowedPlaces : IDisposable
             settings.Kind != StoreKind.Directory ? null
             : isPath ? text
             : new Uri(text).LocalPath;
-        return new Place(location, settings.Open(scheduler, options.StoreProviders), folder);
+        return new Place(location, settings.Open(scheduler, options.StoreProviders), folder, new OpenRequests(scheduler.Time));
     }
 }

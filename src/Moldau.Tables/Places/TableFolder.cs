@@ -71,7 +71,7 @@ internal sealed class TableFolder
     public async Task<bool> PutIfAbsentAsync(string key, ReadOnlyMemory<byte> content, CancellationToken cancellation)
     {
         await CheckLinksAsync(key);
-        return await place.Store.PutIfAbsentAsync(prefix + key, content, cancellation);
+        return await place.Requests.RunAsync(() => place.Store.PutIfAbsentAsync(prefix + key, content, cancellation));
     }
 
     public async Task<IObjectUpload> BeginUploadAsync(string key)
@@ -108,7 +108,7 @@ internal sealed class TableFolder
         {
             try
             {
-                return await request();
+                return await place.Requests.RunAsync(request);
             }
             catch (ObjectStoreException e)
                 when (attempt < AttemptsMax && e.Failure is ObjectStoreFailure.Unavailable or ObjectStoreFailure.Throttled)

@@ -13,7 +13,8 @@ internal sealed class TableUpkeep(string name, TableProgress progress, LakeTable
     private readonly WorkerContext context = rows.Context;
     private readonly Dictionary<LakeTable, FileMerge> merges = [];
 
-    public async Task RunAsync(CancellationToken cancellation)
+    /// <param name="due">When each chore is next due; empty before the first run.</param>
+    public async Task RunAsync(Dictionary<string, DateTimeOffset> due, CancellationToken cancellation)
     {
         Pacing pacing = context.Pacing;
         (string Task, TimeSpan Interval, Func<LakeTable, Task> Work)[] chores =
@@ -23,16 +24,16 @@ internal sealed class TableUpkeep(string name, TableProgress progress, LakeTable
             ("remove orphans", pacing.Orphans, lake => OrphanRemoval.RunAsync(lake, cancellation)),
         ];
         // A worker that is restarted every few hours gets to the orphans too.
-        DateTimeOffset[] due = [.. chores.Select(chore => context.Now + (chore.Interval < pacing.Expiry ? chore.Interval : pacing.Expiry))];
-        while (await context.Scheduler.PauseAsync(TimeSpan.FromTicks(Math.Max(0, (due.Min() - context.Now).Ticks)), cancellation))
+        foreach ((string task, TimeSpan interval, _) in chores)
+            due.TryAdd(task, context.Now + (interval < pacing.Expiry ? interval : pacing.Expiry));
+        while (await context.Scheduler.PauseAsync(TimeSpan.FromTicks(Math.Max(0, (due.Values.Min() - context.Now).Ticks)), cancellation))
         {
-            int next = Array.IndexOf(due, due.Min());
-            (string task, TimeSpan interval, Func<LakeTable, Task> work) = chores[next];
+            (string task, TimeSpan interval, Func<LakeTable, Task> work) = chores.MinBy(chore => due[chore.Task]);
             DateTimeOffset began = context.Now;
             foreach (LakeTable lake in new[] { rows, errors() }.OfType<LakeTable>())
                 await TryAsync(task, () => work(lake), interval, cancellation);
             // A chore takes at most half of the time.
-            due[next] = context.Now + (context.Now - began > interval ? context.Now - began : interval);
+            due[task] = context.Now + (context.Now - began > interval ? context.Now - began : interval);
         }
     }
 

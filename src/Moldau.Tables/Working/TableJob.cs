@@ -15,10 +15,14 @@ namespace Moldau.Tables.Working;
 /// </summary>
 internal sealed class TableJob(WorkerContext context, StoredTable table, TableStatus? earlier, Producer producer)
 {
-    private static readonly TimeSpan ReportInterval = TimeSpan.FromSeconds(15);
+    private static readonly TimeSpan ReportInterval = TimeSpan.FromSeconds(15),
+        StorePatience = TimeSpan.FromSeconds(20);
 
     private readonly CancellationTokenSource stopping = new();
     private readonly TableProgress progress = new(context, table.Definition, earlier);
+
+    // Outlasts the runs, so that a table that fails every minute is still merged.
+    private readonly Dictionary<string, DateTimeOffset> choresDue = [];
     private Task loops = Task.CompletedTask;
 
     public StoredTable Table => table;
@@ -51,7 +55,7 @@ internal sealed class TableJob(WorkerContext context, StoredTable table, TableSt
         {
             try
             {
-                await TableRun.RunAsync(context, table, progress, cancellation);
+                await TableRun.RunAsync(context, table, progress, choresDue, cancellation);
             }
             catch (SupersededException e)
             {
@@ -76,6 +80,7 @@ internal sealed class TableJob(WorkerContext context, StoredTable table, TableSt
         (int version, DateTimeOffset due) = (0, table.Definition.IsPaused ? default : context.Now + ReportInterval);
         while (await context.Scheduler.PauseAsync(context.Pacing.Poll, cancellation))
         {
+            WatchStore();
             if (progress.Version == version && context.Now < due)
                 continue;
             // A run measures its own lag, unless it waits for a store.
@@ -85,6 +90,16 @@ internal sealed class TableJob(WorkerContext context, StoredTable table, TableSt
             ProducerRecord record = TableTopics.StatusRecord(table, new StoredStatus(table.Revision, Status).ToBytes());
             await TryAsync("publish its status", () => producer.ProduceAsync(record, cancellation));
         }
+    }
+
+    private void WatchStore()
+    {
+        if (context.Places.FindSilent(Status.Location ?? table.Definition.Destination, StorePatience) is not { } place)
+            return;
+        string message =
+            $"a request to {place} has had no answer for over {StorePatience.TotalSeconds} s. Check the store and the network to it";
+        // Lasts until the repetition of a request that has timed out is overdue too.
+        progress.Warn("store", new TableException(TableFailure.Store, message), StorePatience + ReportInterval);
     }
 
     private async Task MeasureAsync(CancellationToken cancellation)

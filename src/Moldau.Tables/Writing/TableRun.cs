@@ -43,7 +43,13 @@ internal sealed class TableRun
     }
 
     /// <summary>Runs until it is cancelled or fails, and throws in both cases.</summary>
-    public static async Task RunAsync(WorkerContext context, StoredTable table, TableProgress progress, CancellationToken cancellation)
+    public static async Task RunAsync(
+        WorkerContext context,
+        StoredTable table,
+        TableProgress progress,
+        Dictionary<string, DateTimeOffset> choresDue,
+        CancellationToken cancellation
+    )
     {
         TableDefinition definition = await context.ComputeAsync(() => DefinitionCheck.Normalize(table.Definition));
         if (
@@ -57,14 +63,14 @@ internal sealed class TableRun
             );
         TopicGuard topic = await TopicGuard.OpenAsync(context, table, cancellation);
         var layout = new RowLayout(definition);
-        // Names the destination, and not that of the errors, if neither is allowed.
-        context.OpenCatalog(definition.Destination);
+        // So that a failure names the destination, and not that of the errors.
+        await context.OpenCatalog(definition.Destination).LoadAsync(cancellation);
         ErrorTable errors = await ErrorTable.OpenAsync(context, definition, topic.Id, cancellation);
         TableWriter writer = (await TableWriter.OpenAsync(context, layout, creates: true, cancellation))!;
         var run = new TableRun(layout, progress, topic, writer, errors);
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         var upkeep = new TableUpkeep(definition.Name, progress, writer.Lake, writer.Batch.Keys?.Children[0].Field, () => errors.Lake);
-        Task chores = context.Scheduler.Start("table upkeep", () => upkeep.RunAsync(ending.Token));
+        Task chores = context.Scheduler.Start("table upkeep", () => upkeep.RunAsync(choresDue, ending.Token));
         try
         {
             await run.StartAsync(cancellation);
@@ -90,6 +96,10 @@ internal sealed class TableRun
         }
         errors.Align(writer);
         progress.Show(writer.Committed, writer.Lake.Metadata);
+        await CommitAsync(
+            await TombstoneCheck.FindAsync(context, await topic.DescribeAsync(cancellation), writer.Committed, cancellation),
+            cancellation
+        );
         await CheckAsync(cancellation);
         context.Logger.TableOpened(definition.Name, writer.Lake.Metadata.Location);
         progress.Succeed(isProven: false);

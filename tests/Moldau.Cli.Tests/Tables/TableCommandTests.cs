@@ -47,7 +47,11 @@ public sealed class TableCommandTests(TablesNode node) : IClassFixture<TablesNod
         (await node.CreateAsync(first)).Succeeded();
         await TablesNode.UntilRowsAsync(node.RunAsync, first, 1);
         Finished tried = await node.CreateAsync(first, "--dry-run");
-        Assert.Equal((1, $"moldau: the table '{first}' exists"), (tried.ExitCode, tried.Errors.Trim()));
+        Assert.Equal(1, tried.ExitCode);
+        Assert.StartsWith($"moldau: the table '{first}' exists", tried.Errors, StringComparison.Ordinal);
+        tried = await node.RunAsync("table", "create", second, "--to", Path.Combine(node.Lake, first, "inner"), "--dry-run");
+        Assert.Equal(1, tried.ExitCode);
+        Assert.StartsWith($"moldau: the table '{first}' uses", tried.Errors, StringComparison.Ordinal);
 
         (await node.RunAsync("table", "delete", first)).Succeeded();
         Finished refused = await node.RunAsync("table", "create", second, "--to", Path.Combine(node.Lake, first));
@@ -66,6 +70,7 @@ public sealed class TableCommandTests(TablesNode node) : IClassFixture<TablesNod
         Assert.Contains("Is it a record", await WarningsAsync("--value-schema", record), StringComparison.Ordinal);
         Assert.Contains("no schema in this registry", await WarningsAsync("--value-format", "registry"), StringComparison.Ordinal);
         Assert.Empty(await WarningsAsync("--value-format", "text"));
+        Assert.Empty(await WarningsAsync("--value-format", "json"));
 
         async Task<string> WarningsAsync(params string[] options) =>
             (await node.CreateAsync(topic, ["--dry-run", .. options])).Succeeded().Errors;

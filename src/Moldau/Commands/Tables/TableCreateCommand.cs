@@ -57,8 +57,7 @@ internal static class TableCreateCommand
         {
             JsonObject json = TableOutput.ToJson(proposal.Definition, proposal.Columns);
             json["sampled"] = proposal.Sampled;
-            bool exists = (await admin.ListAsync(session.Cancellation)).Any(each => each.Definition.Name == given.Name);
-            return Conclude(session, json, $"would create {given.Name}", exists ? $"the table '{given.Name}' exists" : null);
+            return Conclude(session, json, $"would create {given.Name}", await FindConflictAsync(session, admin, proposal.Definition));
         }
 
         TableDescription table = await admin.CreateAsync(proposal.Definition, session.Cancellation);
@@ -88,6 +87,20 @@ internal static class TableCreateCommand
         }
     }
 
+    // No failure of the command, so that --json still has the proposal for a table that exists.
+    private static async Task<string?> FindConflictAsync(Session session, TableAdmin admin, TableDefinition table)
+    {
+        try
+        {
+            await admin.CheckAsync(table, session.Cancellation);
+            return null;
+        }
+        catch (TableException e)
+        {
+            return e.Message;
+        }
+    }
+
     // The usual mistakes with formats all end in a table without the fields of the values.
     private static string? FindDoubt(TableProposal proposal, bool hasValueFormat)
     {
@@ -101,7 +114,7 @@ internal static class TableCreateCommand
         {
             (ColumnFormat.Text or ColumnFormat.Bytes, _) when !hasValueFormat =>
                 "fewer than nine in ten of the latest values are JSON objects or have a schema's id, so that each value is one column. "
-                    + "For a column of each field, give --value-schema FILE or --value-format registry",
+                    + "For a column of each field, give --value-format json or registry",
             (ColumnFormat.Json, ["value"])
                 when TableOutput.SchemaOf(proposal.Definition.ValueSchema) is JsonObject schema
                     && !schema.Any(static each => each.Key is "type" or "properties" or "$ref") =>
