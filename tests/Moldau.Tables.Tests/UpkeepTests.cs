@@ -39,6 +39,19 @@ public sealed class UpkeepTests
         });
 
     [Fact]
+    public Task An_append_keeps_the_empty_manifests_that_another_writer_may_be_rewriting() =>
+        Scene.RunAsync(async scene =>
+        {
+            LakeTable lake = await FillAsync(scene, 1);
+            var draft = new SnapshotDraft(lake);
+            draft.Add(lake.Metadata.Specs[^1], (await scene.FilesAsync())[0] with { Status = EntryStatus.Removed });
+            draft.Replaced.Add((await lake.ReadManifestsAsync(lake.Metadata.Current, default))[0].Path);
+            await draft.CommitAsync("delete", Checkpoint.Of, default);
+            TableMetadata table = await new SnapshotDraft(lake).CommitAsync("append", Checkpoint.Of, default);
+            Assert.Equal(0, Assert.Single(await lake.ReadManifestsAsync(table.Current, default)).LiveFiles);
+        });
+
+    [Fact]
     public Task A_tag_keeps_its_files_and_a_table_without_gc_keeps_all() =>
         Scene.RunAsync(async scene =>
         {

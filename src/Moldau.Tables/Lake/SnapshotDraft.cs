@@ -88,7 +88,8 @@ internal sealed class SnapshotDraft(LakeTable lake)
         List<ManifestFile> manifests = await lake.ReadManifestsAsync(table.Current, cancellation);
         if (manifests.RemoveAll(manifest => Replaced.Contains(manifest.Path)) != Replaced.Count)
             throw new SupersededException("another writer has replaced the same manifests");
-        manifests = [.. written, .. manifests.Where(static manifest => manifest.LiveFiles > 0)];
+        // Only a merge drops empty manifests. Spark's rewrite_manifests fails if one disappears while it runs.
+        manifests = [.. written, .. manifests.Where(manifest => manifest.LiveFiles > 0 || Replaced.Count == 0)];
         Dictionary<string, string> summary = Summarize(operation, manifests);
         summary[Checkpoint.Key] = (checkpoint with { Ranges = [] }).ToText();
         Properties[Checkpoint.Key] = checkpoint.ToText();

@@ -79,8 +79,10 @@ public sealed class SparkUpkeepTests(Lake lake)
         // Otherwise Iceberg accepts no time within the last day.
         await lake.SqlAsync("SET spark.testing=true");
         JsonElement[] orphans = await CallAsync(catalog, "remove_orphan_files", $"older_than => TIMESTAMP '{idle:O}'");
-        await lake.SqlAsync("RESET spark.testing");
-        Assert.Contains("/data/stray/", $"{Assert.Single(orphans)}", StringComparison.Ordinal);
+        await lake.SqlAsync("SET spark.testing=false");
+        // A commit that has lost a race, as against ALTER TABLE, leaves its list of manifests.
+        JsonElement data = Assert.Single(orphans, static each => !$"{each}".Contains("/metadata/", StringComparison.Ordinal));
+        Assert.Contains("/data/stray/", $"{data}", StringComparison.Ordinal);
     }
 
     private async Task CompactAsync(string catalog)

@@ -17,9 +17,9 @@ def spark_reader():
     spark = SparkSession.builder.getOrCreate()
 
     def query(request):
-        # In SQL, a key with a hyphen would need quotes.
+        # In SQL, a key with a hyphen would need quotes, and spark.testing is refused.
         if request.startswith("SET "):
-            spark.conf.set(*request.removeprefix("SET ").split("=", 1))
+            spark._jsparkSession.sessionState().conf().setConfString(*request.removeprefix("SET ").split("=", 1))
             return []
         result = spark.sql(request)
         return result.toArrow().to_pylist() if result.columns else []
