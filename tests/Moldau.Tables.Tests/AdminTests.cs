@@ -1,4 +1,5 @@
 using Moldau.Client.Producing;
+using Moldau.Testing;
 
 namespace Moldau.Tables.Tests;
 
@@ -69,6 +70,29 @@ public sealed class AdminTests
             released.SetResult();
             await scene.UntilAsync(static status => status is { Rows: 2, Problem: null });
         });
+
+    [Fact]
+    public Task A_worker_that_is_stopped_at_any_moment_leaves_its_table_before_its_session_expires() =>
+        Scene.RunAsync(
+            async scene =>
+            {
+                await scene.CreateAsync();
+                for (int round = 0; round < 5; round++)
+                {
+                    using var stopping = new CancellationTokenSource();
+                    SimulatedService worker = scene.StartWorker(stopping.Token);
+                    await scene.ProduceAsync(round, 1);
+                    await scene.PassAsync(scene.Kafka.Random.NextDouble() * 6);
+                    stopping.Cancel();
+                    await scene.PassAsync(3);
+                    Assert.True(worker.Ended.IsCompleted);
+                    Assert.Empty((await scene.Kafka.Client.Admin.Groups.DescribeAsync(TableAdmin.WorkerGroup)).Members);
+                }
+                scene.StartWorker();
+                await scene.UntilRowsAsync(5);
+            },
+            seeds: 2
+        );
 
     [Fact]
     public Task The_lag_grows_while_the_store_is_down() =>

@@ -66,7 +66,7 @@ internal sealed class Scene
         await Admin.CreateAsync(Table = table ?? Definition);
     }
 
-    public SimulatedService StartWorker()
+    public SimulatedService StartWorker(CancellationToken stopping = default)
     {
         string name = $"worker-{++workers}";
         return Kafka.StartService(name, async service =>
@@ -74,7 +74,7 @@ internal sealed class Scene
             KafkaClient client = service.CreateClient();
             TableCatalogOptions catalog = CatalogOptions ?? new() { Uri = new Uri("http://catalog.test"), Handler = Catalog };
             using var worker = new TableWorker(client, OptionsOf(name, Store, catalog));
-            await worker.RunAsync(CancellationToken.None);
+            await worker.RunAsync(stopping);
         });
     }
 

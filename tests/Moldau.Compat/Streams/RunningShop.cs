@@ -9,6 +9,7 @@ internal sealed class RunningShop : IAsyncDisposable
 {
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(4);
     private readonly TemporaryFolder _folder = new();
+    private readonly string _bootstrap;
     private readonly CancellationToken _token;
     private readonly CancellationTokenSource _abort = new();
     private readonly RunningProgram[] _instances;
@@ -19,7 +20,7 @@ internal sealed class RunningShop : IAsyncDisposable
 
     public RunningShop(ConfluentClient client, string bootstrap, CancellationToken token)
     {
-        _token = token;
+        (_bootstrap, _token) = (bootstrap, token);
         _instances = [Describe(0, bootstrap), Describe(1, bootstrap)];
         Array.ForEach(_instances, static instance => instance.Start());
         _ledger = new ShopLedger(client);
@@ -95,6 +96,25 @@ internal sealed class RunningShop : IAsyncDisposable
             )
         );
 
+    // Tells an instance that does not commit from a transaction that hangs, and from a reader of the test that is stuck.
+    private async Task<string> DescribeClusterAsync()
+    {
+        string[][] commands =
+        [
+            ["group", "describe", "shop"],
+            ["transaction", "list"],
+            ["transaction", "find-hanging", "--idle", "1"],
+            ["topic", "describe", ShopLedger.CustomerChangelog],
+            ["topic", "describe", ShopLedger.RevenueChangelog],
+        ];
+        Finished[] answers = await Task.WhenAll(
+            commands.Select(command =>
+                ChildProcess.RunAsync(MoldauProgram.BuiltExecutable(), [.. command, "--bootstrap", _bootstrap], token: _token)
+            )
+        );
+        return string.Join('\n', answers.Select(static answer => answer.Output + answer.Errors));
+    }
+
     private async Task OrderAsync()
     {
         while (!_isStopping)
@@ -112,7 +132,8 @@ internal sealed class RunningShop : IAsyncDisposable
         if (HasFailed() || _ordering.IsFaulted || !isReached())
         {
             string reason = HasFailed() ? "an instance has ended" : _ordering.Exception?.InnerException?.ToString() ?? _ledger.Awaited;
-            Assert.Fail($"{state}: {reason}\n{string.Join("\n\n", _instances.Select(static instance => instance.Log))}");
+            string logs = string.Join("\n\n", _instances.Select(static instance => instance.Log));
+            Assert.Fail($"{state}: {reason}\n{await DescribeClusterAsync()}\n{logs}");
         }
 
         bool HasFailed() => _instances.Any(static instance => instance.HasFailed);

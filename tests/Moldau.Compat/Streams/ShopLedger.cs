@@ -17,7 +17,7 @@ namespace Moldau.Compat.Streams;
 /// </remarks>
 internal sealed class ShopLedger(ConfluentClient client) : IDisposable
 {
-    private const string CustomerChangelog = "shop-customers-changelog",
+    public const string CustomerChangelog = "shop-customers-changelog",
         RevenueChangelog = "shop-revenue-changelog";
     private const int Partitions = 3,
         Regions = 8,

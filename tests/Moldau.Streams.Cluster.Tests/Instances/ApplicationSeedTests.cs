@@ -11,10 +11,40 @@ namespace Moldau.Streams.Cluster.Tests.Instances;
 /// <summary>Runs a whole application while instances and nodes crash, pause, come and go. Plain LINQ over its input judges the output.</summary>
 public sealed class ApplicationSeedTests
 {
+    private static readonly SimulatedKafkaOptions Replicated = new()
+    {
+        Configuration = new Dictionary<string, string> { ["default.replication.factor"] = "3", ["min.insync.replicas"] = "2" },
+    };
+
     public static TheoryData<int> AllSeeds => Seeds.OfCost(20);
 
     [Theory, MemberData(nameof(AllSeeds))]
     public Task Results_are_exact_whatever_happens_to_instances_and_nodes(int seed) => PlayShopAsync(seed, Flaw.None);
+
+    [Theory, MemberData(nameof(AllSeeds))]
+    public Task All_threads_go_on_after_all_nodes_were_killed_at_any_moment_of_a_transaction(int seed) =>
+        SimulatedKafka.RunAsync(
+            seed,
+            async kafka =>
+            {
+                const int Outages = 4;
+                await kafka.CreateTopicAsync("in", 3);
+                await kafka.CreateTopicAsync("out", 3);
+                Machine one = await kafka.Counter("one", EachUpdate with { Threads = 2, Standbys = 1 }).RunAsync();
+                await kafka.Counter("two", EachUpdate with { Standbys = 1 }).RunAsync();
+                int[] nodes = [1, 2, 3];
+                for (int outage = 1; outage <= Outages; outage++)
+                {
+                    await kafka.SendAsync(Keys(16));
+                    await kafka.WaitAsync(kafka.Random.NextDouble() * 0.15);
+                    Array.ForEach(nodes, kafka.Kill);
+                    await kafka.WaitAsync(kafka.Random.NextDouble() * 25);
+                    await Task.WhenAll(nodes.Select(kafka.StartNodeAsync));
+                    Assert.Equal(CountsOf(Keys(16), outage), Sorted(await one.OutputAsync("out", 16 * outage)));
+                }
+            },
+            Replicated
+        );
 
     [Fact]
     public Task A_restarted_instance_survives_a_coordinator_that_fails_before_it_has_stored_its_member_id() =>
@@ -37,14 +67,7 @@ public sealed class ApplicationSeedTests
     }
 
     private static Task PlayShopAsync(int seed, Flaw flaw) =>
-        SimulatedKafka.RunAsync(
-            seed,
-            kafka => new Shop(kafka, flaw).RunAsync(),
-            new SimulatedKafkaOptions
-            {
-                Configuration = new Dictionary<string, string> { ["default.replication.factor"] = "3", ["min.insync.replicas"] = "2" },
-            }
-        );
+        SimulatedKafka.RunAsync(seed, kafka => new Shop(kafka, flaw).RunAsync(), Replicated);
 
     private sealed class Shop(SimulatedKafka kafka, Flaw flaw)
     {
