@@ -26,6 +26,16 @@ internal sealed class MemoryTask : ITaskHost
     /// <summary>Gets the calls that the task has started, and that have not run yet.</summary>
     public List<AsyncCall> Calls { get; } = [];
 
+    /// <summary>Gets the earliest timestamp among the next records of the partitions; null if all records are committed.</summary>
+    public long? NextTimeMs =>
+        Core.Partitions.Min(partition =>
+            application.Topics.Of(partition) is var log
+            && application.Committed.GetValueOrDefault(partition).Offset is var next
+            && next < log.Count
+                ? log[(int)next].TimestampMs
+                : (long?)null
+        );
+
     /// <summary>Forgets all that is not committed.</summary>
     public void Restart()
     {

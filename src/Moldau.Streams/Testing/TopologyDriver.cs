@@ -216,10 +216,10 @@ public sealed class TopologyDriver
         }
     }
 
-    /// <summary>Lets the first task that has work process one record, and commits it.</summary>
+    /// <summary>Lets a task that has work process one record, and commits it. The earliest record goes first, as in Kafka's test driver.</summary>
     private async Task<bool> StepAsync(CancellationToken cancellation)
     {
-        foreach (MemoryTask task in Application.Tasks)
+        foreach (MemoryTask task in Application.Tasks.OrderBy(static task => task.NextTimeMs))
         {
             try
             {
