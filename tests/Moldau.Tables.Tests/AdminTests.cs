@@ -56,6 +56,17 @@ public sealed class AdminTests
         });
 
     [Fact]
+    public Task The_column_of_a_partitioning_is_found_in_any_case() =>
+        Scene.RunAsync(async scene =>
+        {
+            await scene.CreateAsync(Scene.Definition with { Partitioning = new(PartitionKind.Value, "G") });
+            scene.StartWorker();
+            await scene.ProduceAsync(Scene.RecordOf(null, "{'g':'x'}"), Scene.RecordOf(null, "{'g':'y'}"));
+            Assert.Null((await scene.UntilRowsAsync(2)).Problem);
+            Assert.Equal(2, (await scene.FilesAsync()).Count);
+        });
+
+    [Fact]
     public Task The_status_names_a_store_that_does_not_answer() =>
         Scene.RunAsync(async scene =>
         {

@@ -24,7 +24,9 @@ internal sealed record PartitionPlan(PartitionSpec Spec, IcebergField[] Source, 
         foreach (string name in column.Split('.'))
         {
             IcebergType around = found.Count == 0 ? schema : found[^1].Type;
-            if (around.Kind != TypeKind.Struct || around.Find(name) is not { } field)
+            // As in Spark's SQL. No two columns of a worker differ only in case.
+            IcebergField? field = around.Fields.FirstOrDefault(each => each.Name.Equals(name, StringComparison.OrdinalIgnoreCase));
+            if (around.Kind != TypeKind.Struct || field is null)
                 return $"the table has no column '{column}' outside of lists and maps, which the partitioning {partitioning} needs";
             found.Add(field);
         }
