@@ -11,8 +11,9 @@ internal sealed record ParquetSummary(long Rows, long SizeBytes, IReadOnlyList<L
 /// <summary>Writes Parquet files of one schema into memory, one after the other. The caller takes the bytes when it likes.</summary>
 internal sealed class ParquetWriter(IcebergType schema)
 {
-    private readonly ChunkWriter chunks = new();
-    private readonly LeafValues values = new();
+    // Saves a copy of a file of one row group.
+    private const int FooterBytesPerLeaf = 256;
+
     private readonly List<RowGroup> groups = [];
     private ArrayBufferWriter<byte> output = new();
     private long taken;
@@ -25,19 +26,20 @@ internal sealed class ParquetWriter(IcebergType schema)
     public long Position => taken + output.WrittenCount;
 
     /// <param name="rows">The number of rows, above zero.</param>
-    /// <param name="fill">Replaces the values by those of a leaf.</param>
-    public void AddRowGroup(long rows, Action<TableLeaf, LeafValues> fill)
+    /// <param name="leaves">The pages of each of <see cref="Leaves"/>.</param>
+    public void AddRowGroup(long rows, IReadOnlyList<EncodedLeaf> leaves)
     {
+        output.GetSpan(leaves.Sum(static leaf => leaf.Pages.Length + FooterBytesPerLeaf));
         if (groups.Count == 0)
         {
             taken = 0;
             output.Write(Magic);
         }
         List<Chunk> written = [];
-        foreach (TableLeaf leaf in Leaves)
+        foreach ((Chunk chunk, byte[] pages) in leaves)
         {
-            fill(leaf, values);
-            written.Add(chunks.Write(leaf, values, output, taken));
+            written.Add(chunk with { Start = Position + chunk.Start, DataStart = Position + chunk.DataStart });
+            output.Write(pages);
         }
         groups.Add(new RowGroup(rows, written));
     }
