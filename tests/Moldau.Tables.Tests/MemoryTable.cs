@@ -93,10 +93,7 @@ internal sealed class MemoryTable
         foreach ((_, ReadOnlyMemory<int> rows) in batch.Split())
         {
             var parquet = new ParquetWriter(Schema);
-            parquet.AddRowGroup(
-                rows.Length,
-                [.. parquet.Leaves.Select(leaf => new LeafEncoder().Encode(leaf, (_, values) => values.Shred(batch.Root, leaf, rows.Span)))]
-            );
+            parquet.AddRowGroup(rows.Length, (leaf, values) => values.Shred(batch.Root, leaf, rows.Span));
             Summary = parquet.Finish();
             files.Add(parquet.Take().ToArray());
         }

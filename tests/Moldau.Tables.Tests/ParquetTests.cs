@@ -10,18 +10,6 @@ namespace Moldau.Tables.Tests;
 public sealed class ParquetTests
 {
     [Fact]
-    public Task A_batch_that_two_threads_encode_has_all_its_rows() =>
-        Scene.RunAsync(async scene =>
-        {
-            await scene.CreateAsync();
-            await scene.ProduceAsync(0, 3000);
-            scene.StartWorker();
-            await scene.UntilRowsAsync(3000);
-            Assert.Single(await scene.FilesAsync());
-            await scene.AssertNumbersAsync(Enumerable.Range(0, 3000));
-        });
-
-    [Fact]
     public void Generated_rows_come_back()
     {
         for (int seed = 0; seed < 60; seed++)

@@ -36,10 +36,10 @@ internal sealed class ChunkWriter
             _ => 8,
         };
 
-    /// <summary>Appends a leaf to an output.</summary>
-    public Chunk Write(TableLeaf leaf, LeafValues source, ArrayBufferWriter<byte> output)
+    /// <summary>Appends a leaf to an output whose first byte is at a position of the file.</summary>
+    public Chunk Write(TableLeaf leaf, LeafValues source, ArrayBufferWriter<byte> output, long position)
     {
-        long start = output.WrittenCount;
+        long start = position + output.WrittenCount;
         bool hasDictionary = dictionary.TryBuild(leaf, source);
         var bounds = new LeafBounds(leaf);
         bounds.Add(source, CollectionsMarshal.AsSpan(hasDictionary ? dictionary.Entries : source.Values));
@@ -49,7 +49,7 @@ internal sealed class ChunkWriter
             WritePlain(leaf, source, CollectionsMarshal.AsSpan(dictionary.Entries));
             EndPage(PageKind.Dictionary, dictionary.Entries.Count, PageEncoding.PlainDictionary, output);
         }
-        long dataStart = output.WrittenCount;
+        long dataStart = position + output.WrittenCount;
         for ((int entry, int value) = (0, 0); entry < source.Definitions.Count; )
         {
             (int entryEnd, int valueEnd) = FindPageEnd(leaf, source, entry, value, hasDictionary);
@@ -62,7 +62,7 @@ internal sealed class ChunkWriter
             EndPage(PageKind.Data, entryEnd - entry, hasDictionary ? PageEncoding.PlainDictionary : PageEncoding.Plain, output);
             (entry, value) = (entryEnd, valueEnd);
         }
-        bounds.SizeBytes = output.WrittenCount - start;
+        bounds.SizeBytes = position + output.WrittenCount - start;
         return new Chunk(start, dataStart, bounds.SizeBytes + savedBytes, bounds);
     }
 

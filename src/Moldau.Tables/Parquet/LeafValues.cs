@@ -46,9 +46,6 @@ internal sealed class LeafValues
         HeapLength = 0;
     }
 
-    /// <summary>Drops the heap, which may be that of a column.</summary>
-    public void Release() => (Heap, HeapLength) = ([], 0);
-
     /// <summary>Replaces the content by a leaf of some rows of a batch.</summary>
     /// <exception cref="InvalidDataException">A required column has no value.</exception>
     public void Shred(Column root, TableLeaf leaf, ReadOnlySpan<int> rows)

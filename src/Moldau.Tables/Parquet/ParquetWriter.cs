@@ -11,9 +11,8 @@ internal sealed record ParquetSummary(long Rows, long SizeBytes, IReadOnlyList<L
 /// <summary>Writes Parquet files of one schema into memory, one after the other. The caller takes the bytes when it likes.</summary>
 internal sealed class ParquetWriter(IcebergType schema)
 {
-    // Saves a copy of a file of one row group.
-    private const int FooterBytesPerLeaf = 256;
-
+    private readonly ChunkWriter chunks = new();
+    private readonly LeafValues values = new();
     private readonly List<RowGroup> groups = [];
     private ArrayBufferWriter<byte> output = new();
     private long taken;
@@ -26,20 +25,19 @@ internal sealed class ParquetWriter(IcebergType schema)
     public long Position => taken + output.WrittenCount;
 
     /// <param name="rows">The number of rows, above zero.</param>
-    /// <param name="leaves">The pages of each of <see cref="Leaves"/>.</param>
-    public void AddRowGroup(long rows, IReadOnlyList<EncodedLeaf> leaves)
+    /// <param name="fill">Replaces the values by those of a leaf.</param>
+    public void AddRowGroup(long rows, Action<TableLeaf, LeafValues> fill)
     {
-        output.GetSpan(leaves.Sum(static leaf => leaf.Pages.Length + FooterBytesPerLeaf));
         if (groups.Count == 0)
         {
             taken = 0;
             output.Write(Magic);
         }
         List<Chunk> written = [];
-        foreach ((Chunk chunk, byte[] pages) in leaves)
+        foreach (TableLeaf leaf in Leaves)
         {
-            written.Add(chunk with { Start = Position + chunk.Start, DataStart = Position + chunk.DataStart });
-            output.Write(pages);
+            fill(leaf, values);
+            written.Add(chunks.Write(leaf, values, output, taken));
         }
         groups.Add(new RowGroup(rows, written));
     }

@@ -12,7 +12,6 @@ namespace Moldau.Tables.Upkeep;
 internal sealed class FileRewriter(LakeTable lake, SnapshotDraft draft, IcebergType schema, PartitionValue partition) : IAsyncDisposable
 {
     private readonly ParquetWriter parquet = new(schema);
-    private readonly LeafEncoder encoder = new();
     private readonly ChunkReader reader = new();
     private readonly List<(SourceFile Source, LoadedRowGroup Group)> loaded = [];
     private readonly List<ManifestEntry> written = [];
@@ -52,12 +51,7 @@ internal sealed class FileRewriter(LakeTable lake, SnapshotDraft draft, IcebergT
     {
         if (loaded.Count == 0)
             return;
-        await lake.Context.ComputeAsync(() =>
-            parquet.AddRowGroup(
-                loaded.Sum(static each => (long)each.Group.Rows),
-                [.. parquet.Leaves.Select(leaf => encoder.Encode(leaf, Fill))]
-            )
-        );
+        await lake.Context.ComputeAsync(() => parquet.AddRowGroup(loaded.Sum(static each => (long)each.Group.Rows), Fill));
         loaded.Clear();
         loadedBytes = 0;
         if (open is null && draft.NewDataKey() is var key)

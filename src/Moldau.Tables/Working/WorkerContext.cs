@@ -4,7 +4,6 @@ using Moldau.Protocol.Transport;
 using Moldau.Tables.Catalogs;
 using Moldau.Tables.Definitions;
 using Moldau.Tables.Places;
-using Moldau.Tables.Writing;
 
 namespace Moldau.Tables.Working;
 
@@ -22,7 +21,6 @@ internal sealed class WorkerContext : IDisposable
             throw new TableException(TableFailure.Invalid, "the memory for tables must be at least 8 MiB");
         (Client, Options, Topics) = (client, options, new TableTopics(client));
         Logger = options.LoggerFactory.CreateLogger("Moldau.Tables");
-        Encoder = new BatchEncoder(ComputeAsync);
         Places = new AllowedPlaces(options, client.Scheduler);
         try
         {
@@ -45,8 +43,6 @@ internal sealed class WorkerContext : IDisposable
     public ILogger Logger { get; }
 
     public AllowedPlaces Places { get; }
-
-    public BatchEncoder Encoder { get; }
 
     /// <summary>Gets the turns of merges, of which one runs at a time.</summary>
     public Turnstile Merges { get; } = new();

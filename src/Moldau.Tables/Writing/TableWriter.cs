@@ -186,10 +186,9 @@ internal sealed class TableWriter
         SnapshotDraft files = draft ??= new SnapshotDraft(Lake);
         string key = files.NewDataKey();
         int? keyId = root == Batch.Keys ? root.Children[0].Field.Id : null;
-        EncodedLeaf[] leaves = await context.Encoder.EncodeAsync(parquet.Leaves, root, rows);
         await context.ComputeAsync(() =>
         {
-            parquet.AddRowGroup(rows.Length, leaves);
+            parquet.AddRowGroup(rows.Length, (leaf, values) => values.Shred(root, leaf, rows.Span));
             PartitionSpec spec = keyId is null ? Batch.Plan.Spec : PartitionPlan.Unpartitioned(Batch.Table);
             files.Add(spec, ManifestEntry.Of(Lake.Folder.PathOf(key), parquet.Finish(), partition, keyId));
         });
