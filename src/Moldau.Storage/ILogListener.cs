@@ -1,3 +1,5 @@
+using Moldau.Storage.Integrity;
+
 namespace Moldau.Storage;
 
 /// <summary>
@@ -22,6 +24,15 @@ public interface ILogListener
     /// once when it has ended.
     /// </summary>
     void Blocked(LogDirectory directory) { }
+
+    /// <summary>
+    /// Called when <see cref="PartitionLog.Damage"/> has grown, unlike the others with the lock of the log held. Not called for what was
+    /// found while the log was opened.
+    /// </summary>
+    void Damaged(PartitionLog log) { }
+
+    /// <summary>Called when another file than a segment was found damaged, also before the listener was set. Locks may be held.</summary>
+    void FileDamaged(DamagedFile file) { }
 
     /// <summary>Called once when a log directory goes offline. From then on its logs return KAFKA_STORAGE_ERROR.</summary>
     void Failed(LogDirectory directory, Exception cause);

@@ -51,6 +51,33 @@ internal static class Limits
     /// <summary>Bytes that recovery reads at a time.</summary>
     public const int ScanWindowBytes = 256 * 1024;
 
+    /// <summary>The buffer for validating the batches of a read, and the most that a thread which must not block validates itself.</summary>
+    public const int VerifiedWindowBytes = 64 * 1024;
+
+    /// <summary>More than the system reads ahead of a read that misses the page cache.</summary>
+    public const int ReadAheadBytes = 32 * 1024 * 1024;
+
+    /// <summary>The block of a file system: what a misdirected write replaces.</summary>
+    public const int BlockBytes = 4096;
+
+    /// <summary>The largest batch that is read whole on the word of a damaged length field: one of formats 0 and 1, or one to salvage.</summary>
+    public const int WholeBatchBytesMax = 128 * 1024 * 1024;
+
+    /// <summary>The damaged ranges of a segment that are kept apart. Further ones are joined with the last.</summary>
+    public const int DamagedRangesPerSegmentMax = 256;
+
+    /// <summary>The bytes that one repair collects before it puts them in place. A larger range takes several.</summary>
+    public const int RepairBytesMax = 1024 * 1024 * 1024;
+
+    /// <summary>The size of the quarantine of a directory. One file may take a quarter of it.</summary>
+    public const long QuarantineBytesMax = 256L * 1024 * 1024;
+
+    /// <summary>The quarantine takes at most the size of its volume divided by this.</summary>
+    public const int QuarantineShare = 64;
+
+    /// <summary>The number of files in the quarantine of a directory.</summary>
+    public const int QuarantineFilesMax = 100;
+
     /// <summary>The maximum size of a control batch, which contains one small record.</summary>
     public const int ControlBatchBytesMax = 64 * 1024;
 
@@ -173,4 +200,7 @@ internal static class Limits
 
     /// <summary>Retries of a read whose segment was removed or whose index was rebuilt.</summary>
     public const int ReadRetries = 2;
+
+    /// <summary>The attempts of a read after the first: a segment may be removed, the next one damaged, and its index too.</summary>
+    public const int DamagedReadRetries = 4;
 }

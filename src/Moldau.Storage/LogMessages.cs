@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Logging;
 using Moldau.Protocol;
+using Moldau.Storage.Integrity;
 
 namespace Moldau.Storage;
 
@@ -44,6 +45,18 @@ internal static partial class LogMessages
         "{Partition}: records cannot be read. Check the log with 'moldau log verify'; another replica may be intact"
     )]
     public static partial void Unreadable(ILogger logger, Exception cause, TopicPartition partition);
+
+    [LoggerMessage(900, LogLevel.Error, "{Partition} is corrupt in {Folder}: {Range}. These records are not served until they are repaired")]
+    public static partial void SegmentDamaged(ILogger logger, TopicPartition partition, string folder, DamagedRange range);
+
+    [LoggerMessage(901, LogLevel.Warning, "{Partition}: the damaged bytes of {File} could not be kept in the quarantine: {Reason}")]
+    public static partial void NotQuarantined(ILogger logger, TopicPartition partition, string file, string reason);
+
+    [LoggerMessage(902, LogLevel.Error, "{File} is corrupt: {Problem}; {Remedy}")]
+    public static partial void FileDamaged(ILogger logger, string file, string problem, string remedy);
+
+    [LoggerMessage(903, LogLevel.Warning, "{File} was corrupt and is repaired: {Problem}; {Remedy}")]
+    public static partial void FileRepaired(ILogger logger, string file, string problem, string remedy);
 
     [LoggerMessage(
         105,

@@ -7,6 +7,7 @@ using Moldau.Storage.Checkpoints;
 using Moldau.Storage.Cleaning;
 using Moldau.Storage.Directories;
 using Moldau.Storage.Files;
+using Moldau.Storage.Integrity;
 using Moldau.Storage.Logs;
 using Moldau.Storage.Recovery;
 using Moldau.Storage.Segments;
@@ -26,6 +27,7 @@ public sealed class LogStore
     private readonly ConcurrentDictionary<TopicPartition, LogDirectory> preferred = new();
     private readonly ConcurrentDictionary<TopicPartition, LogDirectory> interrupted = new();
     private readonly ConcurrentDictionary<TopicPartition, bool> offline = new();
+    private readonly ConcurrentQueue<DamagedFile> unreported = new();
     private readonly LogCleaner cleaner;
     private CleanerOptions cleanerOptions;
     private ILogListener listener = NoListener;
@@ -65,7 +67,7 @@ public sealed class LogStore
     public IEnumerable<PartitionLog> Logs => LogsWhere(static _ => true);
 
     /// <summary>Gets the broker epoch of the last run; -1 if records that it has acknowledged may be missing.</summary>
-    public long PreviousBrokerEpoch => Math.Max(LastRegistration?.BrokerEpoch ?? -1, CleanBrokerEpoch);
+    public long PreviousBrokerEpoch => MayHaveLostRecords ? -1 : Math.Max(LastRegistration?.BrokerEpoch ?? -1, CleanBrokerEpoch);
 
     /// <summary>
     /// Gets the incarnation ids of runs that may have registered after <see cref="PreviousBrokerEpoch"/>, and have lost nothing either.
@@ -75,6 +77,12 @@ public sealed class LogStore
 
     /// <summary>Gets or sets the last registration if everything that was acknowledged since is there; otherwise null.</summary>
     internal BrokerEpochFile? LastRegistration { get; set; }
+
+    /// <summary>Gets checks of files that others keep in the directories. The scrubber runs each once in a pass, on a thread that may block.</summary>
+    public ConcurrentQueue<Action> FileChecks { get; } = new();
+
+    /// <summary>Gets whether the start has found corruption that may have cost acknowledged records.</summary>
+    public bool MayHaveLostRecords => directories.Exists(static directory => directory.MayHaveLostRecords);
 
     // -1 unless all directories were closed cleanly.
     private long CleanBrokerEpoch => Directories.Count == 0 ? -1 : Directories.Min(static directory => directory.PreviousBrokerEpoch);
@@ -86,6 +94,8 @@ public sealed class LogStore
         set
         {
             listener = value;
+            while (unreported.TryDequeue(out DamagedFile? file))
+                value.FileDamaged(file);
             foreach (LogDirectory directory in directories)
             {
                 if (directory.Failure is { } failure)
@@ -418,6 +428,8 @@ public sealed class LogStore
 
             state.Directory.NameRemoved();
             if (!isStray)
+                state.Directory.Quarantine.Forget(log.Partition);
+            if (!isStray)
                 state.Directory.DeleteLater(state.Folder, state.Config.FileDeleteDelayMs, isFolder: true);
         }
         catch (DiskException held) when (held.Failure == DiskFailure.InUse)
@@ -491,6 +503,18 @@ public sealed class LogStore
             move.Abandon();
         await StoreClosing.RunAsync(this, clean, brokerEpoch);
         logs.Clear();
+    }
+
+    internal void Report(DamagedFile file)
+    {
+        if (file.IsRepaired)
+            LogMessages.FileRepaired(Logger, file.Path, file.Problem, file.Remedy);
+        else
+            LogMessages.FileDamaged(Logger, file.Path, file.Problem, file.Remedy);
+        if (listener == NoListener)
+            unreported.Enqueue(file);
+        else
+            listener.FileDamaged(file);
     }
 
     internal void Add(PartitionLog log)

@@ -3,6 +3,7 @@ using Moldau.Protocol.Batches;
 using Moldau.Storage.Directories;
 using Moldau.Storage.Epochs;
 using Moldau.Storage.Indexes;
+using Moldau.Storage.Integrity;
 using Moldau.Storage.Logs;
 using Moldau.Storage.Producers;
 using Moldau.Storage.Segments;
@@ -143,6 +144,9 @@ public sealed class PartitionLog
         internal set => Volatile.Write(ref keptForReplicas, value);
     }
 
+    /// <summary>Gets the ranges that are known to be damaged, in order. Reads end before them, and fail within them.</summary>
+    public IReadOnlyList<DamagedRange> Damage => log.Damage.Ranges;
+
     /// <summary>Gets the number of segments.</summary>
     public int SegmentCount => log.Segments.Length;
 
@@ -255,6 +259,25 @@ public sealed class PartitionLog
     /// needed.</param>
     public LogReadResult Read(Offset from, int bytesMax, Offset upperBound, bool atLeastOneBatch, bool mayWait = true) =>
         GuardedReads.Read(this, from, bytesMax, upperBound, atLeastOneBatch, mayWait);
+
+    /// <summary>Has the next reads from an offset on validated, even if this run has written the batches.</summary>
+    public void Distrust(Offset from)
+    {
+        LogSegment[] segments = log.Segments;
+        LogSegment segment = segments[LogState.Floor(segments, from)];
+        segment.Verified.Forget(segment.Size);
+    }
+
+    /// <summary>
+    /// Returns the offset up to which a <c>read_committed</c> reader may read from another one, as far as damage is concerned: a marker
+    /// that was lost before it was applied leaves its transaction undecided.
+    /// </summary>
+    public long DecidedEnd(Offset from) =>
+        log.Damage.Undecided is { } undecided && from < undecided.To ? Math.Max(from, undecided.From) : long.MaxValue;
+
+    /// <summary>Validates the segment with an offset, and adds what it finds to <see cref="Damage"/>. Blocking.</summary>
+    public void Inspect(Offset offset) =>
+        GuardedReads.Run(this, state => SegmentInspection.Run(state, state.Segments[LogState.Floor(state.Segments, offset)]), false);
 
     /// <summary>Returns the bytes of batches between two offsets, for fetches with a minimum size.</summary>
     public long BytesBetween(Offset from, Offset to) => GuardedReads.Run(this, state => LogReader.BytesBetween(state, from, to), 0);
@@ -625,7 +648,7 @@ public sealed class PartitionLog
         catch (IOException broken) when (broken is not LogUnavailableException)
         {
             // A damaged batch or index concerns this log only.
-            if (broken is not (RecordFormatException or IndexException))
+            if (broken is not (RecordFormatException or IndexException or DamagedRangeException))
                 HandleFailure(broken);
             throw new LogUnavailableException(log.Partition, broken);
         }

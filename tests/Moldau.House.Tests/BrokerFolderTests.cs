@@ -21,6 +21,7 @@ public sealed partial class BrokerFolderTests
         "Quotas",
         "Controllers",
         "Partitions",
+        "Repair",
         "Tiering",
         "Backups",
         "Replication",

@@ -45,6 +45,9 @@ internal sealed class NodeContext(
     /// <summary>Gets how this node connects to others.</summary>
     public PeerSecurity PeerSecurity => field ??= new PeerSecurity(DynamicConfig);
 
+    /// <summary>Gets the places besides other replicas from which damaged records can be repaired. Parts add theirs when they start.</summary>
+    public List<Repair.IRepairSource> RepairSources { get; } = [];
+
     /// <summary>Gets the network.</summary>
     public ITransport Transport => transport;
 

@@ -98,7 +98,8 @@ internal sealed class CleaningPass(LogState log, DirtySection section, CleanerWo
         || log.Closed
         || !log.Config.Compact
         || log.Directory.IsMoving(log.Partition)
-        || log.Truncations != section.Truncations;
+        || log.Truncations != section.Truncations
+        || log.Damage.StopsCleaning;
 
     private VolumeSpace Space => log.Directory.Space;
 
@@ -133,7 +134,7 @@ internal sealed class CleaningPass(LogState log, DirtySection section, CleanerWo
         KeyScan? scan = null;
         try
         {
-            await worker.RunBlocking(() => scan = new KeyScan(segments, section, worker.Keys, worker.BufferBytes));
+            await worker.RunBlocking(() => scan = new KeyScan(log, segments, section, worker.Keys, worker.BufferBytes));
             await StepsAsync((int bytesMax, out long bytes) => scan!.Step(bytesMax, out bytes));
         }
         finally
@@ -162,7 +163,7 @@ internal sealed class CleaningPass(LogState log, DirtySection section, CleanerWo
             {
                 target.Finish(group[^1]);
                 // A new replica may have copied a value that is removed here together with its tombstone.
-                if (!rules.HasReplicaOutOfSync && hasReplicaOutOfSync())
+                if (!log.Config.Compact || log.Damage.StopsCleaning || (!rules.HasReplicaOutOfSync && hasReplicaOutOfSync()))
                     throw new CleaningAbandonedException(log.Partition);
                 swap = new SegmentSwap(log, group, target.Segments, section.Truncations);
                 swap.Run();
@@ -202,7 +203,7 @@ internal sealed class CleaningPass(LogState log, DirtySection section, CleanerWo
                 int at = Array.IndexOf(segments, segment);
                 rules.Transactions.AddAborted(LogReader.AbortedIn(segments, at));
                 rules.KeepsLegacyTombstones = log.Files.LastModified(segment.Log.Path).ToUnixTimeMilliseconds() > legacyHorizonMs;
-                batches = new SegmentBatches(segment, segments[at + 1].BaseOffset, worker.BufferBytes);
+                batches = new SegmentBatches(log, segment, worker.BufferBytes);
             });
             await StepsAsync((int bytesMax, out long bytes) => Copy(batches!, target, filter, bytesMax, out bytes));
         }

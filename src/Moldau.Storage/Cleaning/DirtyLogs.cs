@@ -16,7 +16,9 @@ internal sealed class DirtyLogs(LogStore store)
     /// <summary>
     /// Gets the logs that were found damaged. Takes no lock: metrics read it, and <see cref="Take"/> may wait for a disk.
     /// </summary>
-    public IEnumerable<PartitionLog> Uncleanable => uncleanable.Keys.Where(static log => !log.State.Closed);
+    public IEnumerable<PartitionLog> Uncleanable => uncleanable
+            .Keys.Where(static log => !log.State.Closed)
+            .Union(store.LogsWhere(static log => log.Config.Compact && log.State.Damage.Exists));
 
     /// <summary>Returns whether any log may have to be cleaned. Reads two fields of each log and no file.</summary>
     public bool MayHaveWork() => store.AnyLog(static log => DirtySection.MayExist(log.State));
@@ -31,7 +33,7 @@ internal sealed class DirtyLogs(LogStore store)
             (PartitionLog Log, LogState State, DirtySection Section)? best = null;
             foreach (PartitionLog log in store.LogsWhere(static log => DirtySection.MayExist(log.State)))
             {
-                if (log.Directory.IsOffline || taken.Contains(log) || uncleanable.ContainsKey(log))
+                if (log.Directory.IsOffline || taken.Contains(log) || uncleanable.ContainsKey(log) || log.State.Damage.StopsCleaning)
                     continue;
                 // A log that is moved gets another state. This one is used throughout.
                 LogState state = log.State;
@@ -43,6 +45,13 @@ internal sealed class DirtyLogs(LogStore store)
                 taken.Add(found.Log);
             return best;
         }
+    }
+
+    /// <summary>Takes a log until <see cref="Return"/>, so that it is not cleaned. Returns false if it is taken.</summary>
+    public bool TryTake(PartitionLog log)
+    {
+        lock (gate)
+            return taken.Add(log);
     }
 
     /// <summary>Returns a log that was taken.</summary>

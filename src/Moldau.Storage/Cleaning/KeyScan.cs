@@ -12,6 +12,7 @@ namespace Moldau.Storage.Cleaning;
 /// </summary>
 internal sealed class KeyScan : IDisposable
 {
+    private readonly LogState log;
     private readonly LogSegment[] segments;
     private readonly DirtySection section;
     private readonly KeyOffsets map;
@@ -22,8 +23,9 @@ internal sealed class KeyScan : IDisposable
     private int index;
 
     /// <summary>Initializes a scan of the dirty part.</summary>
-    public KeyScan(LogSegment[] segments, in DirtySection section, KeyOffsets map, int bufferBytes)
+    public KeyScan(LogState log, LogSegment[] segments, in DirtySection section, KeyOffsets map, int bufferBytes)
     {
+        this.log = log;
         this.segments = segments;
         this.section = section;
         this.map = map;
@@ -66,7 +68,7 @@ internal sealed class KeyScan : IDisposable
             return false;
         transactions.AddAborted(LogReader.AbortedIn(segments, index));
         // From the start of the segment, since an entry of its index may be damaged. The dirty part rarely begins elsewhere.
-        batches = new SegmentBatches(segments[index], segments[index + 1].BaseOffset, bufferBytes);
+        batches = new SegmentBatches(log, segments[index], bufferBytes);
         return true;
     }
 

@@ -1,6 +1,7 @@
 using Moldau.Protocol.Batches;
 using Moldau.Storage.Files;
 using Moldau.Storage.Indexes;
+using Moldau.Storage.Integrity;
 using Moldau.Storage.Logs;
 
 namespace Moldau.Storage.Cleaning;
@@ -20,6 +21,9 @@ internal sealed class LogCleaner(LogStore store)
 
     /// <summary>Gets the damaged logs that are excluded until the next start.</summary>
     public IEnumerable<PartitionLog> Uncleanable => dirty.Uncleanable;
+
+    /// <summary>Gets the logs that are being cleaned. A repair takes its log from there, since it uses the same file names.</summary>
+    public DirtyLogs Logs => dirty;
 
     /// <summary>Starts the cleaner.</summary>
     public void Start()
@@ -79,7 +83,7 @@ internal sealed class LogCleaner(LogStore store)
 
     /// <summary>Returns whether a failure concerns only the files of one log.</summary>
     internal static bool IsDamage(IOException failure) =>
-        failure is RecordFormatException or IndexException or FileNotFoundException or EndOfStreamException;
+        failure is DamagedRangeException or RecordFormatException or IndexException or FileNotFoundException or EndOfStreamException;
 
     private void StartWorkers()
     {
@@ -128,7 +132,9 @@ internal sealed class LogCleaner(LogStore store)
         }
         catch (IOException damage) when (IsDamage(damage))
         {
-            dirty.Exclude(log, damage);
+            // A corrupt log is cleaned again once it is repaired.
+            if (damage is not DamagedRangeException)
+                dirty.Exclude(log, damage);
         }
         catch (IOException broken)
         {

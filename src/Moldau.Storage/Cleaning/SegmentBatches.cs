@@ -1,99 +1,74 @@
 using System.Buffers;
-using Moldau.Protocol.Batches;
+using Moldau.Protocol;
 using Moldau.Storage.Files;
+using Moldau.Storage.Integrity;
+using Moldau.Storage.Logs;
 using Moldau.Storage.Segments;
 
 namespace Moldau.Storage.Cleaning;
 
 /// <summary>
-/// Reads the batches of a segment one after another, through one buffer that grows for larger batches. Batch offsets, which no checksum
-/// covers, must rise within the segment. The file stays open until the reader is disposed.
+/// Reads the batches of a segment one after another while it is inspected, through one buffer that grows for larger batches. The file stays
+/// open until the reader is disposed.
 /// </summary>
 internal sealed class SegmentBatches : IDisposable
 {
     private readonly LogSegment segment;
+    private readonly SegmentInspection inspection;
     private readonly OpenFile file;
-    private readonly int end;
     private byte[] buffer;
-    private readonly long endOffset;
     private int bufferStart,
-        bufferLength,
-        size;
-    private long nextOffset;
+        bufferLength;
 
     /// <summary>Initializes a reader before the first batch.</summary>
-    public SegmentBatches(LogSegment segment, long endOffset, int bufferBytes)
+    public SegmentBatches(LogState log, LogSegment segment, int bufferBytes)
     {
         this.segment = segment;
-        this.endOffset = endOffset;
-        nextOffset = segment.BaseOffset;
-        file = segment.Log.Acquire();
-        end = segment.Size;
-        buffer = ArrayPool<byte>.Shared.Rent(Math.Max(bufferBytes, RecordBatchLayout.HeaderBytes));
+        inspection = new SegmentInspection(log, segment);
+        file = inspection.File;
+        buffer = ArrayPool<byte>.Shared.Rent(bufferBytes);
     }
 
-    /// <summary>Gets the position of the current batch.</summary>
-    public int Position { get; private set; }
-
     /// <summary>Gets the current batch. Valid until the next call.</summary>
-    public ReadOnlyMemory<byte> Current => buffer.AsMemory(Position - bufferStart, size);
+    public ReadOnlyMemory<byte> Current { get; private set; }
 
     /// <summary>Moves to the next batch. Returns false after the last one.</summary>
-    /// <exception cref="RecordFormatException">There is no complete batch, or its offsets are wrong.</exception>
+    /// <exception cref="DamagedRangeException">The segment is damaged, which has been recorded unless the log has changed.</exception>
     public bool MoveNext()
     {
-        Position += size;
-        size = 0;
-        int available = end - Position;
-        if (available == 0)
-            return false;
-        int head = Math.Min(RecordBatchLayout.HeaderBytes, available);
-        Fill(head);
-        if (RecordBatch.Probe(buffer.AsSpan(Position - bufferStart, head), available, out int bytes) != BatchScan.Batch)
-            throw new RecordFormatException(RecordFormatError.Batch, $"{segment.Log.Path}: no complete batch at {Position}");
-        Fill(bytes);
-        size = bytes;
-        CheckOffsets(new RecordBatchHeader(Current.Span));
-        return true;
+        bool hasMoved = inspection.MoveNext();
+        DamagedRange? damage = inspection.Current.Damage;
+        while (damage is not null && inspection.MoveNext()) { }
+
+        if ((damage ?? segment.Damage.FirstOrDefault()) is { } found)
+            throw new DamagedRangeException(found);
+        if (hasMoved)
+            Current = Read(inspection.Current.Position, inspection.Current.EndPosition);
+        return hasMoved;
     }
 
     public void Dispose()
     {
-        file.Release();
+        inspection.Dispose();
         ArrayPool<byte>.Shared.Return(buffer);
         buffer = [];
     }
 
-    private void CheckOffsets(in RecordBatchHeader header)
+    private ReadOnlyMemory<byte> Read(int position, int end)
     {
-        if (header.BaseOffset < nextOffset || header.LastOffset < header.BaseOffset || header.LastOffset >= endOffset)
-            throw new RecordFormatException(
-                RecordFormatError.Batch,
-                $"{segment.Log.Path}: offsets {header.BaseOffset} to {header.LastOffset} are out of order at {Position}"
-            );
-        nextOffset = header.LastOffset + 1;
-    }
-
-    private void Fill(int bytes)
-    {
-        int kept = bufferStart + bufferLength - Position;
-        if (kept >= bytes && Position >= bufferStart)
-            return;
-        byte[] target = bytes > buffer.Length ? ArrayPool<byte>.Shared.Rent(bytes) : buffer;
-        if (kept > 0)
-            buffer.AsSpan(Position - bufferStart, kept).CopyTo(target);
-        if (target != buffer)
-            ArrayPool<byte>.Shared.Return(buffer);
-        buffer = target;
-        bufferStart = Position;
-        bufferLength = Math.Max(0, kept);
-        int wanted = Math.Min(buffer.Length, end - Position);
-        while (bufferLength < wanted)
+        if (end > bufferStart + bufferLength)
         {
-            int read = file.Read(bufferStart + bufferLength, buffer.AsSpan(bufferLength, wanted - bufferLength));
-            if (read == 0)
-                throw new EndOfStreamException($"{segment.Log.Path}: the file ends {wanted - bufferLength} bytes early");
-            bufferLength += read;
+            if (end - position > buffer.Length)
+            {
+                byte[] larger = ArrayPool<byte>.Shared.Rent(end - position);
+                ArrayPool<byte>.Shared.Return(buffer);
+                buffer = larger;
+            }
+
+            (bufferStart, bufferLength) = (position, Math.Min(buffer.Length, inspection.Extent.SizeBytes - position));
+            new FileRegion(file, position, bufferLength).ReadInto(buffer.AsSpan(0, bufferLength));
         }
+
+        return buffer.AsMemory(position - bufferStart, end - position);
     }
 }

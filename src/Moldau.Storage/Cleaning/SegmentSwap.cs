@@ -25,8 +25,7 @@ internal sealed class SegmentSwap(LogState log, LogSegment[] old, LogSegment[] c
     public bool IsCommitted { get; private set; }
 
     /// <summary>Replaces the segments. Blocking.</summary>
-    /// <exception cref="CleaningAbandonedException">The log was truncated or closed, is no longer compacted, or retention removed one of
-    /// the segments.</exception>
+    /// <exception cref="CleaningAbandonedException">The log was truncated or closed, or retention removed one of the segments.</exception>
     /// <exception cref="DiskException">Unless <see cref="IsCommitted"/>, the log is as before, and the cleaned files have their
     /// <c>.cleaned</c> names again if only space, descriptors or memory are missing.</exception>
     public void Run()
@@ -57,7 +56,7 @@ internal sealed class SegmentSwap(LogState log, LogSegment[] old, LogSegment[] c
         LogSegment[] segments = log.Segments;
         int at = Array.IndexOf(segments, old[0]);
         bool there = at >= 0 && at + old.Length < segments.Length && segments.AsSpan(at, old.Length).SequenceEqual(old);
-        if (log.Closed || !log.Config.Compact || !there || log.Truncations != truncations)
+        if (log.Closed || !there || log.Truncations != truncations)
             throw new CleaningAbandonedException(log.Partition);
         // Recovery starts after the cleaned segments: it would take the gaps between them for lost records.
         Invariant.That(log.ConfirmedRecoveryPoint >= segments[at + old.Length].BaseOffset);

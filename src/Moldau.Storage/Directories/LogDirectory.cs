@@ -4,6 +4,7 @@ using Moldau.Protocol.Transport;
 using Moldau.Storage.Checkpoints;
 using Moldau.Storage.Directories;
 using Moldau.Storage.Files;
+using Moldau.Storage.Integrity;
 using Moldau.Storage.Journaling;
 using Moldau.Storage.Logs;
 
@@ -43,6 +44,7 @@ public sealed class LogDirectory
         JournalRounds = new JournalRounds(this, store.Options);
         Housekeeping = new Housekeeping(store, this);
         Watch = new DiskWatch(store, this);
+        Quarantine = new Quarantine(this);
     }
 
     /// <summary>Gets the path of the folder.</summary>
@@ -92,6 +94,17 @@ public sealed class LogDirectory
 
     /// <summary>Gets whether the disk has not answered for some seconds.</summary>
     public bool IsHanging => Watch.IsHanging;
+
+    /// <summary>Gets the place for damaged bytes.</summary>
+    public Quarantine Quarantine { get; }
+
+    /// <summary>
+    /// Gets or sets whether the start has found corruption that may have cost acknowledged records. The broker then registers as one that
+    /// is possibly incomplete.
+    /// </summary>
+    internal bool MayHaveLostRecords { get; set; }
+
+    internal Cleaning.LogCleaner Cleaner => store.LogCleaner;
 
     internal IFileSystem Files => store.Files;
 
@@ -151,6 +164,9 @@ public sealed class LogDirectory
     /// <summary>Gets or sets the last registration that was stored here; null if there is none.</summary>
     internal BrokerEpochFile? LastRegistration { get; set; }
 
+    /// <summary>Gets whether the last run stored a high watermark only when the records below it were durable.</summary>
+    internal bool HasDurableWatermarks => LastRegistration is not null && FlushPolicy == FlushPolicy.Fsync;
+
     /// <summary>Gets or sets whether a high watermark has changed since the last checkpoint.</summary>
     internal bool HighWatermarksChanged { get; set; }
 
@@ -181,6 +197,9 @@ public sealed class LogDirectory
 
     /// <summary>Returns the bytes that a node reserves for itself on a volume of a size.</summary>
     public static long ReservedBytesOf(long totalBytes) => VolumeSpace.ReserveOf(totalBytes);
+
+    /// <summary>Logs damage in a file of the directory, and tells the listener.</summary>
+    public void Report(DamagedFile file) => store.Report(file);
 
     /// <summary>Reports the duration of a flush, with the wait for a thread.</summary>
     internal void FlushTook(TimeSpan duration) => store.FlushMeasured?.Invoke(duration);
@@ -299,6 +318,9 @@ public sealed class LogDirectory
 
     /// <summary>Writes the recovery points. Blocking.</summary>
     internal void WriteRecoveryPoints() => OffsetCheckpoints.WriteRecoveryPointFile(this, store);
+
+    /// <summary>Writes the high watermarks. Blocking.</summary>
+    internal void WriteHighWatermarks() => OffsetCheckpoints.WriteHighWatermarks(this, store);
 
     /// <summary>Returns whether a log is being moved to another directory.</summary>
     internal bool IsMoving(TopicPartition partition) => store.FindMove(partition) is not null;

@@ -45,7 +45,7 @@ internal sealed class StoreOpening(LogStore store, IProgress<RecoveryProgress>? 
         RewriteClosedLogs();
         await Task.WhenAll(Directories.Select(OpenAllAsync));
         NoteOffline();
-        store.LastRegistration = lastRun.Find(store);
+        store.LastRegistration = store.MayHaveLostRecords ? null : lastRun.Find(store);
         // Durable before the other signs of the loss disappear: this run may end before it registers.
         if (store.LastRegistration is null)
             Remove(static directory => directory.LastRegistration is not null, BrokerEpochFile.Remove);
@@ -278,6 +278,9 @@ internal sealed class StoreOpening(LogStore store, IProgress<RecoveryProgress>? 
                             watermarks.GetValueOrDefault(partition),
                             cleaned.GetValueOrDefault(partition, -1)
                         )
+                        {
+                            ProvenEnd = directory.HasDurableWatermarks ? watermarks.GetValueOrDefault(partition) : 0,
+                        }
                     )
                 );
             else if (name != LogDirectory.TierCacheFolder)

@@ -69,11 +69,13 @@ internal sealed class EpochTable(EpochStart[] entries, bool dirty = false)
     }
 
     /// <summary>Returns the epoch of an offset; none before the first entry.</summary>
-    public LeaderEpoch EpochAt(long offset)
+    public LeaderEpoch EpochAt(long offset) => EpochAt(entries, offset);
+
+    /// <summary>Returns the epoch of an offset in ordered entries; none before the first one.</summary>
+    public static LeaderEpoch EpochAt(IReadOnlyList<EpochStart> all, long offset)
     {
-        EpochStart[] all = entries;
         int low = 0,
-            high = all.Length;
+            high = all.Count;
         while (low < high)
         {
             int middle = (low + high) >>> 1;
@@ -84,6 +86,19 @@ internal sealed class EpochTable(EpochStart[] entries, bool dirty = false)
         }
 
         return low == 0 ? LeaderEpoch.None : all[low - 1].Epoch;
+    }
+
+    /// <summary>Sets the epoch of a batch in the middle of the log. Returns false, without an effect, if the order does not allow it.</summary>
+    public bool TryCorrect(LeaderEpoch epoch, long from, long to, long logEnd)
+    {
+        List<EpochStart> all = [.. entries.Where(entry => entry.StartOffset < from), new EpochStart(epoch, from)];
+        if (to < logEnd && EpochAt(to).Value >= 0)
+            all.Add(new EpochStart(EpochAt(to), to));
+        all.AddRange(entries.Where(entry => entry.StartOffset > to || (entry.StartOffset == to && to >= logEnd)));
+        EpochStart[] next = [.. all.Where((entry, i) => i == 0 || entry.Epoch != all[i - 1].Epoch)];
+        if (Ordered(next))
+            Replace(next);
+        return Ordered(next);
     }
 
     /// <summary>Removes epochs that start at or after the log end.</summary>

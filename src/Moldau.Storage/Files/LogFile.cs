@@ -1,5 +1,6 @@
 using Microsoft.Win32.SafeHandles;
 using Moldau.Protocol;
+using Moldau.Storage.Integrity;
 
 namespace Moldau.Storage.Files;
 
@@ -13,6 +14,14 @@ internal sealed class LogFile(FileHandleCache cache, string path)
     private string path = path;
     private OpenFile? open;
     private bool retired;
+    private volatile DamagedRange[] damage = [];
+
+    /// <summary>Gets or sets the damaged ranges, in order. The array is never modified.</summary>
+    public DamagedRange[] Damage
+    {
+        get => damage;
+        set => damage = value;
+    }
 
     /// <summary>Gets the current path.</summary>
     public string Path
@@ -122,6 +131,9 @@ internal sealed class OpenFile(Lock gate, LogFile owner, IFile file) : IRegionFi
 
     /// <summary>Gets the file. Valid while a reference is held.</summary>
     public IFile File => file;
+
+    /// <summary>Gets the damaged ranges.</summary>
+    public DamagedRange[] Damage => owner.Damage;
 
     /// <summary>Gets whether the file is closed, or closes with its last reference.</summary>
     public bool IsClosing => Volatile.Read(ref closing);

@@ -1,6 +1,7 @@
 using Moldau.Protocol;
 using Moldau.Protocol.Batches;
 using Moldau.Storage.Indexes;
+using Moldau.Storage.Integrity;
 
 namespace Moldau.Storage.Logs;
 
@@ -74,7 +75,9 @@ internal static class GuardedReads
     {
         if (log.Closed)
             return ErrorCode.NotLeaderOrFollower;
-        if (broken is IndexException or RecordFormatException or FileNotFoundException)
+        if (broken is DamagedRangeException)
+            return ErrorCode.CorruptMessage;
+        if (broken is IndexException or EndOfStreamException or RecordFormatException or FileNotFoundException)
         {
             LogMessages.Unreadable(log.Directory.Logger, broken, log.Partition);
             return ErrorCode.CorruptMessage;

@@ -1,4 +1,5 @@
 using Moldau.Protocol;
+using Moldau.Storage.Integrity;
 using Moldau.Storage.Recovery;
 
 namespace Moldau.Storage.Logs;
@@ -17,15 +18,31 @@ internal static class GuardedTruncation
     {
         using HeldLog unswapped = log.HoldSegments();
         LogState state = unswapped.State;
+        bool isWatermarkAbove = offset < state.HighWatermark;
+        ErrorCode error = Cut(log, state, offset, leaderEpoch, cut, argument);
+        // Recovery would take the records below the stored high watermark for lost.
+        if (isWatermarkAbove)
+            log.Locked(static _ => true, beforehand: state.Directory.WriteHighWatermarks);
+        log.Locked(_ => state.Damage.Truncated());
+        return error;
+    }
+
+    private static ErrorCode Cut(
+        PartitionLog log,
+        LogState state,
+        long offset,
+        int leaderEpoch,
+        Action<LogState, long, long> cut,
+        long argument
+    )
+    {
         // No flush may finish in between and raise the flushed offset again.
         lock (state.FlushGate)
         {
             log.Locked(static _ => true, beforehand: () => state.Directory.Journal.Leave(state));
-            // A damaged index would fail the truncation, and take the directory offline.
-            log.Locked(
-                static _ => true,
-                beforehand: () => IndexRebuild.Ensure(state, state.Segments[LogState.Floor(state.Segments, offset)])
-            );
+            // Unknown damage would fail the truncation and take the directory offline, or move the cut.
+            log.Locked(static _ => true, beforehand: () => LogReader.Prepare(state, offset));
+            
             bool isRecoveryPointAbove = log.Locked(_ => leaderEpoch >= state.Fence && LogTruncation.LowerFlushed(state, offset));
             if (isRecoveryPointAbove)
                 log.Locked(static _ => true, beforehand: state.Directory.WriteRecoveryPoints);

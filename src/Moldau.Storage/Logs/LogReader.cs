@@ -1,6 +1,7 @@
 using Moldau.Protocol;
 using Moldau.Storage.Files;
 using Moldau.Storage.Indexes;
+using Moldau.Storage.Integrity;
 using Moldau.Storage.Recovery;
 using Moldau.Storage.Segments;
 
@@ -12,29 +13,49 @@ namespace Moldau.Storage.Logs;
 internal static class LogReader
 {
     /// <summary>Returns batches from an offset up to an upper bound.</summary>
-    public static LogReadResult Read(LogState log, long from, int bytesMax, long upperBound, bool atLeastOneBatch, bool mayWait)
+    public static LogReadResult Read(LogState log, long from, int bytesMax, long upperBound, bool atLeastOneBatch, bool mayWait) =>
+        from < log.LogStartOffset
+            ? LogReadResult.Fail(ErrorCode.OffsetOutOfRange, log)
+            : ReadStored(log, new SegmentRead(from, bytesMax, upperBound, atLeastOneBatch, mayWait));
+
+    /// <summary>Returns batches, also from the part of the first segment that lies below the log start.</summary>
+    /// <exception cref="DamagedRangeException">The first batch is damaged.</exception>
+    public static LogReadResult ReadStored(LogState log, in SegmentRead read)
     {
         for (int attempt = 0; ; attempt++)
         {
+            LogSegment? segment = null;
             try
             {
-                return ReadOnce(log, from, bytesMax, upperBound, atLeastOneBatch, mayWait);
+                return ReadOnce(log, read, ref segment);
             }
             catch (ColdReadException)
             {
                 return LogReadResult.Cold(log);
             }
-            catch (FileNotFoundException) when (attempt < Limits.ReadRetries)
+            catch (IOException misfit) when (attempt < Limits.DamagedReadRetries && SegmentRead.IsMisfit(misfit))
             {
-                // Retention has removed the segment since it was looked up. The list of segments is newer now.
-            }
-            catch (IndexException misfit) when (attempt < Limits.ReadRetries)
-            {
-                if (!mayWait && IndexRebuild.CanRebuild(log, misfit))
+                // Retention may have removed the segment since it was looked up. The list of segments is newer then.
+                if (Array.IndexOf(log.Segments, segment) < 0)
+                    continue;
+                if (!read.MayWait)
                     return LogReadResult.Cold(log);
-                if (!IndexRebuild.TryRebuild(log, misfit))
-                    throw;
+                IndexRebuild.Examine(log, segment!, misfit);
             }
+        }
+    }
+
+    /// <summary>Validates the batches and the indexes that a search for an offset uses. Blocking.</summary>
+    public static void Prepare(LogState log, long offset)
+    {
+        IndexRebuild.Ensure(log, log.Segments[LogState.Floor(log.Segments, offset)]);
+        try
+        {
+            ReadStored(log, new SegmentRead(offset, 0, long.MaxValue, AtLeastOneBatch: true, MayWait: true)).Records.Region?.File.Release();
+        }
+        catch (DamagedRangeException)
+        {
+            // Searches pass over damage that is known.
         }
     }
 
@@ -47,7 +68,7 @@ internal static class LogReader
         LogSegment[] segments = log.Segments;
         int first = LogState.Floor(segments, Math.Max(from, log.LocalStartOffset));
         int last = LogState.Floor(segments, Math.Min(to, end.Offset) - 1);
-        long bytes = Limit(log, segments, last, to, end);
+        long bytes = SegmentRead.EndPosition(log, segments, last, to, end);
         for (int i = first; i < last; i++)
             bytes += segments[i].Size;
         return Math.Max(0, bytes - (segments[first].Find(from, out BatchPlace place) ? place.Position : segments[first].Size));
@@ -117,71 +138,29 @@ internal static class LogReader
         return aborted;
     }
 
-    private static LogReadResult ReadOnce(LogState log, long from, int bytesMax, long upperBound, bool atLeastOneBatch, bool mayWait)
+    private static LogReadResult ReadOnce(LogState log, in SegmentRead read, ref LogSegment? segment)
     {
         LogMark end = log.End;
-        if (from < log.LogStartOffset || from > end.Offset)
-            return LogReadResult.Fail(ErrorCode.OffsetOutOfRange, log);
         LogSegment[] segments = log.Segments;
-        int first = LogState.Floor(segments, from);
-        // Retention has removed the segment since the log start was checked.
-        if (segments[first].BaseOffset > from)
+        int first = LogState.Floor(segments, read.From);
+        // Retention may have removed the segment since the log start was checked.
+        if (read.From > end.Offset || segments[first].BaseOffset > read.From)
             return LogReadResult.Fail(ErrorCode.OffsetOutOfRange, log);
-        for (int i = first; i < segments.Length && from < upperBound; i++)
+        for (int i = first; i < segments.Length && Math.Max(read.From, segments[i].BaseOffset) < Math.Min(read.UpperBound, end.Offset); i++)
         {
-            if (!segments[i].IndexesTrusted && !mayWait)
-                return LogReadResult.Cold(log);
-            IndexRebuild.Ensure(log, segments[i]);
-            int limit = Limit(log, segments, i, upperBound, end, mayWait);
-            OffsetPosition start = segments[i].Offsets.Lookup(from, mayWait);
-            if (!segments[i].Find(from, start.Position, limit, out BatchPlace place, mayWait || IsRecent(log, segments, i, start.Position)))
+            segment = segments[i];
+            if (!read.TryFind(log, segments, i, end, out FileRegion region))
                 continue;
-            if (place.Position == start.Position && start.Position > 0 && place.BaseOffset > start.Offset)
-                throw new IndexException(
-                    segments[i].Offsets.File.Path,
-                    $"the entry for {start.Offset} points to the batch at offset {place.BaseOffset}"
-                );
-            // A partial batch may only follow a complete one: a client that gets nothing else cannot continue, and takes its own limit for
-            // too small.
-            if (place.Size > bytesMax && !atLeastOneBatch)
-                return LogReadResult.Nothing(log);
-            int bytes = Math.Min(limit - place.Position, Math.Max(bytesMax, place.Size));
-            OpenFile file = segments[i].Log.Acquire();
-            return new LogReadResult(ErrorCode.None, new RecordBytes(new FileRegion(file, place.Position, bytes)), log)
-            {
-                Segments = segments,
-                SegmentIndex = i,
-                Position = place.Position,
-            };
+            return region.Length == 0
+                ? LogReadResult.Nothing(log)
+                : new LogReadResult(ErrorCode.None, new RecordBytes(region), log)
+                {
+                    Segments = segments,
+                    SegmentIndex = i,
+                    Position = (int)region.Position,
+                };
         }
 
         return LogReadResult.Nothing(log);
     }
-
-    /// <summary>Returns the position in a segment at which a read up to an offset ends.</summary>
-    private static int Limit(LogState log, LogSegment[] segments, int index, long upperBound, LogMark end, bool mayWait = true)
-    {
-        LogSegment segment = segments[index];
-        if (index + 1 < segments.Length && upperBound >= segments[index + 1].BaseOffset)
-            return segment.Size;
-        LogMark flushed = log.Durable;
-        LogMark? mark =
-            upperBound >= end.Offset ? end
-            : upperBound == flushed.Offset ? flushed
-            : null;
-        if (mark is not null && mark.SegmentBase == segment.BaseOffset)
-            return mark.Position;
-        if (mark is not null && mark.SegmentBase > segment.BaseOffset)
-            return segment.Size;
-        int start = segment.Offsets.Lookup(upperBound, mayWait).Position;
-        return segment.Find(upperBound, start, segment.Size, out BatchPlace place, mayWait || IsRecent(log, segments, index, start))
-            ? place.Position
-            : segment.Size;
-    }
-
-    // Some file systems cannot tell while the file is written, and most fetches read here.
-    private static bool IsRecent(LogState log, LogSegment[] segments, int index, int position) =>
-        index == segments.Length - 1
-        && segments[index].Size - position <= Limits.RecentBytes
-        && log.Directory.NowMs - log.AppendedMs < Limits.RecentMs;
 }

@@ -2,6 +2,7 @@ using Moldau.Protocol;
 using Moldau.Storage.Directories;
 using Moldau.Storage.Epochs;
 using Moldau.Storage.Files;
+using Moldau.Storage.Integrity;
 using Moldau.Storage.Journaling;
 using Moldau.Storage.Producers;
 using Moldau.Storage.Segments;
@@ -25,6 +26,7 @@ internal sealed class LogState(LogDirectory directory, TopicPartition partition,
         tieredEnd,
         cleanedTo = -1;
     private int truncations;
+    private LogDamage? damage;
 
     /// <summary>Gets the lock for changes.</summary>
     public Lock Gate { get; } = new();
@@ -87,6 +89,9 @@ internal sealed class LogState(LogDirectory directory, TopicPartition partition,
     public EpochTable Epochs { get; set; } = new([]);
 
     public ProducerStateTable Producers { get; set; } = new();
+
+    /// <summary>Gets what is known to be damaged.</summary>
+    public LogDamage Damage => damage ?? Interlocked.CompareExchange(ref damage, new LogDamage(this), null) ?? damage;
 
     /// <summary>Gets or sets the next offset and the position of its batch.</summary>
     public LogMark End
@@ -248,6 +253,19 @@ internal sealed class LogState(LogDirectory directory, TopicPartition partition,
 
         return Math.Max(0, low - 1);
     }
+
+    /// <summary>Returns the base offset of the segment after one, or the log end.</summary>
+    public long NextOffsetOf(LogSegment segment)
+    {
+        // Read first: a roll adds the next segment before the end passes its base offset.
+        long last = End.Offset;
+        LogSegment[] all = segments;
+        int next = Floor(all, segment.BaseOffset) + 1;
+        return next < all.Length ? all[next].BaseOffset : last;
+    }
+
+    /// <summary>Stops the node unless the current thread holds <see cref="Gate"/>.</summary>
+    public void AssertHeld() => Invariant.That(Gate.IsHeldByCurrentThread);
 
     /// <summary>
     /// Updates the last stable offset. Called with the lock held after a change of the high watermark or the transactions.

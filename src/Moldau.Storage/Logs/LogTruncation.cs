@@ -16,14 +16,10 @@ internal static class LogTruncation
     public static bool LowerFlushed(LogState log, long offset)
     {
         LogSegment segment = log.Segments[LogState.Floor(log.Segments, offset)];
-        int position = segment.Size;
+        // The batch that contains the offset is removed completely.
         if (segment.Find(offset, out BatchPlace place))
-        {
-            // The batch that contains the offset is removed completely.
             offset = Math.Min(offset, place.BaseOffset);
-            position = place.Position;
-        }
-
+        int position = segment.CutPosition(offset);
         if (offset >= log.Flushed.Offset && offset >= HighestRecoveryPoint(log))
             return false;
         log.Truncations++;

@@ -1,4 +1,5 @@
 using Moldau.Storage.Files;
+using Moldau.Storage.Integrity;
 using Moldau.Storage.Segments;
 
 namespace Moldau.Storage.Logs;
@@ -15,9 +16,17 @@ internal static class OffsetSearch
         long start = log.LogStartOffset;
         foreach (LogSegment segment in log.Segments)
         {
-            if (segment.Size == 0 || SegmentAge.LargestTimestampMs(log, segment) < targetMs)
-                continue;
-            if (InSegment(segment, targetMs, start) is { } found)
+            bool mayHaveIt = segment.Size > 0 && SegmentAge.LargestTimestampMs(log, segment) >= targetMs;
+            TimestampedOffset? found = mayHaveIt ? InSegment(segment, targetMs, start) : null;
+            // The record may be among damaged ones, unless a complete time index rules that out.
+            foreach (DamagedRange range in segment.Damage)
+            {
+                long from = !segment.HasFullIndexes || segment.Size == 0 ? start : mayHaveIt ? segment.Times.Lookup(targetMs).Offset : long.MaxValue;
+                if (range.Overlaps(Math.Max(start, from), found?.Offset ?? long.MaxValue))
+                    throw new DamagedRangeException(range);
+            }
+
+            if (found is not null)
                 return found;
         }
 

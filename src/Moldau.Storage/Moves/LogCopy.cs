@@ -199,52 +199,25 @@ internal sealed class LogCopy
     // Reads complete batches, or a single one if it exceeds the maximum.
     private int Read(LogState source, ref byte[] buffer, int bytesMax)
     {
-        LogMark end = source.End;
-        LogSegment[] segments = source.Segments;
-        for (int i = LogState.Floor(segments, State.End.Offset); i < segments.Length && State.End.Offset < end.Offset; i++)
+        var read = new SegmentRead(State.End.Offset, bytesMax, long.MaxValue, AtLeastOneBatch: true, MayWait: true);
+        if (FromSource(() => LogReader.ReadStored(source, read)).Records.Region is not { } region)
+            return 0;
+        try
         {
-            LogSegment segment = segments[i];
-            FromSource(() => IndexRebuild.Ensure(source, segment));
-            int limit = segment.BaseOffset == end.SegmentBase ? end.Position : segment.Size;
-            BatchPlace place = default;
-            if (limit == 0 || !FromSource(() => segment.Find(State.End.Offset, out place)))
-                continue;
-            int bytes = Math.Min(limit - place.Position, Math.Max(bytesMax, place.Size));
-            if (bytes <= 0)
-                continue;
-            if (bytes > buffer.Length)
+            if (region.Length > buffer.Length)
             {
-                byte[] larger = ArrayPool<byte>.Shared.Rent(bytes);
+                byte[] larger = ArrayPool<byte>.Shared.Rent(region.Length);
                 ArrayPool<byte>.Shared.Return(buffer);
                 buffer = larger;
             }
 
             byte[] into = buffer;
-            return FromSource(() => Fill(segment, place.Position, into.AsSpan(0, bytes)));
-        }
-
-        return 0;
-    }
-
-    private static int Fill(LogSegment segment, int position, Span<byte> into)
-    {
-        OpenFile file = segment.Log.Acquire();
-        try
-        {
-            int read = 0;
-            while (read < into.Length)
-            {
-                int count = file.Read(position + read, into[read..]);
-                if (count == 0)
-                    break;
-                read += count;
-            }
-
-            return read;
+            FromSource(() => region.ReadInto(into.AsSpan(0, region.Length)));
+            return region.Length;
         }
         finally
         {
-            file.Release();
+            region.File.Release();
         }
     }
 
@@ -266,7 +239,7 @@ internal sealed class LogCopy
             return read();
         }
         catch (IOException broken)
-            when (broken is not (FileNotFoundException or EndOfStreamException or RecordFormatException or IndexException)
+            when (!Cleaning.LogCleaner.IsDamage(broken)
                 && !log.Directory.StaysOnlineAfter(broken)
             )
         {

@@ -3,6 +3,7 @@ using Moldau.Protocol.Batches;
 using Moldau.Storage.Directories;
 using Moldau.Storage.Files;
 using Moldau.Storage.Indexes;
+using Moldau.Storage.Integrity;
 
 namespace Moldau.Storage;
 
@@ -89,7 +90,7 @@ public sealed class LogMove
                 return bytes;
             }
             catch (IOException damaged)
-                when (damaged is RecordFormatException or IndexException or EndOfStreamException or FolderTakenException)
+                when (damaged is DamagedRangeException or RecordFormatException or IndexException or EndOfStreamException or FolderTakenException)
             {
                 // A truncation has removed what was read. The next step starts over.
                 if (copy.IsOutdated)

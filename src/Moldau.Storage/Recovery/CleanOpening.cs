@@ -14,10 +14,11 @@ internal static class CleanOpening
     /// <summary>
     /// Opens a log. Returns false if the active segment is not as a clean stop leaves it, so that the log has to be recovered.
     /// </summary>
-    public static bool Try(LogState log, long nowMs)
+    public static bool Try(LogState log, long provenEnd, long nowMs)
     {
         LogSegment active = log.Active;
-        if (!active.IndexesFit() || !FindEnd(active, out long next))
+        // A clean stop stores the log end as the recovery point. No checksum has confirmed the end that the headers tell.
+        if (!active.IndexesFit() || !FindEnd(active, out long next) || (provenEnd > 0 && next != provenEnd))
             return false;
         active.IndexesTrusted = true;
         log.End = log.Flushed = new LogMark(next, active.BaseOffset, active.Size);

@@ -1,6 +1,7 @@
 using Moldau.Protocol.Batches;
 using Moldau.Storage.Files;
 using Moldau.Storage.Indexes;
+using Moldau.Storage.Integrity;
 using Moldau.Storage.Logs;
 using Moldau.Storage.Producers;
 using Moldau.Storage.Segments;
@@ -10,18 +11,21 @@ namespace Moldau.Storage.Recovery;
 /// <summary>Rebuilds the indexes of a segment from its log file if they are missing or damaged.</summary>
 internal static class IndexRebuild
 {
-    /// <summary>Returns whether a rebuild may repair a damaged index: it was not rebuilt since the log was opened.</summary>
-    public static bool CanRebuild(LogState log, IndexException misfit) => SegmentOf(log, misfit) is { IndexesRebuilt: false };
-
     /// <summary>
-    /// Rebuilds the indexes of the segment with a damaged one. Returns false if that does not help, since the log file itself is damaged.
+    /// Finds out why a search has failed in a segment: records the damage of its log file, or rebuilds its indexes. Blocking. Of several
+    /// callers at a time, one does the work.
     /// </summary>
-    public static bool TryRebuild(LogState log, IndexException misfit)
+    public static void Examine(LogState log, LogSegment segment, IOException misfit)
     {
-        if (SegmentOf(log, misfit) is not { IndexesRebuilt: false } segment)
-            return false;
-        Rebuild(log, segment);
-        return true;
+        DamagedRange[] known = segment.Damage;
+        int rebuilds = segment.IndexRebuilds;
+        Exclusively(log, () =>
+        {
+            if (segment.Damage != known || segment.IndexRebuilds != rebuilds || SegmentInspection.Run(log, segment))
+                return;
+            if (misfit is IndexException or FileNotFoundException)
+                Replace(log, segment);
+        });
     }
 
     /// <summary>
@@ -34,7 +38,18 @@ internal static class IndexRebuild
     }
 
     /// <summary>Returns whether the indexes of a segment match its log file. Reads a few kilobytes at most.</summary>
-    public static bool Fits(LogSegment segment) => segment.IndexesTrusted = segment.IndexesTrusted || segment.IndexesFit();
+    public static bool Fits(LogSegment segment)
+    {
+        try
+        {
+            return segment.IndexesTrusted = segment.IndexesTrusted || segment.IndexesFit();
+        }
+        catch (IOException misfit) when (SegmentRead.IsMisfit(misfit))
+        {
+            // A file has gone or shrunk since the log was opened.
+            return false;
+        }
+    }
 
     /// <summary>
     /// Rebuilds the indexes of a segment on the threads of the directory, for an operation that cannot wait for them and is retried.
@@ -67,31 +82,45 @@ internal static class IndexRebuild
     {
         segment.ResetIndexes();
         Fill(segment, segment, indexIntervalBytes);
+        segment.HasFullIndexes = segment.Damage.Length == 0;
     }
 
-    private static LogSegment? SegmentOf(LogState log, IndexException misfit) =>
-        Array.Find(log.Segments, segment => segment.Offsets.File.Path == misfit.Path || segment.Times.File.Path == misfit.Path);
-
-    // Reads a whole segment, which takes seconds. Appends continue meanwhile, unless they need this index or the caller holds their lock
-    // already.
-    private static void Rebuild(LogState log, LogSegment segment)
+    /// <summary>
+    /// Rebuilds the indexes of a segment that is in use. Reads it whole, which takes seconds. Appends continue meanwhile, unless they need
+    /// this index or the caller holds their lock already. Blocking.
+    /// </summary>
+    public static void Rebuild(LogState log, LogSegment segment)
     {
-        if (segment == log.Active || log.Gate.IsHeldByCurrentThread)
+        int rebuilds = segment.IndexRebuilds;
+        Exclusively(log, () =>
+        {
+            if (segment.IndexRebuilds != rebuilds)
+                return;
+            // First, because the old indexes may be the only evidence of records that are missing.
+            SegmentInspection.Run(log, segment);
+            Replace(log, segment);
+        });
+    }
+
+    private static void Exclusively(LogState log, Action work)
+    {
+        lock (log.Gate.IsHeldByCurrentThread ? log.Gate : log.IndexGate)
+            work();
+    }
+
+    private static void Replace(LogState log, LogSegment segment)
+    {
+        if (segment == log.Active)
         {
             lock (log.Gate)
                 Replace(log, segment, Build(log, segment), log.Truncations);
             return;
         }
 
-        lock (log.IndexGate)
-        {
-            if (segment.IndexesRebuilt)
-                return;
-            int truncations = log.Truncations;
-            LogSegment? built = Build(log, segment);
-            lock (log.Gate)
-                Replace(log, segment, built, truncations);
-        }
+        int truncations = log.Truncations;
+        LogSegment? built = Build(log, segment);
+        lock (log.Gate)
+            Replace(log, segment, built, truncations);
     }
 
     // Builds the indexes with temporary names, which the next start would delete. Returns null if the log is damaged and the existing index

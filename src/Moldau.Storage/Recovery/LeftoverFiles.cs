@@ -17,7 +17,7 @@ internal static class LeftoverFiles
     /// Resolves the files before the segments are opened. Returns the names in the folder in ordinal order. Those of log files, their indexes
     /// and snapshots are current; others may have been deleted.
     /// </summary>
-    public static IReadOnlyList<string> Clear(LogState log, long nowMs)
+    public static IReadOnlyList<string> Clear(LogState log, in LogCheckpoints checkpoints, long nowMs)
     {
         IReadOnlyList<string> names = log.Files.ListFiles(log.Folder);
         bool swaps = false,
@@ -48,6 +48,8 @@ internal static class LeftoverFiles
             names = log.Files.ListFiles(log.Folder);
         }
 
+        if (LostSegments.Replace(log, names, checkpoints))
+            names = log.Files.ListFiles(log.Folder);
         RemoveOrphans(log, names);
         return names;
     }
@@ -103,20 +105,10 @@ internal static class LeftoverFiles
                 continue;
             first = Math.Min(first, offset);
             // At least one offset, even for an empty segment, so that the files of the old ones are deleted.
-            end = Math.Max(end, Math.Max(NextOffset(log, name, offset), offset + 1));
+            end = Math.Max(end, Math.Max(LostSegments.NextOffset(log, name, offset), offset + 1));
         }
 
         return (first, end);
-    }
-
-    private static long NextOffset(LogState log, string name, long offset)
-    {
-        using IFile file = log.Files.Open(Path.Join(log.Folder, name), FileOpen.Read);
-        long next = offset;
-        var walk = new BatchWalker(file, 0, checked((int)file.Length), stackalloc byte[Limits.WalkWindowBytes]);
-        while (walk.MoveNext())
-            next = walk.Header.LastOffset + 1;
-        return next;
     }
 
     private static void RemoveOrphans(LogState log, IReadOnlyList<string> names)

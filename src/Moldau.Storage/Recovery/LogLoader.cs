@@ -2,6 +2,7 @@ using Moldau.Protocol;
 using Moldau.Storage.Checkpoints;
 using Moldau.Storage.Directories;
 using Moldau.Storage.Epochs;
+using Moldau.Storage.Integrity;
 using Moldau.Storage.Logs;
 using Moldau.Storage.Segments;
 
@@ -19,11 +20,22 @@ internal readonly record struct LogCheckpoints(
     long LogStartOffset,
     long HighWatermark,
     long CleanedTo = -1
-);
+)
+{
+    /// <summary>
+    /// Gets the offset below which everything is known to have been flushed: by the recovery point, the high watermark of a durable run, or
+    /// the journal. Damage below it is corruption, and not a torn tail.
+    /// </summary>
+    public long ProvenEnd
+    {
+        get => Math.Max(field, RecoveryPoint);
+        init;
+    }
+}
 
 /// <summary>
 /// Opens the log in a folder. After a clean stop the files are trusted, and only the end of the active segment is read. After a crash the
-/// log is read from the recovery point on, and truncated at the first incomplete or damaged batch.
+/// log is read from the recovery point on, and a torn tail is truncated.
 /// </summary>
 internal static class LogLoader
 {
@@ -45,7 +57,8 @@ internal static class LogLoader
             ConfirmedRecoveryPoint = checkpoints.RecoveryPoint,
             CleanedTo = checkpoints.CleanedTo,
         };
-        bool complete = OpenSegments(log, LeftoverFiles.Clear(log, nowMs), nowMs);
+        OpeningDamage damage = log.Damage.BeginOpening();
+        bool complete = OpenSegments(log, LeftoverFiles.Clear(log, checkpoints, nowMs), checkpoints.ProvenEnd, nowMs);
         if (log.Segments.Length == 0)
             Begin(log, checkpoints.LogStartOffset, nowMs);
         if (!config.IsTiered)
@@ -58,6 +71,7 @@ internal static class LogLoader
         log.Epochs.TruncateFromStart(log.LogStartOffset);
         log.SetHighWatermark(Math.Max(checkpoints.HighWatermark, log.LocalStartOffset));
         log.Verify();
+        damage.Finish(log);
         if (isRecovered)
             MarkUnflushed(log, checkpoints);
         log.Active.UnloadIndexes();
@@ -68,11 +82,11 @@ internal static class LogLoader
     private static bool FindEnd(LogState log, in LogCheckpoints checkpoints, bool complete, long nowMs)
     {
         if (LacksEpochs(log))
-            LogRecovery.Run(log, log.Segments[0].BaseOffset, nowMs);
-        else if (checkpoints.Clean && complete && CleanOpening.Try(log, nowMs))
+            LogRecovery.Run(log, checkpoints, log.Segments[0].BaseOffset, nowMs);
+        else if (checkpoints.Clean && complete && CleanOpening.Try(log, checkpoints.ProvenEnd, nowMs))
             return false;
         else
-            LogRecovery.Run(log, checkpoints.Clean ? log.Active.BaseOffset : checkpoints.RecoveryPoint, nowMs);
+            LogRecovery.Run(log, checkpoints, checkpoints.Clean ? log.Active.BaseOffset : checkpoints.RecoveryPoint, nowMs);
         return true;
     }
 
@@ -118,7 +132,7 @@ internal static class LogLoader
     }
 
     // Returns whether the last segment has its indexes. Those of the others are rebuilt here.
-    private static bool OpenSegments(LogState log, IReadOnlyList<string> files, long nowMs)
+    private static bool OpenSegments(LogState log, IReadOnlyList<string> files, long provenEnd, long nowMs)
     {
         var segments = new List<LogSegment>();
         bool complete = true;
@@ -157,14 +171,20 @@ internal static class LogLoader
             if (hasTransactions || (!indexed && !isRecovered))
                 transactions.Ensure(segments[i], isMissing: !hasTransactions);
             if (!indexed && !isActive)
-            {
-                LogMessages.IndexRebuilt(log.Directory.Logger, log.Partition, segments[i].BaseOffset);
-                IndexRebuild.Rebuild(segments[i], log.Config.IndexIntervalBytes);
-                segments[i].FinishIndexes();
-            }
+                RebuildIndexes(log, segments[i], provenEnd);
         }
 
         return complete;
+    }
+
+    private static void RebuildIndexes(LogState log, LogSegment segment, long provenEnd)
+    {
+        LogMessages.IndexRebuilt(log.Directory.Logger, log.Partition, segment.BaseOffset);
+        // Recovery reads the other segments, whose ends may be torn.
+        if (log.NextOffsetOf(segment) <= provenEnd)
+            SegmentInspection.Run(log, segment);
+        IndexRebuild.Rebuild(segment, log.Config.IndexIntervalBytes);
+        segment.FinishIndexes();
     }
 
     private static void Begin(LogState log, long offset, long nowMs)

@@ -2,6 +2,7 @@ using Moldau.Protocol;
 using Moldau.Protocol.Batches;
 using Moldau.Storage.Files;
 using Moldau.Storage.Indexes;
+using Moldau.Storage.Integrity;
 using Moldau.Storage.Logs;
 using Moldau.Storage.Segments;
 
@@ -9,13 +10,13 @@ namespace Moldau.Storage.Recovery;
 
 /// <summary>
 /// Opens a log after a crash. Reading starts at the last index entry below the recovery point, so the work depends on the unflushed part
-/// only. Every batch from there on is verified, indexes and producer state are rebuilt, and the log is truncated at the first incomplete or
-/// damaged batch.
+/// only. Every batch from there on is verified, indexes and producer state are rebuilt, and a torn tail is truncated. The log never ends
+/// below <see cref="LogCheckpoints.ProvenEnd"/>, so that offsets are not used again.
 /// </summary>
 internal static class LogRecovery
 {
     /// <summary>Recovers a log from an offset below which everything is durable.</summary>
-    public static void Run(LogState log, long recoveryPoint, long nowMs)
+    public static void Run(LogState log, in LogCheckpoints checkpoints, long recoveryPoint, long nowMs)
     {
         LogSegment[] segments = log.Segments;
         // The segment of the last durable batch. If it ends at the recovery point it was still active then, and its indexes may not be
@@ -25,34 +26,32 @@ internal static class LogRecovery
         DropSnapshotsAfter(log, log.Config.IsTiered ? Math.Max(recoveryPoint, segments[0].BaseOffset) : recoveryPoint);
         RecoveryStart start = RecoveryStart.Find(log, segments[first], recoveryPoint);
         long replayed = ProducerReplay.LoadSnapshot(log, Math.Max(recoveryPoint, start.Offset), nowMs);
+        long indexed = IndexedEnd(segments[first]);
         PrepareIndexes(log, segments[first], start);
         if (replayed < start.Offset)
             ProducerReplay.ReplayTo(log, replayed, start.Offset);
-        int position = start.Position;
-        long next = start.Offset;
-        int last = first;
-        for (int i = first; i < segments.Length; i++)
-        {
-            if (i > first)
-            {
-                if (HasLostRecordsBefore(log, segments[i], next, recoveryPoint))
-                    break;
-                PrepareWhole(log, segments[i]);
-                log.Producers.EndOffset = Math.Max(log.Producers.EndOffset, segments[i].BaseOffset);
-            }
 
-            last = i;
-            bool sound = Scan(log, segments[i], i == first ? position : 0, ref next);
-            segments = log.Segments;
-            if (i < segments.Length - 1 || !sound)
-                segments[i].FinishIndexes();
-            if (!sound)
+        var recovery = new SegmentRecovery(log, checkpoints, start.Offset);
+        int last = first;
+        for (int position = start.Position; ; position = 0)
+        {
+            LogSegment segment = log.Segments[last];
+            bool sound = recovery.Run(segment, position);
+            if (segment != log.Active || !sound)
+                segment.FinishIndexes();
+            if (!sound || segment == log.Active || !Continues(log, recovery, segment, indexed, checkpoints.ProvenEnd, recoveryPoint))
                 break;
+            LogSegment next = log.Segments[++last];
+            indexed = IndexedEnd(next);
+            PrepareWhole(log, next);
+            log.Producers.EndOffset = Math.Max(log.Producers.EndOffset, next.BaseOffset);
         }
 
-        if (last < segments.Length - 1)
-            Drop(log, segments, last + 1);
-        Finish(log, recoveryPoint, next, nowMs);
+        if (last < log.Segments.Length - 1)
+            Drop(log, log.Segments, last + 1);
+        if (Math.Max(recovery.NextOffset, log.LogStartOffset) < checkpoints.ProvenEnd)
+            recovery.AddMissing(log.Active, checkpoints.ProvenEnd);
+        Finish(log, recoveryPoint, recovery.NextOffset, nowMs);
     }
 
     /// <summary>
@@ -69,7 +68,7 @@ internal static class LogRecovery
             DateTimeOffset modified = files.LastModified(path);
             using (IFile file = files.Open(path, FileOpen.ReadWrite))
             {
-                Rewrite(file, 0, (int)Math.Min(file.Length, int.MaxValue));
+                FileCopy.Run(new FileRegion(file, 0, (int)Math.Min(file.Length, int.MaxValue)), file, 0);
                 file.Flush();
             }
 
@@ -82,15 +81,30 @@ internal static class LogRecovery
     // A segment starts where the previous one ends. Without a flush, the end of one segment may be lost while the start of the next one is
     // kept; continuing after the gap would leave a producer's batches without earlier ones. Segments that Kafka left after a crash may have
     // gaps from cleaning, and records below the recovery point were durable once: there everything is kept.
-    private static bool HasLostRecordsBefore(LogState log, LogSegment segment, long next, long recoveryPoint)
+    private static bool Continues(LogState log, SegmentRecovery recovery, LogSegment segment, long indexed, long proven, long recoveryPoint)
     {
-        if (segment.BaseOffset <= next || next < recoveryPoint || log.Active.Offsets.HasPreallocatedTail)
+        long end = recovery.NextOffset,
+            next = log.NextOffsetOf(segment);
+        if (next <= end)
+            return true;
+        bool mayBeCleaned =
+            end < recoveryPoint
+            || next <= log.CleanedTo
+            || log.Active.Offsets.HasPreallocatedTail
+            || (recoveryPoint == 0 && OffsetGaps.ShowsCompaction(log));
+        if (end < proven && (!mayBeCleaned || (end < indexed && indexed <= next)))
+            recovery.AddMissing(segment, next);
+        else if (!mayBeCleaned)
+        {
+            LogMessages.SegmentsNotContiguous(log.Directory.Logger, log.Partition, end, next);
             return false;
-        if (CleaningGaps.MayBeBefore(log, segment, recoveryPoint))
-            return false;
-        LogMessages.SegmentsNotContiguous(log.Directory.Logger, log.Partition, next, segment.BaseOffset);
+        }
+
         return true;
     }
+
+    // Returns the offset after the last one that the time index names. Recovery rebuilds the index, and with it this evidence is gone.
+    private static long IndexedEnd(LogSegment segment) => segment.Times.Last is { TimestampMs: > 0 } last ? last.Offset + 1 : -1;
 
     // Snapshots above the recovery point may be incomplete, or cover lost batches.
     private static void DropSnapshotsAfter(LogState log, long recoveryPoint)
@@ -125,94 +139,6 @@ internal static class LogRecovery
         segment.Transactions.TruncateTo(Math.Max(segment.BaseOffset, log.Producers.EndOffset));
     }
 
-    private static bool Scan(LogState log, LogSegment segment, int position, ref long next)
-    {
-        if (next < segment.BaseOffset)
-            next = segment.BaseOffset;
-        if (segment.BaseOffset == log.Producers.EndOffset)
-            LogRoll.Snapshot(log);
-        int size = segment.Size;
-        OpenFile file = segment.Log.Acquire();
-        try
-        {
-            using var scanner = new SegmentScanner(file, position, size);
-            while (scanner.MoveNext() && segment.Reaches(scanner.Header.LastOffset))
-            {
-                RecordBatchHeader header = scanner.Header;
-                bool indexed = scanner.Position == position && position > 0;
-                if (indexed)
-                    segment.IndexAgain(header);
-                else
-                    segment.Index(header, scanner.Position, log.Config.IndexIntervalBytes);
-                if (!header.IsLegacy)
-                    log.Epochs.AssignFromLog(header.LeaderEpoch, header.BaseOffset);
-                if (header.LastOffset >= log.Producers.EndOffset && log.Producers.Apply(header, scanner.Marker()) is { } aborted)
-                    Restore(segment, aborted);
-                next = header.LastOffset + 1;
-                log.BytesSinceSnapshot += scanner.Size;
-            }
-
-            int valid = scanner.Position;
-            bool isSplit =
-                scanner.State == BatchScan.Batch && SegmentSplit.TryMoveRest(log, segment, valid, next, scanner.Header.BaseOffset);
-            if (isSplit)
-                next = scanner.Header.BaseOffset;
-            if (valid < size)
-            {
-                if (!isSplit)
-                    ReportCut(log, segment, next, size - valid, BeginsWithZeros(file, valid));
-                file.File.SetLength(valid);
-                log.IsCut = true;
-            }
-
-            if (log.Directory.HasFailedBefore)
-                Rewrite(file.File, position, valid);
-            segment.Opened(valid, durable: false);
-            return valid == size || isSplit;
-        }
-        finally
-        {
-            file.Release();
-        }
-    }
-
-    // Written at once: the entry may be below the recovery point, and the next recovery may start after it.
-    private static void Restore(LogSegment segment, in AbortedTransaction aborted)
-    {
-        segment.Transactions.Append(aborted);
-        segment.Transactions.WriteIfPossible();
-    }
-
-    private static void ReportCut(LogState log, LogSegment segment, long end, int bytes, bool isUnwritten)
-    {
-        if (isUnwritten)
-            LogMessages.TailOfZeros(log.Directory.Logger, log.Partition, segment.BaseOffset, end, bytes);
-        else
-            LogMessages.LogTruncated(log.Directory.Logger, log.Partition, segment.BaseOffset, end, bytes);
-    }
-
-    // See FailedFlushFile: only pages that are written again reach the disk with the next flush.
-    private static void Rewrite(IFile file, int from, int to)
-    {
-        byte[] window = new byte[Math.Min(Limits.ScanWindowBytes, to - from)];
-        while (from < to)
-        {
-            int read = file.Read(from, window.AsSpan(0, Math.Min(window.Length, to - from)));
-            if (read == 0)
-                throw new EndOfStreamException($"{file} ends at byte {from}, but had {to} bytes before");
-            file.Write(from, window.AsSpan(0, read));
-            from += read;
-        }
-    }
-
-    // Unwritten preallocated space is not damage.
-    private static bool BeginsWithZeros(OpenFile file, int position)
-    {
-        Span<byte> header = stackalloc byte[Moldau.Protocol.Batches.RecordBatchLayout.HeaderBytes];
-        int read = file.Read(position, header);
-        return read > 0 && !header[..read].ContainsAnyExcept((byte)0);
-    }
-
     private static void Drop(LogState log, LogSegment[] segments, int from)
     {
         log.Segments = segments[..from];
@@ -239,6 +165,6 @@ internal static class LogRecovery
     private static LogMark MarkAt(LogState log, long offset)
     {
         LogSegment segment = log.Segments[LogState.Floor(log.Segments, offset)];
-        return new LogMark(offset, segment.BaseOffset, segment.Find(offset, out BatchPlace place) ? place.Position : segment.Size);
+        return new LogMark(offset, segment.BaseOffset, segment.CutPosition(offset));
     }
 }

@@ -2,6 +2,7 @@ using Moldau.Protocol;
 using Moldau.Protocol.Batches;
 using Moldau.Storage.Files;
 using Moldau.Storage.Indexes;
+using Moldau.Storage.Integrity;
 using Moldau.Storage.Logs;
 using Moldau.Storage.Producers;
 using Moldau.Storage.Segments;
@@ -68,51 +69,93 @@ internal static class ProducerReplay
     /// <summary>Applies the batches of a range of offsets to a producer state.</summary>
     public static void ReplayTo(LogState log, ProducerStateTable producers, long from, long to)
     {
+        producers.EndOffset = Math.Max(producers.EndOffset, from);
         LogSegment[] segments = log.Segments;
         for (int i = LogState.Floor(segments, from); i < segments.Length && segments[i].BaseOffset < to; i++)
         {
-            if (segments[i].Size > 0)
-                Replay(producers, segments[i], Begin(segments[i], from), to);
+            Replay(log, producers, segments[i], to, aborted: null);
         }
 
         producers.EndOffset = to;
     }
 
-    // Returns the position of the batch with an offset, or 0 if index or log are damaged: then the whole segment is read.
-    private static int Begin(LogSegment segment, long from)
+    /// <summary>
+    /// Validates and applies the batches of a segment from the end of a producer state up to an offset. Returns false if some of them are
+    /// damaged, which is recorded in <see cref="LogDamage.Unapplied"/>.
+    /// </summary>
+    /// <param name="log">The log.</param>
+    /// <param name="producers">The state.</param>
+    /// <param name="segment">The segment.</param>
+    /// <param name="to">The offset before which to stop.</param>
+    /// <param name="aborted">Receives the aborted transactions.</param>
+    public static bool Replay(LogState log, ProducerStateTable producers, LogSegment segment, long to, List<AbortedTransaction>? aborted)
     {
-        try
-        {
-            return segment.Find(from, out BatchPlace first) ? first.Position : segment.Size;
-        }
-        catch (IndexException)
-        {
-            return 0;
-        }
+        long from = Math.Max(producers.EndOffset, segment.BaseOffset);
+        if (from >= to)
+            return true;
+        DamagedRange[] met = [.. Apply(producers, segment, from, to, aborted)];
+        if (met.Length > 0 && log.Damage.Opening is null)
+            SegmentInspection.Run(log, segment);
+        // The end of a log that is being opened is not known yet, and the inspection has to wait for it.
+        DamagedRange[] missed = [.. segment.Damage.Concat(log.Damage.Opening is null ? [] : met).Where(range => range.Overlaps(from, to))];
+        foreach (DamagedRange range in missed)
+            log.Damage.Miss(new OffsetRange(Math.Max(from, range.From), Math.Min(to, range.To)));
+        return missed.Length == 0;
     }
 
-    private static void Replay(ProducerStateTable producers, LogSegment segment, int position, long to)
+    // Returns the damage that it has passed over.
+    private static List<DamagedRange> Apply(
+        ProducerStateTable producers,
+        LogSegment segment,
+        long from,
+        long to,
+        List<AbortedTransaction>? aborted
+    )
     {
+        List<DamagedRange> met = [];
+        if (segment.Size == 0)
+            return met;
         OpenFile file = segment.Log.Acquire();
         try
         {
-            var walk = new BatchWalker(file, position, segment.Size, stackalloc byte[Limits.WalkWindowBytes]);
-            while (walk.MoveNext() && walk.Header.BaseOffset < to)
+            var bounds = new SegmentBounds(segment.BaseOffset, long.MaxValue, segment.Size);
+            (int position, long offset) = Begin(segment, from);
+            using var batches = new SegmentValidator(file, bounds, position, offset);
+            while (batches.NextOffset < to && batches.MoveNext())
             {
+                if (batches.Damage is { } damage)
+                    met.Add(damage);
                 // A batch that contains the start offset is covered by the snapshot.
-                if (walk.Header.LastOffset < producers.EndOffset)
-                    continue;
-                producers.Apply(walk.Header, Marker(file, walk.Header, walk.Position, walk.Size));
+                else if (batches.Header is var header && header.BaseOffset < to && header.LastOffset >= producers.EndOffset)
+                {
+                    if (producers.Apply(header, Marker(file, header, batches.Position, header.SizeInBytes)) is { } transaction)
+                        aborted?.Add(transaction);
+                }
             }
         }
         catch (RecordFormatException)
         {
-            // A damaged control batch below the recovery point: readers get an error, and the state up to it is used.
+            // A control batch with a correct checksum that is no marker: readers get an error, and the state up to it is used.
         }
         finally
         {
             file.Release();
         }
+
+        return met;
+    }
+
+    // Returns the batch that begins with an offset. Otherwise index or log may be damaged, and the whole segment is read.
+    private static (int Position, long Offset) Begin(LogSegment segment, long from)
+    {
+        try
+        {
+            if (from > segment.BaseOffset && segment.Find(from, out BatchPlace first) && first.BaseOffset == from)
+                return (first.Position, from);
+        }
+        catch (IOException misfit) when (SegmentRead.IsMisfit(misfit)) { }
+
+        return (0, segment.BaseOffset);
     }
 
     /// <summary>Reads the marker in a control batch.</summary>

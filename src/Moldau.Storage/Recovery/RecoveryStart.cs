@@ -1,6 +1,7 @@
 using Moldau.Protocol.Batches;
 using Moldau.Storage.Files;
 using Moldau.Storage.Indexes;
+using Moldau.Storage.Integrity;
 using Moldau.Storage.Logs;
 using Moldau.Storage.Segments;
 
@@ -28,8 +29,9 @@ internal readonly record struct RecoveryStart(int Position, long Offset, Timesta
         OpenFile file = segment.Log.Acquire();
         try
         {
-            using var scanner = new SegmentScanner(file, entry.Position, segment.Size);
-            if (!scanner.MoveNext() || scanner.Header.LastOffset != entry.Offset || scanner.Header.BaseOffset < segment.BaseOffset)
+            var bounds = new SegmentBounds(segment.BaseOffset, long.MaxValue, segment.Size);
+            using var scanner = new SegmentValidator(file, bounds, entry.Position, segment.BaseOffset, Limits.VerifiedWindowBytes);
+            if (!scanner.MoveToIntact(segment.Size) || scanner.Header.LastOffset != entry.Offset)
                 return whole;
             return WithTimes(log, segment, file, entry.Position, scanner.Header.BaseOffset) ?? whole;
         }

@@ -65,27 +65,7 @@ internal sealed class TransactionIndexRebuild(LogState log)
     private AbortedTransaction[] AbortedIn(LogSegment segment)
     {
         List<AbortedTransaction> aborted = [];
-        if (segment.Size == 0)
-            return [];
-        OpenFile file = segment.Log.Acquire();
-        try
-        {
-            var walk = new BatchWalker(file, 0, segment.Size, stackalloc byte[Limits.WalkWindowBytes]);
-            while (walk.MoveNext())
-            {
-                if (producers.Apply(walk.Header, ProducerReplay.Marker(file, walk.Header, walk.Position, walk.Size)) is { } transaction)
-                    aborted.Add(transaction);
-            }
-        }
-        catch (RecordFormatException)
-        {
-            // A damaged control batch: recovery truncates the log there, or readers get an error.
-        }
-        finally
-        {
-            file.Release();
-        }
-
+        ProducerReplay.Replay(log, producers, segment, segment == log.Active ? long.MaxValue : log.NextOffsetOf(segment), aborted);
         return [.. aborted];
     }
 }

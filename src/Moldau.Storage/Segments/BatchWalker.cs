@@ -1,16 +1,21 @@
 using Moldau.Protocol;
 using Moldau.Protocol.Batches;
 using Moldau.Storage.Files;
+using Moldau.Storage.Integrity;
 
 namespace Moldau.Storage.Segments;
 
-/// <summary>Reads the batch headers of a log file and skips the rest. Checks that each is a batch, but not its content.</summary>
+/// <summary>
+/// Reads the batch headers of a log file and skips the rest. Checks that each is a batch, but not its content. Passes over the known damage
+/// of a segment as over a gap.
+/// </summary>
 public ref struct BatchWalker
 {
     private readonly IRegionFile file;
     private readonly int end;
     private readonly Span<byte> window;
     private readonly bool mayWait;
+    private readonly DamagedRange[] damage;
     private int windowStart;
     private int windowLength;
 
@@ -25,6 +30,7 @@ public ref struct BatchWalker
         this.end = end;
         this.window = window;
         this.mayWait = mayWait;
+        damage = file is OpenFile segment ? segment.Damage : [];
         Position = position;
         State = BatchScan.Batch;
     }
@@ -48,6 +54,12 @@ public ref struct BatchWalker
             return false;
         Position += Size;
         Size = 0;
+        foreach (DamagedRange range in damage)
+        {
+            if (Position >= range.Position && Position < range.EndPosition)
+                Position = Math.Min(end, range.EndPosition);
+        }
+
         int available = end - Position;
         Fill(Math.Min(RecordBatchLayout.HeaderBytes, available));
         State = RecordBatch.Probe(window.Slice(Position - windowStart, windowLength - (Position - windowStart)), available, out int size);

@@ -2,6 +2,7 @@ using Moldau.Protocol;
 using Moldau.Protocol.Batches;
 using Moldau.Storage.Files;
 using Moldau.Storage.Indexes;
+using Moldau.Storage.Integrity;
 
 namespace Moldau.Storage.Segments;
 
@@ -49,6 +50,18 @@ internal sealed class LogSegment
 
     public LogFile Log { get; }
 
+    /// <summary>Gets the damaged ranges, in order.</summary>
+    public DamagedRange[] Damage => Log.Damage;
+
+    /// <summary>Gets or sets how often damaged bytes were overwritten.</summary>
+    public int Repairs { get; set; }
+
+    /// <summary>Gets the bytes that need no validation before they are sent.</summary>
+    public VerifiedBytes Verified { get; } = new();
+
+    /// <summary>Gets or sets whether the indexes were made from all batches, and not while some were damaged.</summary>
+    public bool HasFullIndexes { get; set; } = true;
+
     public OffsetIndex Offsets =>
         offsets ?? SetOnce(ref offsets, new(cache.Files, cache.IndexPages, FirstPath(SegmentNames.OffsetIndex), BaseOffset));
 
@@ -79,10 +92,8 @@ internal sealed class LogSegment
     /// <summary>Gets or sets whether the indexes are being rebuilt in the background.</summary>
     public bool IsRebuilding { get; set; }
 
-    /// <summary>
-    /// Gets whether the indexes were rebuilt since the log was opened. If they still do not match, the log file is damaged.
-    /// </summary>
-    public bool IndexesRebuilt { get; private set; }
+    /// <summary>Gets how often the indexes were rebuilt since the log was opened.</summary>
+    public int IndexRebuilds { get; private set; }
 
     /// <summary>Gets the largest timestamp in the segment and the last offset of its batch; -1 if there is none.</summary>
     public TimestampOffset Largest
@@ -135,6 +146,8 @@ internal sealed class LogSegment
     {
         size = bytes;
         FlushedSize = durable ? bytes : 0;
+        if (durable)
+            Verified.Forget(bytes);
     }
 
     /// <summary>
@@ -229,11 +242,13 @@ internal sealed class LogSegment
     /// </summary>
     public void ReplaceIndexes(LogSegment? built)
     {
-        IndexesTrusted = IndexesRebuilt = true;
+        IndexesTrusted = true;
+        IndexRebuilds++;
         if (built is null)
             return;
         Offsets.File.Replace(built.Offsets.File);
         Times.File.Replace(built.Times.File);
+        HasFullIndexes = Damage.Length == 0;
         largest = built.largest;
         bytesSinceIndexEntry = built.bytesSinceIndexEntry;
         IndexesUnflushed = true;
@@ -263,7 +278,14 @@ internal sealed class LogSegment
     /// <summary>Truncates the files at an offset that is not within a batch.</summary>
     public void TruncateTo(long offset, long nowMs)
     {
-        int cut = this.Find(offset, out BatchPlace place) ? place.Position : size;
+        int cut = this.CutPosition(offset);
+        Log.Damage =
+        [
+            .. from range in Damage
+            where range.From < offset
+            select range with { To = Math.Min(range.To, offset), EndPosition = Math.Min(range.EndPosition, cut) },
+        ];
+        Verified.Restart(cut);
         Offsets.TruncateTo(offset);
         Times.TruncateTo(offset);
         Transactions.TruncateTo(offset);

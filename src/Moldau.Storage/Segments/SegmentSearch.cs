@@ -46,6 +46,13 @@ internal static class SegmentSearch
     public static bool Find(this LogSegment segment, long offset, out BatchPlace place) =>
         segment.Find(offset, segment.Offsets.Lookup(offset).Position, segment.Size, out place);
 
+    /// <summary>Returns the position at which a truncation to an offset cuts the file.</summary>
+    public static int CutPosition(this LogSegment segment, long offset) =>
+        Math.Min(
+            segment.Find(offset, out BatchPlace place) ? place.Position : segment.Size,
+            Array.Find(segment.Damage, range => range.From >= offset)?.Position ?? int.MaxValue
+        );
+
     /// <summary>Finds the first batch that ends at or after an offset between two positions. The first one is that of a batch.</summary>
     public static bool Find(
         this LogSegment segment,

@@ -1,0 +1,71 @@
+using System.Globalization;
+using System.Text;
+using Moldau.Protocol.Batches;
+using Moldau.Storage.Checkpoints;
+using Moldau.Storage.Files;
+using Moldau.Storage.Logs;
+
+namespace Moldau.Storage.Integrity;
+
+/// <summary>
+/// Represents <c>moldau.damage</c> in the folder of a damaged log, which Apache Kafka ignores. Its first line is the CRC-32C of the others,
+/// which are <c>damaged FROM TO</c> or <c>unapplied FROM TO</c>. It has no positions: the next start inspects the segments again.
+/// </summary>
+internal static class DamageFile
+{
+    public const string Name = "moldau.damage";
+
+    private const string Damaged = "damaged",
+        Unapplied = "unapplied";
+
+    /// <summary>Reads the file. One that is damaged itself stands for all offsets. Blocking.</summary>
+    public static (IReadOnlyList<OffsetRange> Damaged, OffsetRange? Unapplied) Read(LogState log, out bool exists)
+    {
+        string? text = AtomicFile.Read(log.Files, log.Folder, Name, Limits.CheckpointBytesMax);
+        exists = text is not null;
+        if (text is null)
+            return ([], null);
+        if (text.Split('\n', 2) is not [var checksum, var lines] || checksum != ChecksumOf(lines))
+        {
+            log.Directory.Report(new DamagedFile(Path.Join(log.Folder, Name), "the checksum is wrong", true, "the log is inspected again"));
+            return ([], new OffsetRange(0, long.MaxValue));
+        }
+
+        ILookup<string, OffsetRange> ranges = lines
+            .Split('\n', StringSplitOptions.RemoveEmptyEntries)
+            .Select(static line => line.Split(' '))
+            .ToLookup(static words => words[0], static words => new OffsetRange(Number(words[1]), Number(words[2])));
+        return ([.. ranges[Damaged]], ranges[Unapplied].FirstOrDefault());
+    }
+
+    /// <summary>Replaces the file, or deletes it if there is nothing to tell. Returns false if resources are missing. Blocking.</summary>
+    public static bool TryWrite(LogState log, IReadOnlyList<DamagedRange> damaged, OffsetRange? unapplied)
+    {
+        string lines = string.Concat(damaged.Select(static range => Line(Damaged, range.From, range.To)));
+        if (unapplied is not null)
+            lines += Line(Unapplied, unapplied.From, unapplied.To);
+        try
+        {
+            if (lines.Length > 0)
+                AtomicFile.Write(log.Files, log.Folder, Name, $"{ChecksumOf(lines)}\n{lines}");
+            else
+            {
+                log.Files.DeleteFile(Path.Join(log.Folder, Name));
+                log.Files.FlushDirectory(log.Folder);
+            }
+
+            return true;
+        }
+        catch (DiskException missing) when (log.Directory.StaysOnlineAfter(missing))
+        {
+            return false;
+        }
+    }
+
+    private static string Line(string kind, long from, long to) => string.Create(CultureInfo.InvariantCulture, $"{kind} {from} {to}\n");
+
+    private static long Number(string text) => long.Parse(text, CultureInfo.InvariantCulture);
+
+    private static string ChecksumOf(string lines) =>
+        Crc32C.Compute(Encoding.UTF8.GetBytes(lines)).ToString("x8", CultureInfo.InvariantCulture);
+}

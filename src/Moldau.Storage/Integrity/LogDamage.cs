@@ -1,0 +1,170 @@
+using Moldau.Storage.Logs;
+using Moldau.Storage.Segments;
+
+namespace Moldau.Storage.Integrity;
+
+/// <summary>Represents the offsets from <paramref name="From"/> to before <paramref name="To"/>.</summary>
+internal sealed record OffsetRange(long From, long To)
+{
+    /// <summary>Returns the smallest range that contains this one and another.</summary>
+    public OffsetRange With(OffsetRange? other) => other is null ? this : new(Math.Min(From, other.From), Math.Max(To, other.To));
+}
+
+/// <summary>
+/// Keeps what is known to be damaged in a log. The ranges belong to their segments, and leave the log with them. Changes take the lock of
+/// the log, and write <see cref="DamageFile"/> before they release it: they are rare, and the evidence may be gone afterwards. Readers take
+/// no lock.
+/// </summary>
+internal sealed class LogDamage(LogState log)
+{
+    private volatile bool mayExist;
+    private volatile OffsetRange? unapplied,
+        undecided;
+    private bool hasFile;
+
+    /// <summary>Gets the damaged ranges in the order of their offsets.</summary>
+    public IReadOnlyList<DamagedRange> Ranges => mayExist ? [.. log.Segments.SelectMany(static segment => segment.Damage)] : [];
+
+    /// <summary>Gets whether any range is damaged.</summary>
+    public bool Exists => mayExist && Array.Exists(log.Segments, static segment => segment.Damage.Length > 0);
+
+    /// <summary>Gets whether the cleaner has to wait: it might remove a tombstone or a marker whose records are about to return.</summary>
+    public bool StopsCleaning => Exists || unapplied is not null;
+
+    /// <summary>Gets or sets what only the opening of the log needs; null once it is open.</summary>
+    public OpeningDamage? Opening { get; set; }
+
+    /// <summary>Gets or sets whether batches of the log show that it was compacted at some time.</summary>
+    public bool WasCompacted { get; set; }
+
+    /// <summary>
+    /// Gets the offsets of batches that the state of the producers and the transaction indexes may lack, until
+    /// <see cref="ProducerRebuild"/> has run; null if they lack none.
+    /// </summary>
+    public OffsetRange? Unapplied => unapplied;
+
+    /// <summary>
+    /// Gets the offsets at which it is not known which transactions were aborted: <see cref="Unapplied"/>, from the start of the first
+    /// transaction whose marker may be there.
+    /// </summary>
+    public OffsetRange? Undecided => undecided;
+
+    /// <summary>Reads what the last run knew, before the segments are opened.</summary>
+    public OpeningDamage BeginOpening()
+    {
+        (IReadOnlyList<OffsetRange> ranges, OffsetRange? missed) = DamageFile.Read(log, out hasFile);
+        if (missed is not null)
+            Miss(missed);
+        return Opening = new OpeningDamage(ranges);
+    }
+
+    /// <summary>Records that the state of the producers was built without some batches.</summary>
+    public void Miss(OffsetRange offsets)
+    {
+        lock (log.Gate)
+        {
+            if (unapplied is { } known && known.With(offsets) == known)
+                return;
+            unapplied = offsets.With(unapplied);
+            undecided = unapplied with { From = 0 };
+            if (Opening is null)
+                Save();
+        }
+    }
+
+    /// <summary>Narrows <see cref="Undecided"/> once the transactions that are open at the start of a range are known.</summary>
+    public void Decide(OffsetRange missed, long firstOpen)
+    {
+        lock (log.Gate)
+        {
+            if (unapplied == missed)
+                undecided = missed with { From = firstOpen };
+        }
+    }
+
+    /// <summary>Records that the state of the producers is complete again. Called with the lock held.</summary>
+    public void Applied()
+    {
+        unapplied = undecided = null;
+        Save();
+    }
+
+    /// <summary>Forgets what a truncation has removed. Returns whether damage remains. Called with the lock held.</summary>
+    public bool Truncated()
+    {
+        long end = log.End.Offset;
+        if (unapplied is { } missed && (missed.From >= end || missed.To <= log.Segments[0].BaseOffset))
+            unapplied = undecided = null;
+        Save();
+        return Exists;
+    }
+
+    /// <summary>Adds findings to what is known of a segment. Returns whether any was new. Called with the lock held.</summary>
+    public bool Add(LogSegment segment, IEnumerable<DamagedRange> found)
+    {
+        log.AssertHeld();
+        DamagedRange[] known = segment.Damage,
+            all = Merge([.. known, .. found]);
+        if (all.AsSpan().SequenceEqual(known))
+            return false;
+        // A lost file may have had a transaction index.
+        foreach (DamagedRange range in all.Except(known))
+        {
+            LogMessages.SegmentDamaged(log.Directory.Logger, log.Partition, log.Folder, range);
+            if (range.Position == range.EndPosition)
+                Miss(new OffsetRange(range.From, range.To));
+        }
+
+        Set(segment, all);
+        if (Opening is null)
+            log.Directory.Listener.Damaged(log.Ticket.Owner);
+        return true;
+    }
+
+    /// <summary>Replaces what is known of a segment. Called with the lock held.</summary>
+    public void Set(LogSegment segment, DamagedRange[] ranges)
+    {
+        Assign(segment, ranges);
+        if (Opening is null)
+            Save();
+    }
+
+    /// <summary>Sets the ranges of a segment that is about to join the log, and has no others than <see cref="DamageFile"/> has.</summary>
+    public void Assign(LogSegment segment, DamagedRange[] ranges)
+    {
+        mayExist |= ranges.Length > 0;
+        segment.Log.Damage = ranges;
+    }
+
+    /// <summary>Writes or deletes the file, if there is or was damage. Blocking. Called with the lock held.</summary>
+    public void Save()
+    {
+        log.AssertHeld();
+        IReadOnlyList<DamagedRange> ranges = Ranges;
+        bool isNeeded = ranges.Count > 0 || unapplied is not null;
+        if (log.Closed || !(isNeeded || hasFile))
+            return;
+        // A file that could not be written or deleted is tried again with the next change.
+        hasFile = !DamageFile.TryWrite(log, ranges, unapplied) || isNeeded;
+    }
+
+    // Ranges that touch become one, and so do all from the last one that the limit allows.
+    private static DamagedRange[] Merge(DamagedRange[] ranges)
+    {
+        List<DamagedRange> merged = [];
+        foreach (DamagedRange next in ranges.OrderBy(static range => (range.Position, range.From)))
+        {
+            if (merged is [.., var last] && (next.Position <= last.EndPosition || merged.Count == Limits.DamagedRangesPerSegmentMax))
+                merged[^1] = last with
+                {
+                    From = Math.Min(last.From, next.From),
+                    To = Math.Max(last.To, next.To),
+                    EndPosition = Math.Max(last.EndPosition, next.EndPosition),
+                };
+            else
+                merged.Add(next);
+        }
+
+        return [.. merged];
+    }
+}

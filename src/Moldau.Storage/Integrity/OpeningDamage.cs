@@ -1,0 +1,41 @@
+using Moldau.Storage.Logs;
+using Moldau.Storage.Segments;
+
+namespace Moldau.Storage.Integrity;
+
+/// <summary>Collects the signs of damage while a log is opened, and examines them when its end is known.</summary>
+/// <param name="remembered">The offsets that were damaged in the last run.</param>
+internal sealed class OpeningDamage(IReadOnlyList<OffsetRange> remembered)
+{
+    /// <summary>Gets the offsets that were damaged in the last run. A gap there is no compaction.</summary>
+    public IReadOnlyList<OffsetRange> Remembered => remembered;
+
+    /// <summary>Gets or sets the base offset of an empty segment that stands in for first segments that retention may have removed.</summary>
+    public long DoubtfulStart { get; set; } = -1;
+
+    /// <summary>Inspects the segments that are empty or were damaged, and ends the opening. Blocking.</summary>
+    public void Finish(LogState log)
+    {
+        LogDamage damage = log.Damage;
+        foreach (LogSegment segment in log.Segments)
+        {
+            long next = log.NextOffsetOf(segment);
+            bool wasDamaged = remembered.Append(damage.Unapplied).Any(range => range?.From < next && segment.BaseOffset < range.To);
+            segment.HasFullIndexes &= !wasDamaged;
+            if (wasDamaged || (segment.Size == 0 && next > segment.BaseOffset))
+                SegmentInspection.Run(log, segment);
+        }
+
+        if (damage.Ranges.Any(IsNewLoss))
+            log.Directory.MayHaveLostRecords = true;
+        damage.Opening = null;
+        lock (log.Gate)
+            damage.Save();
+        ProducerRebuild.Settle(log);
+    }
+
+    private bool IsNewLoss(DamagedRange range) =>
+        range.Kind != DamageKind.Start
+        && range.To > range.From
+        && !remembered.Any(known => known.From <= range.From && range.To <= known.To);
+}

@@ -1,0 +1,96 @@
+using Moldau.Storage.Indexes;
+using Moldau.Storage.Logs;
+using Moldau.Storage.Producers;
+using Moldau.Storage.Recovery;
+using Moldau.Storage.Segments;
+
+namespace Moldau.Storage.Integrity;
+
+/// <summary>
+/// Rebuilds the state of the producers, their snapshots and the transaction indexes after they were made without batches that were damaged
+/// then (<see cref="LogDamage.Unapplied"/>). Appends wait for the last batches only. Blocking.
+/// </summary>
+internal static class ProducerRebuild
+{
+    /// <summary>
+    /// Rebuilds the state if the batches are there again. Otherwise finds out which transactions they may decide. Called without the lock.
+    /// </summary>
+    public static void Settle(LogState log)
+    {
+        lock (log.SwapGate)
+        {
+            if (log.Closed || log.Damage.Unapplied is not { } missed)
+                return;
+            long from = Math.Clamp(missed.From, log.Segments[0].BaseOffset, log.End.Offset);
+            long first = log.Segments[LogState.Floor(log.Segments, from)].BaseOffset;
+            if (!log.Damage.Ranges.Any(range => range.To > Math.Max(first, range.From)))
+                Run(log, first);
+            else if (log.Damage.Undecided is { From: 0 })
+                log.Damage.Decide(missed, StateAt(log, from).FirstInTransaction?.TransactionStart ?? from);
+        }
+    }
+
+    private static ProducerStateTable StateAt(LogState log, long offset)
+    {
+        var producers = new ProducerStateTable();
+        long known;
+        lock (log.Gate)
+            known = ProducerReplay.LoadSnapshot(log, producers, offset, log.Directory.NowMs);
+        ProducerReplay.ReplayTo(log, producers, known, offset);
+        return producers;
+    }
+
+    private static void Run(LogState log, long first)
+    {
+        ProducerStateTable producers = StateAt(log, first);
+        bool isWhole = true;
+        for (int i = LogState.Floor(log.Segments, first); ; i++)
+        {
+            LogSegment segment = log.Segments[i];
+            List<AbortedTransaction> aborted = [];
+            isWhole &= ProducerReplay.Replay(log, producers, segment, log.NextOffsetOf(segment), aborted);
+            lock (log.FlushGate)
+            lock (log.Gate)
+            {
+                long next = log.NextOffsetOf(segment);
+                if (!isWhole || !ProducerReplay.Replay(log, producers, segment, next, aborted))
+                    return;
+                producers.EndOffset = next;
+                Save(log, segment, producers, aborted);
+                if (segment == log.Active)
+                    break;
+            }
+        }
+
+        LogFlush.Run(log, FlushScope.All);
+        lock (log.Gate)
+            log.Damage.Applied();
+    }
+
+    // Called with the lock held, when the producers are those at the end of the segment.
+    private static void Save(LogState log, LogSegment segment, ProducerStateTable producers, List<AbortedTransaction> aborted)
+    {
+        if (!segment.Transactions.Entries.SequenceEqual(aborted))
+            segment.Transactions.Replace([.. aborted]);
+        long next = producers.EndOffset;
+        foreach (long offset in log.Snapshots.FindAll(offset => offset > segment.BaseOffset && offset <= next))
+        {
+            log.Files.DeleteFile(Path.Join(log.Folder, SegmentNames.File(offset, SegmentNames.Snapshot)));
+            log.Snapshots.Remove(offset);
+        }
+
+        if (next > segment.BaseOffset)
+        {
+            string path = Path.Join(log.Folder, SegmentNames.File(next, SegmentNames.Snapshot));
+            ProducerSnapshotFile.Write(log.Files, path, ProducerSnapshotFile.Encode(producers.Ordered()));
+            log.Snapshots.Insert(~log.Snapshots.BinarySearch(next), next);
+            log.UnflushedSnapshots.Add(next);
+        }
+
+        log.NamesUnflushed = log.Touched = true;
+        if (segment != log.Active)
+            return;
+        log.Producers = producers;
+        log.SetHighWatermark(log.HighWatermark);
+    }
+}

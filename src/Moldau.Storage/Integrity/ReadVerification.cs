@@ -1,0 +1,73 @@
+using Microsoft.Win32.SafeHandles;
+using Moldau.Protocol;
+using Moldau.Storage.Files;
+using Moldau.Storage.Logs;
+using Moldau.Storage.Segments;
+
+namespace Moldau.Storage.Integrity;
+
+/// <summary>
+/// Validates the batches that a read is about to return, unless they are among the <see cref="VerifiedBytes"/>. That also reads them into
+/// the page cache, from which they are sent as all others are. Takes no lock.
+/// </summary>
+internal static class ReadVerification
+{
+    /// <summary>Has the bytes of a segment validated again, up to some way after a position: the system reads ahead.</summary>
+    public static void Distrust(LogSegment segment, int position) =>
+        segment.Verified.Forget((int)Math.Min(segment.Size, (long)position + Limits.ReadAheadBytes));
+
+    /// <summary>Distrusts a segment if the byte at a position is not in the page cache.</summary>
+    public static void DistrustIfCold(LogSegment segment, IRegionFile file, int position)
+    {
+        byte one = 0;
+        if (file.ReadCached(position, new Span<byte>(ref one)) <= 0)
+            Distrust(segment, position);
+    }
+
+    /// <summary>
+    /// Validates the batches that end between two positions, and at the end of the segment the gap after them. Returns false if something
+    /// is wrong, which a <see cref="SegmentInspection"/> has to examine: it knows the batches before.
+    /// </summary>
+    /// <param name="log">The log.</param>
+    /// <param name="segment">The segment.</param>
+    /// <param name="position">The position of a batch.</param>
+    /// <param name="offset">The lowest offset that this batch may have.</param>
+    /// <param name="end">The position after the bytes.</param>
+    /// <param name="mayWait">Whether the caller may wait for the disk, or for the checksums of many bytes.</param>
+    /// <exception cref="ColdReadException">The caller may not wait.</exception>
+    public static bool Run(LogState log, LogSegment segment, int position, long offset, int end, bool mayWait)
+    {
+        if (!mayWait && end - position > Limits.VerifiedWindowBytes)
+            throw new ColdReadException();
+        SegmentBounds bounds = SegmentInspection.BoundsOf(log, segment);
+        OpenFile file = segment.Log.Acquire();
+        try
+        {
+            int window = Math.Clamp(end - position, Limits.WalkWindowBytes, Limits.VerifiedWindowBytes);
+            using var validator = new SegmentValidator(mayWait ? file : new CachedOnly(file), bounds, position, offset, window);
+            while (validator.EndPosition < end && validator.MoveToIntact(end)) { }
+
+            if (validator.HasStopped)
+                return false;
+            bool hasGap = validator.EndPosition == bounds.Size && validator.NextOffset < bounds.NextOffset && !segment.Verified.HasEnd;
+            if (hasGap && mayWait && OffsetGaps.AtEnd(log, segment, bounds, validator.NextOffset) is not null)
+                return false;
+            segment.Verified.Add(position, validator.EndPosition, isToEnd: hasGap && mayWait);
+            return true;
+        }
+        finally
+        {
+            file.Release();
+        }
+    }
+
+    private sealed class CachedOnly(IRegionFile file) : IRegionFile
+    {
+        public SafeFileHandle? Handle => null;
+
+        public int Read(long position, Span<byte> target) =>
+            file.ReadCached(position, target) is >= 0 and var count ? count : throw new ColdReadException();
+
+        public void Release() { }
+    }
+}

@@ -1,0 +1,24 @@
+using Moldau.Storage.Epochs;
+
+namespace Moldau.Storage.Integrity;
+
+/// <summary>Contains what is known about a file of batches apart from its bytes.</summary>
+/// <param name="BaseOffset">The lowest offset that a batch may have.</param>
+/// <param name="NextOffset">The offset after the highest one; <see cref="long.MaxValue"/> if it is not known.</param>
+/// <param name="Size">The size that the file should have.</param>
+public readonly record struct SegmentBounds(long BaseOffset, long NextOffset, int Size)
+{
+    /// <summary>Gets the leader epochs of the log; null if batches are compared with their neighbours only.</summary>
+    public IReadOnlyList<EpochStart>? Epochs { get; init; }
+
+    /// <summary>Gets the offset below which <see cref="Epochs"/> is complete. After a crash it may lack the latest epochs.</summary>
+    public long EpochsEnd { get; init; } = long.MaxValue;
+
+    /// <summary>
+    /// Gets the offset below which the last batch may follow the first gap of offsets. No successor confirms the base offset of that batch.
+    /// </summary>
+    public long GapsEnd { get; init; } = long.MaxValue;
+
+    /// <summary>Gets a function that returns the position of the first index entry at or after a position, or -1; null without an index.</summary>
+    public Func<int, int>? IndexedPosition { get; init; }
+}

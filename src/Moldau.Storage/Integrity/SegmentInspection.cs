@@ -1,0 +1,135 @@
+using Moldau.Protocol;
+using Moldau.Storage.Files;
+using Moldau.Storage.Indexes;
+using Moldau.Storage.Logs;
+using Moldau.Storage.Segments;
+using Moldau.Storage.Tiers;
+
+namespace Moldau.Storage.Integrity;
+
+/// <summary>
+/// Validates a segment of a log that is in use, up to the size that it had at the beginning, and adds what it finds to
+/// <see cref="PartitionLog.Damage"/>. Findings are dropped if the segment was truncated, repaired or removed meanwhile. Blocking. Used by
+/// one thread at a time.
+/// </summary>
+internal sealed class SegmentInspection : IDisposable
+{
+    private readonly LogState log;
+    private readonly LogSegment segment;
+    private readonly SegmentBounds bounds;
+    private readonly int truncations,
+        repairs;
+    private readonly OpenFile? opened;
+    private readonly SegmentValidator validator;
+    private readonly List<DamagedRange> found = [];
+
+    /// <summary>Begins to inspect a segment.</summary>
+    /// <param name="log">The log.</param>
+    /// <param name="segment">The segment.</param>
+    /// <param name="content">The log file, opened by the caller in another way than for reads; by default that of the segment.</param>
+    public SegmentInspection(LogState log, LogSegment segment, IRegionFile? content = null)
+    {
+        (this.log, this.segment) = (log, segment);
+        lock (log.Gate)
+        {
+            (bounds, truncations, repairs) = (BoundsOf(log, segment), log.Truncations, segment.Repairs);
+            // The rest of the code expects every segment to have a file. An empty one is known to be short.
+            IsFileMissing = IsCurrent && !log.Files.FileExists(segment.Log.Path);
+            if (IsFileMissing)
+                log.Files.Open(segment.Log.Path, FileOpen.OpenOrCreate).Dispose();
+        }
+
+        if (IsFileMissing)
+            found.Add(new DamagedRange(bounds.BaseOffset, bounds.NextOffset, DamageKind.Missing, bounds.BaseOffset, 0, bounds.Size));
+        validator = new SegmentValidator(content ?? (opened = segment.Log.Acquire()), bounds);
+    }
+
+    /// <summary>Gets the offsets and the size that are inspected.</summary>
+    public SegmentExtent Extent => new(bounds.BaseOffset, bounds.NextOffset, bounds.Size);
+
+    /// <summary>Gets the file of the segment, unless the caller has opened it.</summary>
+    public OpenFile File => opened!;
+
+    /// <summary>Gets the validator, which stands at the current batch or damage.</summary>
+    public SegmentValidator Current => validator;
+
+    /// <summary>Gets whether the segment is still in the log, with the content that it had. Final only with the lock held.</summary>
+    public bool IsCurrent => !log.Closed && log.Truncations == truncations && segment.Repairs == repairs && Array.IndexOf(log.Segments, segment) >= 0;
+
+    /// <summary>Gets whether the inspection has found damage that was not known. Valid after the last step.</summary>
+    public bool HasNews { get; private set; }
+
+    private bool IsFileMissing { get; }
+
+    /// <summary>Inspects a whole segment. Returns whether it has damage that was not known.</summary>
+    public static bool Run(LogState log, LogSegment segment)
+    {
+        using var inspection = new SegmentInspection(log, segment);
+        while (inspection.MoveNext()) { }
+
+        return inspection.HasNews;
+    }
+
+    /// <summary>Returns what the log knows about one of its segments.</summary>
+    public static SegmentBounds BoundsOf(LogState log, LogSegment segment)
+    {
+        // Read first: the size of the active segment rises before the end of the log does.
+        LogMark end = log.End;
+        bool isLast = segment.BaseOffset == end.SegmentBase && segment == log.Active;
+        return new SegmentBounds(segment.BaseOffset, isLast ? end.Offset : log.NextOffsetOf(segment), isLast ? end.Position : segment.Size)
+        {
+            Epochs = log.Epochs.Entries,
+            IndexedPosition = position => IndexedPosition(segment, position),
+        };
+    }
+
+    /// <summary>Moves to the next batch or damaged range. At the end it records the findings, and returns false.</summary>
+    public bool MoveNext()
+    {
+        long before = validator.NextOffset;
+        if (!validator.MoveNext())
+            return Finish();
+        if (validator.Damage is { } damage)
+            found.Add(damage);
+        else if (validator.Header.BaseOffset > before && OffsetGaps.WasDamaged(log, before, validator.Header.BaseOffset))
+            found.Add(
+                new(before, validator.Header.BaseOffset, DamageKind.Missing, bounds.BaseOffset, validator.Position, validator.Position)
+            );
+        return true;
+    }
+
+    public void Dispose()
+    {
+        validator.Dispose();
+        opened?.Release();
+    }
+
+    private static int IndexedPosition(LogSegment segment, int position)
+    {
+        try
+        {
+            return segment.Offsets.AtOrAfter(position) is { } entry && entry.Position >= position ? entry.Position : -1;
+        }
+        catch (IOException unreadable) when (unreadable is IndexException or FileNotFoundException)
+        {
+            // The index is damaged too, and confirms nothing.
+            return -1;
+        }
+    }
+
+    private bool Finish()
+    {
+        if (OffsetGaps.AtEnd(log, segment, bounds, validator.NextOffset) is { } gap)
+            found.Add(gap);
+        lock (log.Gate)
+        {
+            if (!IsCurrent)
+                return false;
+            HasNews = log.Damage.Add(segment, found);
+            if (opened is not null)
+                segment.Verified.Add(0, bounds.Size, isToEnd: log.Damage.Opening is null);
+        }
+
+        return false;
+    }
+}

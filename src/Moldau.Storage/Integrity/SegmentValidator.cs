@@ -1,0 +1,201 @@
+using Moldau.Protocol;
+using Moldau.Protocol.Batches;
+using Moldau.Storage.Epochs;
+
+namespace Moldau.Storage.Integrity;
+
+/// <summary>
+/// Validates a file of batches, and is the only code that decides whether stored batches are intact. Each step yields an intact batch or
+/// a damaged range. Length, magic and content are covered by the checksum; base offset and leader epoch are not, and are compared with
+/// the neighbours. Blocking. Memory is bounded whatever the file contains.
+/// </summary>
+/// <remarks>
+/// A gap of offsets is no damage here, because any log may have been compacted once. A wrong base offset is found all the same: it makes
+/// the batch overlap a neighbour or leave the bounds. The caller judges a gap between <see cref="NextOffset"/> and the next segment.
+/// </remarks>
+public sealed class SegmentValidator : IDisposable
+{
+    private readonly BatchReader reader;
+    private readonly SegmentBounds bounds;
+    private readonly byte[] header = new byte[RecordBatchLayout.HeaderBytes];
+    private PlacedBatch? previous;
+    private PlacedBatch candidate;
+    private DamageKind? fault;
+    private bool hasGaps;
+
+    /// <summary>Initializes a validator at the start of a file.</summary>
+    public SegmentValidator(IRegionFile file, in SegmentBounds bounds)
+        : this(file, bounds, 0, bounds.BaseOffset) { }
+
+    /// <summary>Initializes a validator at the position of a batch that has no offset below <paramref name="offset"/>.</summary>
+    public SegmentValidator(IRegionFile file, in SegmentBounds bounds, int position, long offset, int windowBytes = Limits.ScanWindowBytes)
+    {
+        reader = new BatchReader(file, bounds.Size, windowBytes);
+        this.bounds = bounds;
+        (Position, EndPosition, NextOffset) = (position, position, offset);
+    }
+
+    /// <summary>Gets the position of the current batch or damage.</summary>
+    public int Position { get; private set; }
+
+    /// <summary>Gets the position after the current batch or damage.</summary>
+    public int EndPosition { get; private set; }
+
+    /// <summary>Gets the offset after the current batch or damage.</summary>
+    public long NextOffset { get; private set; }
+
+    /// <summary>Gets the damage of this step; null for an intact batch. Without a batch after it, it reaches to the end of the bounds.</summary>
+    public DamagedRange? Damage { get; private set; }
+
+    /// <summary>Gets whether the last step has met damage.</summary>
+    public bool HasStopped => fault is not null;
+
+    /// <summary>Gets the header of the current batch, if there is no <see cref="Damage"/>.</summary>
+    public RecordBatchHeader Header => new(header.AsSpan(0, Math.Min(EndPosition - Position, header.Length)));
+
+    /// <summary>Returns the first damage in a file; null if it is intact.</summary>
+    public static DamagedRange? FindDamage(IRegionFile file, in SegmentBounds bounds)
+    {
+        using var validator = new SegmentValidator(file, bounds);
+        while (validator.MoveNext())
+        {
+            if (validator.Damage is { } damage)
+                return damage;
+        }
+
+        return null;
+    }
+
+    /// <summary>Moves to the next batch or damaged range. Returns false at the end.</summary>
+    public bool MoveNext()
+    {
+        if (MoveToIntact(int.MaxValue))
+            return true;
+        if (fault is { } kind)
+            Skip(kind, candidate);
+        return Damage is not null;
+    }
+
+    /// <summary>
+    /// Moves to the next batch if it is intact and ends at or before a position. Unlike <see cref="MoveNext"/>, it does not search for the
+    /// end of damage.
+    /// </summary>
+    public bool MoveToIntact(int end)
+    {
+        (Position, Damage, fault) = (EndPosition, null, null);
+        if (Position >= bounds.Size || (fault = reader.ReadHeader(Position, out candidate)) is not null || candidate.End > end)
+            return false;
+        int headerBytes = Math.Min(candidate.Size, header.Length);
+        reader.Window(Position, headerBytes)[..headerBytes].CopyTo(header);
+        if ((fault = reader.Verify(candidate) ?? CheckPlace(candidate)) is not null)
+            return false;
+        hasGaps |= previous is not null && candidate.BaseOffset > NextOffset;
+        (previous, EndPosition, NextOffset) = (candidate, candidate.End, candidate.LastOffset + 1);
+        return true;
+    }
+
+    public void Dispose() => reader.Dispose();
+
+    private bool IsInOrder(in PlacedBatch batch, long lowest) =>
+        batch.BaseOffset >= lowest && batch.LastOffset >= batch.BaseOffset && batch.LastOffset < bounds.NextOffset;
+
+    private DamageKind? CheckPlace(in PlacedBatch batch)
+    {
+        if (!IsInOrder(batch, NextOffset) || (batch.BaseOffset > NextOffset && !IsGapConfirmed(batch)))
+            return DamageKind.Offsets;
+        return batch.IsLegacy || HasRightEpoch(batch) ? null : DamageKind.Epoch;
+    }
+
+    // A raised base offset looks like a gap before the batch, and makes it overlap its successor. The successor is to blame instead if it
+    // leaves no room for this batch at all.
+    private bool IsGapConfirmed(in PlacedBatch batch)
+    {
+        if (reader.ReadHeader(batch.End, out PlacedBatch next) is not null)
+            return batch.IsLegacy || hasGaps || batch.LastOffset < bounds.GapsEnd;
+        return next.BaseOffset > batch.LastOffset || next.BaseOffset < EndIfMovedDown(batch) || reader.Verify(next) is not null;
+    }
+
+    private long EndIfMovedDown(in PlacedBatch batch) => NextOffset + (batch.LastOffset - batch.BaseOffset) + 1;
+
+    // Only a single batch that stands out is damaged. Where several contradict the table, the table is wrong, or the epochs of the cluster
+    // have started over after the loss of its metadata.
+    private bool HasRightEpoch(in PlacedBatch batch)
+    {
+        int expected = EpochAt(batch.BaseOffset);
+        if (batch.Epoch == expected || (expected < 0 && batch.Epoch == previous?.Epoch))
+            return true;
+        PlacedBatch? next = reader.ReadHeader(batch.End, out PlacedBatch found) is null && !found.IsLegacy ? found : null;
+        if (expected >= 0)
+            return Contradicts(previous) || Contradicts(next);
+        return previous is not { IsLegacy: false, Epoch: var before }
+            || next is not { Epoch: var after }
+            || before > after
+            || (batch.Epoch >= before && batch.Epoch <= after)
+            || reader.Verify(found) is not null;
+    }
+
+    private bool Contradicts(PlacedBatch? neighbour) =>
+        neighbour is { IsLegacy: false } batch && EpochAt(batch.BaseOffset) is >= 0 and var expected && expected != batch.Epoch;
+
+    private int EpochAt(long offset) => bounds.Epochs is { } all && offset < bounds.EpochsEnd ? EpochTable.EpochAt(all, offset) : -1;
+
+    private void Skip(DamageKind kind, in PlacedBatch batch)
+    {
+        PlacedBatch? next = FindResumption(kind, batch);
+        if (kind == DamageKind.Missing && next is not null)
+            kind = DamageKind.Header;
+        (long to, int end) = (next?.BaseOffset ?? bounds.NextOffset, next?.Position ?? bounds.Size);
+        Damage = new DamagedRange(NextOffset, Math.Max(NextOffset, to), kind, bounds.BaseOffset, Position, end);
+        (previous, EndPosition, NextOffset) = (null, end, Damage.To);
+    }
+
+    private PlacedBatch? FindResumption(DamageKind kind, in PlacedBatch damaged)
+    {
+        int from = Position + 1;
+        if (kind is DamageKind.Offsets or DamageKind.Epoch)
+        {
+            // The checksum has confirmed the length. Of two batches that overlap in a compacted log, either may have the wrong offset.
+            from = damaged.End;
+            bool overlaps = reader.ReadHeader(from, out PlacedBatch next) is null && next.BaseOffset <= damaged.LastOffset;
+            if (kind == DamageKind.Offsets && overlaps && damaged.BaseOffset > NextOffset && next.BaseOffset != EndIfMovedDown(damaged))
+                from = next.End;
+        }
+
+        // The length field is tried first, since the value of a record may itself look like a batch.
+        int announced = kind == DamageKind.Checksum ? damaged.End : from;
+        if (BeginsRun(announced, isAnnounced: announced > Position + 1, out PlacedBatch found, out _))
+            return found;
+        long highest = Math.Min(bounds.NextOffset - 1, NextOffset + (long)int.MaxValue);
+        for (int at = reader.Search(from, NextOffset, highest); at >= 0; at = reader.Search(at, NextOffset, highest))
+        {
+            if (BeginsRun(at, isAnnounced: false, out found, out at))
+                return found;
+        }
+
+        return null;
+    }
+
+    // Returns whether intact batches follow from a position on. A few that lie between two damaged places do not count: they may be the
+    // content of a block that was meant for another file. Those that a search has found must also meet the index, if there is one.
+    private bool BeginsRun(int position, bool isAnnounced, out PlacedBatch first, out int end)
+    {
+        int indexed = isAnnounced ? -1 : bounds.IndexedPosition?.Invoke(position) ?? -1;
+        long lowest = NextOffset;
+        first = default;
+        for (end = position; reader.ReadHeader(end, out PlacedBatch batch) is null && IsInOrder(batch, lowest); )
+        {
+            if (reader.Verify(batch) is not null)
+                break;
+            first = end == position ? batch : first;
+            indexed = indexed == end ? -1 : indexed;
+            (end, lowest) = (batch.End, batch.LastOffset + 1);
+            // Two batches at least: the successor confirms the base offset of the first.
+            if (end >= reader.Size || (indexed < 0 && end - position >= Limits.BlockBytes && batch != first))
+                return true;
+        }
+
+        bool isLong = end - position >= Limits.BlockBytes && indexed < 0 && !reader.TryRead(end, out _);
+        end = Math.Max(end, position + 1);
+        return isLong;
+    }
+}

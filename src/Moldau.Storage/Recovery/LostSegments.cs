@@ -1,0 +1,81 @@
+using Moldau.Storage.Directories;
+using Moldau.Storage.Files;
+using Moldau.Storage.Integrity;
+using Moldau.Storage.Logs;
+using Moldau.Storage.Segments;
+
+namespace Moldau.Storage.Recovery;
+
+/// <summary>
+/// Finds log files that are gone although nothing has removed them, and creates empty ones in their place, which then count as damaged.
+/// Otherwise the loss of the first segment would pass for retention, and the other replicas would follow the new log start.
+/// </summary>
+internal static class LostSegments
+{
+    /// <summary>Creates the files before the segments are opened. Returns whether there were any. Blocking.</summary>
+    public static bool Replace(LogState log, IReadOnlyList<string> names, in LogCheckpoints checkpoints)
+    {
+        if (log.Partition == WellKnown.ClusterMetadata)
+            return false;
+        List<long> logs = OffsetsOf(names, SegmentNames.Log);
+        List<long> lost = [];
+        foreach (long offset in OffsetsOf(names, SegmentNames.TimeIndex).Except(logs))
+        {
+            if (offset < checkpoints.ProvenEnd && IsLost(log, names, logs, offset, checkpoints))
+                lost.Add(offset);
+        }
+
+        // Retention renames the files of a segment one by one, and a crash may keep any of these renames.
+        if (lost is [var orphan, ..] && logs is [var first, ..] && orphan < first && !checkpoints.Clean)
+            log.Damage.Opening!.DoubtfulStart = orphan;
+        else if (lost.Count == 0 && logs is [var start, ..] && EpochsBegin(log, checkpoints) is { } begin && begin < start)
+            lost.Add(log.Damage.Opening!.DoubtfulStart = begin);
+        foreach (long offset in lost)
+        {
+            log.Files.Open(Path.Join(log.Folder, SegmentNames.File(offset, SegmentNames.Log)), FileOpen.CreateEmpty).Dispose();
+            log.NamesUnflushed = log.Touched = true;
+        }
+
+        return lost.Count > 0;
+    }
+
+    /// <summary>Returns the offset after the last batch in a log file; its base offset if it has none.</summary>
+    public static long NextOffset(LogState log, string name, long offset)
+    {
+        using IFile file = log.Files.Open(Path.Join(log.Folder, name), FileOpen.Read);
+        var walk = new BatchWalker(file, 0, checked((int)file.Length), stackalloc byte[Limits.WalkWindowBytes]);
+        while (walk.MoveNext())
+            offset = walk.Header.LastOffset + 1;
+        return offset;
+    }
+
+    // After a clean stop the epochs begin with the log. After a crash they may be older than the last retention.
+    private static long? EpochsBegin(LogState log, in LogCheckpoints checkpoints) =>
+        checkpoints.Clean && !log.Config.IsTiered && log.Epochs.Entries is [var first, ..]
+            ? Math.Max(first.StartOffset, checkpoints.LogStartOffset)
+            : null;
+
+    // The time index of a segment with records has an entry. The cleaner merges segments into the first one of their group.
+    private static bool IsLost(LogState log, IReadOnlyList<string> names, List<long> logs, long offset, in LogCheckpoints checkpoints)
+    {
+        if (names.Contains(SegmentNames.File(offset, SegmentNames.Log + SegmentNames.Deleted)))
+            return false;
+        int after = ~logs.BinarySearch(offset);
+        long next = after < logs.Count ? logs[after] : long.MaxValue;
+        var segment = new LogSegment(log.Directory.Handles, log.Folder, offset, 0);
+        return OffsetGaps.IsIndexed(segment, Math.Max(offset, checkpoints.LogStartOffset), next)
+            && (after == 0 || NextOffset(log, SegmentNames.File(logs[after - 1], SegmentNames.Log), logs[after - 1]) <= offset);
+    }
+
+    private static List<long> OffsetsOf(IReadOnlyList<string> names, string kind)
+    {
+        List<long> offsets = [];
+        foreach (string name in names)
+        {
+            if (SegmentNames.TryParse(name, out long offset, out ReadOnlySpan<char> suffix) && suffix.SequenceEqual(kind))
+                offsets.Add(offset);
+        }
+
+        return offsets;
+    }
+}

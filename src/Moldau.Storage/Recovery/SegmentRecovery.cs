@@ -1,0 +1,172 @@
+using Moldau.Protocol;
+using Moldau.Protocol.Batches;
+using Moldau.Storage.Files;
+using Moldau.Storage.Integrity;
+using Moldau.Storage.Logs;
+using Moldau.Storage.Segments;
+
+namespace Moldau.Storage.Recovery;
+
+/// <summary>
+/// Recovers the segments of a log one after the other: validates their batches, and adds them to the indexes, the epochs and the state of
+/// the producers. Corruption is kept as a damaged range. A torn tail is truncated.
+/// </summary>
+/// <param name="log">The log that is being opened.</param>
+/// <param name="checkpoints">Its checkpoints.</param>
+/// <param name="next">The offset at which reading starts.</param>
+internal sealed class SegmentRecovery(LogState log, LogCheckpoints checkpoints, long next)
+{
+    // The unit in which a disk writes, or fails to.
+    private const int SectorBytes = 512;
+
+    /// <summary>Gets the offset after what was recovered so far.</summary>
+    public long NextOffset { get; private set; } = next;
+
+    /// <summary>Recovers a segment from the batch at a position on. Returns false if the log ends within it.</summary>
+    public bool Run(LogSegment segment, int position)
+    {
+        NextOffset = Math.Max(NextOffset, segment.BaseOffset);
+        if (segment.BaseOffset == log.Producers.EndOffset)
+            LogRoll.Snapshot(log);
+        OpenFile file = segment.Log.Acquire();
+        try
+        {
+            int size = segment.Size;
+            (int valid, bool isSplit) = Scan(segment, file, position);
+            if (valid < size)
+            {
+                file.File.SetLength(valid);
+                log.IsCut = true;
+            }
+
+            // See FailedFlushFile: only pages that are written again reach the disk with the next flush.
+            if (log.Directory.HasFailedBefore)
+                FileCopy.Run(new FileRegion(file, position, valid - position), file.File, position);
+            segment.Opened(valid, durable: false);
+            segment.Verified.Restart(position);
+            return valid == size || isSplit;
+        }
+        finally
+        {
+            file.Release();
+        }
+    }
+
+    /// <summary>Records that the offsets up to <paramref name="to"/> are missing at the end of a segment.</summary>
+    public void AddMissing(LogSegment segment, long to) =>
+        Keep(segment, new DamagedRange(NextOffset, to, DamageKind.Missing, segment.BaseOffset, segment.Size, segment.Size));
+
+    // Returns the position at which the segment ends, and whether the rest has become another segment.
+    private (int Valid, bool IsSplit) Scan(LogSegment segment, OpenFile file, int start)
+    {
+        SegmentBounds bounds = BoundsOf(segment);
+        using var validator = new SegmentValidator(file, bounds, start, NextOffset);
+        while (validator.MoveNext())
+        {
+            DamagedRange? damage = validator.Damage;
+            if (damage is null && segment.Reaches(validator.Header.LastOffset))
+            {
+                Apply(segment, file, validator, isIndexed: validator.Position == start && start > 0);
+                continue;
+            }
+
+            if (damage is null && SegmentSplit.TryMoveRest(log, segment, validator.Position, NextOffset, validator.Header.BaseOffset))
+            {
+                NextOffset = validator.Header.BaseOffset;
+                return (validator.Position, true);
+            }
+
+            damage ??= new DamagedRange(NextOffset, long.MaxValue, DamageKind.Offsets, segment.BaseOffset, validator.Position, bounds.Size);
+            if (!IsCorruption(file, damage))
+                return (Cut(file, damage with { EndPosition = bounds.Size }), false);
+            Keep(segment, damage.To == long.MaxValue ? damage with { To = Math.Max(damage.From, checkpoints.ProvenEnd) } : damage);
+            if (damage.EndPosition == bounds.Size)
+                break;
+        }
+
+        return (bounds.Size, false);
+    }
+
+    private SegmentBounds BoundsOf(LogSegment segment)
+    {
+        // A segment whose offsets an index cannot hold may overlap the next one, into which it was being split.
+        long bound = segment != log.Active && segment.Reaches(log.NextOffsetOf(segment) - 1) ? log.NextOffsetOf(segment) : long.MaxValue;
+        return new SegmentBounds(segment.BaseOffset, bound, segment.Size)
+        {
+            Epochs = log.Epochs.Entries,
+            EpochsEnd = checkpoints.ProvenEnd,
+            GapsEnd = segment == log.Active ? Math.Max(checkpoints.ProvenEnd, checkpoints.HighWatermark) : long.MaxValue,
+        };
+    }
+
+    private void Apply(LogSegment segment, OpenFile file, SegmentValidator batch, bool isIndexed)
+    {
+        RecordBatchHeader header = batch.Header;
+        if (isIndexed)
+            segment.IndexAgain(header);
+        else
+            segment.Index(header, batch.Position, log.Config.IndexIntervalBytes);
+        if (!header.IsLegacy)
+            log.Epochs.AssignFromLog(header.LeaderEpoch, header.BaseOffset);
+        if (
+            header.LastOffset >= log.Producers.EndOffset
+            && log.Producers.Apply(header, ProducerReplay.Marker(file, header, batch.Position, header.SizeInBytes)) is { } aborted
+        )
+        {
+            // Written at once: the entry may be below the recovery point, and the next recovery may start after it.
+            segment.Transactions.Append(aborted);
+            segment.Transactions.WriteIfPossible();
+        }
+
+        NextOffset = header.LastOffset + 1;
+        log.BytesSinceSnapshot += header.SizeInBytes;
+    }
+
+    // Unflushed writes may reach the disk in any order, so that intact batches after the damage prove nothing by themselves. But what has
+    // not reached it reads as zeros. The quorum judges its own log.
+    private bool IsCorruption(OpenFile file, DamagedRange damage) =>
+        damage.From < checkpoints.ProvenEnd
+        || (
+            log.Partition != Directories.WellKnown.ClusterMetadata
+            && damage.To != long.MaxValue
+            && damage.To > damage.From
+            && !LooksTorn(file, damage)
+        );
+
+    private static bool LooksTorn(OpenFile file, DamagedRange damage)
+    {
+        Span<byte> sector = stackalloc byte[SectorBytes];
+        for (long at = damage.Position; at < damage.EndPosition && damage.Kind != DamageKind.Missing; at += SectorBytes - at % SectorBytes)
+        {
+            int read = file.Read(at, sector[..(int)Math.Min(SectorBytes - at % SectorBytes, damage.EndPosition - at)]);
+            if (!sector[..read].ContainsAnyExcept((byte)0))
+                return true;
+        }
+
+        return damage.Kind == DamageKind.Missing;
+    }
+
+    private void Keep(LogSegment segment, DamagedRange damage)
+    {
+        lock (log.Gate)
+            log.Damage.Add(segment, [damage]);
+        if (damage.To > Math.Max(damage.From, log.Producers.EndOffset))
+            log.Damage.Miss(new OffsetRange(damage.From, damage.To));
+        segment.HasFullIndexes = false;
+        NextOffset = damage.To;
+    }
+
+    // Returns the position of the cut. Unwritten preallocated space is no damage.
+    private int Cut(OpenFile file, DamagedRange tail)
+    {
+        int bytes = tail.EndPosition - tail.Position;
+        Span<byte> header = stackalloc byte[RecordBatchLayout.HeaderBytes];
+        if (file.Read(tail.Position, header) is > 0 and var read && !header[..read].ContainsAnyExcept((byte)0))
+            LogMessages.TailOfZeros(log.Directory.Logger, log.Partition, tail.SegmentBase, NextOffset, bytes);
+        else
+            LogMessages.LogTruncated(log.Directory.Logger, log.Partition, tail.SegmentBase, NextOffset, bytes);
+        if (!LooksTorn(file, tail))
+            log.Directory.Quarantine.Keep(log.Partition, tail.FileName, new FileRegion(file, tail.Position, bytes));
+        return tail.Position;
+    }
+}

@@ -1,0 +1,41 @@
+using Moldau.Storage.Integrity;
+using Moldau.Storage.Logs;
+
+namespace Moldau.Storage.Repairs;
+
+/// <summary>Contains the steps of a repair that concern a whole log. They block, and throw <see cref="LogUnavailableException"/>.</summary>
+public static class LogRepairs
+{
+    /// <summary>Returns whether a log has damage, or a repair is not finished.</summary>
+    public static bool NeedsRepair(this PartitionLog log) => log.State.Damage.StopsCleaning;
+
+    /// <summary>Brings the state of the producers and the transaction indexes up to date with what was repaired or removed.</summary>
+    public static void FinishRepairs(this PartitionLog log)
+    {
+        using HeldLog held = log.HoldSegments();
+        LogState state = held.State;
+        log.Unlocked(() =>
+        {
+            ProducerRebuild.Settle(state);
+            return true;
+        });
+        log.Locked(_ => state.Damage.Truncated());
+    }
+
+    /// <summary>Removes the empty first segment that stands for a range of <see cref="DamageKind.Start"/>.</summary>
+    public static void DropDoubtfulStart(this PartitionLog log)
+    {
+        using HeldLog held = log.HoldSegments();
+        LogState state = held.State;
+        log.Locked(_ =>
+        {
+            if (state.Segments is not [{ Size: 0, Damage: [{ Kind: DamageKind.Start }] }, var next, ..])
+                return false;
+            if (!state.Config.IsTiered)
+                LogRetention.RaiseStart(state, next.BaseOffset);
+            LogDeletion.Delete(state, state.Segments.AsSpan(0, 1));
+            state.Segments = state.Segments[1..];
+            return state.Touched = true;
+        });
+    }
+}

@@ -1,0 +1,195 @@
+using Moldau.Protocol;
+using Moldau.Protocol.Batches;
+using Moldau.Storage.Files;
+using Moldau.Storage.Integrity;
+using Moldau.Storage.Logs;
+using Moldau.Storage.Segments;
+
+namespace Moldau.Storage.Repairs;
+
+/// <summary>
+/// Collects the batches that replace the damaged ranges of one segment, in the order of their offsets, and then puts them in place. The
+/// caller offers what it finds for <see cref="NextOffset"/> until <see cref="Range"/> is null. The log is unchanged until
+/// <see cref="Commit"/>. Used by one thread at a time. Methods block, and throw <see cref="LogUnavailableException"/> if the disk fails.
+/// </summary>
+public sealed class SegmentRepair : IDisposable
+{
+    private readonly PartitionLog owner;
+    private readonly LogState log;
+    private readonly Replacement replacement;
+    private SalvagedBatches? salvaged;
+    private int index;
+
+    private SegmentRepair(PartitionLog owner, LogState log, LogSegment segment, bool isWhole)
+    {
+        (this.owner, this.log) = (owner, log);
+        DamagedRange[] ranges = isWhole
+            ? [new(segment.BaseOffset, log.NextOffsetOf(segment), DamageKind.Missing, segment.BaseOffset, 0, segment.Size)]
+            : segment.Damage;
+        replacement = new Replacement(log, segment, ranges, isWhole);
+    }
+
+    /// <summary>Gets the range that is being filled; null after the last one.</summary>
+    public DamagedRange? Range => Current?.Range;
+
+    /// <summary>Gets the offset whose batch is wanted next. Records below the log start are not.</summary>
+    public long NextOffset => Math.Max(Current!.NextOffset, log.LogStartOffset);
+
+    /// <summary>Gets whether so much was collected that the rest is left to the next repair.</summary>
+    public bool IsFull => replacement.Bytes >= Limits.RepairBytesMax;
+
+    /// <summary>
+    /// Gets the offset below which whole segments have to be taken from the source instead; null if what was collected suffices. Replicas
+    /// compact at their own pace. A part of one log among the parts of another could have a value without its tombstone, or a transaction
+    /// without its marker.
+    /// </summary>
+    public long? WholeSegmentsEnd =>
+        !replacement.IsWhole
+        && !replacement.FitsInPlace
+        && Array.FindLast(replacement.Parts, part => part.IsForeign && (part.IsCompacted || part.Range.From < log.CleanedTo)) is { } last
+        && (log.Config.Compact || log.CleanedTo >= 0)
+            ? Math.Max(last.Range.To, log.CleanedTo)
+            : null;
+
+    private ReplacementPart? Current => index < replacement.Parts.Length ? replacement.Parts[index] : null;
+
+    /// <summary>Begins to repair the segment with a base offset. Returns null if there is none.</summary>
+    /// <param name="log">The log.</param>
+    /// <param name="segmentBase">The base offset.</param>
+    /// <param name="isWhole">Whether to replace all of its batches, see <see cref="WholeSegmentsEnd"/>.</param>
+    public static SegmentRepair? Begin(PartitionLog log, long segmentBase, bool isWhole = false)
+    {
+        SegmentRepair? repair = log.Locked(_ =>
+            Array.Find(log.State.Segments, segment => segment.BaseOffset == segmentBase) is { } found
+                ? new SegmentRepair(log, log.State, found, isWhole)
+                : null
+        );
+        repair?.Step(static () => true);
+        return repair;
+    }
+
+    /// <summary>Takes the batches of another copy that continue the range. Returns false if the first one is not fit for that.</summary>
+    /// <param name="batches">Batches from the one that has <see cref="NextOffset"/> on.</param>
+    /// <param name="committedEnd">The offset below which the copy is known to be committed.</param>
+    public bool Add(ReadOnlyMemory<byte> batches, long committedEnd) =>
+        Step(() =>
+        {
+            ReplacementPart part = Current!;
+            long before = part.NextOffset;
+            using var validator = new SegmentValidator(new MemoryFile(batches), new SegmentBounds(0, long.MaxValue, batches.Length));
+            while (!part.IsComplete && validator.MoveToIntact(batches.Length))
+            {
+                if (!Take(part, batches.Span[validator.Position..validator.EndPosition], committedEnd))
+                    break;
+            }
+
+            part.IsForeign |= part.NextOffset > before;
+            return part.NextOffset > before;
+        });
+
+    /// <summary>Takes what is intact among the damaged bytes, or wrong only outside its checksum. Returns false if the next batch is not.</summary>
+    public bool Salvage() =>
+        Step(() =>
+        {
+            ReplacementPart part = Current!;
+            long before = part.NextOffset;
+            while (!part.IsComplete && !IsFull && Salvaged.Take(part.NextOffset, NextOffset) is { } batch && Take(part, batch, -1)) { }
+
+            return part.NextOffset > before;
+        });
+
+    /// <summary>Returns the offset of the next batch after <see cref="NextOffset"/> that can be salvaged, or the end of the range.</summary>
+    public long NextSalvageable() => owner.Unlocked(() => Salvaged.NextAfter(NextOffset));
+
+    /// <summary>Leaves the offsets below another damaged.</summary>
+    public void Skip(long to) =>
+        Step(() =>
+        {
+            Current!.Skip(to);
+            return true;
+        });
+
+    /// <summary>Gives up the records below an offset for good. Their offsets are not used again.</summary>
+    public void GiveUp(long to) => Step(() => FillGap(Current!, Math.Min(to, Current!.Range.To)));
+
+    /// <summary>
+    /// Puts what was collected in place, and keeps the damaged bytes in the quarantine. Returns false, without an effect, if nothing was
+    /// collected, the segment has changed meanwhile, or the cleaner has not let go of the log yet.
+    /// </summary>
+    public bool Commit() => replacement.HasProgress && owner.Unlocked(() => SegmentReplacement.Run(owner, replacement));
+
+    /// <inheritdoc/>
+    public void Dispose() => replacement.Dispose();
+
+    private SalvagedBatches Salvaged => salvaged ??= new SalvagedBatches(log, replacement.Segment, Current!.Range);
+
+    private bool Step(Func<bool> work) =>
+        owner.Unlocked(() =>
+        {
+            bool result = work();
+            for (; Current is { } part && (part.IsComplete || part.Range.To <= log.LogStartOffset); index++, salvaged = null)
+                FillGap(part, part.Range.To);
+            return result;
+        });
+
+    // Returns false if the batch does not continue the range.
+    private bool Take(ReplacementPart part, ReadOnlySpan<byte> batch, long committedEnd)
+    {
+        var header = new RecordBatchHeader(batch);
+        if (header.LastOffset < part.NextOffset)
+            return true;
+        if (header.BaseOffset < part.NextOffset || !HasOwnEpoch(part, header, committedEnd))
+            return false;
+        long start = Math.Min(header.BaseOffset, part.Range.To);
+        if (start > part.NextOffset && !PassGap(part, start, header.IsLegacy))
+            return false;
+        if (part.IsComplete)
+            return true;
+        if (header.LastOffset >= part.Range.To)
+            return false;
+        part.IsCompacted |= header.Count <= header.LastOffsetDelta || header.DeleteHorizonMs is not null;
+        replacement.Write(part, batch);
+        return true;
+    }
+
+    // The same epoch at an offset means the same records. Where this log does not know the epoch, only committed records are its own.
+    private bool HasOwnEpoch(ReplacementPart part, in RecordBatchHeader batch, long committedEnd)
+    {
+        LeaderEpoch own = log.Epochs.EpochAt(batch.BaseOffset);
+        if (batch.IsLegacy || batch.LeaderEpoch == own)
+            return true;
+        // The batch only shows that the source has nothing before it.
+        if (batch.BaseOffset >= part.Range.To)
+            return batch.BaseOffset < committedEnd;
+        // If the batch here is the same, the table of epochs is wrong and not the batch.
+        if (own.Value >= 0 ? !Salvaged.HasChecksum(batch.Crc) : committedEnd >= 0 && batch.LastOffset >= committedEnd)
+            return false;
+        replacement.CorrectEpoch(batch.LeaderEpoch, batch.BaseOffset, batch.LastOffset + 1);
+        return true;
+    }
+
+    // A source that has lost records without knowing it shows a gap too. It is believed if this log may be compacted, or has the same gap.
+    private bool PassGap(ReplacementPart part, long to, bool isLegacy)
+    {
+        if (to <= log.LogStartOffset || (part.Range.Kind == DamageKind.Gap && to == part.Range.To))
+            return FillGap(part, to);
+        if (!isLegacy && part.Range.Kind != DamageKind.Gap && !OffsetGaps.MayBeCompacted(log, part.NextOffset))
+            return false;
+        part.IsCompacted |= !isLegacy;
+        part.Pass(to);
+        return true;
+    }
+
+    // One batch for each epoch, so that followers learn them all.
+    private bool FillGap(ReplacementPart part, long to)
+    {
+        while (part.NextOffset < to)
+        {
+            long from = part.NextOffset,
+                nextEpoch = log.Epochs.Entries.Select(static entry => entry.StartOffset).FirstOrDefault(start => start > from, to);
+            replacement.Write(part, GapBatch.Create(from, Math.Min(Math.Min(to, nextEpoch), from + int.MaxValue), log.Epochs.EpochAt(from)));
+        }
+
+        return true;
+    }
+}

@@ -1,0 +1,161 @@
+using Moldau.Protocol;
+using Moldau.Protocol.Batches;
+using Moldau.Storage.Cleaning;
+using Moldau.Storage.Files;
+using Moldau.Storage.Indexes;
+using Moldau.Storage.Integrity;
+using Moldau.Storage.Logs;
+using Moldau.Storage.Segments;
+
+namespace Moldau.Storage.Repairs;
+
+/// <summary>
+/// Writes a segment again, from its intact batches and a <see cref="Replacement"/>. Offsets that stay damaged become ranges without bytes.
+/// Blocking. Called with <see cref="LogState.SwapGate"/> held, while the cleaner leaves the log alone.
+/// </summary>
+internal sealed class SegmentRewrite
+{
+    private readonly Replacement replacement;
+    private readonly LogState log;
+    private readonly LogSegment old;
+    private readonly CleanedGroup target;
+    private readonly Queue<AbortedTransaction> aborted;
+
+    private SegmentRewrite(Replacement replacement, CleanedGroup target)
+    {
+        (this.replacement, this.target, log, old) = (replacement, target, replacement.Log, replacement.Segment);
+        aborted = new Queue<AbortedTransaction>(old.Transactions.Entries);
+    }
+
+    /// <summary>Returns false, without an effect, if the segment has more damage than was known.</summary>
+    public static bool Run(Replacement replacement)
+    {
+        (LogState log, LogSegment old) = (replacement.Log, replacement.Segment);
+        lock (log.Gate)
+        {
+            // Batches that were appended since are not part of the replacement.
+            if (replacement.IsWhole && log.NextOffsetOf(old) != replacement.Parts[0].Range.To)
+                return false;
+            if (old == log.Active)
+                LogRoll.Roll(log, log.End.Offset, log.Directory.NowMs);
+        }
+
+        LogFlush.Run(log, FlushScope.All);
+        RecoveryPointAdvance.Ensure(log, log.NextOffsetOf(old));
+        var room = new SegmentCapacity(Math.Max(old.Size, log.Config.SegmentBytes), int.MaxValue);
+        using var target = new CleanedGroup(log, old.BaseOffset, room, log.Directory.NowMs);
+        SegmentSwap? swap = null;
+        try
+        {
+            if (!new SegmentRewrite(replacement, target).Fill())
+                {
+                SegmentInspection.Run(log, old);
+                return false;
+            }
+
+            swap = new SegmentSwap(log, [old], target.Segments, log.Truncations);
+            swap.Run();
+            lock (log.Gate)
+                log.Damage.Save();
+            return true;
+        }
+        catch (IOException broken) when (swap is { IsCommitted: true })
+        {
+            log.Directory.Fail(broken);
+            throw;
+        }
+        finally
+        {
+            if (swap is not { IsCommitted: true } && !log.Directory.IsOffline)
+                target.Discard();
+        }
+    }
+
+    // Returns false if a part of the segment that was taken for intact is not.
+    private bool Fill()
+    {
+        OpenFile file = old.Log.Acquire();
+        try
+        {
+            (int position, long offset) = (0, old.BaseOffset);
+            foreach (ReplacementPart part in replacement.Parts)
+            {
+                if (!Copy(new FileRegion(file, position, part.Range.Position - position), offset, part.Range.From))
+                    return false;
+                if (part.Bytes > 0 && !Copy(replacement.BatchesOf(part), part.Range.From, part.Range.To))
+                    throw new RecordFormatException(RecordFormatError.Checksum, $"{log.Folder}: the batches for a repair have changed");
+                (position, offset) = (part.Range.EndPosition, part.Range.To);
+            }
+
+            if (!replacement.IsWhole && !Copy(new FileRegion(file, position, old.Size - position), offset, log.NextOffsetOf(old)))
+                return false;
+        }
+        finally
+        {
+            file.Release();
+        }
+
+        KeepAborted(long.MaxValue);
+        target.Place();
+        target.Finish(old);
+        MarkRemaining();
+        return true;
+    }
+
+    private bool Copy(FileRegion region, long from, long to)
+    {
+        var source = new RegionFile(region);
+        using var batches = new SegmentValidator(source, new SegmentBounds(from, to, region.Length));
+        while (batches.MoveToIntact(int.MaxValue))
+        {
+            int size = batches.EndPosition - batches.Position;
+            replacement.RequireRoom(size);
+            new FileRegion(source, batches.Position, size).ReadInto(target.Output.GetSpan(size)[..size]);
+            target.Output.Advance(size);
+            KeepAborted(batches.NextOffset);
+            log.Directory.Written(target.Place());
+            if (target.Output.Length >= Limits.ScanWindowBytes)
+                log.Directory.Written(target.Write());
+        }
+
+        return !batches.HasStopped;
+    }
+
+    private void KeepAborted(long before)
+    {
+        while (aborted.TryPeek(out AbortedTransaction next) && next.LastOffset < before)
+            target.Keep(aborted.Dequeue());
+    }
+
+    private void MarkRemaining()
+    {
+        LogSegment[] segments = target.Segments;
+        List<DamagedRange> remaining = [];
+        foreach (ReplacementPart part in replacement.Parts)
+        foreach ((long from, long to) in part.Remaining)
+        {
+            LogSegment segment = segments[LogState.Floor(segments, from)];
+            int position = segment.CutPosition(to);
+            remaining.Add(new DamagedRange(from, to, part.Range.Kind, segment.BaseOffset, position, position));
+        }
+
+        foreach (LogSegment segment in segments)
+        {
+            log.Damage.Assign(segment, [.. remaining.Where(range => range.SegmentBase == segment.BaseOffset)]);
+            segment.HasFullIndexes = segment.Damage.Length == 0;
+        }
+
+        // The other copy may have transactions that this one had forgotten, and the reverse.
+        if (replacement.IsWhole)
+            log.Damage.Miss(new OffsetRange(old.BaseOffset, log.NextOffsetOf(old)));
+    }
+
+    private sealed class RegionFile(FileRegion region) : IRegionFile
+    {
+        public Microsoft.Win32.SafeHandles.SafeFileHandle? Handle => null;
+
+        public int Read(long position, Span<byte> target) => region.File.Read(region.Position + position, target);
+
+        public void Release() { }
+    }
+}
