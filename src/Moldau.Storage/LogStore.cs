@@ -507,6 +507,9 @@ public sealed class LogStore
     /// </summary>
     public bool IsOffline(TopicPartition partition) => offline.ContainsKey(partition);
 
+    /// <summary>Returns whether a partition without an open log may have one: it is left untouched, or a directory is offline.</summary>
+    public bool MayHaveClosedLog(TopicPartition partition) => Untouched.Contains(partition) || OnlineDirectories < Directories.Count;
+
     internal void LogOffline(TopicPartition partition) => offline[partition] = true;
 
     internal void MoveInterrupted(TopicPartition partition, LogDirectory target) => interrupted[partition] = target;

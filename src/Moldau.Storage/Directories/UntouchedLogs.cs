@@ -17,6 +17,9 @@ internal sealed class UntouchedLogs
     /// <summary>Gets the partitions.</summary>
     public ICollection<TopicPartition> Partitions => logs.Keys;
 
+    /// <summary>Returns whether a partition has such a log.</summary>
+    public bool Contains(TopicPartition partition) => logs.ContainsKey(partition);
+
     /// <summary>Adds a log that is not open.</summary>
     public void Add(in FoundLog log) => logs[log.Partition] = log;
 

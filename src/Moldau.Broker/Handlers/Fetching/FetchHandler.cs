@@ -14,6 +14,7 @@ namespace Moldau.Broker.Handlers;
 /// if there are too few bytes, and <see cref="FetchResponseWriter"/> fills the response. Records are regions of log files, which the
 /// connection sends with sendfile. A consumer gets records that only the tier has through <see cref="ColdTargets"/>, or
 /// REPLICA_NOT_AVAILABLE if it cannot be reached; a follower gets OFFSET_MOVED_TO_TIERED_STORAGE (KIP-405).
+/// A broker with replica id -3 is answered by <see cref="AnyReplicaFetch"/>.
 /// v7 has sessions (KIP-227), v9 leader epochs (KIP-320), v11 fetches from followers and the preferred replica (KIP-392), v12 diverging
 /// epochs (KIP-595), v13 topic ids (KIP-516), v16 node endpoints (KIP-951).
 /// Errors per partition: OFFSET_OUT_OF_RANGE, UNKNOWN_TOPIC_OR_PARTITION, UNKNOWN_TOPIC_ID, NOT_LEADER_OR_FOLLOWER, FENCED_LEADER_EPOCH,
@@ -41,15 +42,20 @@ internal sealed class FetchHandler(
     private readonly IClientQuota quota = quota ?? UnlimitedQuota.Instance;
     private readonly DirectoryThreads threads = new(scheduler);
 
-    protected internal override async ValueTask HandleAsync(RequestContext<FetchRequest, FetchResponse> context)
-    {
-        // As in Kafka, a controller listener serves the metadata log only, and the other listeners do not serve it.
-        if (metadataLog is not null && context.Connection.Listener.Kind == ListenerKind.Controller)
-        {
-            await metadataLog.HandleAsync(context);
-            return;
-        }
+    /// <summary>Gets what answers brokers that read any replica; null if they are served as consumers.</summary>
+    public AnyReplicaFetch? AnyReplica { get; init; }
 
+    // As in Kafka, a controller listener serves the metadata log only, and the other listeners do not serve it.
+    protected internal override ValueTask HandleAsync(RequestContext<FetchRequest, FetchResponse> context) =>
+        metadataLog is not null && context.Connection.Listener.Kind == ListenerKind.Controller ? metadataLog.HandleAsync(context)
+        : AnyReplica is not null && AnyReplicaFetch.Serves(context.Request, context.Access) ? FetchAnyReplicaAsync(AnyReplica, context)
+        : FetchAsync(context);
+
+    private static async ValueTask FetchAnyReplicaAsync(AnyReplicaFetch fetch, RequestContext<FetchRequest, FetchResponse> context) =>
+        context.ResponseBytesHint = await fetch.AnswerAsync(context.Request, context.Version, context.Response);
+
+    private async ValueTask FetchAsync(RequestContext<FetchRequest, FetchResponse> context)
+    {
         if (context.Request.IsolationLevel is not (ReadUncommitted or ReadCommitted))
         {
             Refuse(context, ErrorCode.UnknownServerError);

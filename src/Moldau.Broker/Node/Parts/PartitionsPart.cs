@@ -38,6 +38,7 @@ internal sealed class PartitionsPart(
         get
         {
             var finder = new PartitionFinder(storage.Partitions, node.Metadata, node.Options.NodeId);
+            var replicas = new StoredReplicas(storage.Store, storage.Partitions, node.Metadata, node.Options.NodeId, node.Scheduler);
             var sessions = new FetchSessionLookup(
                 new FetchSessionCache(node.Scheduler, node.Options.Values.Get(ReplicationKeys.MaxIncrementalFetchSessionCacheSlots))
             );
@@ -62,7 +63,10 @@ internal sealed class PartitionsPart(
                     selectsByRack: node.Options.Values.Get(ReplicationKeys.ReplicaSelectorClass)
                         == ReplicationKeys.RackAwareReplicaSelector,
                     new RequestQuota(node.Quotas, node.Scheduler.Time)
-                ),
+                )
+                {
+                    AnyReplica = new AnyReplicaFetch(replicas, node.Options.NodeId),
+                },
                 new ListOffsetsHandler(finder, node.Purgatory, node.Scheduler, TierTimeouts.Of(node.DynamicConfig)),
                 new DeleteRecordsHandler(finder, node.Purgatory, node.Scheduler),
                 new OffsetForLeaderEpochHandler(finder),

@@ -1,0 +1,121 @@
+using Moldau.Broker.Publishing;
+using Moldau.Broker.Scheduling;
+using Moldau.Metadata;
+using Moldau.Protocol;
+using Moldau.Protocol.Transport;
+using Moldau.Storage;
+using Moldau.Storage.Epochs;
+
+namespace Moldau.Broker.Partitions;
+
+/// <summary>Specifies what to read of a replica, be it the leader or not.</summary>
+/// <param name="Name">The partition.</param>
+/// <param name="TopicId">The id of its topic.</param>
+/// <param name="From">The first offset. The batch that contains it is returned completely.</param>
+/// <param name="LastEpoch">The epoch of the reader's record before that offset; negative if the logs are not to be compared.</param>
+/// <param name="MaxBytes">The maximum size. The result may end within a batch, but never within the first one.</param>
+internal readonly record struct ReplicaRange(TopicPartition Name, Uuid TopicId, long From, int LastEpoch, int MaxBytes);
+
+/// <summary>Represents the result of reading a replica, be it the leader or not.</summary>
+/// <param name="Error">NONE, or why there are no records.</param>
+/// <param name="LogStart">The start of the whole log; -1 if the broker has no such log.</param>
+/// <param name="HighWatermark">The high watermark, which may be outdated unless the replica leads; -1 if there is no such log.</param>
+internal readonly record struct ReplicaRecords(ErrorCode Error, long LogStart = -1, long HighWatermark = -1)
+{
+    /// <summary>
+    /// Gets the batches, whose checksums have not been verified. Empty at the end of the log, and if the first batch has found no room in the
+    /// response.
+    /// </summary>
+    public ReadOnlyMemory<byte> Records { get; init; }
+
+    /// <summary>Gets where the replica ends the reader's epoch or an earlier one, if it does not continue the reader's log.</summary>
+    public EpochStart? Divergence { get; init; }
+
+    /// <summary>Gets the epoch in which the replica leads; null if it does not lead, or is on an Apache Kafka broker.</summary>
+    public LeaderEpoch? LeadsIn { get; init; }
+}
+
+/// <summary>
+/// Reads the logs of this node for other brokers, up to their ends. Uses the log store and not the hosted partitions, so that it works
+/// before the broker has registered. Thread-safe.
+/// </summary>
+internal sealed class StoredReplicas(LogStore store, IPartitionTable hosted, MetadataCache metadata, int nodeId, IScheduler scheduler)
+{
+    private readonly DirectoryThreads threads = new(scheduler);
+
+    /// <summary>Returns a function that finds the name of a topic, for one request; also of a topic that the metadata lacks so far.</summary>
+    public Func<Uuid, string?> NamesOfTopics()
+    {
+        Dictionary<Uuid, string>? stored = null;
+        return id => metadata.Image.Topics.Find(id)?.Name ?? (stored ??= StoredNames()).GetValueOrDefault(id);
+    }
+
+    /// <summary>Returns the id of a topic; zero if the metadata does not have it.</summary>
+    public Uuid IdOf(string topic) => metadata.Image.Topics.Find(topic)?.Id ?? Uuid.Zero;
+
+    /// <summary>Reads a replica into memory.</summary>
+    /// <remarks>
+    /// Errors: NOT_LEADER_OR_FOLLOWER without a log, INCONSISTENT_TOPIC_ID for the log of another topic, KAFKA_STORAGE_ERROR if a log may exist
+    /// and cannot be read, OFFSET_OUT_OF_RANGE, OFFSET_MOVED_TO_TIERED_STORAGE, CORRUPT_MESSAGE.
+    /// </remarks>
+    public async ValueTask<ReplicaRecords> ReadAsync(ReplicaRange range, bool atLeastOneBatch)
+    {
+        if (range.Name.Topic == TopicNames.ClusterMetadata)
+            return new ReplicaRecords(ErrorCode.UnknownTopicOrPartition);
+        if (store.Find(range.Name) is not { } log)
+            return new ReplicaRecords(store.MayHaveClosedLog(range.Name) ? ErrorCode.KafkaStorageError : ErrorCode.NotLeaderOrFollower);
+        if (log.TopicId == Uuid.Zero || log.TopicId != range.TopicId)
+            return new ReplicaRecords(ErrorCode.InconsistentTopicId);
+        if (log.Directory.IsOffline || log.IsBlocked)
+            return new ReplicaRecords(ErrorCode.KafkaStorageError);
+        if (Compare(log, range) is { } different)
+            return different;
+        if (range.From == log.LogEndOffset)
+            return Result(log, ErrorCode.None);
+        ReplicaRecords read = default;
+        await threads.RunAsync(log.Directory.Path, () => read = Read(log, range, atLeastOneBatch));
+        // A truncation may have replaced the records meanwhile. That is why they are copied, and not sent from the file later.
+        return Compare(log, range) ?? read;
+    }
+
+    private Dictionary<Uuid, string> StoredNames() =>
+        store
+            .LogsWhere(static log => log.TopicId != Uuid.Zero)
+            .DistinctBy(static log => log.TopicId)
+            .ToDictionary(static log => log.TopicId, static log => log.Partition.Topic);
+
+    // Returns null if the log continues that of the reader (KIP-320, KIP-595).
+    private ReplicaRecords? Compare(PartitionLog log, in ReplicaRange range)
+    {
+        if (range.LastEpoch < 0)
+            return null;
+        if (log.EndOffsetForEpoch((LeaderEpoch)range.LastEpoch) is not { } end || range.From < log.LogStartOffset)
+            return Result(log, ErrorCode.OffsetOutOfRange);
+        return end.Epoch >= range.LastEpoch && end.StartOffset >= range.From ? null : Result(log, ErrorCode.None) with { Divergence = end };
+    }
+
+    private ReplicaRecords Read(PartitionLog log, in ReplicaRange range, bool atLeastOneBatch)
+    {
+        PartitionRead read = LocalReads.ReadBlocking(log, new ReadRange(range.From, log.LogEndOffset, range.MaxBytes, atLeastOneBatch));
+        try
+        {
+            return Result(log, read.Error) with { Records = read.Records.ToMemory() };
+        }
+        catch (IOException)
+        {
+            // The log was truncated, or the disk has failed, which the region reports to its directory.
+            return Result(log, ErrorCode.KafkaStorageError);
+        }
+        finally
+        {
+            read.Release();
+        }
+    }
+
+    private ReplicaRecords Result(PartitionLog log, ErrorCode error) =>
+        new(error, log.LogStartOffset, log.HighWatermark)
+        {
+            LeadsIn =
+                hosted.Find(log.TopicId, log.Partition.Partition)?.Leadership is { } known && known.Leader == nodeId ? known.Epoch : null,
+        };
+}

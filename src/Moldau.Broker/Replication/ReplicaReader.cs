@@ -1,0 +1,93 @@
+using Moldau.Broker.Partitions;
+using Moldau.Client;
+using Moldau.Protocol;
+using Moldau.Protocol.Messages;
+using Moldau.Storage.Epochs;
+
+namespace Moldau.Broker.Replication;
+
+/// <summary>
+/// Reads the replicas on another broker up to their log ends, be they leaders or not, with Fetch and replica id -3. The broker may be one of
+/// Apache Kafka. Used by one loop; <see cref="CloseAsync"/> may be called by any thread.
+/// </summary>
+internal sealed class ReplicaReader(LeaderConnection connection)
+{
+    /// <summary>The replica id with which a Fetch reads any replica. Kafka calls it that of a future local replica.</summary>
+    public const int AnyReplicaId = -3;
+
+    /// <summary>The maximum size of the records in a response, unless its first batch is larger. They pass through memory.</summary>
+    public const int ResponseBytesMax = 8 * 1024 * 1024;
+
+    // Later versions have the replica id in another field, and nothing else that is needed here.
+    private const short HighestVersion = 14;
+
+    /// <summary>Gets the node id of the broker.</summary>
+    public BrokerId Broker => connection.Id;
+
+    /// <summary>Reads one replica. The first batch is returned even if it is larger than requested.</summary>
+    /// <exception cref="KafkaException">The broker cannot be reached, or the connection was lost.</exception>
+    public async Task<ReplicaRecords> ReadAsync(ReplicaRange range) => (await ReadAsync([range]))[0];
+
+    /// <summary>
+    /// Reads replicas of different partitions with one request, and returns the results in the same order. Once one of them has records, a
+    /// later one may have none for lack of room.
+    /// </summary>
+    /// <exception cref="KafkaException">The broker cannot be reached, or the connection was lost.</exception>
+    public async Task<ReplicaRecords[]> ReadAsync(IReadOnlyList<ReplicaRange> ranges)
+    {
+        FetchResponse response = await connection.AskAsync(RequestFor(ranges), HighestVersion);
+        // Before version 13, responses have the names of topics instead of their ids.
+        Dictionary<(Uuid, string, int), ReplicaRecords> found = [];
+        foreach (FetchResponse.FetchableTopicResponse topic in response.Responses)
+        {
+            foreach (FetchResponse.PartitionData partition in topic.Partitions)
+                found[(topic.TopicId, topic.Topic, partition.PartitionIndex)] = ResultOf(partition);
+        }
+
+        var missing = new ReplicaRecords(response.ErrorCode == 0 ? ErrorCode.UnknownServerError : (ErrorCode)response.ErrorCode);
+        return
+        [
+            .. ranges.Select(range =>
+                found.TryGetValue((range.TopicId, "", range.Name.Partition), out ReplicaRecords byId)
+                    ? byId
+                    : found.GetValueOrDefault((Uuid.Zero, range.Name.Topic, range.Name.Partition), missing)
+            ),
+        ];
+    }
+
+    /// <summary>Closes the connection for good. A read that is in flight fails.</summary>
+    public Task CloseAsync() => connection.CloseAsync();
+
+    private static FetchRequest RequestFor(IReadOnlyList<ReplicaRange> ranges)
+    {
+        var request = new FetchRequest
+        {
+            ReplicaId = AnyReplicaId,
+            MaxBytes = ResponseBytesMax,
+            SessionEpoch = -1,
+        };
+        FetchRequest.FetchTopic? topic = null;
+        foreach (ReplicaRange range in ranges)
+        {
+            if (topic is null || topic.TopicId != range.TopicId)
+            {
+                topic = request.Topics.Add();
+                (topic.Topic, topic.TopicId) = (range.Name.Topic, range.TopicId);
+            }
+
+            FetchRequest.FetchPartition asked = topic.Partitions.Add();
+            (asked.Partition, asked.FetchOffset) = (range.Name.Partition, range.From);
+            (asked.LastFetchedEpoch, asked.PartitionMaxBytes) = (Math.Max(-1, range.LastEpoch), range.MaxBytes);
+        }
+
+        return request;
+    }
+
+    private ReplicaRecords ResultOf(FetchResponse.PartitionData partition) =>
+        new((ErrorCode)partition.ErrorCode, partition.LogStartOffset, partition.HighWatermark)
+        {
+            Records = partition.Records.Memory,
+            Divergence = partition.DivergingEpoch is { EndOffset: >= 0 } end ? new EpochStart((LeaderEpoch)end.Epoch, end.EndOffset) : null,
+            LeadsIn = partition.CurrentLeader.LeaderId == Broker ? (LeaderEpoch)partition.CurrentLeader.LeaderEpoch : null,
+        };
+}
