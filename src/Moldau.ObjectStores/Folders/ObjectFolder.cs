@@ -1,5 +1,6 @@
 using System.Runtime.InteropServices;
 using Microsoft.Win32.SafeHandles;
+using Moldau.Protocol.Transport;
 using Moldau.Storage.Files;
 
 namespace Moldau.ObjectStores.Folders;
@@ -41,7 +42,7 @@ internal sealed partial class ObjectFolder(string root)
         using SafeFileHandle file = position == 0 ? Create(temporary) : File.OpenHandle(path, FileMode.Open, FileAccess.Write, Shared);
         RandomAccess.Write(file, content, position);
         // Through this handle: a failure of the write-back, as on NFS, may not be reported to a later one.
-        RandomAccess.FlushToDisk(file);
+        DiskFlush.File(file, path);
     }
 
     /// <summary>Gives an upload its name, durably. Returns false if the name is taken and may not be replaced.</summary>
@@ -114,6 +115,20 @@ internal sealed partial class ObjectFolder(string root)
     }
 
     private static bool IsMissing(Exception failure) => failure is FileNotFoundException or DirectoryNotFoundException;
+
+    // Directory.Exists also returns false if the volume fails.
+    private static bool IsGone(string path)
+    {
+        try
+        {
+            _ = File.GetAttributes(path);
+            return false;
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+        {
+            return IsMissing(failure);
+        }
+    }
 
     // File.Move looks for the target and then renames, so that two racing writers can both succeed. A link is atomic, also on NFS.
     private static bool RenameExclusively(string from, string to)
@@ -192,7 +207,7 @@ internal sealed partial class ObjectFolder(string root)
         {
             files.FlushDirectory(PathOf(folder));
         }
-        catch (IOException failure) when (folder.Length > 0 && (IsMissing(failure) || !Directory.Exists(PathOf(folder))))
+        catch (IOException failure) when (folder.Length > 0 && (IsMissing(failure) || IsGone(PathOf(folder))))
         {
             // Its last object was deleted meanwhile.
         }

@@ -1,4 +1,5 @@
 using Microsoft.Win32.SafeHandles;
+using Moldau.Protocol.Transport;
 
 namespace Moldau.Storage.Files;
 
@@ -80,15 +81,12 @@ internal sealed class PhysicalFile(string path, SafeFileHandle handle) : IFile
         flushFailed = true;
         try
         {
-            if (OperatingSystem.IsLinux())
-                UnixFiles.FlushData(handle, path);
-            else
-                RandomAccess.FlushToDisk(handle);
+            DiskFlush.File(handle, path);
             flushFailed = false;
         }
-        catch (Exception failure) when (DiskErrors.IsUntranslated(failure))
+        catch (IOException failure)
         {
-            throw new DiskException(DiskFailure.Flush, path, $"{path}: flush: {failure.Message}", failure);
+            throw new DiskException(DiskFailure.Flush, path, failure.Message, failure);
         }
     }
 

@@ -1,5 +1,6 @@
 using System.Runtime.InteropServices;
 using Microsoft.Win32.SafeHandles;
+using Moldau.Protocol.Transport;
 
 namespace Moldau.Storage.Files;
 
@@ -11,19 +12,10 @@ internal static partial class UnixFiles
     private const int CloseOnExecLinux = 0x80000;
     private const int CloseOnExecMac = 0x1000000;
     private const int SetOpenFileLock = 37; // F_OFD_SETLK
-    private const int FullFlushMac = 51; // F_FULLFSYNC
     private const short WriteLock = 1; // F_WRLCK
 
-    /// <summary>Flushes content and length (fdatasync), without the modification time that fsync would journal too. Linux only.</summary>
-    public static void FlushData(SafeFileHandle handle, string path)
-    {
-        int errno = Retry(() => fdatasync(handle));
-        if (errno != 0)
-            throw DiskErrors.FromErrno(errno, path, "fdatasync", DiskFailure.Flush);
-    }
-
     /// <summary>Makes the names in a folder durable.</summary>
-    public static void FlushDirectory(string directory) => FolderFlush.Run(directory, new FolderCalls(), OperatingSystem.IsMacOS());
+    public static void FlushDirectory(string directory) => FolderFlush.Run(directory, new FolderCalls());
 
     /// <summary>
     /// Locks the whole file for an open handle. Such a lock also excludes the record locks of a JVM, so that Apache Kafka never uses the
@@ -48,23 +40,14 @@ internal static partial class UnixFiles
         }
     }
 
-    [LibraryImport("libc", SetLastError = true)]
-    private static partial int fdatasync(SafeFileHandle handle);
-
     [LibraryImport("libc", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
     private static partial int open(string path, int flags);
-
-    [LibraryImport("libc", SetLastError = true)]
-    private static partial int fsync(int descriptor);
 
     [LibraryImport("libc")]
     private static partial int close(int descriptor);
 
     [LibraryImport("libc", SetLastError = true)]
     private static partial int fcntl(SafeFileHandle handle, int command, ref LockRange range);
-
-    [LibraryImport("libc", SetLastError = true)]
-    private static partial int fcntl(int descriptor, int command);
 
     private sealed class FolderCalls : IFolderCalls
     {
@@ -77,9 +60,11 @@ internal static partial class UnixFiles
             return errno;
         }
 
-        public int FullFlush(int descriptor) => Retry(() => fcntl(descriptor, FullFlushMac));
-
-        public int Flush(int descriptor) => Retry(() => fsync(descriptor));
+        public int Flush(int descriptor)
+        {
+            using var handle = new SafeFileHandle(descriptor, ownsHandle: false);
+            return DiskFlush.WithMetadata(handle);
+        }
 
         public void Close(int descriptor) => _ = close(descriptor);
     }

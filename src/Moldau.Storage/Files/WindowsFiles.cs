@@ -1,4 +1,6 @@
 using System.Runtime.InteropServices;
+using Microsoft.Win32.SafeHandles;
+using Moldau.Protocol.Transport;
 
 namespace Moldau.Storage.Files;
 
@@ -51,10 +53,6 @@ internal static partial class WindowsFiles
     [LibraryImport("kernel32", SetLastError = true, StringMarshalling = StringMarshalling.Utf16)]
     private static partial nint CreateFileW(string path, uint access, uint share, nint security, uint creation, uint flags, nint template);
 
-    [LibraryImport("kernel32", SetLastError = true)]
-    [return: MarshalAs(UnmanagedType.Bool)]
-    private static partial bool FlushFileBuffers(nint handle);
-
     [LibraryImport("kernel32")]
     private static partial int CloseHandle(nint handle);
 
@@ -75,9 +73,11 @@ internal static partial class WindowsFiles
             return descriptor == -1 ? Marshal.GetLastPInvokeError() : 0;
         }
 
-        public int FullFlush(int descriptor) => Flush(descriptor);
-
-        public int Flush(int descriptor) => FlushFileBuffers(descriptor) ? 0 : Marshal.GetLastPInvokeError();
+        public int Flush(int descriptor)
+        {
+            using var handle = new SafeFileHandle(descriptor, ownsHandle: false);
+            return DiskFlush.WithMetadata(handle);
+        }
 
         public void Close(int descriptor) => _ = CloseHandle(descriptor);
     }

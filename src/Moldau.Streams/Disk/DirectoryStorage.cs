@@ -1,4 +1,5 @@
 using Microsoft.Win32.SafeHandles;
+using Moldau.Protocol.Transport;
 
 namespace Moldau.Streams.Disk;
 
@@ -64,10 +65,9 @@ internal sealed class DirectoryStorage(string root) : StateStorage
 
         public IReadOnlyList<string> List() => [.. new DirectoryInfo(path).EnumerateFiles().Select(static file => file.Name)];
 
-        public IStateFile Create(string name) =>
-            new OpenFile(File.OpenHandle(Path.Combine(path, name), FileMode.Create, FileAccess.ReadWrite));
+        public IStateFile Create(string name) => new OpenFile(Path.Combine(path, name), FileMode.Create, FileAccess.ReadWrite);
 
-        public IStateFile Open(string name) => new OpenFile(File.OpenHandle(Path.Combine(path, name)));
+        public IStateFile Open(string name) => new OpenFile(Path.Combine(path, name), FileMode.Open, FileAccess.Read);
 
         public void Rename(string from, string to) => File.Move(Path.Combine(path, from), Path.Combine(path, to), overwrite: true);
 
@@ -76,8 +76,10 @@ internal sealed class DirectoryStorage(string root) : StateStorage
         public void Dispose() => locked.Dispose();
     }
 
-    private sealed class OpenFile(SafeFileHandle handle) : IStateFile
+    private sealed class OpenFile(string path, FileMode mode, FileAccess access) : IStateFile
     {
+        private readonly SafeFileHandle handle = File.OpenHandle(path, mode, access);
+
         public long Length => RandomAccess.GetLength(handle);
 
         public int Read(long position, Span<byte> target)
@@ -90,7 +92,7 @@ internal sealed class DirectoryStorage(string root) : StateStorage
 
         public void Write(long position, ReadOnlySpan<byte> source) => RandomAccess.Write(handle, source, position);
 
-        public void Flush() => RandomAccess.FlushToDisk(handle);
+        public void Flush() => DiskFlush.File(handle, path);
 
         public void Dispose() => handle.Dispose();
     }
