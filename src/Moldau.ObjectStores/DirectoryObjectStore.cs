@@ -8,7 +8,8 @@ namespace Moldau.ObjectStores;
 
 /// <summary>
 /// Represents a store in a folder, also on NFS: an object is the file whose path is its key, as in Aiven's <c>FileSystemStorage</c>. The
-/// folder must exist: one that is missing may be a volume that is not mounted. Files are used on threads of this store only.
+/// folder must exist: one that is missing may be a volume that is not mounted. Files are used on threads of this store only. A folder whose
+/// name is too long for file systems is spread over several (<see cref="LongFolders"/>).
 /// </summary>
 public sealed class DirectoryObjectStore : BoundedObjectStore
 {
@@ -39,7 +40,7 @@ public sealed class DirectoryObjectStore : BoundedObjectStore
     protected override async Task<bool> WriteAsync(string name, ReadOnlyMemory<byte> content, bool replaces, CancellationToken cancellation)
     {
         // Two steps: a write that outlives this call reads memory that the caller reuses, and must never be published.
-        var file = new FileParts(this, name);
+        var file = new FileParts(this, LongFolders.PathOf(name));
         try
         {
             await file.AddAsync(content, cancellation);
@@ -53,7 +54,7 @@ public sealed class DirectoryObjectStore : BoundedObjectStore
     }
 
     /// <inheritdoc/>
-    protected override IUploadParts CreateParts(string name) => new FileParts(this, name);
+    protected override IUploadParts CreateParts(string name) => new FileParts(this, LongFolders.PathOf(name));
 
     /// <inheritdoc/>
     protected override async Task<int> ReadRangeAsync(string name, long position, Memory<byte> target, CancellationToken cancellation)
@@ -74,7 +75,7 @@ public sealed class DirectoryObjectStore : BoundedObjectStore
         RunAsync(
             () =>
             {
-                using var file = new FileStream(folder.Open(name), FileAccess.Read, bufferSize: 0);
+                using var file = new FileStream(folder.Open(LongFolders.PathOf(name)), FileAccess.Read, bufferSize: 0);
                 CheckSize(file.Length, maxBytes);
                 byte[] content = new byte[file.Length];
                 file.ReadExactly(content);
@@ -86,18 +87,27 @@ public sealed class DirectoryObjectStore : BoundedObjectStore
     /// <inheritdoc/>
     protected override ListPage ListNames(string start)
     {
-        var walk = new FolderWalk(start);
+        var walk = new FolderWalk(LongFolders.StartOf(start));
         return async cancellation =>
-            walk.Next() is { } name ? walk.Take(name, await RunAsync(() => folder.List(name), cancellation)) : null;
+        {
+            if (walk.Next() is not { } path)
+                return null;
+            return
+            [
+                .. walk.Take(path, await RunAsync(() => folder.List(path), cancellation))
+                    .Select(static file => file with { Key = LongFolders.NameOf(file.Key) })
+                    .Where(file => file.Key.StartsWith(start, StringComparison.Ordinal)),
+            ];
+        };
     }
 
     /// <inheritdoc/>
     protected override Task RemoveAsync(string[] names, CancellationToken cancellation) =>
-        RunAsync(() => folder.Delete(names), cancellation);
+        RunAsync(() => folder.Delete([.. names.Select(LongFolders.PathOf)]), cancellation);
 
     /// <inheritdoc/>
     protected override Task RemoveUploadsAsync(string name, CancellationToken cancellation) =>
-        RunAsync(() => folder.Delete(folder.FindUploads(name)), cancellation);
+        RunAsync(() => folder.Delete(folder.FindUploads(LongFolders.PathOf(name))), cancellation);
 
     /// <inheritdoc/>
     protected override StoreRefusal? Explain(Exception failure) =>
@@ -122,7 +132,7 @@ public sealed class DirectoryObjectStore : BoundedObjectStore
 
     private int Copy(string name, long position, LentMemory target)
     {
-        using SafeFileHandle file = folder.Open(name);
+        using SafeFileHandle file = folder.Open(LongFolders.PathOf(name));
         byte[] buffer = ArrayPool<byte>.Shared.Rent(CopyBytes);
         int done = 0;
         while (done < target.Length)

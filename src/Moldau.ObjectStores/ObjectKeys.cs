@@ -33,6 +33,8 @@ public static class ObjectKeys
             return "it has a backslash or a control character";
         if (key.EndsWith(UploadSuffix, StringComparison.Ordinal))
             return $"{UploadSuffix} is reserved for unfinished uploads";
+        if (key.Contains(Folders.LongFolders.Continued, StringComparison.Ordinal))
+            return $"{Folders.LongFolders.Continued} is reserved for folders with long names";
         foreach (Range part in key.AsSpan().Split('/'))
         {
             if (key.AsSpan(part) is "" or "." or "..")

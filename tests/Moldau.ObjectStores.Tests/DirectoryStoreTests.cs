@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Time.Testing;
+using Moldau.ObjectStores.Folders;
 using Moldau.Protocol.Transport;
 
 namespace Moldau.ObjectStores.Tests;
@@ -39,6 +40,54 @@ public sealed class DirectoryStoreTests : StoreContract
         Assert.Equal(Bytes(3), File.ReadAllBytes(folder.PathOf("prod/x-t/0/a.log")));
         await Store.DeleteAsync(["t/0/a.log", "t/1/b"], Token);
         Assert.Empty(folder.Entries());
+    }
+
+    [Fact]
+    public void A_write_whose_fsync_fails_is_not_confirmed()
+    {
+        Assert.SkipUnless(OperatingSystem.IsLinux(), "Linux takes writes to /dev/null, and refuses to flush them");
+        File.CreateSymbolicLink(folder.PathOf("upload"), "/dev/null");
+        IOException failure = Assert.Throws<IOException>(() => new ObjectFolder(folder.Root).Write("upload", 1, "part"u8));
+        Assert.Contains("flush", failure.Message, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData('t', 254)]
+    [InlineData('t', 272)] // The longest name of a topic, with its id.
+    [InlineData('ü', 400)]
+    public async Task A_folder_may_have_a_longer_name_than_the_file_system_allows(char letter, int length)
+    {
+        string topic = new(letter, length);
+        string[] keys = [$"{topic}/0/a.log", $"{topic}/0/b.log", $"{topic}2/0/a.log"];
+        await Store.PutAsync(keys[0], Bytes(3), Token);
+        Assert.True(await Store.PutIfAbsentAsync(keys[2], Bytes(1), Token));
+        await using (IObjectUpload upload = Store.BeginUpload(keys[1]))
+        {
+            await upload.WriteAsync(Bytes(5), Token);
+            await upload.CompleteAsync(Token);
+        }
+
+        Assert.Equal(Bytes(3), await Store.GetAsync(keys[0], 3, Token));
+        Assert.Equal(5, await Store.ReadAsync(keys[1], 0, new byte[9], Token));
+        foreach (string start in (string[])["", topic[..230], topic, topic + "/", topic + "2", topic + "3"])
+        {
+            List<ObjectInfo> listed = await Store.ListAsync(start, Token).ToListAsync(Token);
+            Assert.Equal(
+                keys.Where(key => key.StartsWith(start, StringComparison.Ordinal)),
+                listed.Select(static each => each.Key).Order(StringComparer.Ordinal)
+            );
+        }
+
+        await Store.AbortUploadsAsync(keys[1], Token);
+        await Store.DeleteAsync(keys, Token);
+        Assert.Empty(folder.Entries());
+    }
+
+    [Fact]
+    public async Task A_folder_of_255_bytes_keeps_its_name()
+    {
+        await Store.PutAsync(new string('t', 253) + "/a", Bytes(1), Token);
+        Assert.True(File.Exists(folder.PathOf($"prod/x-{new string('t', 253)}/a")));
     }
 
     [Fact]
