@@ -244,8 +244,12 @@ internal static partial class LogMessages
     )]
     public static partial void TierLacksStart(this ILogger logger, RemotePartition partition, long start, long available);
 
-    [LoggerMessage(4604, LogLevel.Information, "Deleted the {Segments} segments that {Partition} of a deleted topic had in the tier")]
-    public static partial void TierOfDeletedTopicRemoved(this ILogger logger, RemotePartition partition, int segments);
+    [LoggerMessage(
+        4604,
+        LogLevel.Information,
+        "Deleted {Segments} segments of {Partition} from the tier: its topic is deleted, or no longer tiered"
+    )]
+    public static partial void OrphanedSegmentsDeleted(this ILogger logger, RemotePartition partition, int segments);
 
     [LoggerMessage(
         4605,

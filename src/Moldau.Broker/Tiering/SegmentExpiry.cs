@@ -15,11 +15,14 @@ internal sealed class SegmentExpiry(TieredPartition partition)
 
     private readonly TierServices services = partition.Services;
 
-    /// <summary>Returns the segments that a leader has to delete.</summary>
+    /// <summary>
+    /// Returns the segments that a leader has to delete: all of a log that is no longer tiered, which needs the consent of
+    /// <c>remote.log.delete.on.disable</c> only at the moment of that change.
+    /// </summary>
     public static IEnumerable<RemoteSegment> Garbage(TierView view, PartitionLog log, LeaderEpoch epoch) =>
-        log.Config.IsTiered ? TierRetention.Garbage(view.Remote, view.Lineage, log.LogStartOffset, log.HighWatermark, epoch)
-        : log.Config.DeletesTierOnDisable ? view.Remote.Segments
-        : [];
+        log.Config.IsTiered
+            ? TierRetention.Garbage(view.Remote, view.Lineage, log.LogStartOffset, log.HighWatermark, epoch)
+            : view.Remote.Segments;
 
     /// <summary>Moves the start of the log and deletes some segments. Wakes the partition if it has deleted any.</summary>
     /// <exception cref="TierException">The store, the metadata topic or the disk has failed.</exception>

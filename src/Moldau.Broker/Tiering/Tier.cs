@@ -16,7 +16,7 @@ namespace Moldau.Broker.Tiering;
 internal sealed class Tier(TierServices services, PartitionTable hosted, MetadataCache metadata, Uuid incarnation) : IMetadataObserver
 {
     private readonly ConcurrentDictionary<(Uuid TopicId, int Partition), TieredPartition> partitions = new();
-    private readonly DeletedTopics deleted = new(services, metadata);
+    private readonly OrphanedSegments orphans = new(services, metadata);
     private readonly Signal sweep = new(services.Scheduler.Time);
     private readonly CancellationTokenSource stopping = new();
     private readonly List<Task> tasks = [];
@@ -39,7 +39,7 @@ internal sealed class Tier(TierServices services, PartitionTable hosted, Metadat
         TopicsDelta topics = delta.Topics();
         foreach (TopicImage topic in topics.Deleted)
         {
-            deleted.Add(topic.Id);
+            orphans.AddDeleted(topic.Id);
             sweep.Set();
         }
 
@@ -86,16 +86,19 @@ internal sealed class Tier(TierServices services, PartitionTable hosted, Metadat
         foreach (HostedPartition partition in hosted.All)
             Update(partition.TopicId, partition.Name.Partition);
         tasks.Add(services.Scheduler.Start("tier", WakeAllAsync));
-        tasks.Add(services.Scheduler.Start("tier of deleted topics", SweepAsync));
+        tasks.Add(services.Scheduler.Start("orphaned segments", SweepAsync));
     }
 
     private void Update(Uuid topicId, int number)
     {
-        // A log that is no longer tiered may still have segments to delete.
+        TieredPartition? known = Find(topicId, number);
+        // A log that is no longer tiered may still have segments to delete, also after its keys were removed.
         bool isNeeded =
             hosted.TryGet(topicId, number, out HostedPartition? replica)
-            && replica.Log.Config is { IsTiered: true } or { DeletesTierOnDisable: true };
-        TieredPartition? known = Find(topicId, number);
+            && (
+                replica.Log.Config is { IsTiered: true } or { DeletesTierOnDisable: true }
+                || (known?.Hosted == replica && known.View is not { Remote.Segments.IsEmpty: true })
+            );
         if (known is not null && (!isNeeded || known.Hosted != replica))
         {
             partitions.TryRemove((topicId, number), out _);
@@ -126,7 +129,7 @@ internal sealed class Tier(TierServices services, PartitionTable hosted, Metadat
     {
         while (!stopping.IsCancellationRequested)
         {
-            await deleted.RunAsync(stopping.Token);
+            await orphans.RunAsync(stopping.Token);
             await sweep.WaitAsync(Interval);
         }
     }

@@ -7,7 +7,8 @@ namespace Moldau.Storage.Logs;
 /// <summary>
 /// Removes segments that are below the log start, exceed <c>retention.bytes</c> or are older than <c>retention.ms</c>: the oldest first,
 /// and none above the high watermark. If all are due, the log is rolled first, so that one segment remains and offsets continue. A log
-/// that is copied to a tier removes by its local retention, only what the tier has, and keeps its start.
+/// that is copied to a tier removes by its local retention, only what the tier has, and keeps its start. While older
+/// records are only in the tier, a log that is not copied removes nothing: its start must not pass them before the leader has found them due.
 /// </summary>
 internal static class LogRetention
 {
@@ -17,7 +18,7 @@ internal static class LogRetention
     /// </summary>
     public static void Prepare(LogState log, long nowMs)
     {
-        (long retentionBytes, long retentionMs) = LimitsOf(log.Config);
+        (long retentionBytes, long retentionMs) = LimitsOf(log, log.Config);
         foreach (LogSegment segment in log.Segments)
         {
             if (!IsTooOld(segment))
@@ -28,14 +29,15 @@ internal static class LogRetention
         if (log.IsFlushDeferred && log.Active.Size > 0 && (retentionBytes == 0 || IsTooOld(log.Active)))
             FirstAppend.Prepare(log);
 
-        bool IsTooOld(LogSegment segment) => retentionMs >= 0 && new TooOld(retentionMs).IsDue(log, segment, null, nowMs);
+        bool IsTooOld(LogSegment segment) =>
+            retentionMs >= 0 && new TooOld(retentionMs, log.Config.IsCopied).IsDue(log, segment, null, nowMs);
     }
 
     /// <summary>Removes the segments that are due. Returns their number. Called with the lock held.</summary>
     public static int Run(LogState log, long nowMs)
     {
         LogConfig config = log.Config;
-        (long retentionBytes, long retentionMs) = LimitsOf(config);
+        (long retentionBytes, long retentionMs) = LimitsOf(log, config);
         ForgetTierIfOff(log);
         int removed = RemoveBelowStart(log, nowMs);
         if (retentionBytes >= 0)
@@ -47,7 +49,7 @@ internal static class LogRetention
         }
 
         if (retentionMs >= 0)
-            removed += Remove(log, nowMs, new TooOld(retentionMs), config.IsCopied);
+            removed += Remove(log, nowMs, new TooOld(retentionMs, config.IsCopied), config.IsCopied);
         return removed;
     }
 
@@ -63,8 +65,9 @@ internal static class LogRetention
     /// <summary>Removes the segments below the log start. Returns their number. Called with the lock held.</summary>
     public static int RemoveBelowStart(LogState log, long nowMs) => Remove(log, nowMs, new BelowStart(), isCopied: false);
 
-    private static (long Bytes, long Ms) LimitsOf(LogConfig config) =>
+    private static (long Bytes, long Ms) LimitsOf(LogState log, LogConfig config) =>
         config.IsCopied ? (config.LocalRetentionBytes, config.LocalRetentionMs)
+        : config.IsTiered && log.LogStartOffset < log.Segments[0].BaseOffset ? (-1, -1)
         : config.Delete ? (config.RetentionBytes, config.RetentionMs)
         : (-1, -1);
 
@@ -170,9 +173,15 @@ internal static class LogRetention
         }
     }
 
-    private readonly struct TooOld(long retentionMs) : IRule
+    private readonly struct TooOld(long retentionMs, bool isCopied) : IRule
     {
-        public bool IsDue(LogState log, LogSegment segment, LogSegment? next, long nowMs) =>
-            nowMs - SegmentAge.LargestTimestampMs(log, segment) > retentionMs;
+        public bool IsDue(LogState log, LogSegment segment, LogSegment? next, long nowMs)
+        {
+            long sinceMs = SegmentAge.LargestTimestampMs(log, segment);
+            // A timestamp from the future would keep the segment, and all after it, on the disk although the tier has them (KAFKA-20609).
+            if (isCopied && sinceMs > nowMs)
+                sinceMs = log.Files.LastModified(segment.Log.Path).ToUnixTimeMilliseconds();
+            return nowMs - sinceMs > retentionMs;
+        }
     }
 }

@@ -72,6 +72,22 @@ public sealed class TieredLogTests
         Assert.Equal((6, 6), (log.LogStartOffset.Value, log.LocalStartOffset.Value));
     }
 
+    [Theory]
+    [InlineData(1, -1)]
+    [InlineData(-1, 0)]
+    public async Task With_copying_disabled_the_start_does_not_pass_records_that_are_only_in_the_tier(long bytes, long ms)
+    {
+        await using TestStore store = await TestStore.Open(disk, "/data", Tiered);
+        PartitionLog log = Offload(Fill(store));
+        log.Config = Tiered with { IsCopyDisabled = true, RetentionBytes = bytes, RetentionMs = ms };
+        store.Time.Advance(TimeSpan.FromMilliseconds(1));
+        Assert.Equal((0, 0), (log.DeleteOldSegments(), log.LogStartOffset.Value));
+
+        log.DeleteRecords((Offset)4);
+        log.DeleteOldSegments();
+        Assert.InRange(log.LogStartOffset.Value, 6, 7);
+    }
+
     [Fact]
     public async Task A_log_that_is_no_longer_tiered_starts_with_its_local_part()
     {

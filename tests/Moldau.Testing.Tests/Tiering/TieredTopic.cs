@@ -118,6 +118,19 @@ internal sealed class TieredTopic(SimulatedKafka kafka)
             [.. settings.Select(static each => new ConfigChange(each.Key, ConfigOperation.Set, each.Value))]
         );
 
+    public Task RemoveAsync(params string[] keys) =>
+        kafka.Client.Admin.Configs.AlterAsync(
+            new ConfigResource(ConfigResourceType.Topic, Name),
+            [.. keys.Select(static key => new ConfigChange(key, ConfigOperation.Delete, null))]
+        );
+
+    /// <summary>Writes one numbered record with a timestamp.</summary>
+    public async Task WriteAtAsync(DateTimeOffset time)
+    {
+        await using var producer = new Producer(kafka.Client);
+        await producer.ProduceAsync(new ProducerRecord(Name, Value(written++)) { Timestamp = time });
+    }
+
     /// <summary>Moves the partition, and waits until the first of the replicas leads it with all in sync.</summary>
     public async Task MoveAsync(params int[] replicas)
     {
