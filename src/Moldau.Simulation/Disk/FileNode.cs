@@ -11,6 +11,7 @@ internal sealed class FileNode : DiskNode
     private PagedBytes platter = new();
     private PagedBytes baseline = new(); // the cache when pending was last emptied
     private List<Change> pending = [];
+    private HashSet<long>? cold; // pages that were evicted and have not been touched since
 
     public long Length => cache.Length;
 
@@ -18,12 +19,58 @@ internal sealed class FileNode : DiskNode
 
     public long MissingBytes(long position, int count) => cache.MissingBytes(position, count);
 
-    public int Read(long position, Span<byte> target) => cache.Read(position, target);
+    public int Read(long position, Span<byte> target)
+    {
+        Load(position, target.Length);
+        return cache.Read(position, target);
+    }
+
+    /// <summary>Reads what the device has. Dirty pages are written back first, as before a direct read on Linux.</summary>
+    public int ReadStored(long position, Span<byte> target)
+    {
+        if (pending.Count == 0)
+            return platter.Read(position, target);
+        FileNode written = Clone();
+        written.Flush();
+        return written.platter.Read(position, target);
+    }
+
+    /// <summary>Brings the pages of a range into the cache. Returns whether any of them was not there.</summary>
+    public bool Load(long position, int count)
+    {
+        bool wasCold = false;
+        long end = Math.Min(position + count, Length);
+        for (long page = position / PagedBytes.PageBytes; cold is { Count: > 0 } && page * PagedBytes.PageBytes < end; page++)
+            wasCold |= cold.Remove(page);
+        return wasCold;
+    }
+
+    /// <summary>Writes dirty pages back, and drops all pages from the cache.</summary>
+    public void Evict()
+    {
+        Flush();
+        cache = platter.Share();
+        Settle();
+        cold = [];
+        for (long page = 0; page * PagedBytes.PageBytes < Length; page++)
+            cold.Add(page);
+    }
+
+    /// <summary>Writes dirty pages back, and then changes the platter. Pages that are in the cache keep their content.</summary>
+    public void Damage(long position, ReadOnlySpan<byte> bytes)
+    {
+        Flush();
+        platter.Write(position, bytes[..(int)Math.Clamp(platter.Length - position, 0, bytes.Length)]);
+        foreach (long page in cold ?? [])
+            cache.SharePage(platter, page);
+        Settle();
+    }
 
     public void Write(long position, ReadOnlySpan<byte> source)
     {
         if (source.IsEmpty)
             return;
+        Load(position, source.Length);
         pending.Add(new Change(position, source.ToArray()));
         cache.Write(position, source);
     }
@@ -70,6 +117,7 @@ internal sealed class FileNode : DiskNode
     {
         Persist(random);
         cache = platter.Share();
+        cold = null;
         Settle();
     }
 
@@ -80,6 +128,7 @@ internal sealed class FileNode : DiskNode
             platter = platter.Share(),
             baseline = baseline.Share(),
             pending = [.. pending],
+            cold = cold is null ? null : [.. cold],
             Modified = Modified,
         };
 

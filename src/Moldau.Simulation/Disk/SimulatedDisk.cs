@@ -41,6 +41,9 @@ public sealed class SimulatedDisk : IFileSystem
     /// <summary>Failures to come.</summary>
     public DiskFaults Faults { get; } = new();
 
+    /// <summary>Gets the ways to damage files at rest.</summary>
+    public DiskDamage Damage => new(tree, trace);
+
     /// <summary>Gets or sets the promise that the disk breaks. Copies break it too.</summary>
     public DiskLie Lie { get; set; } = DiskLie.None;
 
@@ -136,6 +139,14 @@ public sealed class SimulatedDisk : IFileSystem
         }
 
         return new SimulatedFile(this, (FileNode)found, path, mode != FileOpen.Read);
+    }
+
+    /// <summary>Opens an existing file for reads that come from the device and leave the page cache as it is.</summary>
+    public IFile OpenUncached(string path)
+    {
+        Check();
+        BeginOpening(path);
+        return new SimulatedFile(this, tree.File(path), path, writable: false) { IsUncached = true };
     }
 
     /// <inheritdoc/>

@@ -34,11 +34,21 @@ internal sealed class SimulatedFile : IFile
         }
     }
 
+    /// <summary>Gets whether reads come from the device and leave the page cache as it is.</summary>
+    public bool IsUncached { get; init; }
+
     public int Read(long position, Span<byte> target)
     {
         Check();
         disk.Begin(DiskOperationKind.Read, path, position, target.Length, default);
-        return node.Read(position, target);
+        return IsUncached ? node.ReadStored(position, target) : node.Read(position, target);
+    }
+
+    // As on Linux, the failed attempt has the system read the pages.
+    public int ReadCached(long position, Span<byte> target)
+    {
+        Check();
+        return node.Load(position, target.Length) ? -1 : Read(position, target);
     }
 
     public void Write(long position, ReadOnlySpan<byte> source)
