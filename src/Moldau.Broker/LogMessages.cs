@@ -606,6 +606,9 @@ internal static partial class LogMessages
     )]
     public static partial void ReplicasSuspended(this ILogger logger, int count);
 
+    [LoggerMessage(910, LogLevel.Warning, "{Partition} is damaged on this node, which hands the leadership to another replica")]
+    public static partial void DamagedLeaderResigns(this ILogger logger, string partition);
+
     [LoggerMessage(234, LogLevel.Information, "{Count} suspended replicas return, and follow their leaders again")]
     public static partial void ReplicasReturned(this ILogger logger, int count);
 

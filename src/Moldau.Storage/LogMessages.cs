@@ -46,7 +46,11 @@ internal static partial class LogMessages
     )]
     public static partial void Unreadable(ILogger logger, Exception cause, TopicPartition partition);
 
-    [LoggerMessage(900, LogLevel.Error, "{Partition} is corrupt in {Folder}: {Range}. These records are not served until they are repaired")]
+    [LoggerMessage(
+        900,
+        LogLevel.Error,
+        "{Partition} is corrupt in {Folder}: {Range}. These records are not served until they are repaired"
+    )]
     public static partial void SegmentDamaged(ILogger logger, TopicPartition partition, string folder, DamagedRange range);
 
     [LoggerMessage(901, LogLevel.Warning, "{Partition}: the damaged bytes of {File} could not be kept in the quarantine: {Reason}")]

@@ -260,12 +260,12 @@ public sealed class PartitionLog
     public LogReadResult Read(Offset from, int bytesMax, Offset upperBound, bool atLeastOneBatch, bool mayWait = true) =>
         GuardedReads.Read(this, from, bytesMax, upperBound, atLeastOneBatch, mayWait);
 
-    /// <summary>Has the next reads from an offset on validated, even if this run has written the batches.</summary>
-    public void Distrust(Offset from)
+    /// <summary>Has the next reads of the segments between two offsets validated, even if this run has written the batches.</summary>
+    public void Distrust(Offset from, Offset before)
     {
         LogSegment[] segments = log.Segments;
-        LogSegment segment = segments[LogState.Floor(segments, from)];
-        segment.Verified.Forget(segment.Size);
+        for (int i = LogState.Floor(segments, from); i < segments.Length && segments[i].BaseOffset < before; i++)
+            segments[i].Verified.Forget(segments[i].Size);
     }
 
     /// <summary>

@@ -36,11 +36,7 @@ internal static class NodeComposition
         PartitionsPart? partitions = replication is null
             ? null
             : Add(new PartitionsPart(node, storage, quorum, replication.Throttles.Leader, () => coordinators!));
-        if (replication is not null)
-        {
-            Add(replication);
-            Add(new SuspensionPart(node, storage, partitions!, replication));
-        }
+        SuspensionPart? suspension = replication is null ? null : Add(new SuspensionPart(node, storage, partitions!, Add(replication)));
 
         TieringPart? tiering = null;
         BackupPart? backup = null;
@@ -53,6 +49,8 @@ internal static class NodeComposition
                 backup = Add(new BackupPart(node, backupOptions, storage, partitions!, tiering));
         }
 
+        if (replication is not null)
+            Add(new RepairPart(node, storage, replication, suspension!));
         Add(new AuthorizationPart(node, quorum));
         var reporter = new NodeReporter(node.Options.NodeId, node.Events, node.Outcomes.Clients, storage.Partitions, monitoring.Metrics)
         {

@@ -48,6 +48,9 @@ internal sealed class NodeContext(
     /// <summary>Gets the places besides other replicas from which damaged records can be repaired. Parts add theirs when they start.</summary>
     public List<Repair.IRepairSource> RepairSources { get; } = [];
 
+    /// <summary>Gets the damage that the node knows of.</summary>
+    public Repair.DamageLedger Damage { get; } = new();
+
     /// <summary>Gets the network.</summary>
     public ITransport Transport => transport;
 

@@ -42,6 +42,7 @@ internal sealed class HostedPartition : IPartition
         Name = name;
         TopicId = topicId;
         Log = log;
+        Damage = new ReplicaDamage(log);
         this.self = self;
         this.replication = replication ?? ReplicationServices.None;
         state = new PartitionState(self, countsFlushedOnly, this.replication.Brokers, this.replication.LagMs);
@@ -70,6 +71,8 @@ internal sealed class HostedPartition : IPartition
     }
 
     public PartitionTraffic Traffic { get; } = new();
+
+    public ReplicaDamage Damage { get; }
 
     /// <summary>Gets whether the log is a new one, created because the directory of the replica is gone.</summary>
     public bool IsReplacement { get; init; }

@@ -37,6 +37,9 @@ internal interface IPartition
     /// <summary>Gets whether the disk has stopped answering.</summary>
     bool IsHanging { get; }
 
+    /// <summary>Gets what readers need to know about damaged records.</summary>
+    ReplicaDamage Damage { get; }
+
     /// <summary>Gets the leader and its epoch.</summary>
     (BrokerId Leader, LeaderEpoch Epoch) Leadership { get; }
 

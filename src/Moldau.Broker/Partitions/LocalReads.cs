@@ -29,7 +29,16 @@ internal static class LocalReads
     // Returns false if the read has to wait for the disk and may not.
     private static bool TryRead(PartitionLog log, in ReadRange range, bool mayBlock, out PartitionRead read)
     {
-        LogReadResult found = log.Read((Offset)range.From, range.MaxBytes, (Offset)range.End, range.AtLeastOneBatch, mayBlock);
+        long end = range.Aborted == AbortedLookup.None ? range.End : Math.Min(range.End, log.DecidedEnd((Offset)range.From));
+        if (end == range.From && end < range.End && end >= log.LocalStartOffset)
+        {
+            read = PartitionRead.Failed(ErrorCode.CorruptMessage, log.LogStartOffset);
+            return true;
+        }
+
+        if (range.IsValidated)
+            log.Distrust((Offset)range.From, (Offset)end);
+        LogReadResult found = log.Read((Offset)range.From, range.MaxBytes, (Offset)end, range.AtLeastOneBatch, mayBlock);
         // Checked after the read, which local retention may have overtaken.
         bool hasMoved = found.Error == ErrorCode.OffsetOutOfRange && log.IsOnlyInTier(range.From);
         read = hasMoved

@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Logging;
 using Moldau.Protocol;
 using Moldau.Storage;
+using Moldau.Storage.Integrity;
 
 namespace Moldau.Broker.Partitions;
 
@@ -42,6 +43,16 @@ internal sealed class LogEvents(
 
     /// <summary>Gets or sets an action that is called while writes to a log directory hang, and once after that.</summary>
     public Action<LogDirectory>? DirectoryBlocked { get; set; }
+
+    /// <summary>Gets or sets an action that is called when a log has new damage.</summary>
+    public Action? LogDamaged { get; set; }
+
+    /// <summary>Gets or sets an action that is called when a file other than a segment is damaged.</summary>
+    public Action<DamagedFile>? OtherFileDamaged { get; set; }
+
+    public void Damaged(PartitionLog log) => LogDamaged?.Invoke();
+
+    public void FileDamaged(DamagedFile file) => OtherFileDamaged?.Invoke(file);
 
     public void RoomChanged(LogDirectory directory) => DirectoryRoomChanged?.Invoke();
 

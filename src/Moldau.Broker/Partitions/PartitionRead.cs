@@ -35,7 +35,11 @@ internal readonly record struct ReadRange(
     int MaxBytes,
     bool AtLeastOneBatch = true,
     AbortedLookup Aborted = AbortedLookup.None
-);
+)
+{
+    /// <summary>Gets whether the batches are validated even if they are in the page cache, for a reader that builds on them.</summary>
+    public bool IsValidated { get; init; }
+}
 
 /// <summary>Represents the result of a read.</summary>
 /// <param name="Error">NONE, or why there are no records.</param>

@@ -10,7 +10,8 @@ namespace Moldau.Broker.Partitions;
 /// <summary>
 /// Suspends replicas while their log directory cannot store records, because its volume is full or does not answer. The controller is told
 /// that the replica is in a lost directory (KIP-858): it elects another leader and removes the replica from the ISR, so that producers can
-/// go on. The replica returns when the directory can store records again.
+/// go on. The replica returns when the directory can store records again. A damaged leader hands over in the same way, and returns as
+/// soon as another replica leads.
 /// </summary>
 /// <remarks>
 /// A replica is suspended only if enough others in the ISR can store records; otherwise it would only lose its readers. Two nodes cannot
@@ -47,7 +48,7 @@ internal sealed class ReplicaSuspension(
     private Task loop = Task.CompletedTask;
     private bool isRunning;
 
-    /// <summary>Called when a directory may have become unable to store records.</summary>
+    /// <summary>Called when a directory may have become unable to store records, or a damaged leader wants to hand over.</summary>
     public void Check()
     {
         lock (gate)
@@ -70,7 +71,12 @@ internal sealed class ReplicaSuspension(
     }
 
     private bool HasWork =>
-        store.Directories.Any(static directory => !directory.IsOffline && !directory.CanStoreRecords) || Suspended(metadata.Image).Any();
+        store.Directories.Any(static directory => !directory.IsOffline && !directory.CanStoreRecords)
+        || Suspended(metadata.Image).Any()
+        || Hosted(metadata.Image).Any(replica => HandsOver(replica.Partition, replica.Registration));
+
+    private bool HandsOver(HostedPartition partition, PartitionRegistration registration) =>
+        partition.Damage.WantsOtherLeader && registration.Leader == nodeId;
 
     private async Task RunAsync()
     {
@@ -137,7 +143,7 @@ internal sealed class ReplicaSuspension(
         [
             .. Hosted(image)
                 .Where(replica =>
-                    !replica.Partition.Log.CanStoreRecords
+                    (!replica.Partition.Log.CanStoreRecords || HandsOver(replica.Partition, replica.Registration))
                     && replica.Registration.HasLeader
                     && replica.Registration.Isr.Contains(nodeId)
                     && replica.Registration.Isr.Length > 1
@@ -151,9 +157,10 @@ internal sealed class ReplicaSuspension(
         {
             int others = registration.Isr.Count(broker => room.TryGetValue(broker, out var found) && found.Contains(partition.Name));
             // The answers took a while.
-            if (others < Math.Clamp(partition.MinInSyncReplicas, 1, registration.Replicas.Length) || partition.Log.CanStoreRecords)
-                continue;
-            count += Report(partition, registration, Uuid.LostDirectory);
+            if (others > 0 && HandsOver(partition, registration) && Report(partition, registration, Uuid.LostDirectory) > 0)
+                logger.DamagedLeaderResigns(partition.Name.ToString());
+            if (others >= Math.Clamp(partition.MinInSyncReplicas, 1, registration.Replicas.Length) && !partition.Log.CanStoreRecords)
+                count += Report(partition, registration, Uuid.LostDirectory);
         }
 
         if (count > 0)

@@ -31,6 +31,9 @@ internal readonly record struct ReplicaRecords(ErrorCode Error, long LogStart = 
     /// <summary>Gets where the replica ends the reader's epoch or an earlier one, if it does not continue the reader's log.</summary>
     public EpochStart? Divergence { get; init; }
 
+    /// <summary>Gets the offset after the damaged range that has caused CORRUPT_MESSAGE; -1 if it is not known.</summary>
+    public long DamageEnd { get; init; } = -1;
+
     /// <summary>Gets the epoch in which the replica leads; null if it does not lead, or is on an Apache Kafka broker.</summary>
     public LeaderEpoch? LeadsIn { get; init; }
 }
@@ -96,10 +99,18 @@ internal sealed class StoredReplicas(LogStore store, IPartitionTable hosted, Met
 
     private ReplicaRecords Read(PartitionLog log, in ReplicaRange range, bool atLeastOneBatch)
     {
-        PartitionRead read = LocalReads.ReadBlocking(log, new ReadRange(range.From, log.LogEndOffset, range.MaxBytes, atLeastOneBatch));
+        PartitionRead read = LocalReads.ReadBlocking(
+            log,
+            new ReadRange(range.From, log.LogEndOffset, range.MaxBytes, atLeastOneBatch) { IsValidated = true }
+        );
         try
         {
-            return Result(log, read.Error) with { Records = read.Records.ToMemory() };
+            long from = range.From;
+            return Result(log, read.Error) with
+            {
+                Records = read.Records.ToMemory(),
+                DamageEnd = read.Error == ErrorCode.CorruptMessage ? log.Damage.FirstOrDefault(each => each.To > from)?.To ?? -1 : -1,
+            };
         }
         catch (IOException)
         {

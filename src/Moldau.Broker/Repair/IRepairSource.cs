@@ -24,6 +24,18 @@ internal readonly record struct RepairRead(RepairOutcome Outcome, ReadOnlyMemory
     /// <summary>Gets the log start offset of another replica; -1 if the source is none, or has not told it.</summary>
     public long LogStart { get; init; } = -1;
 
+    /// <summary>Gets the offset below which the batches are known to be committed.</summary>
+    public long CommittedEnd { get; init; } = long.MaxValue;
+
+    /// <summary>Gets the next offset that a source may have if it lacks this one; -1 if it does not know.</summary>
+    public long ResumesAt { get; init; } = -1;
+
+    /// <summary>Gets whether the source is a replica whose log ends at the offset.</summary>
+    public bool IsAtEnd { get; init; }
+
+    /// <summary>Gets whether the source is a replica in the ISR.</summary>
+    public bool IsInSync { get; init; }
+
     public static RepairRead Of(ReadOnlyMemory<byte> batches) => new(RepairOutcome.Read, batches, "");
 
     public static RepairRead Absent(string reason) => new(RepairOutcome.Absent, default, reason);

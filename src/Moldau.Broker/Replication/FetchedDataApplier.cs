@@ -59,7 +59,7 @@ internal sealed class FetchedDataApplier(IScheduler scheduler, ILogger logger)
             ErrorCode error =
                 data.DivergingEpoch.EndOffset >= 0
                     ? await TruncateAsync(followed, data)
-                    : await AppendAsync(followed, data, data.Records.Memory);
+                    : await AppendAsync(followed, data, Plausible(followed, data.Records.Memory));
             // A fenced epoch is no failure: the metadata publisher is about to remove the partition.
             return error is ErrorCode.None or ErrorCode.FencedLeaderEpoch ? FetchOutcome.Continue : FetchOutcome.Failed;
         }
@@ -124,6 +124,18 @@ internal sealed class FetchedDataApplier(IScheduler scheduler, ILogger logger)
             or ErrorCode.UnknownTopicOrPartition => FetchOutcome.RetrySoon,
             _ => FetchOutcome.BackOff,
         };
+
+    // A leader validates the batches that a follower fetches again. If the same ones come a second time, they are what its log has.
+    private static ReadOnlyMemory<byte> Plausible(FollowedPartition followed, ReadOnlyMemory<byte> records)
+    {
+        PartitionLog log = followed.Partition.Log;
+        if (records.IsEmpty || followed.DoubtedOffset == log.LogEndOffset)
+            return records;
+        int bytes = FetchedRecords.PlausibleBytes(records, log.LogEndOffset, log.LatestEpoch);
+        if (bytes == 0)
+            followed.DoubtedOffset = log.LogEndOffset;
+        return records[..bytes];
+    }
 
     private async ValueTask<ErrorCode> AppendAsync(
         FollowedPartition followed,

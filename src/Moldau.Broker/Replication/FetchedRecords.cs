@@ -77,4 +77,26 @@ internal static class FetchedRecords
     }
 
     private static Offset Min(Offset one, Offset other) => one < other ? one : other;
+
+    /// <summary>
+    /// Returns the size of the batches whose offsets and epochs can be believed, which their checksums do not cover. A gap is confirmed by
+    /// the batch after the one that follows it. An epoch that falls casts doubt on all batches.
+    /// </summary>
+    public static int PlausibleBytes(ReadOnlyMemory<byte> records, Offset logEnd, LeaderEpoch latestEpoch)
+    {
+        (long next, int plausible) = (logEnd, records.Length);
+        var batches = new RecordBatchEnumerator(records.Span);
+        while (batches.MoveNext())
+        {
+            RecordBatchHeader batch = batches.Current;
+            if (batch.IsLegacy)
+                return records.Length;
+            if (batch.LeaderEpoch < latestEpoch)
+                return 0;
+            plausible = batch.BaseOffset > next ? batches.Position : records.Length;
+            (next, latestEpoch) = (batch.LastOffset + 1, batch.LeaderEpoch);
+        }
+
+        return plausible;
+    }
 }

@@ -87,6 +87,7 @@ internal sealed class ReplicaReader(LeaderConnection connection)
         new((ErrorCode)partition.ErrorCode, partition.LogStartOffset, partition.HighWatermark)
         {
             Records = partition.Records.Memory,
+            DamageEnd = partition.ErrorCode == (short)ErrorCode.CorruptMessage ? partition.LastStableOffset : -1,
             Divergence = partition.DivergingEpoch is { EndOffset: >= 0 } end ? new EpochStart((LeaderEpoch)end.Epoch, end.EndOffset) : null,
             LeadsIn = partition.CurrentLeader.LeaderId == Broker ? (LeaderEpoch)partition.CurrentLeader.LeaderEpoch : null,
         };

@@ -44,7 +44,7 @@ internal sealed class ShareLogReader(IPartition partition, ShareSettings group)
         }
 
         if (read.Error != ErrorCode.None)
-            return ShareRead.Failed(ErrorOf(read.Error));
+            return ShareRead.Failed(read.Error == ErrorCode.CorruptMessage ? partition.Damage.ErrorAt(window.First) : ErrorOf(read.Error));
         ShareRead result = ShareRead.Nothing;
         try
         {

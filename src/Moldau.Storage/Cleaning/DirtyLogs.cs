@@ -16,7 +16,8 @@ internal sealed class DirtyLogs(LogStore store)
     /// <summary>
     /// Gets the logs that were found damaged. Takes no lock: metrics read it, and <see cref="Take"/> may wait for a disk.
     /// </summary>
-    public IEnumerable<PartitionLog> Uncleanable => uncleanable
+    public IEnumerable<PartitionLog> Uncleanable =>
+        uncleanable
             .Keys.Where(static log => !log.State.Closed)
             .Union(store.LogsWhere(static log => log.Config.Compact && log.State.Damage.Exists));
 

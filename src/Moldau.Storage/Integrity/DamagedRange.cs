@@ -53,6 +53,5 @@ public sealed record DamagedRange(long From, long To, DamageKind Kind, long Segm
     /// <summary>Returns whether any of the offsets from <paramref name="from"/> to before <paramref name="to"/> is in the range.</summary>
     public bool Overlaps(long from, long to) => from < To && From < to;
 
-    public override string ToString() =>
-        $"{FileName}, byte {Position}{(To > From ? $", offsets {From} to {To - 1}" : "")}: {Problem}";
+    public override string ToString() => $"{FileName}, byte {Position}{(To > From ? $", offsets {From} to {To - 1}" : "")}: {Problem}";
 }

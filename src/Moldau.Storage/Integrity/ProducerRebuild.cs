@@ -50,16 +50,16 @@ internal static class ProducerRebuild
             List<AbortedTransaction> aborted = [];
             isWhole &= ProducerReplay.Replay(log, producers, segment, log.NextOffsetOf(segment), aborted);
             lock (log.FlushGate)
-            lock (log.Gate)
-            {
-                long next = log.NextOffsetOf(segment);
-                if (!isWhole || !ProducerReplay.Replay(log, producers, segment, next, aborted))
-                    return;
-                producers.EndOffset = next;
-                Save(log, segment, producers, aborted);
-                if (segment == log.Active)
-                    break;
-            }
+                lock (log.Gate)
+                {
+                    long next = log.NextOffsetOf(segment);
+                    if (!isWhole || !ProducerReplay.Replay(log, producers, segment, next, aborted))
+                        return;
+                    producers.EndOffset = next;
+                    Save(log, segment, producers, aborted);
+                    if (segment == log.Active)
+                        break;
+                }
         }
 
         LogFlush.Run(log, FlushScope.All);

@@ -54,7 +54,8 @@ internal sealed class SegmentInspection : IDisposable
     public SegmentValidator Current => validator;
 
     /// <summary>Gets whether the segment is still in the log, with the content that it had. Final only with the lock held.</summary>
-    public bool IsCurrent => !log.Closed && log.Truncations == truncations && segment.Repairs == repairs && Array.IndexOf(log.Segments, segment) >= 0;
+    public bool IsCurrent =>
+        !log.Closed && log.Truncations == truncations && segment.Repairs == repairs && Array.IndexOf(log.Segments, segment) >= 0;
 
     /// <summary>Gets whether the inspection has found damage that was not known. Valid after the last step.</summary>
     public bool HasNews { get; private set; }

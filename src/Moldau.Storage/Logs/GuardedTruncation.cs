@@ -42,7 +42,7 @@ internal static class GuardedTruncation
             log.Locked(static _ => true, beforehand: () => state.Directory.Journal.Leave(state));
             // Unknown damage would fail the truncation and take the directory offline, or move the cut.
             log.Locked(static _ => true, beforehand: () => LogReader.Prepare(state, offset));
-            
+
             bool isRecoveryPointAbove = log.Locked(_ => leaderEpoch >= state.Fence && LogTruncation.LowerFlushed(state, offset));
             if (isRecoveryPointAbove)
                 log.Locked(static _ => true, beforehand: state.Directory.WriteRecoveryPoints);

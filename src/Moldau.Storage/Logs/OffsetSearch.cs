@@ -21,7 +21,10 @@ internal static class OffsetSearch
             // The record may be among damaged ones, unless a complete time index rules that out.
             foreach (DamagedRange range in segment.Damage)
             {
-                long from = !segment.HasFullIndexes || segment.Size == 0 ? start : mayHaveIt ? segment.Times.Lookup(targetMs).Offset : long.MaxValue;
+                long from =
+                    !segment.HasFullIndexes || segment.Size == 0 ? start
+                    : mayHaveIt ? segment.Times.Lookup(targetMs).Offset
+                    : long.MaxValue;
                 if (range.Overlaps(Math.Max(start, from), found?.Offset ?? long.MaxValue))
                     throw new DamagedRangeException(range);
             }

@@ -238,10 +238,7 @@ internal sealed class LogCopy
         {
             return read();
         }
-        catch (IOException broken)
-            when (!Cleaning.LogCleaner.IsDamage(broken)
-                && !log.Directory.StaysOnlineAfter(broken)
-            )
+        catch (IOException broken) when (!Cleaning.LogCleaner.IsDamage(broken) && !log.Directory.StaysOnlineAfter(broken))
         {
             throw log.State.Closed ? new LogUnavailableException(log.Partition, broken) : new SourceFailedException(broken);
         }

@@ -90,7 +90,13 @@ public sealed class LogMove
                 return bytes;
             }
             catch (IOException damaged)
-                when (damaged is DamagedRangeException or RecordFormatException or IndexException or EndOfStreamException or FolderTakenException)
+                when (damaged
+                        is DamagedRangeException
+                            or RecordFormatException
+                            or IndexException
+                            or EndOfStreamException
+                            or FolderTakenException
+                )
             {
                 // A truncation has removed what was read. The next step starts over.
                 if (copy.IsOutdated)

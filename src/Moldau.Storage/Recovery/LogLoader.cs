@@ -14,13 +14,7 @@ namespace Moldau.Storage.Recovery;
 /// <param name="LogStartOffset">The log start, if it differs from the first segment's base offset.</param>
 /// <param name="HighWatermark">The high watermark at the last checkpoint.</param>
 /// <param name="CleanedTo">The offset up to which the log is clean; -1 if it was never cleaned.</param>
-internal readonly record struct LogCheckpoints(
-    bool Clean,
-    long RecoveryPoint,
-    long LogStartOffset,
-    long HighWatermark,
-    long CleanedTo = -1
-)
+internal readonly record struct LogCheckpoints(bool Clean, long RecoveryPoint, long LogStartOffset, long HighWatermark, long CleanedTo = -1)
 {
     /// <summary>
     /// Gets the offset below which everything is known to have been flushed: by the recovery point, the high watermark of a durable run, or

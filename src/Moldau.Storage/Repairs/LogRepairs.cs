@@ -38,4 +38,21 @@ public static class LogRepairs
             return state.Touched = true;
         });
     }
+
+    /// <summary>Returns the base offsets of the segments that have offsets below one.</summary>
+    public static long[] SegmentsBelow(this PartitionLog log, long end) =>
+        [.. log.State.Segments.Select(static segment => segment.BaseOffset).Where(first => first < end)];
+
+    /// <summary>
+    /// Has the cleaner compact the whole log again, after segments were taken from a replica that may have compacted less. It would remove
+    /// their tombstones otherwise, and keep the values before them.
+    /// </summary>
+    public static void ForgetCleaning(this PartitionLog log)
+    {
+        LogState state = log.State;
+        if (!state.Config.Compact || state.CleanedTo <= 0)
+            return;
+        state.CleanedTo = 0;
+        log.Locked(static _ => true, beforehand: state.Directory.WriteCleanedOffsets);
+    }
 }

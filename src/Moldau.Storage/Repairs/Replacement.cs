@@ -34,11 +34,15 @@ internal sealed class Replacement(LogState log, LogSegment segment, DamagedRange
     public long Bytes { get; private set; }
 
     /// <summary>Gets whether the segment would have less damage with the batches.</summary>
-    public bool HasProgress => isWhole ? Parts[0] is { IsComplete: true, Skipped.Count: 0 } : Array.Exists(Parts, static part => part.HasProgress);
+    public bool HasProgress =>
+        isWhole ? Parts[0] is { IsComplete: true, Skipped.Count: 0 } : Array.Exists(Parts, static part => part.HasProgress);
 
     /// <summary>Gets whether the batches are the very bytes that were damaged, so that positions and indexes stay as they are.</summary>
     public bool FitsInPlace =>
-        !isWhole && segment.HasFullIndexes && Bytes <= InPlaceBytesMax && Array.TrueForAll(Parts, static part => !part.HasProgress || part.Fits);
+        !isWhole
+        && segment.HasFullIndexes
+        && Bytes <= InPlaceBytesMax
+        && Array.TrueForAll(Parts, static part => !part.HasProgress || part.Fits);
 
     /// <summary>Gets whether the segment is in the log with the damage that it had. Called with <see cref="LogState.SwapGate"/> held.</summary>
     public bool IsCurrent =>

@@ -39,7 +39,9 @@ internal sealed class SalvagedBatches(LogState log, LogSegment segment, DamagedR
 
     /// <summary>Returns whether the range is a batch with a wrong epoch and a given checksum.</summary>
     public bool HasChecksum(uint crc) =>
-        range.Kind == DamageKind.Epoch && Read(range.Position, RecordBatchLayout.HeaderBytes) is { } head && new RecordBatchHeader(head).Crc == crc;
+        range.Kind == DamageKind.Epoch
+        && Read(range.Position, RecordBatchLayout.HeaderBytes) is { } head
+        && new RecordBatchHeader(head).Crc == crc;
 
     private byte[]? Mend()
     {

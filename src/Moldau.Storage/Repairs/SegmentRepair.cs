@@ -187,7 +187,10 @@ public sealed class SegmentRepair : IDisposable
         {
             long from = part.NextOffset,
                 nextEpoch = log.Epochs.Entries.Select(static entry => entry.StartOffset).FirstOrDefault(start => start > from, to);
-            replacement.Write(part, GapBatch.Create(from, Math.Min(Math.Min(to, nextEpoch), from + int.MaxValue), log.Epochs.EpochAt(from)));
+            replacement.Write(
+                part,
+                GapBatch.Create(from, Math.Min(Math.Min(to, nextEpoch), from + int.MaxValue), log.Epochs.EpochAt(from))
+            );
         }
 
         return true;

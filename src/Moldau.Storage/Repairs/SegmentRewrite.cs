@@ -48,7 +48,7 @@ internal sealed class SegmentRewrite
         try
         {
             if (!new SegmentRewrite(replacement, target).Fill())
-                {
+            {
                 SegmentInspection.Run(log, old);
                 return false;
             }

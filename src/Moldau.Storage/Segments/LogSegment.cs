@@ -283,7 +283,11 @@ internal sealed class LogSegment
         [
             .. from range in Damage
             where range.From < offset
-            select range with { To = Math.Min(range.To, offset), EndPosition = Math.Min(range.EndPosition, cut) },
+            select range with
+            {
+                To = Math.Min(range.To, offset),
+                EndPosition = Math.Min(range.EndPosition, cut),
+            },
         ];
         Verified.Restart(cut);
         Offsets.TruncateTo(offset);

@@ -264,18 +264,17 @@ public sealed class RegularExpressionTests
                         (2, Gen.Select(inner, OneOf("*", "+", "?", "{2}", "{1,3}", "{2,}", "*?"), (item, times) => $"(?:{item}){times}"))
                     )
         );
-        Gen.Select(pattern, OneOf("a", "b", "c", "A", "1", "-").Array[0, 8].Select(string.Concat).Array[8])
-            .Sample(
-                (text, inputs) =>
-                {
-                    var expected = new Regex($@"\A(?:{text})\z", RegexOptions.NonBacktracking | RegexOptions.CultureInvariant);
-                    RegularExpression actual = RegularExpression.Parse(text, out _)!;
-                    foreach (string input in inputs)
-                        Assert.True(expected.IsMatch(input) == actual.IsMatch(input), $"{text} on {input}");
-                },
-                iter: 500,
-                seed: "0000KOIPi5b3"
-            );
+        Gen<string> input = OneOf("a", "b", "c", "A", "1", "-").Array[0, 8].Select(string.Concat);
+        // Sample would take only its first case from the seed.
+        PCG random = PCG.Parse("0000KOIPi5b3");
+        for (int i = 0; i < 500; i++)
+        {
+            string text = pattern.Generate(random, null, out _);
+            var expected = new Regex($@"\A(?:{text})\z", RegexOptions.NonBacktracking | RegexOptions.CultureInvariant);
+            RegularExpression actual = RegularExpression.Parse(text, out _)!;
+            foreach (string each in input.Array[8].Generate(random, null, out _))
+                Assert.True(expected.IsMatch(each) == actual.IsMatch(each), $"{text} on {each}");
+        }
     }
 
     private static Gen<string> OneOf(params string[] texts) => Gen.Int[0, texts.Length - 1].Select(index => texts[index]);

@@ -51,7 +51,7 @@ public sealed class DamagedFileTests
     }
 
     [Fact]
-    public async Task A_log_is_truncated_at_the_first_damaged_batch_above_the_recovery_point()
+    public async Task A_log_is_truncated_at_the_first_torn_batch_above_the_recovery_point()
     {
         for (int offset = 0; offset < 40; offset += 3)
         {
@@ -59,7 +59,7 @@ public sealed class DamagedFileTests
             disk.DeleteFile("/data/" + OffsetCheckpointFile.RecoveryPoint);
             (string path, int position) = await PlaceOf(disk.Clone(9), offset);
             using (IFile file = disk.Open(path, FileOpen.ReadWrite))
-                file.Write(position + 65, [0xff]);
+                file.Write(position, new byte[512 - (position % 512)]);
             await using TestStore store = await TestStore.Open(disk, "/data", Small);
             Assert.Equal(offset, store["t", 0].LogEndOffset.Value);
             LogAudit.AssertConsistent(store["t", 0], wholeFromStart: true);
@@ -101,8 +101,8 @@ public sealed class DamagedFileTests
         }
 
         await using TestStore again = await TestStore.Open(disk, "/data");
-        Assert.Equal(isDamaged ? 3 : sizes.Length, again["t", 0].LogEndOffset.Value);
-        LogAudit.AssertConsistent(again["t", 0], wholeFromStart: true);
+        Assert.Equal(sizes.Length, again["t", 0].LogEndOffset.Value);
+        Assert.Equal(isDamaged ? [(3, 4)] : [], again["t", 0].Damage.Select(static range => ((int)range.From, (int)range.To)));
     }
 
     [Fact]
@@ -138,7 +138,7 @@ public sealed class DamagedFileTests
         int reads = 0;
         disk.BeforeOperation += operation => reads += operation.Kind == DiskOperationKind.Read ? 1 : 0;
         Assert.Equal(ErrorCode.CorruptMessage, log.Read((Offset)3, 100, log.LogEndOffset, true).Error);
-        Assert.InRange(reads, 1, 10);
+        Assert.Equal(0, reads);
         LogReadResult behind = log.Read((Offset)200, 100, log.LogEndOffset, true);
         Assert.Equal(ErrorCode.None, behind.Error);
         Assert.NotEmpty(LogReading.Bytes(behind));

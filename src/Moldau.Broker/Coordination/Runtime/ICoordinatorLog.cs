@@ -55,7 +55,7 @@ internal interface ICoordinatorLog
 internal readonly record struct CoordinatorAppend(ErrorCode Error, long BaseOffset);
 
 /// <summary>Represents the outcome of a read.</summary>
-/// <param name="Error">NONE, CORRUPT_MESSAGE, or an error after which the read can be repeated: KAFKA_STORAGE_ERROR, OFFSET_OUT_OF_RANGE,
+/// <param name="Error">NONE, or an error after which the read can be repeated: CORRUPT_MESSAGE, KAFKA_STORAGE_ERROR, OFFSET_OUT_OF_RANGE,
 /// NOT_LEADER_OR_FOLLOWER.</param>
 /// <param name="Batches">The batches.</param>
 /// <param name="StartOffset">The start offset of the log, which may be after the offset that was requested.</param>

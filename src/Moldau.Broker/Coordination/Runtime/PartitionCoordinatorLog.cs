@@ -77,7 +77,7 @@ internal sealed class PartitionCoordinatorLog(IPartition partition, int firstEpo
 
     private CoordinatorRead Copy(long start, int bytesMax)
     {
-        PartitionRead read = partition.ReadBlocking(new ReadRange(start, partition.LogEndOffset, bytesMax));
+        PartitionRead read = partition.ReadBlocking(new ReadRange(start, partition.LogEndOffset, bytesMax) { IsValidated = true });
         try
         {
             return new CoordinatorRead(read.Error, read.Error == ErrorCode.None ? read.Records.ToMemory() : default, read.LogStart);

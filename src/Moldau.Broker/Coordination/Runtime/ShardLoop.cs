@@ -11,7 +11,7 @@ namespace Moldau.Broker.Coordination.Runtime;
 /// node leads the partition; the next leadership has a new loop and shard.
 /// </summary>
 /// <remarks>
-/// Failures: a log that cannot be read is read again after a pause until the leadership ends; a corrupt one leaves the shard out of service
+/// Failures: a log that cannot be read is read again after a pause until the leadership ends; an invalid record leaves the shard out of service
 /// (NOT_COORDINATOR) until the next leader epoch. The shard answers requests whose records cannot be appended or committed. An operation
 /// that throws is answered with UNKNOWN_SERVER_ERROR; only a violated invariant ends the node.
 /// </remarks>
@@ -220,12 +220,10 @@ internal sealed class ShardLoop<TShard> : IShardContext, IShardServices
         ShardState loaded = ShardState.Ended;
         try
         {
-            ErrorCode error = await ReadAsync(loader);
+            await ReadAsync(loader);
             if (loader.UnknownRecords > 0)
                 services.Logger.UnknownCoordinatorRecords(Name, loader.UnknownRecords);
-            if (error != ErrorCode.None)
-                services.Logger.CoordinatorNotLoaded(Name, error.KafkaName());
-            else if (!IsOver)
+            if (!IsOver)
             {
                 writer = new ShardWriter(shard, Leadership.Log, services.Options, loader.End, Report);
                 CarryOut(shard.OnLoaded(NowMs));
@@ -244,21 +242,19 @@ internal sealed class ShardLoop<TShard> : IShardContext, IShardServices
         loop.Start();
     }
 
-    // Every error but corruption may be temporary: a lack of descriptors or memory, a log that is being moved, a start offset that has just
-    // risen. If the log directory has failed or another node leads, this loop is stopped.
-    private async Task<ErrorCode> ReadAsync(ShardLoader loader)
+    // Every error may be temporary: a lack of descriptors or memory, a log that is being moved, a start offset that has just risen, damage
+    // that is repaired or accepted. If the log directory has failed or another node leads, this loop is stopped.
+    private async Task ReadAsync(ShardLoader loader)
     {
         for (bool isFirst = true; ; isFirst = false)
         {
             ErrorCode error = await loader.LoadAsync(services.Scheduler, ended.Token);
-            if (error is ErrorCode.None or ErrorCode.CorruptMessage)
-                return error;
-            if (IsOver)
-                return ErrorCode.None;
+            if (error == ErrorCode.None || IsOver)
+                return;
             if (isFirst)
                 services.Logger.CoordinatorNotLoaded(Name, error.KafkaName());
             if (!await services.Scheduler.PauseAsync(CoordinatorLoadRetry, ended.Token))
-                return ErrorCode.None;
+                return;
         }
     }
 

@@ -87,6 +87,8 @@ internal sealed class FetchReader(PartitionFinder partitions, ReplicationThrottl
 
         if (target.LastFetchedEpoch >= 0 && HasDiverged(target, partition, readableEnd))
             return ValueTask.CompletedTask;
+        if (origin is { IsFollower: true, IsRepeated: false })
+            partition.Damage.Fetching(origin.ReplicaId, target.FetchOffset);
         int bytes = Math.Min(maxBytes, target.MaxBytes);
         AbortedLookup aborted = AbortedLookupOf(origin.Isolation);
         var range = new ReadRange(target.FetchOffset, readableEnd, Math.Max(0, bytes), atLeastOneBatch && bytes >= 0, aborted);
@@ -164,6 +166,8 @@ internal sealed class FetchReader(PartitionFinder partitions, ReplicationThrottl
             RecordProgress(target, partition, origin, begun.Epoch, begun.End);
         if (target.Result.Records.Length > 0 && MustWait(partition, origin.ReplicaId))
             Withhold(target);
+        if (target.Result.Records.Length > 0)
+            partition.Damage.Sent(origin.ReplicaId, target.FetchOffset);
     }
 
     private ErrorCode ErrorOf(FetchTarget target, in FetchOrigin origin, in BegunRead begun, ErrorCode error) =>
@@ -179,6 +183,7 @@ internal sealed class FetchReader(PartitionFinder partitions, ReplicationThrottl
             ErrorCode.OffsetOutOfRange
                 when !origin.IsFollower && target.FetchOffset > begun.Partition.LogEndOffset && session?.MayHaveEnded == true =>
                 ErrorCode.NotLeaderOrFollower,
+            ErrorCode.CorruptMessage => begun.Partition.Damage.ErrorAt(target.FetchOffset),
             _ => error,
         };
 

@@ -28,6 +28,9 @@ internal sealed class StoragePart(NodeContext node, IProgress<RecoveryProgress>?
     /// <summary>Raised when writes to a log directory hang, and when they no longer do.</summary>
     public event Action<LogDirectory>? DirectoryBlocked;
 
+    /// <summary>Raised when a log has new damage, with the lock of the log held.</summary>
+    public event Action? LogDamaged;
+
     /// <summary>Gets the identity of the node.</summary>
     public NodeIdentity Identity { get; private set; } = null!;
 
@@ -58,6 +61,8 @@ internal sealed class StoragePart(NodeContext node, IProgress<RecoveryProgress>?
             PartitionFlushed = log => PartitionFlushed?.Invoke(log),
             DirectoryRoomChanged = () => DirectoryRoomChanged?.Invoke(),
             DirectoryBlocked = Blocked,
+            LogDamaged = () => LogDamaged?.Invoke(),
+            OtherFileDamaged = node.Damage.Report,
         };
         Cordon(node.Options);
         node.DynamicConfig.WhenChanged(Apply);

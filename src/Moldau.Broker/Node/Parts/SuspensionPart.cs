@@ -3,7 +3,7 @@ using Moldau.Broker.Replication;
 
 namespace Moldau.Broker.Node.Parts;
 
-/// <summary>Suspends the replicas in log directories that cannot store records.</summary>
+/// <summary>Suspends the replicas in log directories that cannot store records, and damaged leaders.</summary>
 internal sealed class SuspensionPart(NodeContext node, StoragePart storage, PartitionsPart partitions, ReplicationPart replication)
     : NodePart
 {
@@ -26,8 +26,11 @@ internal sealed class SuspensionPart(NodeContext node, StoragePart storage, Part
         return Task.CompletedTask;
     }
 
+    /// <inheritdoc cref="ReplicaSuspension.Check"/>
+    public void Check() => suspension!.Check();
+
     // The volume may have been full before.
-    public override void AllStarted() => suspension!.Check();
+    public override void AllStarted() => Check();
 
     public override async Task StopAsync(bool clean)
     {

@@ -1,0 +1,74 @@
+using Moldau.Protocol;
+using Moldau.Storage;
+using Moldau.Storage.Integrity;
+
+namespace Moldau.Broker.Partitions;
+
+/// <summary>Contains what requests and the suspension of replicas need to know about damage in a replica. Thread-safe.</summary>
+internal sealed class ReplicaDamage(PartitionLog log)
+{
+    private volatile DamagedRange[] lost = [];
+    private volatile SentRecords[] sent = [];
+    private volatile bool wantsOtherLeader;
+
+    /// <summary>Gets or sets the ranges of which no copy is left.</summary>
+    public DamagedRange[] Lost
+    {
+        get => lost;
+        set => lost = value;
+    }
+
+    /// <summary>Gets or sets whether this node should hand the leadership to a replica that has an intact copy.</summary>
+    public bool WantsOtherLeader
+    {
+        get => wantsOtherLeader;
+        set => wantsOtherLeader = value;
+    }
+
+    /// <summary>
+    /// Returns the error for a client whose read from an offset has met damage. Clients try again after KAFKA_STORAGE_ERROR, and pass
+    /// CORRUPT_MESSAGE on to the application.
+    /// </summary>
+    public ErrorCode ErrorAt(long offset)
+    {
+        // A read_committed reader may be held before the damage, by a transaction whose marker is in it.
+        DamagedRange? next = log.Damage.FirstOrDefault(range => range.To > offset);
+        return next is not null && Array.Exists(lost, range => range.Overlaps(next.From, next.To))
+            ? ErrorCode.CorruptMessage
+            : ErrorCode.KafkaStorageError;
+    }
+
+    /// <summary>Called when a follower is sent records from an offset on.</summary>
+    public void Sent(int follower, long offset)
+    {
+        // Of two followers that are added at once, one may have to be added again by its next fetch.
+        if (Find(follower) is not { } known)
+            sent = [.. sent, known = new SentRecords(follower)];
+        Volatile.Write(ref known.Offset, offset);
+    }
+
+    /// <summary>Called before a follower's fetch is read. If it asks again for what it was sent, it may have refused a batch.</summary>
+    public void Fetching(int follower, long offset)
+    {
+        if (Find(follower) is { } known && Volatile.Read(ref known.Offset) == offset)
+            log.Distrust((Offset)offset, (Offset)(offset + 1));
+    }
+
+    private SentRecords? Find(int follower)
+    {
+        foreach (SentRecords each in sent)
+        {
+            if (each.Follower == follower)
+                return each;
+        }
+
+        return null;
+    }
+
+    private sealed class SentRecords(int follower)
+    {
+        public long Offset = -1;
+
+        public int Follower => follower;
+    }
+}

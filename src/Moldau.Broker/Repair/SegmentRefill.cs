@@ -1,0 +1,167 @@
+using Moldau.Broker.Partitions;
+using Moldau.Protocol;
+using Moldau.Protocol.Batches;
+using Moldau.Protocol.Transport;
+using Moldau.Storage;
+using Moldau.Storage.Integrity;
+using Moldau.Storage.Repairs;
+
+namespace Moldau.Broker.Repair;
+
+/// <summary>Represents offsets of which no source has given a copy.</summary>
+/// <param name="From">The first offset.</param>
+/// <param name="To">The offset after the last one.</param>
+/// <param name="IsCertain">Whether all sources have answered.</param>
+/// <param name="Reason">What each source has said.</param>
+internal sealed record MissingRecords(long From, long To, bool IsCertain, string Reason);
+
+/// <summary>Represents the operator's consent to give up the records of which there is no copy between two offsets.</summary>
+/// <param name="From">The first offset.</param>
+/// <param name="To">The offset after the last one.</param>
+/// <param name="IsForced">Whether that also holds while a source does not answer.</param>
+internal sealed record AcceptedGap(long From, long To, bool IsForced);
+
+/// <summary>
+/// Fills a <see cref="SegmentRepair"/> once, batch by batch: from the source that gave the last one, from any other, or from the damaged
+/// bytes. What none of them has stays damaged, and the refill goes on at the next batch that one has.
+/// </summary>
+internal sealed class SegmentRefill(HostedPartition partition, IEnumerable<IRepairSource> candidates, IScheduler scheduler)
+{
+    private const int ReadBytes = 2 * 1024 * 1024;
+
+    private readonly List<IRepairSource> sources = [.. candidates];
+
+    /// <summary>Gets the gap that may be given up; null if none may.</summary>
+    public AcceptedGap? Accepted { get; init; }
+
+    /// <summary>Gets the action that is called with each answer of a source, and the offset that it was asked for.</summary>
+    public Action<long, RepairRead>? Answered { get; init; }
+
+    /// <summary>Gets the sources that have given batches, the last one first.</summary>
+    public List<IRepairSource> Used { get; } = [];
+
+    /// <summary>Gets what stays damaged.</summary>
+    public List<MissingRecords> Missing { get; } = [];
+
+    /// <summary>Gets whether records were given up.</summary>
+    public bool HasGivenUp { get; private set; }
+
+    /// <summary>Gets the highest log start that a replica has told for the first missing offset; -1 if there is none.</summary>
+    public long OtherLogStart { get; private set; } = -1;
+
+    private PartitionLog Log => partition.Log;
+
+    /// <summary>Collects all batches that can be had.</summary>
+    /// <exception cref="LogUnavailableException">The log is closed, or the batches cannot be written.</exception>
+    public async Task FillAsync(SegmentRepair repair, CancellationToken cancellation)
+    {
+        while (repair is { Range: { } range, IsFull: false })
+        {
+            long offset = repair.NextOffset;
+            if (await TakeAsync(repair, cancellation) is { } refusals && !await OnDiskAsync(repair.Salvage))
+                await PassAsync(repair, range, offset, refusals, cancellation);
+        }
+    }
+
+    /// <summary>Collects batches from the sources alone, up to the first that they lack. Returns null if they lack none.</summary>
+    /// <exception cref="LogUnavailableException">The log is closed, or the batches cannot be written.</exception>
+    public async Task<RepairOutcome?> CopyAsync(SegmentRepair repair, CancellationToken cancellation)
+    {
+        while (repair is { Range: not null, IsFull: false })
+        {
+            if (await TakeAsync(repair, cancellation) is { } refusals)
+                return HaveAllAnswered(refusals) ? RepairOutcome.Absent : RepairOutcome.Unreachable;
+        }
+
+        return repair.Range is null ? null : RepairOutcome.Absent;
+    }
+
+    private static bool HaveAllAnswered(List<Refusal> refusals) =>
+        refusals.TrueForAll(static each => each.Read.Outcome == RepairOutcome.Absent);
+
+    // Returns null if a source has continued the range, and otherwise what each has answered.
+    private async Task<List<Refusal>?> TakeAsync(SegmentRepair repair, CancellationToken cancellation)
+    {
+        long offset = repair.NextOffset;
+        List<Refusal> refusals = [];
+        foreach (IRepairSource source in Used.Union(sources).ToArray())
+        {
+            cancellation.ThrowIfCancellationRequested();
+            RepairRead read = await source.ReadAsync(partition, offset, ReadBytes, cancellation);
+            if (read.Outcome == RepairOutcome.Read && !await OnDiskAsync(() => repair.Add(read.Batches, read.CommittedEnd)))
+                read = RepairRead.Absent($"its batch at offset {offset} is damaged, or is not the one that this replica had");
+            Answered?.Invoke(offset, read);
+            if (read.Outcome == RepairOutcome.Read)
+            {
+                Used.Remove(source);
+                Used.Insert(0, source);
+                return null;
+            }
+
+            refusals.Add(new Refusal(source, read));
+        }
+
+        return refusals;
+    }
+
+    private async Task PassAsync(
+        SegmentRepair repair,
+        DamagedRange range,
+        long offset,
+        List<Refusal> refusals,
+        CancellationToken cancellation
+    )
+    {
+        long resume = await OnDiskAsync(repair.NextSalvageable);
+        foreach ((IRepairSource source, RepairRead read) in refusals.Where(static each => each.Read.Outcome == RepairOutcome.Absent))
+            resume = Math.Min(resume, read.ResumesAt > offset ? read.ResumesAt : await ProbeAsync(source, offset, resume, cancellation));
+        if (Missing.Count == 0 && offset <= Log.LogStartOffset)
+            OtherLogStart = Math.Min(range.To, refusals.Select(static each => each.Read.LogStart).DefaultIfEmpty(-1).Max());
+
+        bool isCertain = HaveAllAnswered(refusals);
+        AcceptedGap? gap = Accepted is { } accepted && (isCertain || accepted.IsForced) && offset < accepted.To ? accepted : null;
+        if (gap?.From <= offset)
+        {
+            await scheduler.RunBlockingOn(Log.Directory.Path, () => repair.GiveUp(Math.Min(resume, gap.To)));
+            HasGivenUp = true;
+            return;
+        }
+
+        resume = Math.Min(resume, gap?.From ?? long.MaxValue);
+        await scheduler.RunBlockingOn(Log.Directory.Path, () => repair.Skip(resume));
+        string reason = string.Join("; ", refusals.Select(static each => $"{each.Source.Name}: {each.Read.Reason}"));
+        Missing.Add(new MissingRecords(offset, resume, isCertain, refusals.Count == 0 ? "there is no other replica and no store" : reason));
+    }
+
+    // For a source that does not tell where its damage ends: finds a batch that it has, in growing steps, and then the first such one.
+    private async Task<long> ProbeAsync(IRepairSource source, long absent, long end, CancellationToken cancellation)
+    {
+        long present = end;
+        for (long step = 1; absent + 1 < present; step *= 2)
+        {
+            long offset = present == end ? Math.Min(absent + step, end - 1) : absent + ((present - absent) / 2);
+            RepairRead read = await source.ReadAsync(partition, offset, 1, cancellation);
+            if (read.Outcome == RepairOutcome.Unreachable)
+                break;
+            if (BeginsWithOwnBatch(read.Batches, absent))
+                present = offset;
+            else
+                absent = offset;
+        }
+
+        return present;
+    }
+
+    private bool BeginsWithOwnBatch(ReadOnlyMemory<byte> batches, long after)
+    {
+        var walk = new RecordBatchEnumerator(batches.Span);
+        if (!walk.MoveNext() || walk.Current.BaseOffset <= after || !RecordBatch.IsValid(walk.CurrentBytes))
+            return false;
+        LeaderEpoch own = Log.EpochForOffset(walk.Current.BaseOffset);
+        return own.Value < 0 || walk.Current.IsLegacy || own == walk.Current.LeaderEpoch;
+    }
+
+    private Task<T> OnDiskAsync<T>(Func<T> work) => scheduler.OnDiskOfAsync(Log, work);
+
+    private sealed record Refusal(IRepairSource Source, RepairRead Read);
+}

@@ -1,0 +1,296 @@
+using System.Text;
+using Moldau.Broker.Repair;
+using Moldau.Broker.Tests.Coordination.Failover;
+using Moldau.Broker.Tests.Node;
+using Moldau.Protocol;
+using Moldau.Protocol.Batches;
+using Moldau.Protocol.Messages;
+using Moldau.Simulation;
+using Moldau.Storage.Files;
+
+namespace Moldau.Broker.Tests.Repair;
+
+public sealed class ReplicaRepairTests
+{
+    private const int Value = RecordBatchLayout.HeaderBytes + 7,
+        BaseOffset = 6,
+        Epoch = 15;
+
+    [Theory]
+    [InlineData(Value)]
+    [InlineData(BaseOffset)]
+    [InlineData(RecordBatchLayout.Length + 3)]
+    [InlineData(Epoch)]
+    [InlineData(RecordBatchLayout.Magic)]
+    public void A_flipped_bit_on_the_leader_reaches_no_consumer_and_is_repaired(int at) =>
+        DamagedCluster.Run(async cluster =>
+        {
+            await cluster.CreateAsync(1, 2, 3);
+            cluster.Flip(1, 15, at);
+
+            Assert.Equal(DamagedCluster.Values(0, 40), await cluster.ConsumeAsync());
+            await cluster.AssertEqualAsync(1, 2, 3);
+            Assert.Equal(
+                [(1, DamageState.Repairing, 15L, 16L, ""), (1, DamageState.Repaired, 15L, 16L, "from broker 2")],
+                cluster.Changes.Select(static each =>
+                    (each.Node, each.Status.State, each.Status.Range.From, each.Status.Range.To, each.Status.Reason)
+                )
+            );
+            Assert.Equal("/data/t-0/00000000000000000010.log", cluster.Changes[0].Status.Path);
+            Assert.Single(cluster.Disk(1).ListFiles(), static path => path.Contains("moldau.quarantine", StringComparison.Ordinal));
+            Assert.Equal(1, cluster.Registration.Leader);
+        });
+
+    [Theory]
+    [InlineData(Value)]
+    [InlineData(BaseOffset)]
+    public void A_batch_that_a_new_follower_refuses_makes_the_leader_check_its_cached_copy(int at) =>
+        DamagedCluster.Run(async cluster =>
+        {
+            await cluster.CreateAsync(1, 2);
+            // The last of its segment, so that no batch follows it in a response.
+            (string path, int position) = cluster.PlaceOf(1, 19);
+            using (IFile file = cluster.World.Machines[0].Disk.Open(path, FileOpen.ReadWrite))
+                file.Write(position + at, [(byte)(cluster.Disk(1).Read(path)[position + at] ^ 1)]);
+
+            await ReassignAsync(cluster, 1, 2, 3);
+
+            await cluster.AssertEqualAsync(2, 1, 3);
+        });
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void An_empty_or_missing_segment_is_neither_skipped_nor_copied(bool isMissing) =>
+        DamagedCluster.Run(async cluster =>
+        {
+            await cluster.CreateAsync(1, 2);
+            string path = cluster.PlaceOf(1, 10).Path;
+            if (isMissing)
+                cluster.Disk(1).Lose(path);
+            else
+                cluster.Disk(1).Shorten(path, 0);
+            await cluster.RestartAsync(1, static () => { });
+
+            await ReassignAsync(cluster, 1, 3);
+
+            await cluster.World.UntilAsync(() => cluster.World.Replica(2, "t") is null);
+            Assert.Equal(DamagedCluster.Values(0, 40), await cluster.ConsumeAsync());
+            await cluster.AssertEqualAsync(1, 3);
+        });
+
+    [Fact]
+    public void Replicas_whose_damage_overlaps_all_heal() =>
+        DamagedCluster.Run(async cluster =>
+        {
+            await cluster.CreateAsync(1, 2, 3);
+            byte[] intact = cluster.Stored(1);
+            // Each record from 11 to 18 is left on one replica, and never on the same as its predecessor.
+            foreach (int node in new[] { 1, 2, 3 })
+            {
+                foreach (int offset in Enumerable.Range(11, 8).Where(offset => offset % 3 != node % 3))
+                    cluster.Flip(node, offset);
+            }
+
+            Assert.Equal(DamagedCluster.Values(0, 40), await cluster.ConsumeAsync());
+            await cluster.AssertEqualAsync(1, 2, 3);
+            Assert.Equal(intact, cluster.Stored(1));
+            Assert.DoesNotContain(cluster.Changes, static each => each.Status.State == DamageState.Lost);
+        });
+
+    [Fact]
+    public void Records_without_a_copy_are_an_error_until_the_gap_is_accepted() =>
+        DamagedCluster.Run(async cluster =>
+        {
+            await cluster.CreateAsync(1, 2);
+            cluster.Flip(1, 14);
+            cluster.Flip(1, 15);
+            cluster.Flip(2, 15);
+
+            Assert.Equal(ErrorCode.KafkaStorageError, (ErrorCode)(await cluster.FetchAsync(15)).ErrorCode);
+            await cluster.World.UntilAsync(() => cluster.Open(1) is [{ State: DamageState.Lost, Range: { From: 15, To: 16 } }]);
+            Assert.Equal("broker 2: its copy is damaged too", cluster.Open(1)[0].Reason);
+            Assert.Equal(ErrorCode.CorruptMessage, (ErrorCode)(await cluster.FetchAsync(15)).ErrorCode);
+            Assert.Equal(DamagedCluster.Values(10, 15), Batches.Values((await cluster.FetchAsync(10)).Records));
+            await cluster.WriteAsync(1);
+            Assert.Equal(DamagedCluster.Values(16, 41), await cluster.ConsumeAsync(16));
+
+            Assert.Single(await cluster.AcceptAsync(1, new AcceptedGap(16, 30, IsForced: true)));
+            Assert.Empty(await cluster.AcceptAsync(1, new AcceptedGap(10, 20, IsForced: false)));
+
+            await cluster.AssertEqualAsync(1, 2);
+            Assert.Equal(DamagedCluster.Values(0, 41).Where(static value => value != "015"), await cluster.ConsumeAsync());
+            Assert.Contains(cluster.Changes, static each => each is { Node: 1, Status.State: DamageState.Accepted });
+        });
+
+    [Fact]
+    public void A_gap_is_not_accepted_while_the_replica_with_the_copy_is_down() =>
+        DamagedCluster.Run(async cluster =>
+        {
+            await cluster.CreateAsync(1, 2);
+            await cluster.World.StopAsync(2);
+            cluster.Flip(1, 15);
+            await cluster.InspectAsync(1, 15);
+            await cluster.PassAsync(30);
+
+            DamageStatus left = Assert.Single(await cluster.AcceptAsync(1, new AcceptedGap(0, 40, IsForced: false)));
+            Assert.Equal((DamageState.Waiting, "broker 2: it cannot be reached"), (left.State, left.Reason));
+            Assert.Equal(ErrorCode.KafkaStorageError, (ErrorCode)(await cluster.FetchAsync(15)).ErrorCode);
+
+            await cluster.World.StartAsync(2);
+            await cluster.AssertEqualAsync(2, 1);
+        });
+
+    [Theory]
+    [InlineData(Value, DamageState.Lost)]
+    [InlineData(BaseOffset, null)]
+    [InlineData(RecordBatchLayout.Magic, null)]
+    public void The_only_replica_keeps_its_end_and_the_records_after_the_damage_in_a_recovery(int at, object? state) =>
+        DamagedCluster.Run(async cluster =>
+        {
+            await cluster.World.CreateTopicAsync(
+                "t",
+                [
+                    [3],
+                ]
+            );
+            await cluster.WriteAsync(40);
+            await cluster.RestartAsync(3, static () => { });
+            await cluster.World.UntilAsync(() => cluster.Registration.Leader == 3);
+            await cluster.WriteAsync(2);
+
+            await cluster.RestartAsync(3, () => cluster.Flip(3, 15, at), isKilled: true);
+            await cluster.InspectAsync(3, 15);
+            await cluster.PassAsync(1);
+
+            await cluster.WriteAsync(1);
+            Assert.Equal(state, cluster.Open(3).SingleOrDefault()?.State);
+            Assert.Equal(DamagedCluster.Values(state is null ? 0 : 16, 43), await cluster.ConsumeAsync(state is null ? 0 : 16));
+        });
+
+    [Fact]
+    public void A_coordinator_does_not_load_a_changed_offset() =>
+        DamagedCluster.Run(
+            async cluster =>
+            {
+                var offsets = new TopicPartition("__consumer_offsets", 0);
+                await cluster.World.CreateTopicAsync(
+                    "in",
+                    [
+                        [1],
+                    ]
+                );
+                await cluster.World.AskAsync(1, new FindCoordinatorRequest { Key = "g" }, 3);
+                await cluster.World.UntilAsync(() => cluster.World.Replica(1, offsets.Topic) is not null);
+                await cluster.PassAsync(1);
+                int first = cluster.World.Replica(1, offsets.Topic)!.Leadership.Leader;
+                Assert.Equal(ErrorCode.None, await GroupOn(cluster, first).CommitAsync(123456));
+                int[] others = [.. Enumerable.Range(1, 3).Except([first])];
+                foreach (int node in others)
+                    ChangeCached(cluster, node, cluster.PlaceOf(node, 0, offsets).Path, [0, 0, 0, 0, 0, 0x01, 0xe2, 0x40], 0x09);
+
+                cluster.World.Kill(first);
+                await cluster.PassAsync(20);
+                foreach (int node in others)
+                    Assert.Null(await GroupOn(cluster, node).FetchAsync(requireStable: false));
+                await cluster.World.StartAsync(first);
+                await cluster.PassAsync(15);
+
+                int leader = cluster.World.Replica(first, offsets.Topic)!.Leadership.Leader;
+                Assert.Equal(123456, await GroupOn(cluster, leader).FetchAsync(requireStable: false));
+            },
+            ("offsets.topic.num.partitions", "1")
+        );
+
+    [Fact]
+    public void A_leader_hands_over_if_it_has_lost_records_that_no_follower_has() =>
+        DamagedCluster.Run(async cluster =>
+        {
+            await cluster.CreateAsync(1, 2, 3);
+            SimulatedHost[] machines = [.. cluster.World.Machines];
+            cluster.World.World.Network.Block(machines[0], machines[1]);
+            cluster.World.World.Network.Block(machines[0], machines[2]);
+            await cluster.World.AskAsync(1, Batches.Produce("t", 0, Batches.Of(cluster.NowMs, "a"), acks: 1), 9);
+            await cluster.World.AskAsync(1, Batches.Produce("t", 0, Batches.Of(cluster.NowMs, "b"), acks: 1), 9);
+            await cluster.World.AskAsync(1, Batches.Produce("t", 0, Batches.Of(cluster.NowMs, "c"), acks: 1), 9);
+            await cluster.RollAsync(1);
+            cluster.Flip(1, 42);
+            await cluster.InspectAsync(1, 42);
+            cluster.World.World.Network.Heal();
+
+            await cluster.World.UntilAsync(() => cluster.Registration is { Leader: not 1, Isr.Length: 3 } && cluster.Open(1).Count == 0);
+            Assert.Equal(42, cluster.Log(1).LogEndOffset.Value);
+            Assert.Equal(cluster.Stored(2), cluster.Stored(1));
+        });
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    public void A_deleted_key_does_not_return_from_a_replica_that_has_compacted_at_another_pace(int compacting) =>
+        DamagedCluster.Run(async cluster =>
+        {
+            await cluster.World.CreateTopicAsync(
+                "t",
+                [
+                    [1, 2],
+                ],
+                ("cleanup.policy", "compact"),
+                ("delete.retention.ms", "1"),
+                ("min.cleanable.dirty.ratio", "0")
+            );
+            (string Key, string? Value)[] records = [("a", "1"), ("b", "1"), ("c", "1"), ("a", null), ("c", "2"), ("d", "1"), ("e", "1")];
+            for (int i = 0; i < records.Length; i++)
+            {
+                await cluster.WriteAsync(Keyed(cluster.NowMs, records[i].Key, records[i].Value));
+                await cluster.RollAsync(
+                    i == 2 ? [1, 2]
+                    : i > 4 ? [compacting]
+                    : []
+                );
+                await cluster.PassAsync(i > 4 ? 40 : 0);
+            }
+
+            Assert.DoesNotContain("a", KeysOf(cluster.Stored(compacting)));
+            (string path, _) = cluster.PlaceOf(1, compacting == 1 ? 1 : 3);
+            cluster.Disk(1).Zero(path, 0, 70);
+            cluster.Disk(1).Evict(path);
+            await cluster.InspectAsync(1, compacting == 1 ? 1 : 3);
+            await cluster.World.UntilAsync(() => cluster.Changes.Exists(static each => each.Status.State == DamageState.Repaired));
+
+            Dictionary<string, string?> table = [];
+            foreach (DecodedRecord record in Batches.Decode(new RecordBytes(cluster.Stored(1))))
+                table[Encoding.UTF8.GetString(record.Key!)] = record.Value is null ? null : Encoding.UTF8.GetString(record.Value);
+            Assert.Equal(
+                ["b1", "c2", "d1", "e1"],
+                table.Where(static each => each.Value is not null).Select(static each => each.Key + each.Value).Order()
+            );
+        });
+
+    private static IEnumerable<string> KeysOf(byte[] stored) =>
+        Batches.Decode(new RecordBytes(stored)).Select(static record => Encoding.UTF8.GetString(record.Key!));
+
+    private static byte[] Keyed(long nowMs, string key, string? value)
+    {
+        using var builder = new RecordBatchBuilder(new RecordBatchOptions());
+        builder.Append(nowMs, Encoding.UTF8.GetBytes(key), value is null ? null : Encoding.UTF8.GetBytes(value));
+        return builder.BuildArray();
+    }
+
+    private static GroupClient GroupOn(DamagedCluster cluster, int node) => new(cluster.World.Node(node).Services.Coordinators.Groups);
+
+    // Changes the third byte from the end of a pattern, also in the page cache.
+    private static void ChangeCached(DamagedCluster cluster, int node, string path, byte[] pattern, byte value)
+    {
+        using IFile file = cluster.World.Machines[node - 1].Disk.Open(path, FileOpen.ReadWrite);
+        file.Write(cluster.Disk(node).Read(path).AsSpan().IndexOf(pattern) + pattern.Length - 3, [value]);
+    }
+
+    private static async Task ReassignAsync(DamagedCluster cluster, params int[] replicas)
+    {
+        var request = new AlterPartitionReassignmentsRequest
+        {
+            Topics = [new() { Name = "t", Partitions = [new() { Replicas = [.. replicas] }] }],
+        };
+        Assert.Equal(0, (await cluster.World.AskAsync(1, request, 0)).Responses[0].Partitions[0].ErrorCode);
+    }
+}

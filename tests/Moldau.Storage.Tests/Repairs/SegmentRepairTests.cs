@@ -1,0 +1,198 @@
+using Moldau.Protocol;
+using Moldau.Protocol.Batches;
+using Moldau.Simulation.Disk;
+using Moldau.Storage.Integrity;
+using Moldau.Storage.Repairs;
+
+namespace Moldau.Storage.Tests.Repairs;
+
+/// <summary>Damages one of two equal logs, and repairs it from the other.</summary>
+public sealed class SegmentRepairTests
+{
+    private const string Middle = "/data/t-0/00000000000000000004.log",
+        Last = "/data/t-0/00000000000000000008.log";
+
+    private static readonly LogConfig Config = new() { IndexIntervalBytes = 100, RetentionMs = -1 };
+
+    [Theory]
+    [InlineData(Middle, true)]
+    [InlineData(Middle, false)]
+    [InlineData(Last, true)]
+    [InlineData(Last, false)]
+    public async Task A_flipped_bit_in_any_byte_is_found_and_never_read(string path, bool isClean)
+    {
+        SimulatedDisk written = await WrittenAsync(isClean);
+        await using TestStore intact = await TestStore.Open(written.Clone(1), "/data", Config);
+        byte[] bytes = written.Damage.Read(path);
+        for (int position = 0; position < bytes.Length; position++)
+        {
+            SimulatedDisk disk = written.Clone(2);
+            disk.Damage.FlipBit(path, position, position * 5 % 8);
+            disk.Damage.Evict(path);
+            await using TestStore store = await TestStore.Open(disk, "/data", Config);
+            PartitionLog log = store["t", 0];
+
+            Assert.Equal((position, 12), (position, log.LogEndOffset.Value));
+            for (long offset = 0; offset < 12; offset++)
+            {
+                LogReadResult read = log.Read((Offset)offset, 1, log.LogEndOffset, atLeastOneBatch: true);
+                Assert.True(
+                    read.Error == ErrorCode.CorruptMessage || LogReading.Bytes(read).SequenceEqual(BatchOf(intact["t", 0], offset)),
+                    $"byte {position}"
+                );
+            }
+
+            Assert.True(log.Damage.Count > 0, $"byte {position}");
+            Repair(log, intact["t", 0]);
+            Assert.Equal((position, 0), (position, log.Damage.Count));
+            AssertSame(intact["t", 0], log);
+        }
+    }
+
+    [Theory]
+    [InlineData("flipped")]
+    [InlineData("shortened")]
+    [InlineData("lost")]
+    public async Task A_power_cut_during_a_repair_leaves_the_range_repaired_or_damaged(string damage)
+    {
+        SimulatedDisk written = await WrittenAsync(isClean: true);
+        await using TestStore intact = await TestStore.Open(written.Clone(1), "/data", Config);
+        Damage(written, damage);
+        List<SimulatedDisk> moments = [];
+        await using (TestStore store = await TestStore.Open(written, "/data", Config))
+        {
+            store["t", 0].Inspect((Offset)4);
+            written.BeforeOperation += _ => moments.Add(written.Clone((ulong)moments.Count));
+            Repair(store["t", 0], intact["t", 0]);
+        }
+
+        foreach (SimulatedDisk disk in moments)
+        {
+            disk.PowerCut();
+            await using TestStore store = await TestStore.Open(disk, "/data", Config);
+            store["t", 0].Inspect((Offset)4);
+            Repair(store["t", 0], intact["t", 0]);
+            AssertSame(intact["t", 0], store["t", 0]);
+        }
+    }
+
+    [Fact]
+    public async Task A_transaction_whose_marker_is_lost_is_undecided_until_the_repair()
+    {
+        SimulatedDisk disk = await WrittenAsync(isClean: true);
+        await using TestStore intact = await TestStore.Open(disk.Clone(1), "/data", Config);
+        Damage(disk, "lost");
+        await using TestStore store = await TestStore.Open(disk, "/data", Config);
+        PartitionLog log = store["t", 0];
+
+        Assert.Equal((2, long.MaxValue), (log.DecidedEnd(Offset.Zero), log.DecidedEnd((Offset)8)));
+        Repair(log, intact["t", 0]);
+
+        Assert.Equal(long.MaxValue, log.DecidedEnd(Offset.Zero));
+        AssertSame(intact["t", 0], log);
+    }
+
+    [Fact]
+    public async Task Records_that_are_given_up_leave_a_batch_without_records()
+    {
+        SimulatedDisk disk = await WrittenAsync(isClean: true);
+        Damage(disk, "flipped");
+        await using (TestStore store = await TestStore.Open(disk, "/data", Config))
+        {
+            store["t", 0].Inspect((Offset)4);
+            using SegmentRepair repair = SegmentRepair.Begin(store["t", 0], 4)!;
+            Assert.False(repair.Salvage());
+            repair.GiveUp(repair.NextSalvageable());
+            Assert.True(repair.Commit());
+        }
+
+        await using TestStore again = await TestStore.Open(disk, "/data", Config);
+        again["t", 0].Inspect((Offset)4);
+        Assert.Empty(again["t", 0].Damage);
+        Assert.Equal(
+            [0, 1, 5, 7, 8, 9, 10, 11],
+            LogReading.Consume(again["t", 0], (Offset)12, committed: true).Select(static record => (long)record.Offset)
+        );
+    }
+
+    [Fact]
+    public async Task The_batch_of_another_history_is_refused()
+    {
+        SimulatedDisk disk = await WrittenAsync(isClean: true);
+        Damage(disk, "flipped");
+        await using TestStore store = await TestStore.Open(disk, "/data", Config);
+        store["t", 0].Inspect((Offset)4);
+        using SegmentRepair repair = SegmentRepair.Begin(store["t", 0], 4)!;
+
+        Assert.False(repair.Add(TestBatch.At(4, 1, 1000, "other"), long.MaxValue));
+        Assert.False(repair.Commit());
+    }
+
+    // Three segments of four batches, in epochs 0, 2 and 4. The transaction that begins at offset 2 is aborted at offset 6.
+    private static async Task<SimulatedDisk> WrittenAsync(bool isClean)
+    {
+        var disk = new SimulatedDisk(1);
+        TestStore store = await TestStore.Open(disk, "/data", Config);
+        PartitionLog log = store.Create("t", Config);
+        for (int offset = 0; offset < 12; offset++)
+        {
+            if (offset is 4 or 8)
+                log.Roll();
+            byte[] batch = offset switch
+            {
+                2 or 3 => TestBatch.Idempotent(7, 0, offset - 2, 1, transactional: true),
+                6 => TestBatch.Marker(7, 0, commit: false),
+                _ => TestBatch.Of(TestStore.Epoch.ToUnixTimeMilliseconds() + offset, $"v{offset}"),
+            };
+            var context = new AppendContext(
+                (LeaderEpoch)(offset / 5 * 2),
+                offset == 6 ? AppendOrigin.Coordinator : AppendOrigin.Client,
+                13
+            );
+            Assert.Equal(ErrorCode.None, log.AppendAsLeader(batch, context).Error);
+        }
+
+        await store.Close();
+        // A second run that is killed leaves recovery points, and no mark of a clean stop.
+        if (!isClean)
+            await (await TestStore.Open(disk, "/data", Config)).Close(clean: false);
+        return disk;
+    }
+
+    private static void Damage(SimulatedDisk disk, string damage)
+    {
+        if (damage == "flipped")
+            disk.Damage.FlipBit(Middle, RecordBatchLayout.HeaderBytes + 6, 0);
+        else if (damage == "shortened")
+            disk.Damage.Shorten(Middle, 100);
+        else
+            Array.ForEach([".log", ".index", ".timeindex", ".txnindex"], suffix => disk.Damage.Lose(Path.ChangeExtension(Middle, suffix)));
+        if (damage != "lost")
+            disk.Damage.Evict(Middle);
+    }
+
+    private static byte[] BatchOf(PartitionLog log, long offset) =>
+        LogReading.Bytes(log.Read((Offset)offset, 1, log.LogEndOffset, atLeastOneBatch: true));
+
+    private static void Repair(PartitionLog log, PartitionLog source)
+    {
+        foreach (DamagedRange range in log.Damage.DistinctBy(static range => range.SegmentBase))
+        {
+            using SegmentRepair repair = SegmentRepair.Begin(log, range.SegmentBase)!;
+            while (repair.Range is not null)
+                Assert.True(repair.Add(BatchOf(source, repair.NextOffset), long.MaxValue), $"{range}");
+            Assert.True(repair.Commit());
+        }
+
+        log.FinishRepairs();
+        Assert.False(log.NeedsRepair());
+    }
+
+    private static void AssertSame(PartitionLog expected, PartitionLog actual)
+    {
+        Assert.All(Enumerable.Range(0, 12), offset => Assert.Equal(BatchOf(expected, offset), BatchOf(actual, offset)));
+        Assert.Equal(expected.Epochs, actual.Epochs);
+        Assert.Equal(expected.AbortedTransactions(Offset.Zero, (Offset)12), actual.AbortedTransactions(Offset.Zero, (Offset)12));
+        Assert.False(actual.HasOngoingTransaction((ProducerId)7));
+    }
+}
