@@ -68,7 +68,7 @@ public sealed class PartitionLog
             if (!isHeld)
                 return;
             using (held)
-                LogRetention.ForgetTierIfOff(held.State);
+                held.State.Retention.ForgetTierIfOff();
         }
     }
 
@@ -416,7 +416,7 @@ public sealed class PartitionLog
             return ErrorCode.OffsetOutOfRange;
         if (before <= held.State.LogStartOffset)
             return ErrorCode.None;
-        LogRetention.RaiseStart(held.State, before);
+        held.State.Retention.RaiseStart(before);
         held.State.Directory.LogStartsChanged = true;
         return ErrorCode.None;
     }
@@ -431,7 +431,7 @@ public sealed class PartitionLog
             log.Directory.SaveLogStarts();
             // The offset is written first: a crash in between leaves files that the next start knows to be below the log start.
             using (HeldLog _ = HoldSegments())
-                Locked(now => LogRetention.RemoveBelowStart(log, now));
+                Locked(_ => log.Retention.RemoveBelowStart());
             return ErrorCode.None;
         }
         catch (LogUnavailableException)
@@ -470,7 +470,7 @@ public sealed class PartitionLog
     public int DeleteOldSegments()
     {
         using HeldLog held = HoldSegments();
-        return Locked(now => LogRetention.Run(log, now));
+        return Locked(now => log.Retention.Run(now));
     }
 
     /// <summary>Starts a new segment, unless the active one is empty.</summary>

@@ -240,9 +240,9 @@ internal sealed class Housekeeping
         {
             LogState state = held.State;
             if (!state.Closed)
-                LogRetention.Prepare(state, nowMs);
+                state.Retention.Prepare(nowMs);
             lock (state.Gate)
-                removed = state.Closed ? 0 : LogRetention.Run(state, nowMs);
+                removed = state.Closed ? 0 : state.Retention.Run(nowMs);
         }
 
         if (removed > 0)

@@ -1,143 +1,96 @@
 using Moldau.Storage.Files;
-using Moldau.Storage.Recovery;
 using Moldau.Storage.Segments;
 
 namespace Moldau.Storage.Logs;
 
 /// <summary>
-/// Removes segments that are below the log start, exceed <c>retention.bytes</c> or are older than <c>retention.ms</c>: the oldest first,
-/// and none above the high watermark. If all are due, the log is rolled first, so that one segment remains and offsets continue. A log
-/// that is copied to a tier removes by its local retention, only what the tier has, and keeps its start. While older
-/// records are only in the tier, a log that is not copied removes nothing: its start must not pass them before the leader has found them due.
+/// Removes the segments of a log that are below its start, exceed <c>retention.bytes</c> or are older than <c>retention.ms</c>: the oldest
+/// first, and none above the high watermark. If all are due, the log is rolled first, so that one segment remains and offsets continue.
 /// </summary>
-internal static class LogRetention
+/// <remarks>
+/// A log that is copied to a tier removes by its local retention, only what the tier has, and keeps its start. A tiered log that is not
+/// copied removes nothing while older records are only in the tier: its start must not pass them before the leader has found them due.
+/// </remarks>
+internal sealed class LogRetention(LogState log)
 {
+    private long tieredEnd;
+
+    // The last segment that was found too old with a complete time index, so that each is examined once.
+    private long examinedBase = -1;
+
+    /// <summary>
+    /// Gets or sets the offset below which the tier is known to have the records that are on the disk. Set with the lock held.
+    /// </summary>
+    public long TieredEnd
+    {
+        get => Volatile.Read(ref tieredEnd);
+        set
+        {
+            log.AssertHeld();
+            Volatile.Write(ref tieredEnd, value);
+        }
+    }
+
+    private (long Bytes, long Ms, bool IsLocal) Limits =>
+        log.Config switch
+        {
+            { IsCopied: true } config => (config.LocalRetentionBytes, config.LocalRetentionMs, true),
+            { IsTiered: true } when log.LogStartOffset < log.Segments[0].BaseOffset => (-1, -1, false),
+            { Delete: true } config => (config.RetentionBytes, config.RetentionMs, false),
+            _ => (-1, -1, false),
+        };
+
     /// <summary>
     /// Determines the age of the segments in advance, so that an index that has to be rebuilt for it does not delay appends, and
     /// runs a deferred flush that the roll would need. Called without the lock.
     /// </summary>
-    public static void Prepare(LogState log, long nowMs)
+    public void Prepare(long nowMs)
     {
-        (long retentionBytes, long retentionMs) = LimitsOf(log, log.Config);
-        foreach (LogSegment segment in log.Segments)
-        {
-            if (!IsTooOld(segment))
-                break;
-        }
-
-        // Only the active segment decides: the others may be removed for another reason. Size removes it only with retention.bytes=0.
-        if (log.IsFlushDeferred && log.Active.Size > 0 && (retentionBytes == 0 || IsTooOld(log.Active)))
+        long dueEnd = DueEnd(nowMs);
+        if (log.IsFlushDeferred && log.Active.Size > 0 && dueEnd > log.Active.BaseOffset)
             FirstAppend.Prepare(log);
+    }
 
-        bool IsTooOld(LogSegment segment) =>
-            retentionMs >= 0 && new TooOld(retentionMs, log.Config.IsCopied).IsDue(log, segment, null, nowMs);
+    /// <summary>Returns the offset below which segments are due, whether they are committed and tiered or not. Blocking.</summary>
+    public long DueEnd(long nowMs)
+    {
+        LogSegment[] segments = log.Segments;
+        int due = CountDue(segments, LogState.Floor(segments, log.LogStartOffset), segments.Length, Limits, nowMs);
+        return due < segments.Length ? segments[due].BaseOffset : log.End.Offset;
     }
 
     /// <summary>Removes the segments that are due. Returns their number. Called with the lock held.</summary>
-    public static int Run(LogState log, long nowMs)
+    public int Run(long nowMs)
     {
-        LogConfig config = log.Config;
-        (long retentionBytes, long retentionMs) = LimitsOf(log, config);
-        ForgetTierIfOff(log);
-        int removed = RemoveBelowStart(log, nowMs);
-        if (retentionBytes >= 0)
-        {
-            long excess = -retentionBytes;
-            foreach (LogSegment segment in log.Segments)
-                excess += segment.Size;
-            removed += Remove(log, nowMs, new TooLarge(excess), config.IsCopied);
-        }
-
-        if (retentionMs >= 0)
-            removed += Remove(log, nowMs, new TooOld(retentionMs, config.IsCopied), config.IsCopied);
-        return removed;
+        ForgetTierIfOff();
+        int removed = RemoveBelowStart();
+        (long Bytes, long Ms, bool IsLocal) limits = Limits;
+        int due = CountDue(log.Segments, 0, CountRemovable(limits.IsLocal), limits, nowMs);
+        // The active segment of a copied log is only rolled: it is removed after its copy.
+        if (due == log.Segments.Length && (!TryRoll(nowMs, isNeeded: due == 1) || limits.IsLocal))
+            due--;
+        if (due > 0 && !limits.IsLocal)
+            RaiseStart(log.Segments[due].BaseOffset);
+        return removed + Remove(due);
     }
 
     /// <summary>Makes a log that is not tiered start with its local part. Called with the lock held.</summary>
-    public static void ForgetTierIfOff(LogState log)
+    public void ForgetTierIfOff()
     {
+        log.AssertHeld();
         if (log.Config.IsTiered)
             return;
-        log.TieredEnd = 0;
-        RaiseStart(log, log.Segments[0].BaseOffset);
+        TieredEnd = 0;
+        RaiseStart(log.Segments[0].BaseOffset);
     }
 
     /// <summary>Removes the segments below the log start. Returns their number. Called with the lock held.</summary>
-    public static int RemoveBelowStart(LogState log, long nowMs) => Remove(log, nowMs, new BelowStart(), isCopied: false);
-
-    private static (long Bytes, long Ms) LimitsOf(LogState log, LogConfig config) =>
-        config.IsCopied ? (config.LocalRetentionBytes, config.LocalRetentionMs)
-        : config.IsTiered && log.LogStartOffset < log.Segments[0].BaseOffset ? (-1, -1)
-        : config.Delete ? (config.RetentionBytes, config.RetentionMs)
-        : (-1, -1);
-
-    private static int CountDue<TRule>(LogState log, long nowMs, TRule rule, bool isCopied)
-        where TRule : struct, IRule
-    {
-        LogSegment[] segments = log.Segments;
-        int due = 0;
-        for (; due < segments.Length; due++)
-        {
-            bool last = due == segments.Length - 1;
-            long next = last ? log.End.Offset : segments[due + 1].BaseOffset;
-            if (last ? segments[due].Size == 0 : isCopied && log.TieredEnd < next)
-                break;
-            if (log.HighWatermark < next || !rule.IsDue(log, segments[due], last ? null : segments[due + 1], nowMs))
-                break;
-        }
-
-        return due;
-    }
-
-    private static int Remove<TRule>(LogState log, long nowMs, TRule rule, bool isCopied)
-        where TRule : struct, IRule
-    {
-        int due = CountDue(log, nowMs, rule, isCopied);
-        // The active segment of a copied log is only rolled: it is removed after its copy.
-        if (due == log.Segments.Length && (!TryRoll(log, nowMs, isNeeded: due == 1) || isCopied))
-            due--;
-        if (due == 0)
-            return 0;
-        LogSegment[] segments = log.Segments;
-        if (!isCopied)
-            RaiseStart(log, segments[due].BaseOffset);
-        int removed = 0;
-        try
-        {
-            for (; removed < due; removed++)
-            {
-                // In this order: a tiered log whose first segment lacks its snapshot after a crash has lost the producers before it.
-                LogDeletion.Delete(log, segments.AsSpan(removed, 1));
-                LogDeletion.DeleteSnapshots(log, static (snapshot, offset) => snapshot == offset, segments[removed].BaseOffset);
-            }
-        }
-        finally
-        {
-            // A full volume may refuse a new name. The segment stays in the list, below the log start, and the next run removes it.
-            log.Segments = segments[removed..];
-        }
-
-        log.Touched = true;
-        return due;
-    }
-
-    // Rolling needs space. On a full volume the older segments are removed first and free some.
-    private static bool TryRoll(LogState log, long nowMs, bool isNeeded)
-    {
-        try
-        {
-            LogRoll.Roll(log, log.End.Offset, nowMs);
-            return true;
-        }
-        catch (DiskException full) when (full.Failure == DiskFailure.Full && !isNeeded)
-        {
-            return false;
-        }
-    }
+    public int RemoveBelowStart() => Remove(LogState.Floor(log.Segments, Math.Min(log.LogStartOffset, log.HighWatermark)));
 
     /// <summary>Raises the log start. Called with the lock held.</summary>
-    public static void RaiseStart(LogState log, long offset)
+    public void RaiseStart(long offset)
     {
+        log.AssertHeld();
         if (offset <= log.LogStartOffset)
             return;
         log.LogStartOffset = offset;
@@ -151,37 +104,99 @@ internal static class LogRetention
         log.Touched = true;
     }
 
-    private interface IRule
+    private int CountRemovable(bool isLocal)
     {
-        bool IsDue(LogState log, LogSegment segment, LogSegment? next, long nowMs);
+        LogSegment[] segments = log.Segments;
+        int closed = LogState.Floor(segments, isLocal ? Math.Min(TieredEnd, log.HighWatermark) : log.HighWatermark);
+        return closed == segments.Length - 1 && segments[closed].Size > 0 && log.HighWatermark >= log.End.Offset ? closed + 1 : closed;
     }
 
-    private readonly struct BelowStart : IRule
+    // Returns the index of the first segment from one to before another that stays: first by size, then by time.
+    private int CountDue(LogSegment[] segments, int due, int end, (long Bytes, long Ms, bool IsLocal) limits, long nowMs)
     {
-        public bool IsDue(LogState log, LogSegment segment, LogSegment? next, long nowMs) =>
-            next is not null && next.BaseOffset <= log.LogStartOffset;
-    }
-
-    private struct TooLarge(long excess) : IRule
-    {
-        public bool IsDue(LogState log, LogSegment segment, LogSegment? next, long nowMs)
+        if (limits.Bytes >= 0)
         {
-            if (excess - segment.Size < 0)
-                return false;
-            excess -= segment.Size;
-            return true;
+            for (long size = segments.Skip(due).Sum(static each => (long)each.Size); due < end; due++)
+            {
+                if ((size -= segments[due].Size) < limits.Bytes)
+                    break;
+            }
         }
+
+        while (limits.Ms >= 0 && due < end && IsTooOld(segments.AsSpan(due), limits.Ms, limits.IsLocal, nowMs))
+            due++;
+        return due;
     }
 
-    private readonly struct TooOld(long retentionMs, bool isCopied) : IRule
+    // The largest timestamp of a segment may be lost with its damage, and the start of a leader's log deletes the intact copies of its
+    // followers. A damaged segment therefore waits for the next one, and the last one for the time of its file.
+    private bool IsTooOld(ReadOnlySpan<LogSegment> segments, long retentionMs, bool isLocal, long nowMs)
     {
-        public bool IsDue(LogState log, LogSegment segment, LogSegment? next, long nowMs)
+        foreach (LogSegment segment in segments)
+        {
+            if (!IsExpired(segment) || (Examine(segment) && !IsExpired(segment)))
+                return false;
+            if (segment.Damage.Length == 0 && segment.HasFullIndexes)
+                return true;
+        }
+
+        return nowMs - SegmentAge.WrittenMs(log, segments[^1]) > retentionMs;
+
+        bool IsExpired(LogSegment segment)
         {
             long sinceMs = SegmentAge.LargestTimestampMs(log, segment);
             // A timestamp from the future would keep the segment, and all after it, on the disk although the tier has them (KAFKA-20609).
-            if (isCopied && sinceMs > nowMs)
-                sinceMs = log.Files.LastModified(segment.Log.Path).ToUnixTimeMilliseconds();
-            return nowMs - sinceMs > retentionMs;
+            return nowMs - (isLocal && sinceMs > nowMs ? SegmentAge.WrittenMs(log, segment) : sinceMs) > retentionMs;
+        }
+    }
+
+    // Returns whether the age of the segment may have changed.
+    private bool Examine(LogSegment segment)
+    {
+        if (segment == log.Active || segment.BaseOffset <= Volatile.Read(ref examinedBase))
+            return false;
+        SegmentAge.CompleteTimeIndex(log, segment);
+        Volatile.Write(ref examinedBase, segment.BaseOffset);
+        return true;
+    }
+
+    private int Remove(int count)
+    {
+        log.AssertHeld();
+        if (count == 0)
+            return 0;
+        LogSegment[] segments = log.Segments;
+        int removed = 0;
+        try
+        {
+            for (; removed < count; removed++)
+            {
+                // In this order: a tiered log whose first segment lacks its snapshot after a crash has lost the producers before it.
+                LogDeletion.Delete(log, segments.AsSpan(removed, 1));
+                LogDeletion.DeleteSnapshots(log, static (snapshot, offset) => snapshot == offset, segments[removed].BaseOffset);
+            }
+        }
+        finally
+        {
+            // A full volume may refuse a new name. The segment stays in the list, below the log start, and the next run removes it.
+            log.Segments = segments[removed..];
+        }
+
+        log.Touched = true;
+        return count;
+    }
+
+    // Rolling needs space. On a full volume the older segments are removed first and free some.
+    private bool TryRoll(long nowMs, bool isNeeded)
+    {
+        try
+        {
+            LogRoll.Roll(log, log.End.Offset, nowMs);
+            return true;
+        }
+        catch (DiskException full) when (full.Failure == DiskFailure.Full && !isNeeded)
+        {
+            return false;
         }
     }
 }

@@ -23,9 +23,9 @@ internal sealed class LogState(LogDirectory directory, TopicPartition partition,
     private long logStartOffset,
         highWatermark,
         lastStableOffset,
-        tieredEnd,
         cleanedTo = -1;
     private int truncations;
+    private LogRetention? retention;
     private LogDamage? damage;
 
     /// <summary>Gets the lock for changes.</summary>
@@ -130,12 +130,8 @@ internal sealed class LogState(LogDirectory directory, TopicPartition partition,
     /// <summary>Gets the first offset that can be read from the disk.</summary>
     public long LocalStartOffset => Math.Max(LogStartOffset, segments[0].BaseOffset);
 
-    /// <summary>Gets or sets the offset below which the tier is known to have the records that are on the disk.</summary>
-    public long TieredEnd
-    {
-        get => Volatile.Read(ref tieredEnd);
-        set => Volatile.Write(ref tieredEnd, value);
-    }
+    /// <summary>Gets what removes old segments.</summary>
+    public LogRetention Retention => retention ?? Interlocked.CompareExchange(ref retention, new LogRetention(this), null) ?? retention;
 
     public long HighWatermark
     {

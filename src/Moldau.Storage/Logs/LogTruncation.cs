@@ -109,7 +109,7 @@ internal static class LogTruncation
         log.Flushed = new LogMark(Math.Min(log.Flushed.Offset, offset), offset, 0);
         log.LogStartOffset = start;
         log.HighWatermark = offset;
-        log.TieredEnd = 0;
+        log.Retention.TieredEnd = 0;
         log.Epochs.Clear();
         log.Producers.Clear(offset);
         log.UpdateLastStableOffset();
@@ -125,7 +125,7 @@ internal static class LogTruncation
         log.Touched = true;
         log.LogStartOffset = Math.Min(log.LogStartOffset, log.End.Offset);
         log.HighWatermark = Math.Min(log.HighWatermark, log.End.Offset);
-        log.TieredEnd = Math.Min(log.TieredEnd, log.End.Offset);
+        log.Retention.TieredEnd = Math.Min(log.Retention.TieredEnd, log.End.Offset);
         if (log.Flushed.Offset > log.End.Offset)
             log.Flushed = log.End;
     }

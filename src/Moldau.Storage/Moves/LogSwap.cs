@@ -92,7 +92,7 @@ internal static class LogSwap
         target.Producers = source.Producers;
         target.Epochs = new Epochs.EpochTable(source.Epochs.Entries, dirty: true);
         target.LogStartOffset = source.LogStartOffset;
-        LogRetention.ForgetTierIfOff(target);
+        target.Retention.ForgetTierIfOff();
         target.HighWatermark = source.HighWatermark;
         target.UpdateLastStableOffset();
         target.Producers.EndOffset = target.End.Offset;

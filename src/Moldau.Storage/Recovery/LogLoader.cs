@@ -200,6 +200,7 @@ internal static class LogLoader
     private static void StartOver(LogState log, long nowMs)
     {
         LogMessages.LogStartsBehindEnd(log.Directory.Logger, log.Partition, log.LogStartOffset, log.End.Offset);
-        LogTruncation.TruncateFully(log, log.LogStartOffset, nowMs);
+        lock (log.Gate)
+            LogTruncation.TruncateFully(log, log.LogStartOffset, nowMs);
     }
 }

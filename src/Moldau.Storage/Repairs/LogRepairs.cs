@@ -32,7 +32,7 @@ public static class LogRepairs
             if (state.Segments is not [{ Size: 0, Damage: [{ Kind: DamageKind.Start }] }, var next, ..])
                 return false;
             if (!state.Config.IsTiered)
-                LogRetention.RaiseStart(state, next.BaseOffset);
+                state.Retention.RaiseStart(next.BaseOffset);
             LogDeletion.Delete(state, state.Segments.AsSpan(0, 1));
             state.Segments = state.Segments[1..];
             return state.Touched = true;

@@ -12,7 +12,13 @@ namespace Moldau.Storage.Tiers;
 public readonly struct LocalPart(PartitionLog log)
 {
     /// <summary>Gets the offset below which local retention may remove segments.</summary>
-    public long TieredEnd => log.State.TieredEnd;
+    public long TieredEnd => log.State.Retention.TieredEnd;
+
+    /// <summary>Gets the offset below which the cleaner may have removed records; -1 if it never ran.</summary>
+    public long CleanedTo => log.State.CleanedTo;
+
+    /// <summary>Returns the offset below which local retention would remove segments if the tier had them; 0 after a failure. Blocking.</summary>
+    public long DueEnd() => GuardedReads.Run(log, static state => state.Retention.DueEnd(state.Directory.NowMs), 0);
 
     /// <summary>Returns the base offset of the segment with an offset; that of the first segment for an earlier offset.</summary>
     public long BaseOffsetOf(long offset) => SegmentOf(log.State, offset).BaseOffset;
@@ -62,12 +68,12 @@ public readonly struct LocalPart(PartitionLog log)
         LogSegment[] segments = state.Segments;
         int last = LogState.Floor(segments, Math.Min(end, state.HighWatermark));
         long confirmed = segments[last].BaseOffset;
-        if (confirmed > state.TieredEnd && last > 0)
-            log.Unlocked(() => Save(state, segments[(LogState.Floor(segments, state.TieredEnd) + 1)..(last + 1)]));
+        if (confirmed > state.Retention.TieredEnd && last > 0)
+            log.Unlocked(() => Save(state, segments[(LogState.Floor(segments, state.Retention.TieredEnd) + 1)..(last + 1)]));
         lock (state.Gate)
         {
             if (state.Config.IsTiered && ReferenceEquals(epochs, state.Epochs.Entries))
-                state.TieredEnd = confirmed;
+                state.Retention.TieredEnd = confirmed;
         }
     }
 
