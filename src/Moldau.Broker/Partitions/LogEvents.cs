@@ -44,13 +44,17 @@ internal sealed class LogEvents(
     /// <summary>Gets or sets an action that is called while writes to a log directory hang, and once after that.</summary>
     public Action<LogDirectory>? DirectoryBlocked { get; set; }
 
+
     /// <summary>Gets or sets an action that is called when a log has new damage.</summary>
     public Action? LogDamaged { get; set; }
 
     /// <summary>Gets or sets an action that is called when a file other than a segment is damaged.</summary>
     public Action<DamagedFile>? OtherFileDamaged { get; set; }
 
-    public void Damaged(PartitionLog log) => LogDamaged?.Invoke();
+    /// <summary>Gets or sets an action that is called when the metadata log has new damage.</summary>
+    public Action? MetadataLogDamaged { get; set; }
+
+    public void Damaged(PartitionLog log) => (log.Partition == metadataLog ? MetadataLogDamaged : LogDamaged)?.Invoke();
 
     public void FileDamaged(DamagedFile file) => OtherFileDamaged?.Invoke(file);
 
