@@ -78,6 +78,24 @@ internal static class Limits
     /// <summary>The number of files in the quarantine of a directory.</summary>
     public const int QuarantineFilesMax = 100;
 
+    /// <summary>Bytes that an uncached read fetches at a time: the system does not read ahead for it.</summary>
+    public const int UncachedReadBytes = 2 * 1024 * 1024;
+
+    /// <summary>Unreadable blocks of one file that count as damage of that file. With more, the disk has failed.</summary>
+    public const int UnreadableBlocksMax = 256;
+
+    /// <summary>The bytes that the scrubber counts for opening a file, so that its rate also limits the operations on small files.</summary>
+    public const int ScrubFileBytes = 32 * 1024;
+
+    /// <summary>The maximum bytes that the scrubber reads per step: some ten milliseconds on a blocking thread.</summary>
+    public const int ScrubStepBytesMax = 16 * 1024 * 1024;
+
+    /// <summary>The time after the start of a node at which a directory that was never scrubbed gets its first pass.</summary>
+    public const long FirstScrubMs = 600_000;
+
+    /// <summary>The interval at which the position of a pass is stored.</summary>
+    public const long ScrubCheckpointMs = 60_000;
+
     /// <summary>The maximum size of a control batch, which contains one small record.</summary>
     public const int ControlBatchBytesMax = 64 * 1024;
 

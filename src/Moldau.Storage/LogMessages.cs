@@ -17,6 +17,18 @@ internal static partial class LogMessages
     )]
     public static partial void DirectoryFailed(ILogger logger, Exception cause, string directory);
 
+    [LoggerMessage(860, LogLevel.Information, "Scrub {Pass} of log directory {Directory} has ended: {Bytes} bytes, {Findings} findings")]
+    public static partial void ScrubEnded(ILogger logger, long pass, string directory, long bytes, long findings);
+
+    [LoggerMessage(861, LogLevel.Warning, "The scrubber skips the rest of {Path} in this pass: {Reason}")]
+    public static partial void ScrubSkipped(ILogger logger, string path, string reason);
+
+    [LoggerMessage(862, LogLevel.Error, "{Path} cannot be read at byte {Position}, which counts as damage there: {Reason}")]
+    public static partial void BlockUnreadable(ILogger logger, string path, long position, string reason);
+
+    [LoggerMessage(863, LogLevel.Warning, "The position of the scrubber in log directory {Directory} was not stored: {Reason}")]
+    public static partial void ScrubNotSaved(ILogger logger, string directory, string reason);
+
     [LoggerMessage(
         101,
         LogLevel.Error,
@@ -46,7 +58,11 @@ internal static partial class LogMessages
     )]
     public static partial void Unreadable(ILogger logger, Exception cause, TopicPartition partition);
 
-    [LoggerMessage(900, LogLevel.Error, "{Partition} is corrupt in {Folder}: {Range}. These records are not served until they are repaired")]
+    [LoggerMessage(
+        900,
+        LogLevel.Error,
+        "{Partition} is corrupt in {Folder}: {Range}. These records are not served until they are repaired"
+    )]
     public static partial void SegmentDamaged(ILogger logger, TopicPartition partition, string folder, DamagedRange range);
 
     [LoggerMessage(901, LogLevel.Warning, "{Partition}: the damaged bytes of {File} could not be kept in the quarantine: {Reason}")]

@@ -10,6 +10,7 @@ using Moldau.Storage.Files;
 using Moldau.Storage.Integrity;
 using Moldau.Storage.Logs;
 using Moldau.Storage.Recovery;
+using Moldau.Storage.Scrubbing;
 using Moldau.Storage.Segments;
 
 namespace Moldau.Storage;
@@ -50,6 +51,7 @@ public sealed class LogStore
         retrying.ReclaimSpace = ReclaimSpace;
         cleaner = new LogCleaner(this);
         cleanerOptions = options.Cleaner;
+        Scrubber = new Scrubber(this);
     }
 
     /// <summary>Gets the log directories for partitions in the order of the configuration, including offline ones.</summary>
@@ -126,6 +128,9 @@ public sealed class LogStore
             cleaner.Configure(value);
         }
     }
+
+    /// <summary>Gets the scrubber, which reads all segments in the background to find damage.</summary>
+    public Scrubber Scrubber { get; }
 
     /// <summary>Gets the damaged logs that are not compacted until the next start.</summary>
     public IEnumerable<PartitionLog> Uncleanable => cleaner.Uncleanable;
@@ -206,6 +211,7 @@ public sealed class LogStore
         directories.ForEach(static directory => directory.Space.Measure());
         directories.ForEach(static directory => directory.Housekeeping.Start());
         cleaner.Start();
+        Scrubber.Start();
     }
 
     /// <summary>Returns the log of a partition, or null.</summary>
@@ -489,6 +495,7 @@ public sealed class LogStore
     /// </summary>
     public async Task CloseAsync(bool clean, long brokerEpoch = -1)
     {
+        await Scrubber.StopAsync();
         await cleaner.StopAsync();
         await Task.WhenAll(directories.Select(static directory => directory.Housekeeping.StopAsync()));
         directories.ForEach(static directory => directory.Watch.Stop());

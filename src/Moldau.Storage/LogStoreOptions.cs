@@ -80,6 +80,9 @@ public sealed record LogStoreOptions
     /// <summary>Gets <c>log.cleaner.*</c>, until <see cref="LogStore.Cleaner"/> changes them.</summary>
     public CleanerOptions Cleaner { get; init; } = new();
 
+    /// <summary>Gets <c>moldau.scrub.*</c>, until <see cref="Scrubbing.Scrubber.Options"/> changes them.</summary>
+    public Scrubbing.ScrubOptions Scrub { get; init; } = new();
+
     /// <summary>Gets the number of idle log files that stay open.</summary>
     public int CachedFilesMax { get; init; } = Limits.CachedFilesMax;
 }

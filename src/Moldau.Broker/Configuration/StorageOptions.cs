@@ -1,5 +1,6 @@
 using Moldau.Metadata.Configuration;
 using Moldau.Storage;
+using Moldau.Storage.Scrubbing;
 
 namespace Moldau.Broker.Configuration;
 
@@ -30,6 +31,7 @@ internal static class StorageOptions
             ProducerExpirationMs = ProducerExpirationMs(values),
             ProducerExpirationCheckIntervalMs = values.Get(LogKeys.ProducerIdExpirationCheckIntervalMs),
             Cleaner = Cleaner(values),
+            Scrub = Scrub(values),
         };
         return options with { CachedFilesMax = Math.Min(options.CachedFilesMax, node.CachedLogFilesMax ?? int.MaxValue) };
     }
@@ -49,6 +51,10 @@ internal static class StorageOptions
         values.Get(LogKeys.LogFlushSchedulerIntervalMs) is var interval && interval == LogKeys.LogFlushSchedulerIntervalMs.Default
             ? LogStoreOptions.DefaultFlushCheckIntervalMs
             : interval;
+
+    /// <summary>Returns the options of the scrubber.</summary>
+    public static ScrubOptions Scrub(ConfigValues values) =>
+        new() { IntervalMs = values.Get(MoldauKeys.ScrubIntervalMs), BytesPerSecond = values.Get(MoldauKeys.ScrubBytesPerSecond) };
 
     /// <summary>Returns the options of the log cleaner.</summary>
     public static CleanerOptions Cleaner(ConfigValues values) =>

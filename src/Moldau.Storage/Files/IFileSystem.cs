@@ -23,6 +23,12 @@ public interface IFileSystem
     /// <summary>Opens a file. Throws <see cref="FileNotFoundException"/> if it is absent and the mode does not create it.</summary>
     IFile Open(string path, FileOpen mode);
 
+    /// <summary>
+    /// Opens an existing file for reads that come from the device and leave the page cache as it is, where the system allows that. Data
+    /// that is appended later may not be seen. Used by one thread at a time.
+    /// </summary>
+    IFile OpenUncached(string path) => Open(path, FileOpen.Read);
+
     /// <summary>Returns whether a file exists.</summary>
     bool FileExists(string path);
 

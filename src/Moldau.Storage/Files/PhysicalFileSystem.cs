@@ -37,6 +37,23 @@ public sealed class PhysicalFileSystem : IFileSystem
     }
 
     /// <inheritdoc/>
+    public IFile OpenUncached(string path)
+    {
+        try
+        {
+            return UncachedFile.Open(path);
+        }
+        catch (DirectoryNotFoundException missing)
+        {
+            throw new FileNotFoundException(missing.Message, path, missing);
+        }
+        catch (Exception failure) when (DiskErrors.IsUntranslated(failure))
+        {
+            throw DiskErrors.From(failure, path);
+        }
+    }
+
+    /// <inheritdoc/>
     public bool FileExists(string path) => File.Exists(path);
 
     /// <inheritdoc/>

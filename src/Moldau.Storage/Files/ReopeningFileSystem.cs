@@ -41,6 +41,16 @@ public sealed class ReopeningFileSystem : IFileSystem
         });
 
     /// <inheritdoc/>
+    public IFile OpenUncached(string path) =>
+        RetryWhileInUse(() =>
+        {
+            using OpenFileTable.FolderHold held = table.Hold(path);
+            var file = new ReopeningFile(this, files.OpenUncached(path), FileOpen.Read, scheduler.Time);
+            table.Add(file, path);
+            return file;
+        });
+
+    /// <inheritdoc/>
     public void DeleteFile(string path) =>
         RetryWhileInUse(() =>
         {

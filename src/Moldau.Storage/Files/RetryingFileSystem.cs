@@ -21,6 +21,8 @@ internal sealed class RetryingFileSystem(IFileSystem files, IScheduler scheduler
     public IFile Open(string path, FileOpen mode) =>
         new RetryingFile(this, Run((files, path, mode), static call => call.files.Open(call.path, call.mode)));
 
+    public IFile OpenUncached(string path) => Run((files, path), static call => call.files.OpenUncached(call.path));
+
     public bool FileExists(string path) => files.FileExists(path);
 
     public bool DirectoryExists(string path) => files.DirectoryExists(path);

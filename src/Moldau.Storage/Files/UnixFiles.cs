@@ -12,6 +12,11 @@ internal static partial class UnixFiles
     private const int CloseOnExecLinux = 0x80000;
     private const int CloseOnExecMac = 0x1000000;
     private const int SetOpenFileLock = 37; // F_OFD_SETLK
+    private const int SetFlags = 4; // F_SETFL
+    private const int Direct = 0x4000; // O_DIRECT
+    private const int DirectArm = 0x10000;
+    private const int NoCacheMac = 48; // F_NOCACHE
+    private const int NoReuse = 5; // POSIX_FADV_NOREUSE
     private const short WriteLock = 1; // F_WRLCK
 
     /// <summary>Makes the names in a folder durable.</summary>
@@ -26,6 +31,22 @@ internal static partial class UnixFiles
     {
         LockRange whole = new() { Type = WriteLock };
         return Retry(() => fcntl(handle, SetOpenFileLock, ref whole)) == 0;
+    }
+
+    /// <summary>
+    /// Has the reads of a handle bypass the page cache. Returns false if the file system refuses that, as tmpfs does before Linux 6.6. The
+    /// pages that are read then are the first to be evicted.
+    /// </summary>
+    public static bool TryBypassCache(SafeFileHandle handle)
+    {
+        if (OperatingSystem.IsMacOS())
+            return fcntl(handle, NoCacheMac, 1, 0, 0, 0, 0, 0, 1) == 0;
+        bool isArm = RuntimeInformation.ProcessArchitecture is Architecture.Arm64 or Architecture.Arm;
+        if (fcntl(handle, SetFlags, isArm ? DirectArm : Direct, 0, 0, 0, 0, 0, 0) == 0)
+            return true;
+        if (Environment.Is64BitProcess)
+            _ = posix_fadvise(handle, 0, 0, NoReuse);
+        return false;
     }
 
     private static int Retry(Func<int> call)
@@ -48,6 +69,13 @@ internal static partial class UnixFiles
 
     [LibraryImport("libc", SetLastError = true)]
     private static partial int fcntl(SafeFileHandle handle, int command, ref LockRange range);
+
+    // The function is variadic: macOS on arm64 reads its argument from the stack, where the ninth parameter is passed.
+    [LibraryImport("libc")]
+    private static partial int fcntl(SafeFileHandle handle, int command, nint value, nint d, nint e, nint f, nint g, nint h, nint onStack);
+
+    [LibraryImport("libc")]
+    private static partial int posix_fadvise(SafeFileHandle handle, long position, long length, int advice);
 
     private sealed class FolderCalls : IFolderCalls
     {

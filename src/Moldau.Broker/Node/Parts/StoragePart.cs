@@ -100,6 +100,7 @@ internal sealed class StoragePart(NodeContext node, IProgress<RecoveryProgress>?
     {
         Store.ProducerExpirationMs = StorageOptions.ProducerExpirationMs(next.Values);
         Store.Cleaner = StorageOptions.Cleaner(next.Values);
+        Store.Scrubber.Options = StorageOptions.Scrub(next.Values);
         Store.ThreadsPerDirectory = StorageOptions.ThreadsPerDirectory(next.Values);
         Cordon(next);
     }

@@ -48,6 +48,23 @@ public static class MoldauKeys
         )
     );
 
+    public static readonly ConfigKey<long> ScrubIntervalMs = Section.Long(
+        "moldau.scrub.interval.ms",
+        86_400_000,
+        ConfigRule.AtLeast(-1),
+        Low(
+            ClusterWide,
+            "The time between the starts of two passes of the scrubber, which reads every segment of a log directory to find damage. With 0 or -1 only requested passes run."
+        )
+    );
+
+    public static readonly ConfigKey<long> ScrubBytesPerSecond = Section.Long(
+        "moldau.scrub.bytes.per.second",
+        8 * 1024 * 1024,
+        ConfigRule.AtLeast(1),
+        Low(ClusterWide, "Maximum bytes per second that the scrubber reads from each log directory. The default covers 700 GB a day.")
+    );
+
     public static readonly ConfigKey<int> RebalanceHeartbeatIntervalMs = Section.Int(
         "moldau.rebalance.heartbeat.interval.ms",
         100,

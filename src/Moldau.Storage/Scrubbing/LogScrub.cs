@@ -1,0 +1,30 @@
+using Moldau.Storage.Logs;
+using Moldau.Storage.Segments;
+
+namespace Moldau.Storage.Scrubbing;
+
+/// <summary>Checks the segments of one log up to the end that it had at the beginning. Blocking.</summary>
+internal sealed class LogScrub(ScrubPass pass, LogState log)
+{
+    /// <summary>Returns the steps from the segment of an offset on, each with the bytes that it counts.</summary>
+    public IEnumerable<long> Steps(long from)
+    {
+        long end = log.End.Offset;
+        for (int attempt = 0; !log.Closed; )
+        {
+            LogSegment[] segments = log.Segments;
+            LogSegment segment = segments[LogState.Floor(segments, from)];
+            using var scrub = new SegmentScrub(pass, log, segment);
+            while (scrub.TryStep(out long bytes))
+                yield return bytes;
+            yield return Limits.ScrubFileBytes;
+            // What has taken the place of a segment that changed is read instead.
+            if (!scrub.IsComplete && attempt++ < Limits.ReadRetries)
+                continue;
+            if (scrub.WasActive || scrub.NextOffset > end)
+                yield break;
+            (from, attempt) = (scrub.NextOffset, 0);
+            pass.Position = new ScrubPosition(log.Partition, from);
+        }
+    }
+}

@@ -1,0 +1,87 @@
+using Microsoft.Win32.SafeHandles;
+using Moldau.Protocol;
+using Moldau.Storage.Files;
+using Moldau.Storage.Integrity;
+using Moldau.Storage.Logs;
+using Moldau.Storage.Segments;
+
+namespace Moldau.Storage.Scrubbing;
+
+/// <summary>Reads one segment from the device. Nothing is concluded from a segment that changes meanwhile. Blocking.</summary>
+internal sealed class SegmentScrub : IDisposable
+{
+    private readonly ScrubPass pass;
+    private readonly LogSegment segment;
+    private readonly LateFile file;
+    private readonly SegmentInspection inspection;
+
+    public SegmentScrub(ScrubPass pass, LogState log, LogSegment segment)
+    {
+        (this.pass, this.segment) = (pass, segment);
+        file = new LateFile(log, segment);
+        lock (log.Gate)
+        {
+            WasActive = segment == log.Active;
+            inspection = new SegmentInspection(log, segment, file);
+        }
+    }
+
+    /// <summary>Gets whether the segment was the last one at the beginning.</summary>
+    public bool WasActive { get; }
+
+    /// <summary>Gets the offset after the part that is read.</summary>
+    public long NextOffset => inspection.Extent.NextOffset;
+
+    /// <summary>Gets whether the segment was read to its end, and has not changed.</summary>
+    public bool IsComplete { get; private set; }
+
+    /// <summary>Reads some batches. Returns false if the work was done before.</summary>
+    public bool TryStep(out long bytes)
+    {
+        bytes = 0;
+        if (IsComplete || !inspection.IsCurrent)
+            return false;
+        SegmentValidator batches = inspection.Current;
+        int from = batches.EndPosition;
+        try
+        {
+            bool hasMore = true;
+            while (hasMore && batches.EndPosition - from < Limits.ScanWindowBytes)
+                hasMore = inspection.MoveNext();
+            pass.BytesDone += bytes = batches.EndPosition - from;
+            if (!hasMore && (IsComplete = inspection.IsCurrent))
+                pass.Findings += segment.Damage.Length;
+            return true;
+        }
+        catch (FileNotFoundException)
+        {
+            // Renamed since its path was read.
+            return false;
+        }
+    }
+
+    public void Dispose()
+    {
+        inspection.Dispose();
+        file.Dispose();
+    }
+
+    // Opened by the first read: the inspection has then replaced a missing file, and taken the size that the file must have.
+    private sealed class LateFile(LogState log, LogSegment segment) : IRegionFile, IDisposable
+    {
+        private IFile? opened;
+        private TolerantFile? content;
+
+        public SafeFileHandle? Handle => null;
+
+        public int Read(long position, Span<byte> target)
+        {
+            content ??= new TolerantFile(opened = log.Files.OpenUncached(segment.Log.Path), segment.Log.Path, log.Directory.Logger);
+            return content.Read(position, target);
+        }
+
+        public void Release() { }
+
+        public void Dispose() => opened?.Dispose();
+    }
+}
