@@ -17,6 +17,18 @@ internal static partial class LogMessages
     )]
     public static partial void DirectoryFailed(ILogger logger, Exception cause, string directory);
 
+    [LoggerMessage(860, LogLevel.Information, "Scrub {Pass} of log directory {Directory} has ended: {Bytes} bytes, {Findings} findings")]
+    public static partial void ScrubEnded(ILogger logger, long pass, string directory, long bytes, long findings);
+
+    [LoggerMessage(861, LogLevel.Warning, "The scrubber skips the rest of {Path} in this pass: {Reason}")]
+    public static partial void ScrubSkipped(ILogger logger, string path, string reason);
+
+    [LoggerMessage(862, LogLevel.Error, "{Path} cannot be read at byte {Position}, which counts as damage there: {Reason}")]
+    public static partial void BlockUnreadable(ILogger logger, string path, long position, string reason);
+
+    [LoggerMessage(863, LogLevel.Warning, "The position of the scrubber in log directory {Directory} was not stored: {Reason}")]
+    public static partial void ScrubNotSaved(ILogger logger, string directory, string reason);
+
     [LoggerMessage(
         101,
         LogLevel.Error,

@@ -86,6 +86,9 @@ public sealed record LogStoreOptions
     /// </summary>
     public Action<LogDirectory>? Inspect { get; init; }
 
+    /// <summary>Gets <c>moldau.scrub.*</c>, until <see cref="Scrubbing.Scrubber.Options"/> changes them.</summary>
+    public Scrubbing.ScrubOptions Scrub { get; init; } = new();
+
     /// <summary>Gets the number of idle log files that stay open.</summary>
     public int CachedFilesMax { get; init; } = Limits.CachedFilesMax;
 }
