@@ -37,6 +37,9 @@ internal sealed class LogDamage(LogState log)
     /// <summary>Gets or sets whether batches of the log show that it was compacted at some time.</summary>
     public bool WasCompacted { get; set; }
 
+    /// <summary>Gets or sets whether a batch of a transaction was validated for a reader.</summary>
+    public bool HasTransactions { get; set; }
+
     /// <summary>
     /// Gets the offsets of batches that the state of the producers and the transaction indexes may lack, until
     /// <see cref="ProducerRebuild"/> has run; null if they lack none.

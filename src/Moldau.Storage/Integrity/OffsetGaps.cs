@@ -30,6 +30,29 @@ internal static class OffsetGaps
         return kind is null ? null : new DamagedRange(from, to, kind.Value, segment.BaseOffset, bounds.Size, bounds.Size);
     }
 
+    /// <summary>
+    /// Checks, once, that no segment is missing after one that a <c>read_committed</c> reader has read. With all its files gone, nothing else
+    /// would show that before the reader gets there, and has taken the transactions that were aborted in it for committed.
+    /// </summary>
+    /// <exception cref="DamagedRangeException">A segment is missing.</exception>
+    /// <exception cref="ColdReadException">The caller may not wait.</exception>
+    public static void RequireNoneAfter(LogState log, LogSegment[] segments, int first, bool mayWait)
+    {
+        for (int i = first; i < segments.Length - 1 && log.Damage.HasTransactions && !log.Config.Compact; i++)
+        {
+            LogSegment segment = segments[i];
+            if (segment.Verified.IsEndSeen)
+                continue;
+            if (!mayWait)
+                throw new ColdReadException();
+            long last = segments[i + 1].BaseOffset - 1;
+            bool isFound = !Has(segment, last) && !MayBeCompacted(log, last) && SegmentInspection.Run(log, segment);
+            segment.Verified.IsEndSeen = true;
+            if (isFound && segment.Damage is [.., var range])
+                throw new DamagedRangeException(range);
+        }
+    }
+
     /// <summary>Returns whether the last run knew of damage between two offsets. Only while the log is being opened.</summary>
     public static bool WasDamaged(LogState log, long from, long to) =>
         log.Damage.Opening?.Remembered.Any(range => range.From < to && from < range.To) == true;
@@ -76,6 +99,18 @@ internal static class OffsetGaps
         finally
         {
             file.Release();
+        }
+    }
+
+    private static bool Has(LogSegment segment, long offset)
+    {
+        try
+        {
+            return segment.Find(offset, out _);
+        }
+        catch (IOException misfit) when (SegmentRead.IsMisfit(misfit))
+        {
+            return false;
         }
     }
 }

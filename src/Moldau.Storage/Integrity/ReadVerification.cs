@@ -45,7 +45,8 @@ internal static class ReadVerification
         {
             int window = Math.Clamp(end - position, Limits.WalkWindowBytes, Limits.VerifiedWindowBytes);
             using var validator = new SegmentValidator(mayWait ? file : new CachedOnly(file), bounds, position, offset, window);
-            while (validator.EndPosition < end && validator.MoveToIntact(end)) { }
+            while (validator.EndPosition < end && validator.MoveToIntact(end))
+                log.Damage.HasTransactions |= validator.Header.IsTransactional;
 
             if (validator.HasStopped)
                 return false;

@@ -90,6 +90,8 @@ internal sealed class SegmentInspection : IDisposable
         long before = validator.NextOffset;
         if (!validator.MoveNext())
             return Finish();
+        if (opened is not null && validator is { Damage: null, Header.IsTransactional: true })
+            log.Damage.HasTransactions = true;
         if (validator.Damage is { } damage)
             found.Add(damage);
         else if (validator.Header.BaseOffset > before && OffsetGaps.WasDamaged(log, before, validator.Header.BaseOffset))

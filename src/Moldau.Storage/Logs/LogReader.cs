@@ -91,6 +91,7 @@ internal static class LogReader
         LogSegment segment = segments[read.SegmentIndex];
         try
         {
+            OffsetGaps.RequireNoneAfter(log, segments, read.SegmentIndex, mayWait);
             long upperBound =
                 segment.Offsets.AtOrAfter((long)read.Position + read.SizeInBytes, mayWait) is { } entry ? entry.Offset
                 : read.SegmentIndex + 1 < segments.Length ? segments[read.SegmentIndex + 1].BaseOffset

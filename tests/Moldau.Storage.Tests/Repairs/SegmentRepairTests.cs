@@ -24,10 +24,11 @@ public sealed class SegmentRepairTests
         SimulatedDisk written = await WrittenAsync(isClean);
         await using TestStore intact = await TestStore.Open(written.Clone(1), "/data", Config);
         byte[] bytes = written.Damage.Read(path);
-        for (int position = 0; position < bytes.Length; position++)
+        // Each kind of start takes one half of the file.
+        for (int position = 0; position < bytes.Length / 2; position++)
         {
             SimulatedDisk disk = written.Clone(2);
-            disk.Damage.FlipBit(path, position, position * 5 % 8);
+            disk.Damage.FlipBit(path, isClean ? position : bytes.Length - 1 - position, position * 5 % 8);
             disk.Damage.Evict(path);
             await using TestStore store = await TestStore.Open(disk, "/data", Config);
             PartitionLog log = store["t", 0];
@@ -85,6 +86,11 @@ public sealed class SegmentRepairTests
         await using TestStore store = await TestStore.Open(disk, "/data", Config);
         PartitionLog log = store["t", 0];
 
+        LogReadResult read = log.Read(Offset.Zero, 1000, log.LogEndOffset, atLeastOneBatch: true);
+        log.AbortedTransactions(Offset.Zero, read, mayWait: true, out ErrorCode error);
+        LogReading.Bytes(read);
+        Assert.Equal(ErrorCode.CorruptMessage, error);
+        log.FinishRepairs();
         Assert.Equal((2, long.MaxValue), (log.DecidedEnd(Offset.Zero), log.DecidedEnd((Offset)8)));
         Repair(log, intact["t", 0]);
 
@@ -166,7 +172,7 @@ public sealed class SegmentRepairTests
         else if (damage == "shortened")
             disk.Damage.Shorten(Middle, 100);
         else
-            Array.ForEach([".log", ".index", ".timeindex", ".txnindex"], suffix => disk.Damage.Lose(Path.ChangeExtension(Middle, suffix)));
+            Array.ForEach([".log", ".index", ".timeindex", ".txnindex", ".snapshot"], suffix => disk.Damage.Lose(Path.ChangeExtension(Middle, suffix)));
         if (damage != "lost")
             disk.Damage.Evict(Middle);
     }
