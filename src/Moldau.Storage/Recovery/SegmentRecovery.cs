@@ -1,5 +1,6 @@
 using Moldau.Protocol;
 using Moldau.Protocol.Batches;
+using Moldau.Storage.Epochs;
 using Moldau.Storage.Files;
 using Moldau.Storage.Integrity;
 using Moldau.Storage.Logs;
@@ -18,6 +19,9 @@ internal sealed class SegmentRecovery(LogState log, LogCheckpoints checkpoints, 
 {
     // The unit in which a disk writes, or fails to.
     private const int SectorBytes = 512;
+
+    // The table itself loses its later entries when a batch precedes its first one, and gets them back batch by batch.
+    private readonly EpochStart[] storedEpochs = log.Epochs.Entries;
 
     /// <summary>Gets the offset after what was recovered so far.</summary>
     public long NextOffset { get; private set; } = next;
@@ -93,7 +97,7 @@ internal sealed class SegmentRecovery(LogState log, LogCheckpoints checkpoints, 
         long bound = segment != log.Active && segment.Reaches(log.NextOffsetOf(segment) - 1) ? log.NextOffsetOf(segment) : long.MaxValue;
         return new SegmentBounds(segment.BaseOffset, bound, segment.Size)
         {
-            Epochs = log.Epochs.Entries,
+            Epochs = storedEpochs,
             EpochsEnd = checkpoints.ProvenEnd,
             GapsEnd = segment == log.Active ? Math.Max(checkpoints.ProvenEnd, checkpoints.HighWatermark) : long.MaxValue,
         };
@@ -152,6 +156,12 @@ internal sealed class SegmentRecovery(LogState log, LogCheckpoints checkpoints, 
             log.Damage.Add(segment, [damage]);
         if (damage.To > Math.Max(damage.From, log.Producers.EndOffset))
             log.Damage.Miss(new OffsetRange(damage.From, damage.To));
+        foreach (EpochStart stored in storedEpochs.Where(each => each.StartOffset >= damage.From && each.StartOffset < damage.To))
+        {
+            if (stored.Epoch.Value > log.Epochs.Latest.Value)
+                log.Epochs.AssignFromLog(stored.Epoch, stored.StartOffset);
+        }
+
         segment.HasFullIndexes = false;
         NextOffset = damage.To;
     }

@@ -43,6 +43,21 @@ internal static class MessageLieCatalog
             partition.Records = new RecordBytes(records);
         });
 
+    /// <summary>The second half of the records that a node sends reads as zeros.</summary>
+    public static MessageLie DamagedRecords() =>
+        new(ApiKey.Fetch)
+        {
+            Answered = static (_, response) =>
+            {
+                foreach (var partition in ((FetchResponse)response).Responses.SelectMany(static topic => topic.Partitions))
+                {
+                    byte[] records = partition.Records.ToMemory().ToArray();
+                    records.AsSpan(records.Length / 2).Clear();
+                    partition.Records = new RecordBytes(records);
+                }
+            },
+        };
+
     /// <summary>The controller gives the same producer ids to several brokers.</summary>
     public static MessageLie SharedProducerIds() =>
         new(ApiKey.AllocateProducerIds) { Answered = static (_, response) => ((AllocateProducerIdsResponse)response).ProducerIdStart = 0 };

@@ -1,4 +1,5 @@
 using Moldau.Fixtures;
+using Moldau.Simulation.Disk;
 
 namespace Moldau.Simulation.Tests.Lies;
 
@@ -15,8 +16,9 @@ internal static class NodeLies
     /// <summary>The same, so that the log ends before an acknowledged record.</summary>
     public static Lie ShorterLog { get; } = LostRecords with { Name = "shorter-log", Finding = "is gone: the log ends at" };
 
-    /// <summary>A part of a log is damaged below its end.</summary>
-    public static Lie DamagedLog { get; } = new("damaged-log", "no whole batches", DiskLieCatalog.DamagedSegments(Topic));
+    /// <summary>A damaged part of a log is sent to consumers. A node finds damage on its disk, so this one is done on the way.</summary>
+    public static Lie DamagedLog { get; } =
+        new("damaged-log", "no whole batches", DiskLie.None) { Messages = MessageLieCatalog.DamagedRecords };
 
     /// <summary>A restart makes partitions forget the sequence numbers of their producers.</summary>
     public static Lie ForgottenSequences { get; } =

@@ -13,7 +13,7 @@ public sealed class NodeLieTests
     public void A_log_that_ends_too_early_is_found() => Find(NodeLies.ShorterLog, 207);
 
     [Fact]
-    public void A_damaged_log_is_found() => Find(NodeLies.DamagedLog, 24);
+    public void A_damaged_log_is_found() => Find(NodeLies.DamagedLog, 1);
 
     [Fact]
     public void Forgotten_sequences_are_found() => Find(NodeLies.ForgottenSequences, 20);

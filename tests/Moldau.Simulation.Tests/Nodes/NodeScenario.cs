@@ -30,6 +30,8 @@ internal sealed class NodeScenario
         this.world = world;
         node = new SimulatedNode(world);
         node.Host.Disk.Lie = lie.Disk;
+        if (lie.Messages?.Invoke() is { } messages)
+            world.Network.Seam = transport => new LyingTransport(transport, messages);
         NodeProperties.Draw(node.Properties, world.Random);
     }
 

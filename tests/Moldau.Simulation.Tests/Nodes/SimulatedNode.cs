@@ -1,9 +1,8 @@
-using Microsoft.Extensions.Logging;
-using Microsoft.Extensions.Logging.Abstractions;
 using Moldau.Broker;
 using Moldau.Broker.Node.Parts;
 using Moldau.ObjectStores;
 using Moldau.Protocol;
+using Moldau.Simulation.Disk;
 using Moldau.Storage;
 
 namespace Moldau.Simulation.Tests.Nodes;
@@ -18,7 +17,6 @@ internal sealed class SimulatedNode
     public const int Port = 9092;
 
     private readonly SimulatedWorld world;
-    private readonly ILoggerFactory loggers;
     private readonly SeededRandom random;
     private BrokerNode? node;
     private string? failedDirectory; // the last one that the node has reported
@@ -28,7 +26,7 @@ internal sealed class SimulatedNode
         this.world = world;
         Host = world.AddHost(name, isWindows);
         random = world.Random.Fork();
-        loggers = world.Trace.Lines is null ? NullLoggerFactory.Instance : new TraceLoggers(world, Host);
+        Reports = new DamageReports(world, Host, () => MayBeDamaged || Host.Disk.Lie != DiskLie.None);
     }
 
     /// <summary>The machine.</summary>
@@ -56,7 +54,16 @@ internal sealed class SimulatedNode
     public bool IsSupervised { get; set; } = true;
 
     /// <summary>Called when a process begins, before the node looks at what the last one has left on the disk.</summary>
-    public Action? Inspecting { get; init; }
+    public Action? Inspecting { get; set; }
+
+    /// <summary>Gets or sets whether the node is right to report corruption. It is on a disk that lies, too.</summary>
+    public bool MayBeDamaged { get; set; }
+
+    /// <summary>Gets what the node logs to.</summary>
+    public DamageReports Reports { get; }
+
+    /// <summary>Gets or sets what the operator does when the node refuses to start.</summary>
+    public Action<NodeStartException>? Refused { get; set; }
 
     /// <summary>Whether the disk may fail: a node that ends by itself then is right to do so.</summary>
     public bool DiskMayFail { get; set; }
@@ -154,7 +161,7 @@ internal sealed class SimulatedNode
             process.Transport,
             process.Files,
             process.Scheduler,
-            loggers
+            Reports
         )
         {
             Store = Store,
@@ -176,6 +183,7 @@ internal sealed class SimulatedNode
         catch (NodeStartException failure) when (NeedsOthers)
         {
             world.Trace.Lines?.Invoke($"{Host.Name} gives up: {failure.Message}");
+            Refused?.Invoke(failure);
             return;
         }
 

@@ -37,6 +37,9 @@ public sealed class UpkeepTests
         );
 
     [Fact]
+    public void Recovery_that_begins_below_the_log_start_reports_no_wrong_epoch() => UpkeepScenario.Play(201);
+
+    [Fact]
     public void The_same_seed_gives_the_same_trace()
     {
         for (ulong seed = 1; seed <= 5; seed++)

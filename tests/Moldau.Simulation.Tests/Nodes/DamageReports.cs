@@ -1,0 +1,44 @@
+using Microsoft.Extensions.Logging;
+
+namespace Moldau.Simulation.Tests.Nodes;
+
+/// <summary>
+/// Reads the log of a node, and fails the world if the node reports corruption that nobody has caused. A crash must never look like
+/// corruption: operators would replace healthy disks, and learn to ignore the alert.
+/// </summary>
+internal sealed class DamageReports(SimulatedWorld world, SimulatedHost host, Func<bool> mayBeDamaged) : ILoggerFactory, ILogger
+{
+    private readonly TraceLoggers? trace = world.Trace.Lines is null ? null : new(world, host);
+
+    /// <summary>Gets how often the node has reported corruption.</summary>
+    public int Count { get; private set; }
+
+    public ILogger CreateLogger(string categoryName) => this;
+
+    public void AddProvider(ILoggerProvider provider) { }
+
+    public void Dispose() => trace?.Dispose();
+
+    public IDisposable? BeginScope<TState>(TState state)
+        where TState : notnull => null;
+
+    public bool IsEnabled(LogLevel logLevel) => trace is not null || logLevel >= LogLevel.Warning;
+
+    public void Log<TState>(
+        LogLevel logLevel,
+        EventId eventId,
+        TState state,
+        Exception? exception,
+        Func<TState, Exception?, string> formatter
+    )
+    {
+        trace?.Log(logLevel, eventId, state, exception, formatter);
+        if (logLevel < LogLevel.Warning || eventId.Name is not { } name || !IsReport(name))
+            return;
+        Count++;
+        if (!mayBeDamaged())
+            world.Fail(new BrokenPromiseException($"{host.Name} reports damage, and has none: {formatter(state, exception)}"));
+    }
+
+    private static bool IsReport(string name) => name is "SegmentDamaged" or "FileDamaged" or "FileRepaired";
+}
