@@ -45,7 +45,7 @@ internal sealed class PromiseFile(IFileSystem files, string folder, int nodeId) 
         if (!files.FileExists(Path))
             return null;
         using IFile stored = files.Open(Path, FileOpen.Read);
-        Slot[] slots = [.. new[] { Read(stored, 0), Read(stored, SlotDistance) }.OfType<Slot>()];
+        SlotContent[] slots = [.. new[] { Read(stored, 0), Read(stored, SlotDistance) }.OfType<SlotContent>()];
         isDamaged = slots.Length == 0;
         // An operator may have copied the folder from another node.
         return slots.MaxBy(static slot => slot.Sequence) is { } latest && latest.NodeId == nodeId ? latest.Promises : null;
@@ -75,7 +75,7 @@ internal sealed class PromiseFile(IFileSystem files, string folder, int nodeId) 
         file = null;
     }
 
-    private static Slot? Read(IFile stored, long position)
+    private static SlotContent? Read(IFile stored, long position)
     {
         byte[] bytes = new byte[SlotBytes];
         if (
@@ -91,7 +91,7 @@ internal sealed class PromiseFile(IFileSystem files, string folder, int nodeId) 
         (int storedEpoch, int epoch, int leaderId) = (reader.ReadInt32(), reader.ReadInt32(), reader.ReadInt32());
         var voted = new ReplicaKey(reader.ReadInt32(), reader.ReadUuid());
         var election = new ElectionState(epoch, leaderId, voted.Id < 0 ? null : voted);
-        return new Slot(number, node, new Promises(acknowledged, election, storedEpoch, (flags & 1) != 0, (flags & 2) != 0));
+        return new SlotContent(number, node, new Promises(acknowledged, election, storedEpoch, (flags & 1) != 0, (flags & 2) != 0));
     }
 
     private byte[] Encode(in Promises promises, long number)
@@ -115,5 +115,5 @@ internal sealed class PromiseFile(IFileSystem files, string folder, int nodeId) 
         return bytes;
     }
 
-    private sealed record Slot(long Sequence, int NodeId, Promises Promises);
+    private sealed record SlotContent(long Sequence, int NodeId, Promises Promises);
 }
