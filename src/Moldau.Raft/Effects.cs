@@ -12,7 +12,11 @@ public abstract record RaftEffect;
 /// <param name="State">The state to write.</param>
 /// <param name="KRaftVersion">The current kraft.version. 0 requires version 0 of the file, which contains the voters.</param>
 /// <param name="Voters">The voters, for version 0 of the file.</param>
-public sealed record PersistElection(ElectionState State, short KRaftVersion, VoterSet Voters) : RaftEffect;
+public sealed record PersistElection(ElectionState State, short KRaftVersion, VoterSet Voters) : RaftEffect
+{
+    /// <summary>Gets whether the state is incomplete, see <see cref="ReplicaLoss.Votes"/>. The next start has to know that.</summary>
+    public bool HasLostVotes { get; init; }
+}
 
 /// <summary>Append control records as one batch (leader only).</summary>
 public sealed record AppendControlBatch(long BaseOffset, int Epoch, ImmutableArray<ControlRecord> Records) : RaftEffect;

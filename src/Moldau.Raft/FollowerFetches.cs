@@ -39,6 +39,24 @@ internal sealed class FollowerFetches(Quorum quorum, LeaderDiscovery discovery, 
         }
 
         follower.LeaderAnswered(quorum.NowMs + quorum.Options.FetchTimeoutMs);
+        quorum.Losses.Fetched(isAtEnd: response is { Check.IsValid: true, HighWatermark: >= 0, Records: null or { Bytes.IsEmpty: true } });
+        return true;
+    }
+
+    /// <summary>Gets whether the replica seeks records, and has no leader that sends them.</summary>
+    public bool TakesRefill =>
+        quorum.Losses.SeeksRecords && quorum.Role is UnattachedRole or ResignedRole or FollowerRole { HasFetched: false };
+
+    /// <summary>
+    /// Appends records that do not come from the leader. The log remains a prefix of the log of some leader, which is all that elections
+    /// rely on; nothing is committed this way.
+    /// </summary>
+    public bool TryRefill(OffsetAndEpoch after, FetchedRecords records)
+    {
+        if (!TakesRefill || after != quorum.Log.End || records.Batches.IsEmpty || !TryAppend(records))
+            return false;
+        // The response to a pending fetch would be about a shorter log.
+        quorum.Requests.Reset();
         return true;
     }
 
@@ -64,8 +82,10 @@ internal sealed class FollowerFetches(Quorum quorum, LeaderDiscovery discovery, 
     {
         if (quorum.Log.FlushedOffset < quorum.Log.EndOffset || quorum.IsInstalling)
             return;
-        if (follower is not null && quorum.Requests.CanSend(follower.LeaderId, quorum.NowMs))
-            Send(follower.Leader, changes.Next(follower) ?? NextFetch(follower), schedule);
+        if (quorum.FetchPauseEndMs > quorum.NowMs)
+            schedule.NoLaterThan(quorum.FetchPauseEndMs);
+        else if (follower is not null && quorum.Requests.CanSend(follower.LeaderId, quorum.NowMs))
+            Send(follower.Leader, (quorum.Losses.Any ? null : changes.Next(follower)) ?? NextFetch(follower), schedule);
         else
         {
             // While the leader cannot be reached, another replica may know of a new one.
@@ -80,7 +100,13 @@ internal sealed class FollowerFetches(Quorum quorum, LeaderDiscovery discovery, 
 
     private RaftRequest NextFetch(FollowerRole follower) =>
         follower.Snapshot is { } snapshot
-            ? new RaftFetchSnapshotRequest(quorum.Local, quorum.Epoch, snapshot.Id, snapshot.Position, quorum.Options.FetchSnapshotMaxBytes)
+            ? new RaftFetchSnapshotRequest(
+                quorum.Losses.Fetcher,
+                quorum.Epoch,
+                snapshot.Id,
+                snapshot.Position,
+                quorum.Options.FetchSnapshotMaxBytes
+            )
             : FetchRequest();
 
     /// <summary>Asks the voters and the bootstrap servers one after the other for the leader, which every response contains.</summary>
@@ -109,7 +135,14 @@ internal sealed class FollowerFetches(Quorum quorum, LeaderDiscovery discovery, 
     }
 
     private RaftFetchRequest FetchRequest() =>
-        new(quorum.Local, quorum.Epoch, quorum.Log.EndOffset, quorum.Log.LastEpoch, quorum.Options.FetchMaxWaitMs, quorum.HighWatermark)
+        new(
+            quorum.Losses.Fetcher,
+            quorum.Epoch,
+            quorum.Log.EndOffset,
+            quorum.Log.LastEpoch,
+            quorum.Options.FetchMaxWaitMs,
+            quorum.HighWatermark
+        )
         {
             MaxBytes = quorum.Options.FetchMaxBytes,
         };

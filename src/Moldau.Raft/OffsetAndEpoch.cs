@@ -10,6 +10,9 @@ public readonly record struct OffsetAndEpoch(long Offset, int Epoch) : IComparab
     /// </summary>
     public static readonly OffsetAndEpoch Bootstrap = new(0, 0);
 
+    /// <summary>Returns the end of the more up-to-date log.</summary>
+    public static OffsetAndEpoch Later(OffsetAndEpoch a, OffsetAndEpoch b) => a.CompareTo(b) >= 0 ? a : b;
+
     /// <summary>Compares how up to date two logs are: by last epoch, then by length (Raft paper, section 5.4.1).</summary>
     public int CompareTo(OffsetAndEpoch other)
     {

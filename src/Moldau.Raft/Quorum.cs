@@ -10,19 +10,19 @@ internal sealed class Quorum
     private readonly Func<int, int> random;
     private ElectionState persisted;
     private readonly SortedSet<int> strangers = [];
-    private bool hasForgotten,
-        isRemembered;
-    private long startedMs;
+    private bool isRemembered;
     private int endedEpoch = -1;
     private (int LeaderId, int Epoch) announced;
 
-    public Quorum(RaftOptions options, ElectionState persisted, LogState log, VoterHistory voters, Func<int, int> random)
+    public Quorum(RaftOptions options, ElectionState persisted, LogState log, VoterHistory voters, Func<int, int> random, ReplicaLoss loss)
     {
         Options = options;
         Log = log;
         Voters = voters;
-        // A vote in quorum-state shows that this disk has been here since.
-        hasForgotten = (log.EndOffset == 0 || options.JoinsCluster) && !options.FoundsCluster && persisted.Voted is null;
+        Losses = new LossRules(this, loss);
+        // A vote in quorum-state shows that this disk has been here since, and so does the knowledge of how far its log reached.
+        HasForgotten =
+            ((log.EndOffset == 0 && loss.LogEnd is null) || options.JoinsCluster) && !options.FoundsCluster && persisted.Voted is null;
         Requests = new RequestTracker(options.RequestTimeoutMs, options.RetryBackoffMs);
         this.random = random;
         this.persisted = persisted;
@@ -38,6 +38,8 @@ internal sealed class Quorum
 
     public RequestTracker Requests { get; }
 
+    public LossRules Losses { get; }
+
     public List<RaftEffect> Effects { get; } = [];
 
     public Role Role { get; private set; }
@@ -45,8 +47,11 @@ internal sealed class Quorum
     /// <summary>Gets or sets the time of the current input.</summary>
     public long NowMs { get; set; }
 
+    /// <summary>Gets the time of the start.</summary>
+    public long StartedMs { get; private set; }
+
     /// <summary>
-    /// Gets the highest offset known to be committed; -1 if there is none. Never decreases during the life of the process.
+    /// Gets the highest offset known to be committed; -1 if there is none. Decreases only when a damaged log is discarded.
     /// </summary>
     public long HighWatermark { get; private set; } = -1;
 
@@ -64,6 +69,9 @@ internal sealed class Quorum
     /// fetches nor starts elections.
     /// </summary>
     public bool IsInstalling { get; set; }
+
+    /// <summary>Gets or sets the time before which the replica does not fetch, after the leader has sent a damaged snapshot.</summary>
+    public long FetchPauseEndMs { get; set; } = long.MinValue;
 
     public int Epoch => Role.Epoch;
 
@@ -83,17 +91,20 @@ internal sealed class Quorum
 
     public bool IsVoter => Voters.Current.Contains(Local);
 
+    /// <summary>Gets whether this replica may have lost a disk. See <see cref="MayVoteFor"/>.</summary>
+    public bool HasForgotten { get; private set; }
+
     /// <summary>
     /// Gets whether this replica stands for election: a voter, or a former one whose removal may not be committed. The others may need its
     /// log, which has the record of the removal, to continue (Raft dissertation, section 4.2.2). It does not vote for itself, and resigns
     /// when the removal is committed.
     /// </summary>
     public bool IsElectable =>
-        (IsVoter && !IsNewcomer) || (Voters.CurrentOffset >= HighWatermark && Voters.Previous?.Contains(Local) == true);
+        !Losses.Any && ((IsVoter && !IsNewcomer) || (Voters.CurrentOffset >= HighWatermark && Voters.Previous?.Contains(Local) == true));
 
     // The records that its lost disk may have had would be missing in every log that it could offer. A voter set with directory ids does
     // not contain a new disk.
-    private bool IsNewcomer => Options.JoinsCluster && hasForgotten && Voters.KRaftVersion == 0;
+    private bool IsNewcomer => Options.JoinsCluster && HasForgotten && Voters.KRaftVersion == 0;
 
     /// <summary>Gets whether this replica may start an election when its time is up.</summary>
     public bool MayStartElection => IsElectable && !IsStopping && !IsInstalling;
@@ -101,18 +112,19 @@ internal sealed class Quorum
     /// <summary>Restores the role from <c>quorum-state</c>.</summary>
     public void Resume()
     {
-        startedMs = NowMs;
+        StartedMs = NowMs;
         if (Log.FlushedOffset < Log.EndOffset)
             Effects.Add(new FlushLog(Log.Generation));
         // The log is ahead of the stored epoch, because the file was lost or is outdated. The log is authoritative.
-        if (Log.LastEpoch > persisted.Epoch)
-            Set(new UnattachedRole(Log.LastEpoch, ElectionState.NoLeader, null, RandomElectionDeadline()));
+        int lastEpoch = Math.Max(Log.LastEpoch, Losses.Acknowledged.Epoch);
+        if (lastEpoch > persisted.Epoch)
+            Set(new UnattachedRole(lastEpoch, ElectionState.NoLeader, null, RandomElectionDeadline()));
         // This replica was the leader of the epoch and must not vote in it, even if it is not a voter any more.
         else if (persisted.LeaderId == Local.Id)
             Set(new ResignedRole(persisted.Epoch, Local, [], VoterSet.Empty, RandomElectionDeadline()));
         else if (Voters.Current.Find(persisted.LeaderId) is { Endpoints.Count: > 0 } leader)
             Set(Follow(persisted.Epoch, leader, persisted.Voted));
-        else if (persisted.Voted == Local && IsVoter && !Voters.Current.IsOnly(Local))
+        else if (persisted.Voted == Local && IsVoter && !Losses.Any && !Voters.Current.IsOnly(Local))
             Set(new CandidateRole(persisted.Epoch, Local, new VoteTally(Voters.Current, Local), 1, RandomElectionDeadline()));
         else
             Set(new UnattachedRole(persisted.Epoch, persisted.LeaderId, persisted.Voted, RandomElectionDeadline()));
@@ -166,7 +178,7 @@ internal sealed class Quorum
     public void BecomeCandidate(int retries)
     {
         Invariant.That(IsElectable && Role is not LeaderRole);
-        hasForgotten = false;
+        HasForgotten = false;
         var next = new CandidateRole(Epoch + 1, Local, new VoteTally(Voters.Current, Local), retries + 1, RandomElectionDeadline());
         Set(next);
         if (next.Tally.IsGranted)
@@ -176,7 +188,7 @@ internal sealed class Quorum
     public void BecomeLeader(CandidateRole candidate)
     {
         Invariant.That(Role == candidate && candidate.Tally.IsGranted);
-        hasForgotten = false;
+        HasForgotten = false;
         VoterSet voters = Voters.Current;
         Set(new LeaderRole(Epoch, Local, Log.EndOffset, voters) { CheckQuorumMs = NowMs + CheckQuorumTimeoutMs, BeginEpochMs = NowMs });
         new EpochStart(this).AppendControlRecords(voters, [.. candidate.Tally.Granting]);
@@ -187,6 +199,26 @@ internal sealed class Quorum
         Invariant.That(Role is LeaderRole);
         IReadOnlyList<ReplicaKey> preferred = ((LeaderRole)Role).Progress.OthersByLog();
         Set(new ResignedRole(Epoch, Local, preferred, Voters.Current, RandomElectionDeadline()));
+    }
+
+    /// <summary>Records the leader as the vote of a follower, so that it gives no other vote in the epoch.</summary>
+    public void VoteForLeader(FollowerRole follower) => Set(Follow(Epoch, follower.Leader, follower.Leader.Key));
+
+    /// <summary>Leaves the role that depends on the log, and continues after a snapshot with an empty log.</summary>
+    public void DiscardLog(OffsetAndEpoch? snapshot, VoterSet? voters, short kraftVersion)
+    {
+        Losses.LoseLog();
+        if (Role is LeaderRole)
+            Resign();
+        else if (Role is FollowerRole follower)
+            BecomeFollower(Epoch, follower.Leader);
+        else if (Role is CandidateRole)
+            BecomeUnattached(Epoch + 1);
+        else if (Role is not ResignedRole)
+            BecomeUnattached(Epoch, Role.LeaderId);
+        Log.Reset(snapshot);
+        Voters.Reset(Log.EndOffset, voters, kraftVersion);
+        HighWatermark = Math.Min(HighWatermark, Log.EndOffset);
     }
 
     /// <summary>Called when the leader of the current epoch has announced that it resigns.</summary>
@@ -223,7 +255,7 @@ internal sealed class Quorum
     {
         if (Role.Voted is not null)
             return;
-        hasForgotten = false;
+        HasForgotten = false;
         switch (Role)
         {
             case UnattachedRole:
@@ -250,7 +282,9 @@ internal sealed class Quorum
     /// </summary>
     public bool MayVoteFor(ReplicaKey candidate, OffsetAndEpoch candidateEnd)
     {
-        if (!hasForgotten || Voters.KRaftVersion > 0)
+        if (!Losses.AllowVoteFor(candidateEnd))
+            return false;
+        if (!HasForgotten || Voters.KRaftVersion > 0)
             return true;
         if (candidateEnd.Offset == 0)
             return !Options.JoinsCluster;
@@ -265,7 +299,7 @@ internal sealed class Quorum
     {
         if (!tally.IsGranted || Log.EndOffset > 0 || Voters.KRaftVersion > 0)
             return tally.IsGranted;
-        return !tally.HasRefusal && (!tally.Unanswered.Any() || NowMs - startedMs >= Options.FoundingWaitMs);
+        return !tally.HasRefusal && (!tally.Unanswered.Any() || NowMs - StartedMs >= Options.FoundingWaitMs);
     }
 
     /// <summary>
@@ -280,7 +314,7 @@ internal sealed class Quorum
     }
 
     /// <summary>Called on a follower that has everything that the leader has committed.</summary>
-    public void CaughtUp() => hasForgotten = false;
+    public void CaughtUp() => HasForgotten = false;
 
     /// <summary>Called with the high watermark of a leader; -1 if the leader does not know it yet.</summary>
     public void LeaderCommitted(long offset)
@@ -327,7 +361,7 @@ internal sealed class Quorum
         {
             Invariant.That(next.Epoch >= persisted.Epoch);
             persisted = next.Election;
-            Effects.Add(new PersistElection(persisted, Voters.KRaftVersion, Voters.Current));
+            Effects.Add(new PersistElection(persisted, Voters.KRaftVersion, Voters.Current) { HasLostVotes = Losses.Current.Votes });
         }
 
         Requests.Reset();

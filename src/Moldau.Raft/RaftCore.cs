@@ -28,9 +28,17 @@ public sealed class RaftCore
     /// <param name="log">Offsets, epochs and snapshots of the log. Afterwards owned by the core.</param>
     /// <param name="voters">Voter sets in the snapshot and log. Afterwards owned by the core.</param>
     /// <param name="random">Returns a random number from 0 to the argument, exclusive.</param>
-    public RaftCore(RaftOptions options, ElectionState election, LogState log, VoterHistory voters, Func<int, int> random)
+    /// <param name="loss">What the replica has lost to damaged files.</param>
+    public RaftCore(
+        RaftOptions options,
+        ElectionState election,
+        LogState log,
+        VoterHistory voters,
+        Func<int, int> random,
+        ReplicaLoss loss = default
+    )
     {
-        quorum = new Quorum(options, election, log, voters, random);
+        quorum = new Quorum(options, election, log, voters, random, loss);
         var discovery = new LeaderDiscovery(quorum);
         votes = new VoteProtocol(quorum, discovery);
         epochs = new EpochProtocol(quorum, discovery);
@@ -68,6 +76,21 @@ public sealed class RaftCore
     /// <summary>Gets the current voters and their history.</summary>
     public VoterHistory Voters => quorum.Voters;
 
+    /// <summary>Gets whether this replica is the only voter.</summary>
+    public bool IsOnlyVoter => quorum.Voters.Current.IsOnly(quorum.Local);
+
+    /// <summary>Gets what the replica has lost and not yet made up for.</summary>
+    public ReplicaLoss Loss => quorum.Losses.Current;
+
+    /// <summary>
+    /// Gets the end of the records that this replica may have acknowledged, whether it has them or not. The shell makes it durable before
+    /// it performs effects; a log that ends before it at a start has lost records.
+    /// </summary>
+    public OffsetAndEpoch Acknowledged => quorum.Losses.Acknowledged;
+
+    /// <inheritdoc cref="FollowerFetches.TakesRefill"/>
+    public bool TakesRefill => followerFetches.TakesRefill;
+
     /// <summary>Gets the time of the next <see cref="Tick"/>; <see cref="long.MaxValue"/> if none is needed before another input.</summary>
     public long NextDeadlineMs => schedule.NextMs;
 
@@ -80,7 +103,7 @@ public sealed class RaftCore
     {
         quorum.NowMs = nowMs;
         quorum.Resume();
-        if (quorum.Voters.Current.IsOnly(quorum.Local))
+        if (quorum.Voters.Current.IsOnly(quorum.Local) && quorum.IsElectable)
             quorum.BecomeProspective();
         Poll();
     }
@@ -137,6 +160,7 @@ public sealed class RaftCore
                 _ => false,
             };
             quorum.Requests.Done(nodeId, correlationId, succeeded, nowMs);
+            quorum.Losses.Answered(nodeId, response);
         }
 
         Poll();
@@ -222,6 +246,43 @@ public sealed class RaftCore
         Poll();
     }
 
+    /// <summary>Called on a follower instead of <see cref="SnapshotInstalled"/> when the leader's snapshot is damaged.</summary>
+    public void SnapshotRefused(long nowMs)
+    {
+        quorum.NowMs = nowMs;
+        snapshotFetches.Refused();
+        Poll();
+    }
+
+    /// <summary>
+    /// Called when the shell has discarded a damaged log and all snapshots but one. A leader resigns, and the replica has lost records
+    /// until its log is as long as before.
+    /// </summary>
+    /// <param name="nowMs">Current time.</param>
+    /// <param name="snapshot">The snapshot after which the log continues; null to start at offset 0 without one.</param>
+    /// <param name="voters">The voter set of the snapshot.</param>
+    /// <param name="kraftVersion">The kraft.version of the snapshot.</param>
+    public void LogDiscarded(long nowMs, OffsetAndEpoch? snapshot, VoterSet? voters, short kraftVersion)
+    {
+        quorum.NowMs = nowMs;
+        quorum.DiscardLog(snapshot, voters, kraftVersion);
+        Poll();
+    }
+
+    /// <summary>
+    /// Offers records from another source than the leader to a replica that <see cref="TakesRefill"/>. Returns whether it appends them.
+    /// </summary>
+    /// <param name="nowMs">Current time.</param>
+    /// <param name="after">The offset of the first record, and the epoch of the record before it in the source.</param>
+    /// <param name="records">The records.</param>
+    public bool Refill(long nowMs, OffsetAndEpoch after, FetchedRecords records)
+    {
+        quorum.NowMs = nowMs;
+        bool isTaken = followerFetches.TryRefill(after, records);
+        Poll();
+        return isTaken;
+    }
+
     /// <summary>
     /// Called on a replica that has started with an empty log, when another voter has said whether it knows it as a member of the cluster.
     /// Only a voter that has heard from a leader since its start can tell.
@@ -278,6 +339,7 @@ public sealed class RaftCore
             Invariant.That(pass < 10);
             Role before = quorum.Role;
             schedule.Clear();
+            quorum.Losses.Poll();
             // Not from a follower: it may have become the only voter by a record of its leader that is not committed yet.
             if (quorum.Voters.Current.IsOnly(quorum.Local) && quorum.MayStartElection && quorum.Role is UnattachedRole or ResignedRole)
                 quorum.BecomeProspective();

@@ -76,7 +76,7 @@ public sealed record RaftOptions
     /// <summary>
     /// Gets the bootstrap servers except for this node. Like in Kafka, their ids are negative: the node behind an address is unknown.
     /// </summary>
-    internal IEnumerable<VoterNode> BootstrapNodes =>
+    public IEnumerable<VoterNode> BootstrapNodes =>
         BootstrapServers
             .Select((server, i) => new VoterNode(new ReplicaKey(-2 - i, Uuid.Zero), [server], 0, 0))
             .Where(node => !LocalEndpoints.Any(local => local.Host == node.Endpoints[0].Host && local.Port == node.Endpoints[0].Port));

@@ -42,6 +42,13 @@ internal sealed class SnapshotFetches(Quorum quorum, LeaderDiscovery discovery)
         return true;
     }
 
+    /// <summary>Called when the complete snapshot has turned out to be damaged. It is fetched again after a pause.</summary>
+    public void Refused()
+    {
+        quorum.IsInstalling = false;
+        quorum.FetchPauseEndMs = quorum.NowMs + quorum.Options.FetchTimeoutMs / 2;
+    }
+
     /// <summary>Called when the snapshot is durable and the log was removed.</summary>
     public void Installed(OffsetAndEpoch id, VoterSet? voters, short kraftVersion)
     {

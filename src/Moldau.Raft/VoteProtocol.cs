@@ -99,6 +99,8 @@ internal sealed class VoteProtocol(Quorum quorum, LeaderDiscovery discovery)
 
     private void GiveUp(ProspectiveRole prospective)
     {
+        if (prospective.Tally.HasRefusal)
+            quorum.Losses.ElectionRefused();
         if (prospective.LeaderId >= 0 && quorum.Voters.Current.Find(prospective.LeaderId) is { Endpoints.Count: > 0 } leader)
             quorum.BecomeFollower(quorum.Epoch, leader);
         else

@@ -30,7 +30,8 @@ internal sealed class Script
         int voters,
         ElectionState? election = null,
         Action<LogState, VoterHistory>? recovered = null,
-        RaftOptions? options = null
+        RaftOptions? options = null,
+        ReplicaLoss loss = default
     )
     {
         var log = new LogState();
@@ -40,7 +41,7 @@ internal sealed class Script
         else
             recovered(log, history);
         options ??= new RaftOptions { Local = Key(1), LocalEndpoints = Voter(1).Endpoints };
-        return new Script(new RaftCore(options, election ?? ElectionState.Initial, log, history, _ => 0));
+        return new Script(new RaftCore(options, election ?? ElectionState.Initial, log, history, _ => 0, loss));
     }
 
     /// <summary>Creates and starts the replica, and discards the effects of the start.</summary>

@@ -36,6 +36,13 @@ public sealed class LogState
     /// <summary>Gets end offset and last epoch, which determine how up to date the replica is.</summary>
     public OffsetAndEpoch End => new(EndOffset, LastEpoch);
 
+    /// <summary>Gets the end of the durable records, in the log or in the latest snapshot.</summary>
+    public OffsetAndEpoch FlushedEnd =>
+        OffsetAndEpoch.Later(
+            LatestSnapshot ?? default,
+            Epochs.EpochOf(FlushedOffset - 1) is { } epoch ? new(FlushedOffset, epoch) : default
+        );
+
     /// <summary>Sets the offsets after recovery. Records that a killed process did not flush are in the log but not durable.</summary>
     public void Restore(long startOffset, long endOffset, long flushedOffset)
     {
@@ -78,6 +85,13 @@ public sealed class LogState
         Epochs.Clear();
         (StartOffset, EndOffset, FlushedOffset) = (snapshot.Offset, snapshot.Offset, snapshot.Offset);
         Generation++;
+    }
+
+    /// <summary>Clears the log and all snapshots but one, after which it continues. Without a snapshot it starts at offset 0.</summary>
+    public void Reset(OffsetAndEpoch? snapshot)
+    {
+        StartAfter(snapshot ?? default);
+        snapshots.RemoveWhere(id => id != snapshot);
     }
 
     /// <summary>Called when a snapshot is complete on disk.</summary>

@@ -31,6 +31,12 @@ internal sealed class ModelCluster
 
     public ModelReplica[] Replicas { get; }
 
+    /// <summary>Gets whether replicas lose durable records, one replica at a time.</summary>
+    public bool DamagesLogs { get; init; }
+
+    /// <summary>Gets how often a replica has lost records that it had acknowledged.</summary>
+    public int Losses { get; private set; }
+
     public long NowMs { get; private set; } = 1000;
 
     public int CommittedCount => committed.Count;
@@ -176,6 +182,13 @@ internal sealed class ModelCluster
                 break;
             case >= 89 and < 93 when !isCalm && Replicas.Length > 3 && replica.Core.IsLeader:
                 ChangeVoters(replica);
+                break;
+            case 93 when DamagesLogs && !isCalm && random.Next(3) == 0 && Replicas.All(each => each.Core.Loss == default):
+                replica.Damage(NowMs);
+                Losses += replica.Core.Loss == default ? 0 : 1;
+                break;
+            case 94 when replica.Core.TakesRefill:
+                replica.RefillFrom(Replicas[random.Next(Replicas.Length)], NowMs);
                 break;
             default:
                 Advance(1);

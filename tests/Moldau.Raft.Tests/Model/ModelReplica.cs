@@ -17,6 +17,7 @@ internal sealed class ModelReplica(int id, VoterSet voters, ModelCluster cluster
     private readonly List<(long Offset, int Generation)> flushes = [];
     private readonly Queue<ProposeControlBatch> proposed = [];
     private MemoryStream? fetching;
+    private OffsetAndEpoch acknowledged;
 
     public int Id => id;
 
@@ -61,7 +62,14 @@ internal sealed class ModelReplica(int id, VoterSet voters, ModelCluster cluster
             LocalEndpoints = Script.Voter(id).Endpoints,
             BootstrapServers = [.. voters.Nodes.Select(voter => voter.Endpoints[0])],
         };
-        Core = new RaftCore(options, election, state, history, cluster.Random);
+        Core = new RaftCore(
+            options,
+            election,
+            state,
+            history,
+            cluster.Random,
+            new ReplicaLoss(state.End.CompareTo(acknowledged) < 0 ? acknowledged : null, false)
+        );
         Core.Start(nowMs);
         Run();
     }
@@ -71,6 +79,25 @@ internal sealed class ModelReplica(int id, VoterSet voters, ModelCluster cluster
     {
         int kept = (int)durable + cluster.Random(log.Count - (int)durable + 1);
         log.RemoveRange(kept, log.Count - kept);
+    }
+
+    /// <summary>Loses a random part of the durable log, and starts again.</summary>
+    public void Damage(long nowMs)
+    {
+        int start = (int)(snapshot?.Id.Offset ?? 0);
+        int kept = start + cluster.Random(log.Count - start + 1);
+        log.RemoveRange(kept, log.Count - kept);
+        Start(nowMs);
+    }
+
+    /// <summary>Offers the records of another replica that continue this log.</summary>
+    public void RefillFrom(ModelReplica other, long nowMs)
+    {
+        OffsetAndEpoch end = Core.Log.End;
+        if (end.Offset >= other.log.Count || (end.Offset > 0 && other.log[(int)end.Offset - 1].Epoch != end.Epoch))
+            return;
+        Core.Refill(nowMs, end, other.Read(end.Offset));
+        Run();
     }
 
     public void Append(long nowMs, int count)
@@ -118,6 +145,7 @@ internal sealed class ModelReplica(int id, VoterSet voters, ModelCluster cluster
     /// <summary>Performs the effects of the core. The power may fail between any two.</summary>
     public void Run()
     {
+        acknowledged = Core.Acknowledged;
         foreach (RaftEffect effect in Core.TakeEffects())
         {
             if (cluster.CutsPowerNow())

@@ -30,6 +30,25 @@ public sealed class ModelTests
         Assert.True(voterSets > SeedsPerBlock * 2, $"only {voterSets} voter sets");
     }
 
+    [Fact]
+    public void Raft_is_safe_when_voters_lose_records_that_they_have_acknowledged()
+    {
+        int losses = 0;
+        for (int seed = 0; seed < 5 * SeedsPerBlock; seed++)
+        {
+            var cluster = new ModelCluster(seed) { DamagesLogs = true };
+            Exception? failure = Record.Exception(() =>
+            {
+                cluster.Run(3000);
+                cluster.Settle();
+            });
+            Assert.True(failure is null, $"seed {seed}: {failure}");
+            losses += cluster.Losses;
+        }
+
+        Assert.True(losses > SeedsPerBlock * 10, $"only {losses} losses");
+    }
+
     private static (int Commits, int Elections, int VoterSetCodec) Run(int block, int replicas)
     {
         (int commits, int elections, int voterSets) = (0, 0, 0);

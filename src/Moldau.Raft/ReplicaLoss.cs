@@ -1,0 +1,10 @@
+namespace Moldau.Raft;
+
+/// <summary>Describes what a replica has lost to damaged files. The default value is no loss.</summary>
+/// <param name="LogEnd">How far the log reached, or an upper bound; null if the replica has every record that it has acknowledged.</param>
+/// <param name="Votes">Whether the election state is lost, so that the replica may have voted in any epoch.</param>
+public readonly record struct ReplicaLoss(OffsetAndEpoch? LogEnd, bool Votes)
+{
+    /// <summary>The offset of <see cref="LogEnd"/> if only its epoch has a bound.</summary>
+    public const long UnknownOffset = long.MaxValue;
+}

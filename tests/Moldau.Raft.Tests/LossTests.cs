@@ -1,0 +1,172 @@
+using Moldau.Protocol;
+using static Moldau.Raft.Tests.Script;
+
+namespace Moldau.Raft.Tests;
+
+/// <summary>Tests replicas that have lost records or their election state to damaged files.</summary>
+public sealed class LossTests
+{
+    private static readonly ReplicaLoss Records20 = new(new OffsetAndEpoch(20, 1), Votes: false);
+    private static readonly ReplicaLoss Votes = new(null, Votes: true);
+
+    [Theory]
+    [InlineData(19, 1, false)]
+    [InlineData(20, 1, true)]
+    [InlineData(11, 2, true)]
+    public void A_voter_that_has_lost_records_votes_as_if_it_had_them(long logEnd, int lastEpoch, bool isGranted)
+    {
+        Script script = Damaged(Records20);
+        Assert.Equal(isGranted, script.Ask<RaftVoteResponse>(Vote(2, 3, logEnd, lastEpoch, preVote: true)).Granted);
+        Assert.Equal(isGranted, script.Ask<RaftVoteResponse>(Vote(2, 4, logEnd, lastEpoch)).Granted);
+    }
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(3)]
+    public void A_voter_that_has_lost_records_neither_starts_nor_resumes_an_election(int voters)
+    {
+        Script script = Damaged(Records20, new ElectionState(2, -1, Key(1)), voters);
+        Assert.DoesNotContain(script.After(60_000), effect => effect is SendRequest { Request: RaftVoteRequest });
+        Assert.Equal((RaftRole.Unattached, 2), (script.Core.Role, script.Core.Epoch));
+    }
+
+    [Fact]
+    public void The_loss_ends_when_the_log_is_durable_as_far_as_before()
+    {
+        Script script = Damaged(Records20, new ElectionState(1, 2, null));
+        script.Answer(2, Fetched(Records(10, 1, 9), highWatermark: 15));
+        script.Flush();
+        script.Answer(2, Fetched(Records(19, 1, 3), highWatermark: 15));
+        Assert.Equal((Records20, new OffsetAndEpoch(20, 1)), (script.Core.Loss, script.Core.Acknowledged));
+        script.Flush();
+        Assert.Equal((default(ReplicaLoss), new OffsetAndEpoch(22, 1)), (script.Core.Loss, script.Core.Acknowledged));
+        Assert.Contains(script.After(FetchTimeoutMs), effect => effect is SendRequest { Request: RaftVoteRequest });
+    }
+
+    [Fact]
+    public void A_loss_of_unknown_extent_ends_at_the_end_of_the_leaders_log()
+    {
+        Script script = Damaged(new ReplicaLoss(new OffsetAndEpoch(ReplicaLoss.UnknownOffset, 1), false), new ElectionState(1, 2, null));
+        script.Answer(2, Fetched(Records(10, 1, 5), highWatermark: 12));
+        script.Flush();
+        Assert.NotNull(script.Core.Loss.LogEnd);
+        script.Answer(2, Fetched(null, highWatermark: 15));
+        Assert.Null(script.Core.Loss.LogEnd);
+    }
+
+    [Fact]
+    public void A_leader_that_may_be_outdated_does_not_end_the_loss_of_a_voter_without_its_votes()
+    {
+        Script script = Damaged(Records20 with { Votes = true }, new ElectionState(1, 2, null));
+        script.Answer(2, Fetched(null, highWatermark: 10));
+        Assert.Equal(Records20.LogEnd, script.Core.Loss.LogEnd);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void An_intact_voter_seeks_records_after_repeated_refusals_unless_its_disk_is_new(bool hasLog)
+    {
+        Script script = hasLog ? Damaged(default) : Of(3, new ElectionState(1, -1, null));
+        if (!hasLog)
+            script.Start();
+        for (int round = 0; round < 2; round++)
+        {
+            Assert.False(script.Core.TakesRefill);
+            Assert.Contains(script.After(ElectionTimeoutMs), effect => effect is SendRequest { Request: RaftVoteRequest });
+            script.Answer(2, new RaftVoteResponse(ErrorCode.None, -1, 1, false));
+            script.Answer(3, new RaftVoteResponse(ErrorCode.None, -1, 1, false));
+        }
+
+        Assert.Equal(hasLog, script.Core.TakesRefill);
+    }
+
+    [Fact]
+    public void Records_from_another_source_refill_the_log_only_where_they_continue_it_and_commit_nothing()
+    {
+        Script script = Damaged(Records20);
+        Assert.False(script.Core.Refill(script.NowMs, new OffsetAndEpoch(10, 0), Records(10, 1, 10)));
+        Assert.False(script.Core.Refill(script.NowMs, new OffsetAndEpoch(10, 1), Records(11, 1, 9)));
+        Assert.True(script.Core.Refill(script.NowMs, new OffsetAndEpoch(10, 1), Records(10, 1, 10)));
+        script.Take();
+        // The answer to the fetch that was sent with the shorter log.
+        script.Answer(2, Fetched(null, highWatermark: 20));
+        script.Flush();
+        Assert.Equal((default(ReplicaLoss), -1L), (script.Core.Loss, script.Core.HighWatermark));
+    }
+
+    [Fact]
+    public void A_follower_that_hears_from_its_leader_takes_no_refill()
+    {
+        Script script = Damaged(Records20, new ElectionState(1, 2, null));
+        script.Answer(2, Fetched(Records(10, 1, 1)));
+        Assert.False(script.Core.Refill(script.NowMs, new OffsetAndEpoch(11, 1), Records(11, 1, 9)));
+    }
+
+    [Fact]
+    public void A_leader_whose_log_is_discarded_resigns_and_remembers_its_end()
+    {
+        Script script = Leading();
+        script.Core.LogDiscarded(script.NowMs, OffsetAndEpoch.Bootstrap, Voters(3), 1);
+        Assert.Contains(script.Take(), effect => effect is SendRequest { Request: RaftEndEpochRequest });
+        Assert.Equal((0L, new OffsetAndEpoch(3, 1)), (script.Core.Log.EndOffset, script.Core.Acknowledged));
+        Assert.False(script.Ask<RaftVoteResponse>(Vote(2, 2, logEnd: 2, lastEpoch: 1)).Granted);
+    }
+
+    [Fact]
+    public void A_voter_without_its_votes_abstains_until_all_others_have_told_their_epoch_and_then_leaves_that_epoch()
+    {
+        Script script = Damaged(Votes, ElectionState.Initial);
+        script.Answer(2, new RaftFetchResponse(ErrorCode.FencedLeaderEpoch, -1, 4, -1, 0, FetchCheck.Valid, null));
+        Assert.False(script.Ask<RaftVoteResponse>(Vote(2, 5, lastEpoch: 1)).Granted);
+        script.After(FetchTimeoutMs);
+        script.AnswerAll(new RaftFetchResponse(ErrorCode.FencedLeaderEpoch, -1, 6, -1, 0, FetchCheck.Valid, null));
+        script.AnswerAll(new RaftFetchResponse(ErrorCode.NotLeaderOrFollower, -1, 6, -1, 0, FetchCheck.Valid, null));
+        Assert.False(script.Core.Loss.Votes);
+        Assert.False(script.Ask<RaftVoteResponse>(Vote(2, 6, lastEpoch: 1)).Granted);
+        Assert.True(script.Ask<RaftVoteResponse>(Vote(2, 8, lastEpoch: 1)).Granted);
+    }
+
+    [Fact]
+    public void A_voter_without_its_votes_follows_anonymously_until_the_leader_has_outlasted_earlier_elections()
+    {
+        Script script = Damaged(Votes, ElectionState.Initial);
+        script.Receive(new RaftBeginEpochRequest(Key(1), 2, 3, []));
+        for (int second = 1; second < 10; second++)
+        {
+            script.After(1000);
+            SendRequest next = script.Answer(2, Fetched(null, epoch: 3)).OfType<SendRequest>().Single();
+            Assert.Equal(-1, Assert.IsType<RaftFetchRequest>(next.Request).Replica.Id);
+        }
+
+        script.After(1000);
+        IReadOnlyList<RaftEffect> effects = script.Answer(2, Fetched(null, epoch: 3));
+        Assert.Equal(new ElectionState(3, 2, Key(2)), effects.OfType<PersistElection>().Single().State);
+        Assert.Equal(Key(1), Assert.IsType<RaftFetchRequest>(effects.OfType<SendRequest>().Single().Request).Replica);
+    }
+
+    [Fact]
+    public void The_only_voter_leads_in_a_new_epoch_without_its_votes()
+    {
+        Script script = Damaged(Votes, ElectionState.Initial, voters: 1);
+        Assert.Equal((RaftRole.Leader, 3), (script.Core.Role, script.Core.Epoch));
+    }
+
+    /// <summary>Starts replica 1 with ten records of epoch 1.</summary>
+    private static Script Damaged(ReplicaLoss loss, ElectionState? election = null, int voters = 3)
+    {
+        Script script = Of(
+            voters,
+            election ?? new ElectionState(1, -1, null),
+            (log, history) =>
+            {
+                history.Reset(0, Voters(voters), 1);
+                log.Epochs.Append(1, 0);
+                log.Restore(0, 10, 10);
+            },
+            loss: loss
+        );
+        script.Start();
+        return script;
+    }
+}
