@@ -80,6 +80,12 @@ public sealed record LogStoreOptions
     /// <summary>Gets <c>log.cleaner.*</c>, until <see cref="LogStore.Cleaner"/> changes them.</summary>
     public CleanerOptions Cleaner { get; init; } = new();
 
+    /// <summary>
+    /// Gets an action that is called for each online directory when it is locked, before a log is read. It may block. Its exception ends
+    /// the opening.
+    /// </summary>
+    public Action<LogDirectory>? Inspect { get; init; }
+
     /// <summary>Gets the number of idle log files that stay open.</summary>
     public int CachedFilesMax { get; init; } = Limits.CachedFilesMax;
 }

@@ -7,7 +7,7 @@ using Moldau.Storage.Files;
 namespace Moldau.Storage.Checkpoints;
 
 /// <summary>Represents a partition's <c>leader-epoch-checkpoint</c>: version (0), count, and lines of <c>epoch startOffset</c>.</summary>
-internal static class LeaderEpochCheckpointFile
+public static class LeaderEpochCheckpointFile
 {
     public const string Name = "leader-epoch-checkpoint";
 

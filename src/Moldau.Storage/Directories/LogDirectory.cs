@@ -143,8 +143,8 @@ public sealed class LogDirectory
     /// <summary>Gets or sets the lock on the folder, released when the store closes.</summary>
     internal IDisposable? FolderLock { get; set; }
 
-    /// <summary>Gets or sets whether the last run ended cleanly.</summary>
-    internal bool WasClean { get; set; }
+    /// <summary>Gets whether the last run ended cleanly.</summary>
+    public bool WasClean { get; internal set; }
 
     /// <summary>Gets or sets whether the volume ignores case in names.</summary>
     internal bool IgnoresCase { get; set; }

@@ -37,6 +37,7 @@ internal sealed class StoreOpening(LogStore store, IProgress<RecoveryProgress>? 
 
         if (store.Options.MetadataDirectory is { } metadata)
             Directories.Add(Prepare(metadata, hasMetadataOnly: true));
+        await InspectAsync();
         await ReplayJournalsAsync();
         NoteOffline();
         closed.AddRange(work.Where(static log => log.IsFuture));
@@ -67,6 +68,11 @@ internal sealed class StoreOpening(LogStore store, IProgress<RecoveryProgress>? 
         ILookup<TopicPartition, FoundLog> logs = work.Where(static log => !log.IsFuture).ToLookup(static log => log.Partition);
         return Task.WhenAll(Directories.Where(static each => !each.IsOffline).Select(each => new JournalReplay(each, logs).RunAsync()));
     }
+
+    private Task InspectAsync() =>
+        store.Options.Inspect is { } inspect
+            ? Task.WhenAll(Directories.Where(static each => !each.IsOffline).Select(each => each.RunBlocking(() => inspect(each))))
+            : Task.CompletedTask;
 
     // The metadata may name another directory for a log that was being moved. An empty log would be created there.
     private void NoteOffline()

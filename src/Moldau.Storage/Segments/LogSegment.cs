@@ -283,7 +283,11 @@ internal sealed class LogSegment
         [
             .. from range in Damage
             where range.From < offset
-            select range with { To = Math.Min(range.To, offset), EndPosition = Math.Min(range.EndPosition, cut) },
+            select range with
+            {
+                To = Math.Min(range.To, offset),
+                EndPosition = Math.Min(range.EndPosition, cut),
+            },
         ];
         Verified.Restart(cut);
         Offsets.TruncateTo(offset);
@@ -328,7 +332,9 @@ internal sealed class LogSegment
     /// <summary>Appends a suffix to the names of all files that do not have it. Reads in progress continue.</summary>
     public void AddSuffix(string suffix)
     {
-        Add(Log.Path, Log.Rename);
+        // A lost file needs no removal.
+        if (suffix != SegmentNames.Deleted || cache.Files.FileExists(Log.Path))
+            Add(Log.Path, Log.Rename);
         Add(Offsets.File.Path, Offsets.File.Rename);
         Add(Times.File.Path, Times.File.Rename);
         Add(Transactions.Path, Transactions.Rename);
