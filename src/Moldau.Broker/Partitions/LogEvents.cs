@@ -43,6 +43,15 @@ internal sealed class LogEvents(
     /// <summary>Gets or sets an action that is called while writes to a log directory hang, and once after that.</summary>
     public Action<LogDirectory>? DirectoryBlocked { get; set; }
 
+    /// <summary>Gets or sets an action that is called when the metadata log has found damage, with its lock held.</summary>
+    public Action? MetadataLogDamaged { get; set; }
+
+    public void Damaged(PartitionLog log)
+    {
+        if (log.Partition == metadataLog)
+            MetadataLogDamaged?.Invoke();
+    }
+
     public void RoomChanged(LogDirectory directory) => DirectoryRoomChanged?.Invoke();
 
     public void Blocked(LogDirectory directory) => DirectoryBlocked?.Invoke(directory);

@@ -23,6 +23,14 @@ internal sealed class CommandQueue(Signal posted)
         posted.Set();
     }
 
+    /// <summary>Adds a command even if the queue is full, for a caller that has one at a time.</summary>
+    public void PostResult(Action command)
+    {
+        lock (gate)
+            commands.Enqueue(command);
+        posted.Set();
+    }
+
     /// <summary>Adds a command, and completes with its result.</summary>
     /// <exception cref="QuorumBusyException">The queue is full.</exception>
     /// <exception cref="SnapshotRefusedException">The command has thrown this exception.</exception>

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Moldau.Protocol;
 using Moldau.Protocol.Batches;
 using Moldau.Protocol.Messages;
@@ -58,6 +59,35 @@ internal static class ControlRecordCodec
         }
 
         return outline;
+    }
+
+    /// <summary>Verifies the checksums of batches and returns their outlines. The last batch may be truncated.</summary>
+    /// <inheritdoc cref="Outline" path="/exception"/>
+    public static FetchedRecords OutlineAll(ReadOnlyMemory<byte> bytes)
+    {
+        ImmutableArray<BatchOutline>.Builder batches = ImmutableArray.CreateBuilder<BatchOutline>();
+        var enumerator = new RecordBatchEnumerator(bytes.Span);
+        while (enumerator.MoveNextOrThrow())
+        {
+            RecordBatch.EnsureValid(enumerator.CurrentBytes);
+            batches.Add(Outline(bytes.Slice(enumerator.Position, enumerator.CurrentBytes.Length)));
+        }
+
+        return new FetchedRecords(bytes[..enumerator.Position], batches.ToImmutable());
+    }
+
+    /// <summary>Returns whether a batch has a control record of a type.</summary>
+    public static bool Contains(ReadOnlyMemory<byte> batch, ControlRecordType type)
+    {
+        if (!new RecordBatchHeader(batch.Span).IsControl)
+            return false;
+        foreach (Record record in RecordReader.Open(batch))
+        {
+            if (record.ControlType == type)
+                return true;
+        }
+
+        return false;
     }
 
     /// <summary>Returns the message of a control record.</summary>

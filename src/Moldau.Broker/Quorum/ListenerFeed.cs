@@ -1,5 +1,5 @@
+using Moldau.Broker.Quorum.Healing;
 using Moldau.Broker.Quorum.Snapshots;
-using Moldau.Protocol;
 using Moldau.Protocol.Transport;
 using Moldau.Raft;
 using Moldau.Storage.Files;
@@ -12,7 +12,7 @@ namespace Moldau.Broker.Quorum;
 /// </summary>
 internal sealed class ListenerFeed(IRaftListener listener, IScheduler scheduler)
 {
-    /// <summary>Pause before another attempt to read the metadata log after descriptors or memory were missing.</summary>
+    /// <summary>Pause between attempts to read the metadata log while descriptors or memory are missing, or during a repair.</summary>
     private static readonly TimeSpan MetadataReadRetry = TimeSpan.FromMilliseconds(100);
 
     private readonly Signal changed = new(scheduler.Time);
@@ -20,6 +20,7 @@ internal sealed class ListenerFeed(IRaftListener listener, IScheduler scheduler)
     private readonly List<LeaderTransition> transitions = [];
     private RaftLog log = null!;
     private SnapshotStore snapshots = null!;
+    private DamageSuspicions suspicions = null!;
     private OffsetAndEpoch latestSnapshot;
     private long highWatermark = -1;
     private int knownLeader = -1;
@@ -29,7 +30,7 @@ internal sealed class ListenerFeed(IRaftListener listener, IScheduler scheduler)
     private bool isStopping;
 
     /// <summary>Reports the state of the log after a step of the raft loop. Wakes the feed only if there is something to deliver.</summary>
-    /// <param name="committed">The high watermark.</param>
+    /// <param name="committed">The high watermark. It decreases when a damaged log is discarded.</param>
     /// <param name="snapshot">The latest snapshot.</param>
     /// <param name="leaderChanges">The leader changes of the step, in order.</param>
     public void Advance(long committed, OffsetAndEpoch? snapshot, IReadOnlyList<LeaderTransition> leaderChanges)
@@ -37,9 +38,9 @@ internal sealed class ListenerFeed(IRaftListener listener, IScheduler scheduler)
         OffsetAndEpoch latest = snapshot ?? OffsetAndEpoch.Bootstrap;
         lock (gate)
         {
-            if (committed <= highWatermark && latest == latestSnapshot && leaderChanges.Count == 0)
+            if (committed == highWatermark && latest == latestSnapshot && leaderChanges.Count == 0)
                 return;
-            highWatermark = Math.Max(highWatermark, committed);
+            highWatermark = committed;
             latestSnapshot = latest;
             foreach (LeaderTransition change in leaderChanges)
             {
@@ -66,10 +67,10 @@ internal sealed class ListenerFeed(IRaftListener listener, IScheduler scheduler)
 
     /// <summary>Runs until <see cref="Stop"/>.</summary>
     /// <exception cref="MetadataLogFailedException">The disk failed.</exception>
-    /// <exception cref="MetadataLogCorruptException">The log is damaged.</exception>
-    public async Task RunAsync(RaftLog source, SnapshotStore snapshotSource)
+    /// <exception cref="MetadataLogCorruptException">A snapshot was damaged while the listener read it.</exception>
+    public async Task RunAsync(RaftLog source, SnapshotStore snapshotSource, DamageSuspicions damage)
     {
-        (log, snapshots) = (source, snapshotSource);
+        (log, snapshots, suspicions) = (source, snapshotSource, damage);
         while (true)
         {
             (long committed, OffsetAndEpoch snapshot, bool stop) = Observe();
@@ -94,19 +95,26 @@ internal sealed class ListenerFeed(IRaftListener listener, IScheduler scheduler)
 
     private async Task LoadAsync(OffsetAndEpoch id)
     {
-        SnapshotReader reader;
+        SnapshotReader? reader;
         try
         {
-            reader = snapshots.Open(id);
+            // Checked first: a listener cannot undo a part of a snapshot.
+            reader = snapshots.IsIntact(id) ? snapshots.Open(id) : null;
         }
         catch (FileNotFoundException)
         {
-            // Just deleted in favour of a newer one, which the raft loop has reported or is about to report.
-            await changed.WaitAsync();
-            return;
+            reader = null;
         }
         catch (DiskException shortage) when (shortage.Failure is DiskFailure.Exhausted or DiskFailure.InUse)
         {
+            await PauseAsync();
+            return;
+        }
+
+        // Damaged, or just deleted in favour of a newer one: the raft loop can tell.
+        if (reader is null)
+        {
+            suspicions.Raise(stopsReplay: true);
             await PauseAsync();
             return;
         }
@@ -123,20 +131,21 @@ internal sealed class ListenerFeed(IRaftListener listener, IScheduler scheduler)
         {
             batches = log.Read(nextOffset, committed);
         }
-        catch (MetadataReadPostponedException)
+        catch (IOException failure) when (failure is MetadataReadPostponedException or MetadataLogCorruptException)
         {
+            if (failure is MetadataLogCorruptException)
+                suspicions.Raise(nextOffset, stopsReplay: true);
             await PauseAsync();
             return;
         }
 
-        // The log start has moved past nextOffset. The raft loop reports the snapshot that covers it at the end of its step.
-        if (batches is null)
+        // The log start has moved past nextOffset, or the log was discarded. The raft loop reports that at the end of its step.
+        if (batches is null or [])
         {
             await changed.WaitAsync();
             return;
         }
 
-        Invariant.That(batches.Count > 0);
         foreach (ReadOnlyMemory<byte> bytes in batches)
         {
             CommittedBatch batch = MetadataBatches.Decode(bytes);

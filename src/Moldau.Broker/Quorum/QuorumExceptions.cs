@@ -35,7 +35,12 @@ public sealed class MetadataLogCorruptException(string path, string reason, Exce
 /// Thrown when the disk of the metadata log has failed. The node stops, because it could lose what it acknowledges from then on.
 /// </summary>
 public sealed class MetadataLogFailedException(Exception cause)
-    : IOException($"the log directory with the metadata log failed: {cause.Message}. {DirectoryAdvice.For(cause)}", cause);
+    : IOException(
+        cause is MetadataLogCorruptException
+            ? cause.Message
+            : $"the log directory with the metadata log failed: {cause.Message}. {DirectoryAdvice.For(cause)}",
+        cause
+    );
 
 /// <summary>
 /// Thrown when the metadata log cannot be read for lack of descriptors or memory. The disk has not failed; the read can be retried.

@@ -1,3 +1,5 @@
+using Microsoft.Extensions.Logging;
+using Moldau.Broker.Quorum.Healing;
 using Moldau.Broker.Quorum.Network;
 using Moldau.Broker.Quorum.Snapshots;
 using Moldau.Protocol;
@@ -9,13 +11,15 @@ namespace Moldau.Broker.Quorum;
 internal sealed class RaftEffectExecutor(
     RaftCore core,
     RaftLog log,
-    QuorumStateFile election,
+    PromiseStore promises,
     BatchAccumulator accumulator,
     SnapshotStore snapshots,
     SnapshotTransfer transfer,
     RaftMessenger messenger,
     MetadataDisk disk,
-    QuorumClock clock
+    DamageSuspicions suspicions,
+    QuorumClock clock,
+    ILogger logger
 )
 {
     private readonly List<LeaderTransition> transitions = [];
@@ -25,8 +29,13 @@ internal sealed class RaftEffectExecutor(
     /// <exception cref="IOException">The disk failed.</exception>
     public async Task RunAsync()
     {
-        while (core.TakeEffects() is { Count: > 0 } effects)
+        while (true)
         {
+            // Before an effect acknowledges records or truncates them.
+            if (!promises.Covers(core))
+                await disk.RunAsync(() => promises.Save(core));
+            if (core.TakeEffects() is not { Count: > 0 } effects)
+                return;
             InstallSnapshot? installed = null;
             foreach (RaftEffect effect in effects)
             {
@@ -52,12 +61,28 @@ internal sealed class RaftEffectExecutor(
         return taken;
     }
 
+    /// <summary>Reads intact batches for another replica. Returns none if that is impossible now.</summary>
+    /// <exception cref="MetadataLogFailedException">The disk failed.</exception>
+    public ReadOnlyMemory<byte> ReadLog(long from, int maxBytes)
+    {
+        try
+        {
+            return log.ReadBlock(from, maxBytes);
+        }
+        catch (IOException failure) when (failure is MetadataReadPostponedException or MetadataLogCorruptException)
+        {
+            if (failure is MetadataLogCorruptException)
+                suspicions.Raise(from);
+            return default;
+        }
+    }
+
     private async ValueTask<bool> RunBlockingAsync(RaftEffect effect)
     {
         switch (effect)
         {
             case PersistElection persist:
-                await disk.RunAsync(() => election.Write(persist.State, persist.KRaftVersion, persist.Voters));
+                await disk.RunAsync(() => promises.Save(persist));
                 return true;
             case BeginSnapshotFetch begin:
                 await disk.RunAsync(() => transfer.Begin(begin.Id));
@@ -124,24 +149,35 @@ internal sealed class RaftEffectExecutor(
         }
     }
 
-    private RaftFetchResponse Read(AnswerFetch answer)
-    {
-        try
-        {
-            return answer.Response with { Records = new FetchedRecords(log.ReadBlock(answer.FromOffset, answer.MaxBytes), []) };
-        }
-        catch (MetadataReadPostponedException)
-        {
-            return answer.Response with { Error = ErrorCode.KafkaStorageError };
-        }
-    }
+    private RaftFetchResponse Read(AnswerFetch answer) =>
+        ReadLog(answer.FromOffset, answer.MaxBytes) is { IsEmpty: false } batches
+            ? answer.Response with
+            {
+                Records = new FetchedRecords(batches, []),
+            }
+            : answer.Response with
+            {
+                Error = ErrorCode.KafkaStorageError,
+            };
 
     // A crash after the snapshot is durable leaves the old log, which RaftRecovery then removes.
     private async Task InstallAsync(OffsetAndEpoch id)
     {
         (VoterSet? voters, short kraftVersion) = (null, 0);
+        Flaw? flaw = null;
+        await disk.RunAsync(() => flaw = transfer.Verify());
+        if (flaw is not null)
+        {
+            logger.FetchedSnapshotDamaged(id.Offset, core.LeaderId, flaw.Description);
+            core.SnapshotRefused(clock.NowMs);
+            return;
+        }
+
         await disk.RunAsync(() =>
         {
+            // The log may end with records of a later epoch that were never committed.
+            if (core.Loss.LogEnd is null && core.Acknowledged.CompareTo(id) > 0)
+                promises.Save(default, promises.Current.HasPeers);
             (voters, kraftVersion) = transfer.Complete(id);
             log.StartAt(id.Offset);
             snapshots.DeleteBefore(id.Offset);

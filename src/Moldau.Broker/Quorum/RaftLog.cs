@@ -3,6 +3,7 @@ using Moldau.Protocol.Batches;
 using Moldau.Storage;
 using Moldau.Storage.Epochs;
 using Moldau.Storage.Files;
+using Moldau.Storage.Integrity;
 
 namespace Moldau.Broker.Quorum;
 
@@ -23,6 +24,9 @@ internal sealed class RaftLog(PartitionLog log)
     public long SizeInBytes => log.SizeInBytes;
 
     public IReadOnlyList<EpochStart> Epochs => log.Epochs;
+
+    /// <inheritdoc cref="PartitionLog.Damage"/>
+    public IReadOnlyList<DamagedRange> Damage => log.Damage;
 
     /// <summary>Gets the time of the last record; null if the log is empty.</summary>
     /// <exception cref="MetadataReadPostponedException">Descriptors or memory are exhausted.</exception>
@@ -57,6 +61,9 @@ internal sealed class RaftLog(PartitionLog log)
     /// <summary>Deletes all records, and sets the offset of the next one.</summary>
     public void StartAt(long offset) => Guard(() => log.TruncateFullyAndStartAt((Offset)offset));
 
+    /// <summary>Ends the active segment.</summary>
+    public void Roll() => Guard(log.Roll);
+
     /// <summary>Raises the high watermark.</summary>
     public void SetHighWatermark(long offset) => log.SetHighWatermark((Offset)offset);
 
@@ -74,10 +81,10 @@ internal sealed class RaftLog(PartitionLog log)
     /// </summary>
     /// <exception cref="MetadataReadPostponedException">Descriptors or memory are exhausted.</exception>
     /// <exception cref="MetadataLogFailedException">The disk failed.</exception>
-    /// <exception cref="MetadataLogCorruptException">The batches found do not follow one another.</exception>
+    /// <exception cref="MetadataLogCorruptException">The first batch is damaged.</exception>
     public List<ReadOnlyMemory<byte>>? Read(long from, long upperBound) =>
         Load(from, upperBound, ReadBytes) is { } bytes
-            ? bytes.IsEmpty
+            ? bytes.IsEmpty && from >= Math.Min(upperBound, EndOffset)
                 ? []
                 : Split(bytes, from)
             : null;
@@ -88,12 +95,26 @@ internal sealed class RaftLog(PartitionLog log)
     /// </summary>
     /// <exception cref="MetadataReadPostponedException">Descriptors or memory are exhausted.</exception>
     /// <exception cref="MetadataLogFailedException">The disk failed.</exception>
-    /// <exception cref="MetadataLogCorruptException">The batches found do not follow one another.</exception>
+    /// <exception cref="MetadataLogCorruptException">The first batch is damaged.</exception>
     public ReadOnlyMemory<byte> ReadBlock(long from, int maxBytes)
     {
         ReadOnlyMemory<byte>? bytes = Load(from, EndOffset, maxBytes);
-        Invariant.That(bytes is { IsEmpty: false });
+        Invariant.That(bytes is not null);
         return bytes.Value[..Split(bytes.Value, from).Sum(static batch => batch.Length)];
+    }
+
+    /// <summary>Returns whether the batch at an offset within the log can be read and is intact.</summary>
+    /// <exception cref="MetadataReadPostponedException">Descriptors or memory are exhausted.</exception>
+    public bool CanRead(long offset)
+    {
+        try
+        {
+            return !ReadBlock(offset, 1).IsEmpty;
+        }
+        catch (MetadataLogCorruptException)
+        {
+            return false;
+        }
     }
 
     private ReadOnlyMemory<byte>? Load(long from, long upperBound, int maxBytes)
@@ -107,6 +128,8 @@ internal sealed class RaftLog(PartitionLog log)
             // The directory is online: the storage error is a lack of resources.
             if (read.Error == ErrorCode.KafkaStorageError)
                 throw new MetadataReadPostponedException();
+            if (read.Error == ErrorCode.CorruptMessage)
+                throw Corrupt(from);
             throw new MetadataLogFailedException(new IOException(read.Error.KafkaName()));
         }
 
@@ -120,36 +143,49 @@ internal sealed class RaftLog(PartitionLog log)
         {
             throw new MetadataReadPostponedException(shortage);
         }
+        catch (EndOfStreamException)
+        {
+            throw Corrupt(from);
+        }
         finally
         {
             read.Records.Region?.File.Release();
         }
     }
 
-    // The log has no gaps. The checksum of a batch does not cover its offset: following a damaged one would read the same batches forever,
-    // or skip some.
+    // Returns the batches before the first damaged one. The checksum covers neither offset nor epoch, but the log has no gaps and knows its
+    // epochs.
     private List<ReadOnlyMemory<byte>> Split(ReadOnlyMemory<byte> bytes, long from)
     {
         List<ReadOnlyMemory<byte>> batches = [];
         long due = from;
-        var enumerator = new RecordBatchEnumerator(bytes.Span);
-        while (enumerator.MoveNext())
+        using var validator = new SegmentValidator(new MemoryFile(bytes), new SegmentBounds(0, long.MaxValue, bytes.Length));
+        while (validator.MoveToIntact(bytes.Length))
         {
-            RecordBatchHeader header = enumerator.Current;
-            bool follows = batches.Count == 0 ? header.BaseOffset <= due : header.BaseOffset == due;
-            if (!follows || header.LastOffset < due)
-                throw new MetadataLogCorruptException(
-                    log.Directory.Path,
-                    $"the metadata log has a batch of offsets {header.BaseOffset} to {header.LastOffset} where offset {due} is due"
-                );
-            batches.Add(bytes.Slice(enumerator.Position, enumerator.CurrentBytes.Length));
+            RecordBatchHeader header = validator.Header;
+            bool follows =
+                header.BaseOffset == due || (batches.Count == 0 && header.BaseOffset < due && header.LastOffset >= due && IsPlaced(header));
+            // Retention may have removed the epoch since the read.
+            bool hasEpoch = log.EpochForOffset((Offset)due) is var epoch && (epoch == header.LeaderEpoch || epoch == LeaderEpoch.None);
+            if (!follows || header.IsLegacy || !hasEpoch)
+                break;
+            batches.Add(bytes[validator.Position..validator.EndPosition]);
             due = header.LastOffset + 1;
         }
 
-        return batches.Count > 0
-            ? batches
-            : throw new MetadataLogCorruptException(log.Directory.Path, $"the metadata log has no whole batch at offset {from}");
+        return batches.Count > 0 ? batches : throw Corrupt(from);
     }
+
+    // A read may begin within a batch. If its base offset is damaged, that offset belongs to an earlier batch.
+    private bool IsPlaced(RecordBatchHeader header)
+    {
+        if (Load(header.BaseOffset, EndOffset, 1) is not { } bytes)
+            return header.BaseOffset >= 0;
+        return bytes.Length >= RecordBatchLayout.HeaderBytes && new RecordBatchHeader(bytes.Span).Crc == header.Crc;
+    }
+
+    private MetadataLogCorruptException Corrupt(long offset) =>
+        new(log.FolderPath, $"the metadata log has no intact batch at offset {offset}");
 
     private static void Guard(Action change)
     {

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Microsoft.Extensions.Logging;
+using Moldau.Broker.Quorum.Healing;
 using Moldau.Broker.Quorum.Network;
 using Moldau.Broker.Quorum.Snapshots;
 using Moldau.Metadata;
@@ -49,6 +50,7 @@ public sealed class RaftNode
     private readonly SharedCredentials credentials;
     private readonly QuorumClock clock;
     private readonly MetadataDisk disk;
+    private readonly DamageSuspicions suspicions;
     private readonly List<ListenerFeed> feeds = [];
     private readonly List<Task> feedLoops = [];
     private readonly TaskCompletionSource completion = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -58,6 +60,9 @@ public sealed class RaftNode
     private SnapshotCreation snapshotCreation = null!;
     private RaftMessenger messenger = null!;
     private RaftEffectExecutor effects = null!;
+    private ReplicaFiles replica = null!;
+    private MetadataRepair repair = null!;
+    private LogRefill refill = null!;
     private QuorumStatus status = QuorumStatus.Unknown;
     private LeaderTransition? lastTransition;
     private long stopDeadlineMs = long.MaxValue;
@@ -78,6 +83,7 @@ public sealed class RaftNode
         commands = new CommandQueue(work);
         disk = new MetadataDisk(scheduler, options.MetadataDirectory);
         credentials = new SharedCredentials(disk);
+        suspicions = new DamageSuspicions(work);
     }
 
     /// <summary>Gets the state of the quorum after the last step of the loop.</summary>
@@ -100,6 +106,9 @@ public sealed class RaftNode
     /// <summary>Gets why this replica and others that run do not work together; null if none refuses, or is refused.</summary>
     internal string? Refusal => RefusedVoters.Reason ?? voters.Refusal;
 
+    /// <summary>Gets the need for a snapshot that replaces damaged files, which the owner of the metadata image meets.</summary>
+    internal SnapshotDemand SnapshotDemand { get; } = new();
+
     private long NowMs => clock.NowMs;
 
     /// <summary>Recovers the replica from its log, which is created if absent, and starts the loop.</summary>
@@ -115,10 +124,14 @@ public sealed class RaftNode
         await disk.RunAsync(() => Recover(store));
         cancellation.ThrowIfCancellationRequested();
         core.Start(NowMs);
+        await effects.RunAsync();
         await CompleteStepAsync();
         foreach (ListenerFeed feed in feeds)
             StartFeed(feed);
         isRunning = true;
+        store.FileChecks.Enqueue(CheckFiles);
+        if (log.Damage.Count > 0)
+            SuspectDamage();
         _ = scheduler.Start("raft", RunAsync);
     }
 
@@ -162,6 +175,9 @@ public sealed class RaftNode
         Volatile.Write(ref isFlushed, true);
         work.Set();
     }
+
+    /// <summary>Reports that a file of the metadata log may be damaged. The replica checks and repairs all files. Any thread.</summary>
+    public void SuspectDamage() => suspicions.Raise();
 
     /// <inheritdoc cref="SnapshotCreation.RunAsync"/>
     public Task CreateSnapshotAsync(OffsetAndEpoch id, long lastContainedLogTimestampMs, IEnumerable<MetadataRecord> records) =>
@@ -225,7 +241,11 @@ public sealed class RaftNode
     }
 
     /// <inheritdoc cref="RaftMessenger.ReceiveAsync"/>
-    internal Task<RaftResponse?> ReceiveAsync(RaftRequest request) => messenger.ReceiveAsync(request);
+    /// <remarks>A leader answers the fetches of a <see cref="LogRefill"/> like all others.</remarks>
+    internal Task<RaftResponse?> ReceiveAsync(RaftRequest request) =>
+        request is RaftFetchRequest { Replica.Id: LogRefill.ReplicaId } fetch && Status.LeaderId != options.NodeId
+            ? messenger.AnswerAsync(() => refill.Serve(fetch, from => effects.ReadLog(from, LogPiece.BytesMax)))
+            : messenger.ReceiveAsync(request);
 
     /// <summary>
     /// Gives up the leadership of an epoch, because this node's state machine cannot continue. Another voter is elected; a single voter
@@ -242,7 +262,11 @@ public sealed class RaftNode
     {
         // Without a successful start there is no loop to end.
         if (!isRunning)
+        {
+            replica?.Promises.Dispose();
             return;
+        }
+
         Volatile.Write(ref stopDeadlineMs, NowMs + (long)ResignationTime.TotalMilliseconds);
         Volatile.Write(ref isStopping, true);
         work.Set();
@@ -272,23 +296,75 @@ public sealed class RaftNode
         log = new RaftLog(partition);
         snapshots = new SnapshotStore(files, options.Folder);
         var recovery = new RaftRecovery(log, snapshots, options.ConfiguredVoters);
-        CheckVoters(recovery.Voters.Current);
+        var promises = new PromiseStore(files, options);
+        replica = new ReplicaFiles(
+            files,
+            log,
+            snapshots,
+            promises,
+            new Salvage(files, options.Folder).Load(),
+            new DamageLedger(files, partition.Directory)
+        );
+        ReplicaLoss loss = promises.LossOf(recovery.Log.End);
+        // The lost records may have the voters. Their leader introduces itself.
+        if (loss.LogEnd is null)
+            CheckVoters(recovery.Voters.Current);
         Bootstrap = snapshots.Latest is null or { Id.Offset: 0 } ? BootstrapRecords.Read(files, options.MetadataDirectory, snapshots) : [];
-        var election = new QuorumStateFile(files, options.Folder);
-        core = new RaftCore(options.Core, election.Read(), recovery.Log, recovery.Voters, Random);
+        core = new RaftCore(options.Core, promises.Current.Election, recovery.Log, recovery.Voters, Random, loss);
+        if (core.IsOnlyVoter && loss == default && recovery.Log is { EndOffset: 0, LatestSnapshot: null })
+            RequireNewNode(store);
+        replica.Ledger.Mended(promises.Flaws, loss.Votes ? "the node abstains until no earlier vote can matter" : "it is written again");
+        if (loss.LogEnd is not null)
+            replica.Ledger.Open(options.Folder, $"records from offset {log.EndOffset} on are lost");
+        promises.Open(core);
+        Connect();
+    }
+
+    // Formatting leaves a checkpoint, or no partitions. An empty cluster would put them all aside.
+    private void RequireNewNode(LogStore store)
+    {
+        if (store.LogsWhere(static other => other.Partition != Partition).Any())
+            throw DamageLedger.Beyond([], 0, new Flaw(options.Folder, FlawKind.Missing, 0, 0) { From = 0 });
+    }
+
+    // For the scrubber, which reads the segments itself.
+    private void CheckFiles()
+    {
+        suspicions.RaisePromiseCheck();
+        if (log.Damage.Count > 0 || snapshots.All.Any(snapshot => !snapshots.IsIntact(snapshot.Id)))
+            SuspectDamage();
+    }
+
+    private void Connect()
+    {
         messenger = new RaftMessenger(core, voters, commands, scheduler, clock);
         effects = new RaftEffectExecutor(
             core,
             log,
-            election,
+            replica.Promises,
             accumulator,
             snapshots,
-            new SnapshotTransfer(snapshots, files),
+            new SnapshotTransfer(snapshots, files, suspicions),
             messenger,
             disk,
-            clock
+            suspicions,
+            clock,
+            logger
         );
-        snapshotCreation = new SnapshotCreation(core, log, snapshots, options.Retention, commands, files, disk, clock, logger);
+        snapshotCreation = new SnapshotCreation(
+            core,
+            log,
+            snapshots,
+            options.Retention,
+            SnapshotDemand,
+            commands,
+            files,
+            disk,
+            clock,
+            logger
+        );
+        repair = new MetadataRepair(core, replica, suspicions, SnapshotDemand, disk, clock);
+        refill = new LogRefill(core, options, replica, messenger, disk, clock, logger);
     }
 
     private void CheckVoters(VoterSet current)
@@ -312,7 +388,8 @@ public sealed class RaftNode
             // A resigned leader informs the other voters, which may be unreachable.
             while (!core.IsStopped && NowMs < Volatile.Read(ref stopDeadlineMs))
             {
-                await work.WaitUntilAsync(Math.Min(core.NextDeadlineMs, Volatile.Read(ref stopDeadlineMs)), NowMs);
+                long deadlineMs = Math.Min(core.NextDeadlineMs, refill.NextDeadlineMs);
+                await work.WaitUntilAsync(Math.Min(deadlineMs, Volatile.Read(ref stopDeadlineMs)), NowMs);
                 await StepAsync();
             }
 
@@ -326,6 +403,7 @@ public sealed class RaftNode
         finally
         {
             messenger.Close();
+            replica.Promises.Dispose();
             foreach (ListenerFeed feed in feeds)
                 feed.Stop();
             completion.TrySetException(new InvariantViolationException("the raft loop broke"));
@@ -355,6 +433,9 @@ public sealed class RaftNode
             core.Stop(NowMs);
         else if (core.NextDeadlineMs <= NowMs)
             core.Tick(NowMs);
+        await effects.RunAsync();
+        await repair.StepAsync();
+        await effects.RunAsync();
         await CompleteStepAsync();
     }
 
@@ -382,6 +463,7 @@ public sealed class RaftNode
 
     private async Task CompleteStepAsync()
     {
+        await refill.StepAsync();
         await effects.RunAsync();
         IReadOnlyList<LeaderTransition> transitions = effects.TakeTransitions();
         if (transitions is [.., var latest])
@@ -430,7 +512,7 @@ public sealed class RaftNode
     {
         try
         {
-            await feed.RunAsync(log, snapshots);
+            await feed.RunAsync(log, snapshots, suspicions);
         }
         catch (IOException failure)
         {

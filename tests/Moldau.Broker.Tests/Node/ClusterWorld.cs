@@ -42,6 +42,9 @@ internal sealed class ClusterWorld : IDisposable
     /// <summary>Gets or sets what replaces the scheduler of the nodes that are started; null: nothing.</summary>
     public Func<int, IScheduler, IScheduler>? Threads { get; set; }
 
+    /// <summary>Gets or sets what receives the failure of a start; null: it fails the test.</summary>
+    public Action<IOException>? StartFailed { get; set; }
+
     /// <summary>
     /// Starts three nodes, which are brokers and voters, and runs a scenario. In the values of the settings <c>{id}</c> stands for the id
     /// of the node.
@@ -172,7 +175,17 @@ internal sealed class ClusterWorld : IDisposable
             ServeMonitor = MonitoringServer.Start,
         };
         nodes[id - 1] = node;
-        await process.Scheduler.Start("start", () => node.StartAsync());
+        await process.Scheduler.Start("start", async () =>
+        {
+            try
+            {
+                await node.StartAsync();
+            }
+            catch (IOException failure) when (StartFailed is not null)
+            {
+                StartFailed(failure);
+            }
+        });
     }
 
     /// <summary>Stops a node like SIGTERM.</summary>

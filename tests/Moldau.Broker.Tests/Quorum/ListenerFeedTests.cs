@@ -1,6 +1,8 @@
 using Microsoft.Extensions.Logging.Abstractions;
 using Moldau.Broker.Quorum;
+using Moldau.Broker.Quorum.Healing;
 using Moldau.Broker.Quorum.Snapshots;
+using Moldau.Protocol.Transport;
 using Moldau.Raft;
 using Moldau.Simulation;
 using Moldau.Storage;
@@ -38,7 +40,11 @@ public sealed class ListenerFeedTests
             var listener = new RecordingListener();
             var feed = new ListenerFeed(listener, world.Driver.Scheduler);
             feed.Advance(6, snapshot, changes);
-            Task running = feed.RunAsync(new RaftLog(store.Find(RaftNode.Partition)!), snapshots);
+            Task running = feed.RunAsync(
+                new RaftLog(store.Find(RaftNode.Partition)!),
+                snapshots,
+                new DamageSuspicions(new Signal(world.Driver.Scheduler.Time))
+            );
             await world.Driver.Scheduler.Delay(TimeSpan.FromSeconds(1));
             feed.Stop();
             await running;
@@ -73,7 +79,11 @@ public sealed class ListenerFeedTests
             var listener = new RecordingListener();
             var feed = new ListenerFeed(listener, world.Driver.Scheduler);
             feed.Advance(6, null, []);
-            Task running = feed.RunAsync(log, new SnapshotStore(world.Driver.Files, host.MetadataFolder));
+            Task running = feed.RunAsync(
+                log,
+                new SnapshotStore(world.Driver.Files, host.MetadataFolder),
+                new DamageSuspicions(new Signal(world.Driver.Scheduler.Time))
+            );
             Assert.Empty(listener.Events);
             feed.Advance(6, id, []);
             await listener.CommittedAsync(5);

@@ -112,6 +112,8 @@ internal sealed class QuorumCluster : IDisposable
             machine.MoveClock(by);
     }
 
+    public SimulatedHost MachineOf(int id) => machines[id];
+
     public DiskFaults FaultsOf(int id) => machines[id].Disk.Faults;
 
     public void Pass(TimeSpan time)

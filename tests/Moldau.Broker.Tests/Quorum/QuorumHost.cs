@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Logging.Abstractions;
 using Moldau.Broker.Quorum;
 using Moldau.Broker.Quorum.Formatting;
+using Moldau.Broker.Quorum.Healing;
 using Moldau.Broker.Quorum.Snapshots;
 using Moldau.Protocol;
 using Moldau.Protocol.Transport;
@@ -45,24 +46,24 @@ internal sealed class QuorumHost(IFileSystem files, IScheduler scheduler, string
     public async Task StartAsync()
     {
         LogDirectorySet set = await new StorageFormatter(files, scheduler).EnsureFormattedAsync(Format);
-        store = await LogStore.OpenAsync(new LogStoreOptions { Directories = [directory] }, files, scheduler, NullLogger.Instance);
-        store.Listener = this;
-        Listener = new RecordingListener();
-        Raft = new RaftNode(
-            new RaftNodeOptions
-            {
-                NodeId = (BrokerId)1,
-                MetadataDirectory = directory,
-                DirectoryId = set.Formatted[directory].DirectoryId!.Value,
-                Endpoints = Endpoints,
-                Retention = Retention,
-                RequiresOnlyVoter = true,
-            },
+        var options = new RaftNodeOptions
+        {
+            NodeId = (BrokerId)1,
+            MetadataDirectory = directory,
+            DirectoryId = set.Formatted[directory].DirectoryId!.Value,
+            Endpoints = Endpoints,
+            Retention = Retention,
+            RequiresOnlyVoter = true,
+        };
+        store = await LogStore.OpenAsync(
+            new LogStoreOptions { Directories = [directory], Inspect = MetadataInspection.For(files, options) },
             files,
-            new NoNetwork(),
             scheduler,
             NullLogger.Instance
         );
+        store.Listener = this;
+        Listener = new RecordingListener();
+        Raft = new RaftNode(options, files, new NoNetwork(), scheduler, NullLogger.Instance);
         Raft.Register(Listener);
         await Raft.StartAsync(store, CancellationToken.None);
     }

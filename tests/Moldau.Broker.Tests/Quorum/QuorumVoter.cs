@@ -4,6 +4,7 @@ using Moldau.Broker.Handlers;
 using Moldau.Broker.Publishing;
 using Moldau.Broker.Quorum;
 using Moldau.Broker.Quorum.Formatting;
+using Moldau.Broker.Quorum.Healing;
 using Moldau.Broker.Requests;
 using Moldau.Broker.Requests.Connections;
 using Moldau.Protocol;
@@ -11,6 +12,7 @@ using Moldau.Protocol.Transport;
 using Moldau.Raft;
 using Moldau.Simulation;
 using Moldau.Storage;
+using Moldau.Storage.Integrity;
 
 namespace Moldau.Broker.Tests.Quorum;
 
@@ -30,6 +32,9 @@ internal sealed class QuorumVoter(QuorumMember member, SimulatedProcess process)
 
     public RecordingListener Listener { get; } = new();
 
+    /// <summary>Gets the reports of damage in this run.</summary>
+    public List<DamagedFile> Damage { get; } = [];
+
     /// <summary>Gets whether the voter has started.</summary>
     public bool IsRunning { get; private set; }
 
@@ -44,7 +49,11 @@ internal sealed class QuorumVoter(QuorumMember member, SimulatedProcess process)
                 LogDirectorySet.Load(process.Files, [QuorumMember.Directory]).Formatted[QuorumMember.Directory].DirectoryId!.Value
             );
             store = await LogStore.OpenAsync(
-                new LogStoreOptions { Directories = [QuorumMember.Directory] },
+                new LogStoreOptions
+                {
+                    Directories = [QuorumMember.Directory],
+                    Inspect = MetadataInspection.For(process.Files, member.Options(Key.DirectoryId)),
+                },
                 process.Files,
                 process.Scheduler,
                 NullLogger.Instance
@@ -76,6 +85,8 @@ internal sealed class QuorumVoter(QuorumMember member, SimulatedProcess process)
         if (log.Partition == RaftNode.Partition)
             Raft.LogFlushed();
     }
+
+    public void FileDamaged(DamagedFile file) => Damage.Add(file);
 
     public void Failed(LogDirectory failed, Exception cause) => Raft.LogFlushed();
 

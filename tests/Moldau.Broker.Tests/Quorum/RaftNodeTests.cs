@@ -243,20 +243,6 @@ public sealed class RaftNodeTests
         );
 
     [Fact]
-    public void A_damaged_quorum_state_is_reported_with_its_path() =>
-        Simulate(
-            async (host, machine) =>
-            {
-                await host.StartAsync();
-                await host.StopAsync();
-                using (IFile file = machine.Files.Open(Path.Join(host.MetadataFolder, "quorum-state"), FileOpen.CreateEmpty))
-                    file.Write(0, "{}"u8);
-                MetadataLogCorruptException broken = await Assert.ThrowsAsync<MetadataLogCorruptException>(host.StartAsync);
-                Assert.EndsWith("quorum-state", broken.Path, StringComparison.Ordinal);
-            }
-        );
-
-    [Fact]
     public void The_quorum_state_has_kafkas_format() =>
         Simulate(
             async (host, machine) =>

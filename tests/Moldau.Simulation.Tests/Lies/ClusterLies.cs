@@ -9,15 +9,14 @@ internal static class ClusterLies
 {
     private const string Log = ".log",
         Numbers = "/numbers-",
-        Offsets = "/__consumer_offsets-",
-        Metadata = "/__cluster_metadata-";
+        Offsets = "/__consumer_offsets-";
 
     /// <summary>Gets all of them.</summary>
     public static IReadOnlyList<Lie> All { get; } =
     [
         OnDisks("lost-records", "was committed in epoch", DiskLieCatalog.LostFlushes(Log, Numbers)),
         OnDisks("lost-commits", "was committed in epoch", DiskLieCatalog.LostFlushes(Log, Offsets)),
-        OnDisks("lost-metadata", "was committed in epoch", DiskLieCatalog.LostFlushes(Log, Metadata)),
+        OnDisks("lost-metadata", "was committed in epoch", MetadataLies.LostFlushes),
         OnDisks("lost-votes", "was committed in epoch", DiskLieCatalog.LostFlushes("/__cluster_metadata-0")),
         OnDisks("forgotten-sequences", "is there twice", DiskLieCatalog.EmptyProducerSnapshots(Numbers)),
         OnDisks("merged-epochs", "stands where", DiskLieCatalog.MergedEpochs(Numbers)),

@@ -13,6 +13,14 @@ internal static class MetadataLies
 {
     private const string MetadataLog = "__cluster_metadata-0";
 
+    /// <summary>Gets a disk that loses the flushes of the metadata log, and of the promises by which a voter would notice that.</summary>
+    public static DiskLie LostFlushes { get; } =
+        new()
+        {
+            LosesFlush = static path =>
+                path.Contains(MetadataLog, StringComparison.Ordinal) && Path.GetExtension(path) is ".log" or ".promises",
+        };
+
     /// <summary>Gets a disk on which metadata snapshots have no configuration records after a restart.</summary>
     public static DiskLie SnapshotsWithoutConfigs { get; } =
         new()

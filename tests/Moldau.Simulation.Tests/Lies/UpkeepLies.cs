@@ -9,7 +9,6 @@ internal static class UpkeepLies
 {
     private const string Table = "/table-",
         Window = "/window-",
-        Metadata = "/__cluster_metadata-",
         Log = ".log";
 
     /// <summary>Cleaned segments take the place of others before they are durable.</summary>
@@ -61,7 +60,7 @@ internal static class UpkeepLies
     public static Lie RevivedLogs { get; } = new("revived-logs", "shows what was written in", MetadataLies.RevivedLogs("fleeting-0"));
 
     /// <summary>Metadata records are committed that a power cut loses.</summary>
-    public static Lie LostMetadata { get; } = new("lost-metadata", "is shown", DiskLieCatalog.LostFlushes(Log, Metadata));
+    public static Lie LostMetadata { get; } = new("lost-metadata", "is shown", MetadataLies.LostFlushes);
 
     /// <summary>Gets all of them.</summary>
     public static IReadOnlyList<Lie> All { get; } =

@@ -22,6 +22,7 @@ internal sealed class PublisherPart(NodeContext node, QuorumPart quorum, Partiti
             values.Get(QuorumKeys.MetadataLogMaxSnapshotIntervalMs)
         );
         var snapshots = new SnapshotTaker(quorum.Raft, policy, node.Scheduler, node.Logger);
+        quorum.Raft.SnapshotDemand.Raised += snapshots.MeetDemand;
         // The configuration first: other parts read what is in effect.
         IMetadataObserver[] observers =
         [

@@ -70,6 +70,7 @@ internal sealed class QuorumPart(NodeContext node, StoragePart storage, NodeRole
             node.Logger
         );
         storage.MetadataLogFlushed += Raft.LogFlushed;
+        storage.MetadataLogDamaged += Raft.SuspectDamage;
         await Raft.StartAsync(storage.Store, cancellation);
         _ = node.Scheduler.Start("quorum watch", WatchAsync);
         bool isNew = storage.Identity.Membership != ClusterMembership.Settled || Raft.LogEndOffset == 0;
@@ -135,7 +136,8 @@ internal sealed class QuorumPart(NodeContext node, StoragePart storage, NodeRole
         }
     }
 
-    private static RaftNodeOptions OptionsOf(NodeOptions options, NodeIdentity identity)
+    /// <summary>Returns the options of a node's replica.</summary>
+    public static RaftNodeOptions OptionsOf(NodeOptions options, NodeIdentity identity)
     {
         ConfigValues values = options.Values;
         IReadOnlyList<ListenerOptions> own = options.ControllerListeners;

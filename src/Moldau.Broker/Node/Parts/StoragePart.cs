@@ -2,6 +2,7 @@ using Moldau.Broker.Configuration;
 using Moldau.Broker.Controllers;
 using Moldau.Broker.Partitions;
 using Moldau.Broker.Quorum;
+using Moldau.Broker.Quorum.Healing;
 using Moldau.Broker.Quorum.Membership;
 using Moldau.Storage;
 
@@ -15,6 +16,9 @@ internal sealed class StoragePart(NodeContext node, IProgress<RecoveryProgress>?
     /// will not complete.
     /// </summary>
     public event Action? MetadataLogFlushed;
+
+    /// <summary>Raised when the metadata log has found damage.</summary>
+    public event Action? MetadataLogDamaged;
 
     /// <summary>Raised after the flush of a partition. Called by many threads.</summary>
     public event Action<PartitionLog>? PartitionFlushed;
@@ -55,6 +59,7 @@ internal sealed class StoragePart(NodeContext node, IProgress<RecoveryProgress>?
         )
         {
             Store = Store,
+            MetadataLogDamaged = () => MetadataLogDamaged?.Invoke(),
             PartitionFlushed = log => PartitionFlushed?.Invoke(log),
             DirectoryRoomChanged = () => DirectoryRoomChanged?.Invoke(),
             DirectoryBlocked = Blocked,
@@ -87,7 +92,10 @@ internal sealed class StoragePart(NodeContext node, IProgress<RecoveryProgress>?
     {
         try
         {
-            LogStoreOptions options = StorageOptions.AtStart(node.Options, hasTier: node.Store is not null);
+            LogStoreOptions options = StorageOptions.AtStart(node.Options, hasTier: node.Store is not null) with
+            {
+                Inspect = MetadataInspection.For(node.Files, QuorumPart.OptionsOf(node.Options, Identity)),
+            };
             return await LogStore.OpenAsync(options, node.Files, node.Scheduler, node.Logger, progress);
         }
         catch (DuplicateLogException duplicate)

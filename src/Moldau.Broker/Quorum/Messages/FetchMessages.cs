@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using Moldau.Protocol;
 using Moldau.Protocol.Batches;
 using Moldau.Protocol.Messages;
@@ -119,7 +118,7 @@ internal static class FetchMessages
             partition.HighWatermark,
             partition.LogStartOffset,
             new FetchCheck(diverging, snapshot),
-            Outline(partition.Records.Memory)
+            ControlRecordCodec.OutlineAll(partition.Records.Memory)
         )
         {
             LeaderEndpoints =
@@ -129,19 +128,5 @@ internal static class FetchMessages
                     .Select(node => new VoterEndpoint(listener, node.Host, node.Port)),
             ],
         };
-    }
-
-    // Verifies the checksums: what a follower appends counts for the majority. The last batch may be truncated.
-    private static FetchedRecords Outline(ReadOnlyMemory<byte> bytes)
-    {
-        ImmutableArray<BatchOutline>.Builder batches = ImmutableArray.CreateBuilder<BatchOutline>();
-        var enumerator = new RecordBatchEnumerator(bytes.Span);
-        while (enumerator.MoveNextOrThrow())
-        {
-            RecordBatch.EnsureValid(enumerator.CurrentBytes);
-            batches.Add(ControlRecordCodec.Outline(bytes.Slice(enumerator.Position, enumerator.CurrentBytes.Length)));
-        }
-
-        return new FetchedRecords(bytes[..enumerator.Position], batches.ToImmutable());
     }
 }

@@ -19,13 +19,28 @@ internal sealed class RaftMessenger(RaftCore core, VoterConnections voters, Comm
     /// <summary>
     /// Passes a request of another replica to the core. Returns its response; null if this replica is stopping or has too much to do.
     /// </summary>
-    public Task<RaftResponse?> ReceiveAsync(RaftRequest request)
+    public Task<RaftResponse?> ReceiveAsync(RaftRequest request) => PostAsync(token => core.Receive(clock.NowMs, token, request));
+
+    /// <summary>Answers another replica on the raft loop, without the core. Returns null like <see cref="ReceiveAsync"/>.</summary>
+    public Task<RaftResponse?> AnswerAsync(Func<RaftResponse> answer) => PostAsync(token => Respond(token, answer()));
+
+    /// <summary>Sends a request that the core does not know of. Its response, or null, is handled on the raft loop.</summary>
+    public void Ask(VoterNode to, RaftRequest request, Action<RaftResponse?> handle) => _ = scheduler.Start("raft request", async () =>
+        {
+            RaftResponse? response = await voters.SendAsync(to, request);
+            commands.PostResult(() => handle(response));
+        });
+
+    /// <summary>Ends the requests of other replicas without a response. Called when the loop has ended.</summary>
+    public void Close() => responses.Close();
+
+    private Task<RaftResponse?> PostAsync(Action<long> receive)
     {
         if (responses.Add() is not { } pending)
             return Task.FromResult<RaftResponse?>(null);
         try
         {
-            commands.Post(() => core.Receive(clock.NowMs, pending.Token, request));
+            commands.Post(() => receive(pending.Token));
         }
         catch (QuorumBusyException)
         {
@@ -34,9 +49,6 @@ internal sealed class RaftMessenger(RaftCore core, VoterConnections voters, Comm
 
         return pending.Response;
     }
-
-    /// <summary>Ends the requests of other replicas without a response. Called when the loop has ended.</summary>
-    public void Close() => responses.Close();
 
     private async Task ExchangeAsync(SendRequest sent)
     {

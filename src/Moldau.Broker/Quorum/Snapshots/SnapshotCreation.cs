@@ -13,6 +13,7 @@ internal sealed class SnapshotCreation(
     RaftLog log,
     SnapshotStore snapshots,
     MetadataRetention retention,
+    SnapshotDemand demand,
     CommandQueue commands,
     IFileSystem files,
     MetadataDisk disk,
@@ -58,6 +59,9 @@ internal sealed class SnapshotCreation(
     {
         if (id.Offset > core.HighWatermark)
             throw new SnapshotRefusedException(id, $"only what is below {core.HighWatermark} is committed");
+        // A damaged snapshot is replaced under its name.
+        if (demand.IsMetBy(id.Offset) && snapshots.Contains(id))
+            return core.Voters.At(id.Offset);
         if (id.Offset <= core.Log.StartOffset)
             throw new SnapshotRefusedException(id, $"the log begins at {core.Log.StartOffset}");
         if (core.Log.Epochs.EpochOf(id.Offset - 1) != id.Epoch)
@@ -70,19 +74,22 @@ internal sealed class SnapshotCreation(
     private bool Add(SnapshotInfo snapshot)
     {
         snapshots.Add(snapshot);
-        if (snapshot.Id.Offset < core.Log.StartOffset)
+        if (snapshot.Id.Offset < core.Log.StartOffset || snapshot.Id.Offset > core.HighWatermark)
         {
-            // A snapshot of the leader has replaced the log in the meantime.
-            snapshots.DeleteBefore(core.Log.StartOffset);
+            // In the meantime a snapshot of the leader has replaced the log, or it was discarded because of damage.
+            snapshots.DeleteWhere(id => id == snapshot.Id);
             return false;
         }
 
         core.SnapshotCreated(snapshot.Id);
-        if (retention.KeepFrom(snapshots.All, log.SizeInBytes, clock.UtcMs) is not { } first)
+        bool isDemanded = demand.IsMetBy(snapshot.Id.Offset);
+        if ((isDemanded ? snapshot : retention.KeepFrom(snapshots.All, log.SizeInBytes, clock.UtcMs)) is not { } first)
             return false;
         log.DeleteBefore(first.Id.Offset);
         core.LogStartRaised(first.Id.Offset);
         snapshots.DeleteBefore(first.Id.Offset);
+        if (isDemanded)
+            demand.Met(snapshot.Id.Offset);
         return true;
     }
 }

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Moldau.Raft;
+using Moldau.Storage.Files;
 
 namespace Moldau.Broker.Quorum.Snapshots;
 
@@ -20,6 +21,16 @@ internal static class SnapshotNames
     public static string Of(OffsetAndEpoch id) => Stem(id) + Suffix;
 
     public static string PartOf(OffsetAndEpoch id) => Stem(id) + PartSuffix;
+
+    /// <summary>Returns the ids of the complete snapshots in a folder, oldest first. Blocking.</summary>
+    public static IEnumerable<OffsetAndEpoch> In(IFileSystem files, string folder)
+    {
+        foreach (string name in files.ListFiles(folder))
+        {
+            if (TryParse(name, out OffsetAndEpoch id))
+                yield return id;
+        }
+    }
 
     /// <summary>Parses the name of a complete snapshot.</summary>
     public static bool TryParse(string name, out OffsetAndEpoch id)

@@ -1,3 +1,4 @@
+using Moldau.Broker.Quorum.Healing;
 using Moldau.Raft;
 using Moldau.Storage.Files;
 
@@ -16,8 +17,10 @@ internal sealed class SnapshotStore(IFileSystem files, string folder)
         Comparer<OffsetAndEpoch>.Create((a, b) => a.Offset != b.Offset ? a.Offset.CompareTo(b.Offset) : a.Epoch.CompareTo(b.Epoch))
     );
 
-    /// <summary>Gets all snapshots, oldest first.</summary>
-    public IReadOnlyList<SnapshotInfo> All => [.. snapshots.Values];
+    private volatile SnapshotInfo[] all = [];
+
+    /// <summary>Gets all snapshots, oldest first. Any thread.</summary>
+    public IReadOnlyList<SnapshotInfo> All => all;
 
     /// <summary>Gets the latest snapshot; null if there is none.</summary>
     public SnapshotInfo? Latest => snapshots.Count == 0 ? null : snapshots.Values.Last();
@@ -42,21 +45,34 @@ internal sealed class SnapshotStore(IFileSystem files, string folder)
         }
     }
 
-    public void Add(SnapshotInfo snapshot) => snapshots[snapshot.Id] = snapshot;
+    public void Add(SnapshotInfo snapshot)
+    {
+        snapshots[snapshot.Id] = snapshot;
+        all = [.. snapshots.Values];
+    }
 
     public bool Contains(OffsetAndEpoch id) => snapshots.ContainsKey(id);
 
+    public long SizeOf(OffsetAndEpoch id) => snapshots[id].SizeInBytes;
+
     public SnapshotReader Open(OffsetAndEpoch id) => SnapshotReader.Open(files, folder, id);
 
+    /// <summary>Reads a whole snapshot and returns whether it is intact. Blocking. Any thread.</summary>
+    public bool IsIntact(OffsetAndEpoch id) => SnapshotCheck.Run(files, Path.Join(folder, SnapshotNames.Of(id))) is null;
+
     /// <summary>Deletes the snapshots that end below an offset.</summary>
-    public void DeleteBefore(long offset)
+    public void DeleteBefore(long offset) => DeleteWhere(id => id.Offset < offset);
+
+    /// <summary>Deletes the snapshots that match a rule.</summary>
+    public void DeleteWhere(Func<OffsetAndEpoch, bool> rule)
     {
         foreach (SnapshotInfo snapshot in All)
         {
-            if (snapshot.Id.Offset >= offset)
+            if (!rule(snapshot.Id))
                 continue;
             files.DeleteFile(Path.Join(folder, SnapshotNames.Of(snapshot.Id)));
             snapshots.Remove(snapshot.Id);
+            all = [.. snapshots.Values];
         }
     }
 }

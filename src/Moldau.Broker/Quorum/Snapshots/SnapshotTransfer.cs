@@ -1,3 +1,4 @@
+using Moldau.Broker.Quorum.Healing;
 using Moldau.Protocol;
 using Moldau.Raft;
 using Moldau.Storage.Files;
@@ -8,24 +9,33 @@ namespace Moldau.Broker.Quorum.Snapshots;
 /// Reads snapshots for followers, and writes the snapshot that this replica fetches from the leader. The file has a <c>.part</c> name until
 /// it is complete and flushed. Methods block. Owned by the raft loop.
 /// </summary>
-internal sealed class SnapshotTransfer(SnapshotStore snapshots, IFileSystem files)
+internal sealed class SnapshotTransfer(SnapshotStore snapshots, IFileSystem files, DamageSuspicions suspicions)
 {
     private IFile? part;
     private OffsetAndEpoch partId;
 
     /// <summary>
-    /// Fills a response with a part of a snapshot. The follower repeats the request if descriptors or memory are exhausted.
+    /// Fills a response with a part of a snapshot, which is checked before its first part. The follower repeats the request if it is
+    /// damaged, or if descriptors or memory are exhausted.
     /// </summary>
     public RaftFetchSnapshotResponse Read(RaftFetchSnapshotResponse response, int maxBytes)
     {
         try
         {
-            return ReadPart(response, maxBytes);
+            if (response.Position > 0 || snapshots.IsIntact(response.SnapshotId))
+                return ReadPart(response, maxBytes);
+        }
+        catch (IOException damage) when (damage is FileNotFoundException or MetadataLogCorruptException)
+        {
+            // Handled below.
         }
         catch (DiskException shortage) when (shortage.Failure is DiskFailure.Exhausted or DiskFailure.InUse)
         {
             return response with { Error = ErrorCode.KafkaStorageError };
         }
+
+        suspicions.Raise();
+        return response with { Error = ErrorCode.KafkaStorageError };
     }
 
     /// <summary>Creates the file of a snapshot to fetch. Deletes an incomplete one.</summary>
@@ -41,6 +51,15 @@ internal sealed class SnapshotTransfer(SnapshotStore snapshots, IFileSystem file
     {
         Invariant.That(part is not null && piece.Id == partId && piece.Position == part.Length);
         part.Write(piece.Position, piece.Bytes.Span);
+    }
+
+    /// <summary>Checks the complete snapshot. Returns its flaw and deletes it if it is damaged.</summary>
+    public Flaw? Verify()
+    {
+        Flaw? flaw = SnapshotCheck.Run(part!, PathOf(SnapshotNames.PartOf(partId)));
+        if (flaw is not null)
+            Abandon();
+        return flaw;
     }
 
     /// <summary>Makes the snapshot durable and adds it to the store. Returns its header.</summary>
@@ -71,6 +90,11 @@ internal sealed class SnapshotTransfer(SnapshotStore snapshots, IFileSystem file
     private RaftFetchSnapshotResponse ReadPart(RaftFetchSnapshotResponse response, int maxBytes)
     {
         using IFile file = files.Open(PathOf(SnapshotNames.Of(response.SnapshotId)), FileOpen.Read);
+        if (file.Length != snapshots.SizeOf(response.SnapshotId))
+            throw new MetadataLogCorruptException(
+                snapshots.Folder,
+                $"the snapshot at offset {response.SnapshotId.Offset} has another size"
+            );
         if (response.Position >= file.Length)
             return response with { Error = ErrorCode.PositionOutOfRange };
         byte[] bytes = new byte[Math.Min(maxBytes, file.Length - response.Position)];

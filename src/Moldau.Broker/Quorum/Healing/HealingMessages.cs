@@ -1,0 +1,37 @@
+using Microsoft.Extensions.Logging;
+
+namespace Moldau.Broker.Quorum.Healing;
+
+/// <summary>Defines the log messages about damage to the metadata log.</summary>
+internal static partial class HealingMessages
+{
+    [LoggerMessage(
+        820,
+        LogLevel.Warning,
+        "The metadata log ends at offset {EndOffset}, but had reached {Reached} in epoch {Epoch}. Until the other voters have "
+            + "replaced the records, this node does not stand for election and votes only for candidates that have them"
+    )]
+    public static partial void MetadataRecordsLost(this ILogger logger, long endOffset, string reached, int epoch);
+
+    [LoggerMessage(
+        821,
+        LogLevel.Warning,
+        "This node has lost quorum-state, and does not vote until it has heard from all other voters "
+            + "or has followed a leader for some seconds"
+    )]
+    public static partial void VotesLost(this ILogger logger);
+
+    [LoggerMessage(
+        822,
+        LogLevel.Information,
+        "The replica of the metadata log is repaired: it ends at offset {EndOffset}, in epoch {Epoch} of the quorum"
+    )]
+    public static partial void ReplicaWholeAgain(this ILogger logger, long endOffset, int epoch);
+
+    [LoggerMessage(
+        823,
+        LogLevel.Warning,
+        "The metadata snapshot at offset {Offset} that node {LeaderId} has sent is damaged, and is fetched again: {Reason}"
+    )]
+    public static partial void FetchedSnapshotDamaged(this ILogger logger, long offset, int leaderId, string reason);
+}

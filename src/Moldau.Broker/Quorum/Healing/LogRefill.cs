@@ -1,0 +1,119 @@
+using Microsoft.Extensions.Logging;
+using Moldau.Broker.Quorum.Network;
+using Moldau.Protocol;
+using Moldau.Raft;
+
+namespace Moldau.Broker.Quorum.Healing;
+
+/// <summary>
+/// Continues the log of a replica that lacks records while no leader sends them: from its own <see cref="Salvage"/>, and from the other
+/// voters, which answer a Fetch with the replica id of a debugging consumer in any role. So voters that are damaged in different places
+/// heal each other before any of them can be elected. Owned by the raft loop.
+/// </summary>
+internal sealed class LogRefill(
+    RaftCore core,
+    RaftNodeOptions options,
+    ReplicaFiles replica,
+    RaftMessenger messenger,
+    MetadataDisk disk,
+    QuorumClock clock,
+    ILogger logger
+)
+{
+    /// <summary>Kafka's replica id of a consumer that may read from any replica.</summary>
+    public const int ReplicaId = -2;
+
+    private const int AskPauseMs = 100;
+    private const int WarningPeriodMs = 60_000;
+
+    private long nextAskMs;
+    private long nextWarningMs;
+    private int asked;
+    private bool isAsking;
+    private ReplicaLoss announced;
+
+    /// <summary>Gets when <see cref="StepAsync"/> has work, unless something else happens before.</summary>
+    public long NextDeadlineMs => IsDue && !isAsking ? nextAskMs : long.MaxValue;
+
+    // Records are added one block at a time, like those of a leader.
+    private bool IsDue => core.TakesRefill && core.Log.FlushedOffset == core.Log.EndOffset;
+
+    /// <summary>Appends salvaged records or asks another voter, if that is due. The core may have effects afterwards.</summary>
+    /// <exception cref="IOException">The disk failed.</exception>
+    public async Task StepAsync()
+    {
+        Announce();
+        if (core.Loss.LogEnd is null && replica.Salvage.Pieces.Count > 0)
+            await disk.RunAsync(replica.Salvage.Clear);
+        if (!IsDue)
+            return;
+        OffsetAndEpoch end = core.Log.End;
+        if (replica.Salvage.Read(end) is { IsEmpty: false } own && core.Refill(clock.NowMs, end, ControlRecordCodec.OutlineAll(own)))
+            return;
+        if (!isAsking && clock.NowMs >= nextAskMs)
+            Ask(end);
+    }
+
+    /// <summary>Answers another replica with records that continue its log, or with none.</summary>
+    /// <param name="request">The request.</param>
+    /// <param name="readLog">Reads the log from an offset.</param>
+    public RaftFetchResponse Serve(RaftFetchRequest request, Func<long, ReadOnlyMemory<byte>> readLog)
+    {
+        var end = new OffsetAndEpoch(request.FetchOffset, request.LastFetchedEpoch);
+        bool isInLog =
+            end.Offset >= core.Log.StartOffset && end.Offset < core.Log.EndOffset && core.Log.Check(end.Offset, end.Epoch).IsValid;
+        ReadOnlyMemory<byte> batches = isInLog ? readLog(end.Offset) : replica.Salvage.Read(end);
+        return new RaftFetchResponse(
+            ErrorCode.None,
+            core.LeaderId,
+            core.Epoch,
+            -1,
+            core.Log.StartOffset,
+            FetchCheck.Valid,
+            new FetchedRecords(batches, [])
+        );
+    }
+
+    private void Ask(OffsetAndEpoch end)
+    {
+        nextAskMs = clock.NowMs + AskPauseMs;
+        // A broker's log is of no use before there is a leader.
+        VoterNode[] others = [.. core.Voters.Current.Nodes.Where(voter => voter.Id != options.NodeId), .. options.Core.BootstrapNodes];
+        if (others.Length == 0 || options.Endpoints.Count == 0)
+            return;
+        isAsking = true;
+        var request = new RaftFetchRequest(new ReplicaKey(ReplicaId, Uuid.Zero), core.Epoch, end.Offset, end.Epoch, 0, long.MaxValue)
+        {
+            MaxBytes = options.FetchMaxBytes,
+        };
+        messenger.Ask(others[asked % others.Length], request, response =>
+        {
+            isAsking = false;
+            if (
+                response is RaftFetchResponse { Error: ErrorCode.None, Check.IsValid: true, Records: { } records }
+                && core.Refill(clock.NowMs, end, records)
+            )
+                nextAskMs = clock.NowMs;
+            else
+                asked = (asked + 1) % others.Length;
+        });
+    }
+
+    private void Announce()
+    {
+        ReplicaLoss loss = core.Loss;
+        if (loss == announced && (loss == default || clock.NowMs < nextWarningMs))
+            return;
+        if (loss.LogEnd is { } reached)
+            logger.MetadataRecordsLost(
+                core.Log.EndOffset,
+                reached.Offset == ReplicaLoss.UnknownOffset ? "an unknown offset" : $"offset {reached.Offset}",
+                reached.Epoch
+            );
+        else if (loss.Votes)
+            logger.VotesLost();
+        else
+            logger.ReplicaWholeAgain(core.Log.EndOffset, core.Epoch);
+        (announced, nextWarningMs) = (loss, clock.NowMs + WarningPeriodMs);
+    }
+}

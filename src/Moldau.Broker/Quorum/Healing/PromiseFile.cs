@@ -1,0 +1,119 @@
+using System.Buffers.Binary;
+using Moldau.Protocol;
+using Moldau.Protocol.Batches;
+using Moldau.Raft;
+using Moldau.Storage.Files;
+
+namespace Moldau.Broker.Quorum.Healing;
+
+/// <summary>Represents what a replica has promised to the quorum.</summary>
+/// <param name="Acknowledged">See <see cref="RaftCore.Acknowledged"/>.</param>
+/// <param name="Election">A copy of <c>quorum-state</c>, which is written after it.</param>
+/// <param name="StoredEpoch">The epoch that <c>quorum-state</c> had at the time of the write; -1 if there was no such file.</param>
+/// <param name="HasLostVotes">See <see cref="ReplicaLoss.Votes"/>.</param>
+/// <param name="HasPeers">Whether there are other voters, which a damaged log may not tell.</param>
+internal readonly record struct Promises(
+    OffsetAndEpoch Acknowledged,
+    ElectionState Election,
+    int StoredEpoch,
+    bool HasLostVotes,
+    bool HasPeers
+);
+
+/// <summary>
+/// Reads and writes <c>moldau.promises</c> in the folder of the metadata log. The file has two slots with checksums in different blocks,
+/// which are overwritten in turn: a write costs one flush and no descriptor, and a torn one leaves the other slot. Methods block.
+/// </summary>
+internal sealed class PromiseFile(IFileSystem files, string folder, int nodeId) : IDisposable
+{
+    public const string Name = "moldau.promises";
+
+    private const int SlotBytes = 62,
+        SlotDistance = 4096;
+    private const byte Version = 1;
+
+    private IFile? file;
+    private long sequence;
+
+    public string Path { get; } = System.IO.Path.Join(folder, Name);
+
+    /// <summary>Returns the latest promises; null if there are none of this node.</summary>
+    /// <param name="isDamaged">Whether the file exists and has no intact slot.</param>
+    public Promises? Read(out bool isDamaged)
+    {
+        isDamaged = false;
+        if (!files.FileExists(Path))
+            return null;
+        using IFile stored = files.Open(Path, FileOpen.Read);
+        SlotContent[] slots = [.. new[] { Read(stored, 0), Read(stored, SlotDistance) }.OfType<SlotContent>()];
+        isDamaged = slots.Length == 0;
+        // An operator may have copied the folder from another node.
+        return slots.MaxBy(static slot => slot.Sequence) is { } latest && latest.NodeId == nodeId ? latest.Promises : null;
+    }
+
+    /// <summary>Stores promises durably. The first write after <see cref="Dispose"/> replaces the whole file.</summary>
+    public void Write(in Promises promises)
+    {
+        byte[] slot = Encode(promises, ++sequence);
+        if (file is not null)
+        {
+            file.Write(sequence % 2 * SlotDistance, slot);
+            file.Flush();
+            return;
+        }
+
+        byte[] both = new byte[SlotDistance + SlotBytes];
+        slot.CopyTo(both, 0);
+        slot.CopyTo(both, SlotDistance);
+        WholeFile.Write(files, Path, created => created.Write(0, both));
+        file = files.Open(Path, FileOpen.ReadWrite);
+    }
+
+    public void Dispose()
+    {
+        file?.Dispose();
+        file = null;
+    }
+
+    private static SlotContent? Read(IFile stored, long position)
+    {
+        byte[] bytes = new byte[SlotBytes];
+        if (
+            stored.Read(position, bytes) < SlotBytes
+            || BinaryPrimitives.ReadUInt32BigEndian(bytes) != Crc32C.Compute(bytes.AsSpan(sizeof(uint)))
+        )
+            return null;
+        var reader = new WireReader(bytes.AsMemory(sizeof(uint)));
+        if (reader.ReadInt8() != Version)
+            return null;
+        (long number, int node, sbyte flags) = (reader.ReadInt64(), reader.ReadInt32(), reader.ReadInt8());
+        var acknowledged = new OffsetAndEpoch(reader.ReadInt64(), reader.ReadInt32());
+        (int storedEpoch, int epoch, int leaderId) = (reader.ReadInt32(), reader.ReadInt32(), reader.ReadInt32());
+        var voted = new ReplicaKey(reader.ReadInt32(), reader.ReadUuid());
+        var election = new ElectionState(epoch, leaderId, voted.Id < 0 ? null : voted);
+        return new SlotContent(number, node, new Promises(acknowledged, election, storedEpoch, (flags & 1) != 0, (flags & 2) != 0));
+    }
+
+    private byte[] Encode(in Promises promises, long number)
+    {
+        using var writer = new WireWriter();
+        writer.WriteInt32(0);
+        writer.WriteInt8((sbyte)Version);
+        writer.WriteInt64(number);
+        writer.WriteInt32(nodeId);
+        writer.WriteInt8((sbyte)((promises.HasLostVotes ? 1 : 0) | (promises.HasPeers ? 2 : 0)));
+        writer.WriteInt64(promises.Acknowledged.Offset);
+        writer.WriteInt32(promises.Acknowledged.Epoch);
+        writer.WriteInt32(promises.StoredEpoch);
+        writer.WriteInt32(promises.Election.Epoch);
+        writer.WriteInt32(promises.Election.LeaderId);
+        writer.WriteInt32(promises.Election.Voted?.Id ?? -1);
+        writer.WriteUuid(promises.Election.Voted?.DirectoryId ?? Uuid.Zero);
+        byte[] bytes = writer.ToArray();
+        Invariant.That(bytes.Length == SlotBytes);
+        BinaryPrimitives.WriteUInt32BigEndian(bytes, Crc32C.Compute(bytes.AsSpan(sizeof(uint))));
+        return bytes;
+    }
+
+    private sealed record SlotContent(long Sequence, int NodeId, Promises Promises);
+}

@@ -1,0 +1,68 @@
+using Moldau.Protocol;
+using Moldau.Protocol.Batches;
+using Moldau.Storage.Files;
+
+namespace Moldau.Broker.Quorum.Healing;
+
+/// <summary>Checks whole snapshots of the metadata log without decoding their records. Methods block.</summary>
+internal static class SnapshotCheck
+{
+    /// <summary>
+    /// Returns the flaw of a snapshot; null if it is intact. With <see cref="FlawKind.Header"/> nothing else is wrong, and
+    /// <see cref="Mend"/> restores it.
+    /// </summary>
+    public static Flaw? Run(IFileSystem files, string path)
+    {
+        try
+        {
+            using IFile file = files.Open(path, FileOpen.Read);
+            return Run(file, path);
+        }
+        catch (FileNotFoundException)
+        {
+            return new Flaw(path, FlawKind.Missing, 0, 0);
+        }
+    }
+
+    /// <summary>Replaces a snapshot by one with correct batch headers.</summary>
+    public static void Mend(IFileSystem files, string path) => WholeFile.Write(files, path, target =>
+        {
+            using IFile file = files.Open(path, FileOpen.Read);
+            using var scanner = new BatchScanner(file, 0, 0, file.Length);
+            while (scanner.MoveNext())
+                target.Write(scanner.Position, scanner.Current.Span);
+        });
+
+    /// <summary>Returns the flaw of an open snapshot; null if it is intact.</summary>
+    public static Flaw? Run(IFile file, string path)
+    {
+        (long position, long due, long length) = (0, 0, file.Length);
+        using var scanner = new BatchScanner(file, 0, 0, length);
+        Flaw? header = null;
+        bool isClosed = false;
+        while (scanner.MoveNext())
+        {
+            var batch = new RecordBatchHeader(scanner.Current.Span);
+            if (scanner.Position != position)
+                return new Flaw(path, FlawKind.Bytes, position, scanner.Position);
+            long end = position + scanner.Current.Length;
+            if (
+                batch.BaseOffset != due
+                || isClosed
+                || (position == 0 && !ControlRecordCodec.Contains(scanner.Current, ControlRecordType.SnapshotHeader))
+            )
+                return new Flaw(path, FlawKind.Misplaced, position, end);
+            if (scanner.IsMended)
+                header ??= new Flaw(path, FlawKind.Header, position, end);
+            (position, due, isClosed) = (
+                end,
+                batch.LastOffset + 1,
+                ControlRecordCodec.Contains(scanner.Current, ControlRecordType.SnapshotFooter)
+            );
+        }
+
+        return position < length ? new Flaw(path, FlawKind.Bytes, position, length)
+            : isClosed ? header
+            : new Flaw(path, FlawKind.Missing, length, length);
+    }
+}
