@@ -233,6 +233,20 @@ internal static partial class LogMessages
     [LoggerMessage(4601, LogLevel.Debug, "Copied the offsets {First} to {Last} of {Partition} to the tier, {Bytes} bytes")]
     public static partial void SegmentCopied(this ILogger logger, RemotePartition partition, long first, long last, int bytes);
 
+    [LoggerMessage(
+        840,
+        LogLevel.Error,
+        "The copy of {Partition} with the offsets {From} to {To} is damaged in the tier. This node keeps the records until a leader has copied them again: {Reason}"
+    )]
+    public static partial void CopyDamaged(this ILogger logger, RemotePartition partition, long from, long to, string reason);
+
+    [LoggerMessage(
+        841,
+        LogLevel.Warning,
+        "The time or transaction index of the segment of {Partition} at offset {From} lacks entries. The segment is copied again, with what its batches show"
+    )]
+    public static partial void CopyMisdescribed(this ILogger logger, RemotePartition partition, long from);
+
     [LoggerMessage(4602, LogLevel.Information, "Retention has moved the start of the tiered partition {Partition} to offset {Start}")]
     public static partial void TierRetained(this ILogger logger, RemotePartition partition, long start);
 

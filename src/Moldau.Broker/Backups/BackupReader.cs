@@ -2,6 +2,8 @@ using System.Collections.Immutable;
 using Moldau.Broker.Tiering;
 using Moldau.ObjectStores;
 using Moldau.Protocol.Batches;
+using Moldau.Storage.Files;
+using Moldau.Storage.Integrity;
 using Moldau.Tiering.Backups;
 
 namespace Moldau.Broker.Backups;
@@ -75,7 +77,13 @@ internal sealed class BackupReader(IObjectStore store)
             throw Missing(key);
         }
 
-        return Crc32C.Compute(batches) == piece.Crc ? batches : throw new BackupException($"the object {key} of the backup is damaged");
+        // The checksum shows that these are the bytes that were saved, and the validator that those were intact. The first batch may begin
+        // before the piece.
+        return
+            Crc32C.Compute(batches) == piece.Crc
+            && SegmentValidator.FindDamage(new MemoryFile(batches), new SegmentBounds(0, piece.EndOffset, batches.Length)) is null
+            ? batches
+            : throw new BackupException($"the object {key} of the backup is damaged");
     }
 
     /// <summary>Returns a whole object; null if it is missing.</summary>

@@ -1,6 +1,7 @@
 using System.Collections.Frozen;
 using System.Collections.Immutable;
 using Moldau.Broker.Partitions;
+using Moldau.Broker.Tiering;
 using Moldau.Storage;
 using Moldau.Tiering;
 using Moldau.Tiering.Backups;
@@ -156,11 +157,7 @@ internal sealed class LogSaver(HostedPartition hosted, BackupServices services)
     private LeaderLog? Describe()
     {
         long start = Log.LogStartOffset;
-        var log = new LeaderLog(
-            start,
-            Log.LogEndOffset,
-            [.. Log.Epochs.Select(static each => new SegmentEpoch(each.Epoch.Value, each.StartOffset))]
-        )
+        var log = new LeaderLog(start, Log.LogEndOffset, TierView.EpochsOf(Log.Epochs))
         {
             CompactedBytes = Log.Config.Compact ? Log.SizeInBytes : null,
         };

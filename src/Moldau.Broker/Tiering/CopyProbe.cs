@@ -12,7 +12,7 @@ namespace Moldau.Broker.Tiering;
 /// </summary>
 internal sealed class CopyProbe(SegmentObjects objects, TimeProvider time)
 {
-    // A store that is down must not keep confirmed copies on the disk.
+    // A store that is down must not keep confirmed copies on a disk that is nearly full.
     private const long PauseAfterFailureMs = 60_000;
 
     private readonly ConcurrentDictionary<int, long> trustedUntilMs = new();

@@ -1,5 +1,4 @@
 using Moldau.Broker.Controllers;
-using Moldau.Broker.Tiering.Objects;
 using Moldau.Metadata.Configuration;
 using Moldau.Protocol;
 using Moldau.Protocol.Transport;
@@ -24,9 +23,12 @@ internal sealed class SegmentCopier(TieredPartition partition)
     // The last copy that was begun, until the metadata says what became of it.
     private RemoteSegment? unsettled;
 
+    // What the batches of a segment have shown, after its indexes had said less.
+    private (long BaseOffset, SegmentSummary Summary)? corrected;
+
     /// <summary>Copies the next segment if one is due, and then wakes the partition.</summary>
     /// <exception cref="TierException">The store or the metadata topic has failed.</exception>
-    /// <exception cref="IOException">The log cannot be read.</exception>
+    /// <exception cref="IOException">The log cannot be read, or the segment waits for its repair.</exception>
     public async Task RunAsync(LeaderEpoch epoch, CancellationToken cancellation)
     {
         PartitionLog log = partition.Log;
@@ -96,28 +98,27 @@ internal sealed class SegmentCopier(TieredPartition partition)
         byte[]? custom = await UploadAsync(segment, closed, cancellation);
         // From here on the copy may count, and its objects must not be written again.
         failed = null;
-        if (closed.IsIntact)
+        if (closed.IsIntact && IsDescribed(segment, closed))
             await FinishAsync(segment with { CustomMetadata = custom }, epoch, cancellation);
         else
             await services.DeleteAsync(segment, epoch, cancellation);
         partition.Wake();
     }
 
+    // Retention and read_committed rely on the metadata, which cannot be changed once the copy has begun.
+    private bool IsDescribed(RemoteSegment segment, ClosedSegment closed)
+    {
+        SegmentSummary found = closed.Found;
+        if (found.MaxTimestampMs <= segment.MaxTimestampMs && !(found.HasAborts && segment.IsTransactionIndexEmpty))
+            return true;
+        corrected = (segment.StartOffset, found);
+        services.Logger.CopyMisdescribed(partition.Name, segment.StartOffset);
+        return false;
+    }
+
     private async Task<byte[]?> UploadAsync(RemoteSegment segment, ClosedSegment closed, CancellationToken cancellation)
     {
-        var content = new SegmentContent(
-            closed.Log,
-            closed.OffsetIndex,
-            closed.TimeIndex,
-            closed.ProducerSnapshot,
-            closed.LeaderEpochs,
-            closed.TransactionIndex
-        )
-        {
-            // The other replicas would remove their intact segments. The only replica has nothing better to copy.
-            RefusesDamage = partition.Hosted.HasOtherReplicas,
-        };
-        byte[]? custom = await services.Objects.UploadAsync(segment, content, services.CopyQuota.TakeAsync, cancellation);
+        byte[]? custom = await services.Objects.UploadAsync(segment, closed, services.CopyQuota.TakeAsync, cancellation);
         ConfigKey<int> limit = RemoteStorageKeys.RemoteLogMetadataCustomMetadataMaxBytes;
         if (custom is null || custom.Length <= services.Settings.Get(limit))
             return custom;
@@ -128,27 +129,33 @@ internal sealed class SegmentCopier(TieredPartition partition)
     private async Task<RemoteSegment> BeginAsync(ClosedSegment closed, LeaderEpoch epoch, CancellationToken cancellation)
     {
         RemoteSegment? earlier = failed is var (attempt, itsEpoch) && itsEpoch == epoch ? attempt : null;
-        if (earlier?.StartOffset == closed.Extent.BaseOffset && StateOf(earlier) == RemoteSegmentState.CopyStarted)
+        // A repair may have changed the size of the segment.
+        if (
+            earlier?.StartOffset == closed.Extent.BaseOffset
+            && earlier.SizeBytes == closed.Extent.SizeBytes
+            && StateOf(earlier) == RemoteSegmentState.CopyStarted
+        )
         {
             // The failed attempt could not discard its parts in a store that was down, and the next one would not replace them.
             await services.Objects.AbortUploadAsync(earlier, cancellation);
             return unsettled = earlier;
         }
 
+        SegmentSummary summary = corrected is var (offset, found) && offset == closed.Extent.BaseOffset ? found : closed.Stated;
         var segment = new RemoteSegment
         {
             Partition = partition.Name,
             Id = RandomIds.Next(services.Scheduler),
             StartOffset = closed.Extent.BaseOffset,
             EndOffset = closed.Extent.NextOffset - 1,
-            MaxTimestampMs = closed.MaxTimestampMs,
+            MaxTimestampMs = summary.MaxTimestampMs,
             SizeBytes = closed.Extent.SizeBytes,
             // Records of the old formats have no epoch, and Kafka's metadata needs one.
             Epochs =
                 closed.Epochs.Count == 0
                     ? [new SegmentEpoch(0, closed.Extent.BaseOffset)]
                     : [.. closed.Epochs.Select(static each => new SegmentEpoch(each.Epoch.Value, each.StartOffset))],
-            IsTransactionIndexEmpty = closed.TransactionIndex is null,
+            IsTransactionIndexEmpty = !summary.HasAborts,
             BrokerId = services.NodeId,
             EventTimeMs = services.NowMs,
         };

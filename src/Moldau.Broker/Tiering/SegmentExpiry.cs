@@ -21,7 +21,7 @@ internal sealed class SegmentExpiry(TieredPartition partition)
     /// </summary>
     public static IEnumerable<RemoteSegment> Garbage(TierView view, PartitionLog log, LeaderEpoch epoch) =>
         log.Config.IsTiered
-            ? TierRetention.Garbage(view.Remote, view.Lineage, log.LogStartOffset, log.HighWatermark, epoch)
+            ? TierRetention.Garbage(view.Remote, view.Lineage, log.LogStartOffset, log.HighWatermark, epoch).Union(view.Replaced(log))
             : view.Remote.Segments;
 
     /// <summary>Moves the start of the log and deletes some segments. Wakes the partition if it has deleted any.</summary>

@@ -46,6 +46,9 @@ internal sealed class TierServices(DynamicConfig config, IScheduler scheduler, I
 
     public Slots Copies { get; } = SlotsOf(config, RemoteStorageKeys.RemoteLogManagerCopierThreadPoolSize);
 
+    /// <summary>Gets the slots for reading copies back. They keep pace with the copies.</summary>
+    public Slots ReadBacks { get; } = SlotsOf(config, RemoteStorageKeys.RemoteLogManagerCopierThreadPoolSize);
+
     public Slots Deletions { get; } = SlotsOf(config, RemoteStorageKeys.RemoteLogManagerExpirationThreadPoolSize);
 
     /// <summary>Gets the slots for the work on the disk that lets local retention remove what the tier has.</summary>

@@ -9,8 +9,8 @@ namespace Moldau.Broker.Tiering;
 
 /// <summary>
 /// Represents a replica of a tiered partition, and does its work in turns, one at a time. Every replica lets local retention remove what
-/// the tier has. The leader also applies retention, copies a segment and deletes some. A turn is cancelled when its term ends: the leader
-/// epoch, or copying being on or off.
+/// the tier has, after reading it back. The leader also applies retention, copies a segment and deletes some. A turn is cancelled when
+/// its term ends: the leader epoch, or copying being on or off.
 /// </summary>
 internal sealed class TieredPartition
 {
@@ -18,6 +18,7 @@ internal sealed class TieredPartition
     private readonly IDisposable following;
     private readonly SegmentCopier copier;
     private readonly SegmentExpiry expiry;
+    private readonly CopyReadBack readBack;
     private CancellationTokenSource term = new();
     private (LeaderEpoch Epoch, bool IsCopied) role;
     private Task running = Task.CompletedTask,
@@ -35,6 +36,7 @@ internal sealed class TieredPartition
         following = services.Metadata.Follow(Name);
         copier = new SegmentCopier(this);
         expiry = new SegmentExpiry(this);
+        readBack = new CopyReadBack(this);
     }
 
     public HostedPartition Hosted { get; }
@@ -50,12 +52,12 @@ internal sealed class TieredPartition
     public bool IsLeader => Hosted.Leadership.Leader == Services.NodeId;
 
     /// <summary>Gets the tier as this replica sees it now; null until its metadata has been read.</summary>
-    public TierView? View => Services.Metadata.Find(Name) is { } remote ? view = TierView.Of(remote, Log, view) : null;
+    public TierView? View => Services.Metadata.Find(Name) is { } remote ? view = TierView.Of(remote, Log, readBack.Damaged, view) : null;
 
     /// <summary>Returns the tier with every change that was committed before the call.</summary>
     /// <exception cref="TierException">The metadata could not be read in time.</exception>
     public async Task<TierView> ReadLatestAsync(CancellationToken cancellation) =>
-        view = TierView.Of(await Services.Metadata.ReadLatestAsync(Name, cancellation), Log, view);
+        view = TierView.Of(await Services.Metadata.ReadLatestAsync(Name, cancellation), Log, readBack.Damaged, view);
 
     /// <summary>Returns whether the segment with an offset may be copied now.</summary>
     public Task<bool> IsCopyDueAsync(long offset) => copier.IsDueAsync(offset);
@@ -195,15 +197,14 @@ internal sealed class TieredPartition
             return;
         var local = new LocalPart(Log);
         long end = now.CopiedEnd(Log);
+        if (end > Log.LocalStartOffset && now.CopyEndingAt(end) is { } newest)
+            await Services.Confirmations.RunAsync(() => Services.Probe.EnsureAsync(newest, cancellation), cancellation);
+        if (Log.Config.IsCopied)
+            end = await readBack.ReleasedEndAsync(now, end);
         if (local.BaseOffsetOf(end) == Math.Max(local.TieredEnd, local.BaseOffsetOf(0)))
             return;
         await Services.Confirmations.RunAsync(
-            async () =>
-            {
-                if (end > Log.LocalStartOffset && now.CopyEndingAt(end) is { } newest)
-                    await Services.Probe.EnsureAsync(newest, cancellation);
-                await Services.Scheduler.RunBlockingOn(Log.Directory.Path, () => local.ConfirmTiered(end, now.Epochs));
-            },
+            () => Services.Scheduler.RunBlockingOn(Log.Directory.Path, () => local.ConfirmTiered(end, now.Epochs)),
             cancellation
         );
     }

@@ -12,8 +12,8 @@ using Moldau.Storage.Recovery;
 namespace Moldau.Storage.Extracts;
 
 /// <summary>
-/// Represents consecutive batches of a <see cref="LogExtract"/> as the file of one segment, with the indexes that it would have. Readable
-/// until the extract is disposed.
+/// Represents consecutive batches of a <see cref="LogExtract"/> as the file of one segment, with the indexes that it would have. Reads
+/// return the bytes that have passed the validator, or fail. Readable until the extract is disposed.
 /// </summary>
 public sealed class BatchRun : IRegionFile
 {
@@ -107,24 +107,26 @@ public sealed class BatchRun : IRegionFile
             ? []
             : ProducerSnapshotFile.Encode(Array.FindAll(producers.Ordered(), static producer => producer.TransactionStart >= 0));
 
-    /// <summary>Adds the batches of a region until the run has enough. Returns their size.</summary>
-    internal int Add(FileRegion region, int enoughBytes)
+    /// <summary>Adds batches until the run has enough. Returns whether it has taken all of them.</summary>
+    internal bool Add(HeldBatches batches, int enoughBytes)
     {
-        int before = SizeBytes;
-        using var scanner = new SegmentScanner(region.File, (int)region.Position, (int)region.Position + region.Length);
-        while (SizeBytes < enoughBytes && scanner.MoveNext())
+        (int before, int position) = (SizeBytes, -1);
+        bool hasMore;
+        // The indexes have offsets relative to the start.
+        while (
+            (hasMore = batches.TryPeek(out RecordBatchHeader batch))
+            && SizeBytes < enoughBytes
+            && (SizeBytes == 0 || batch.LastOffset.Value - StartOffset <= int.MaxValue)
+        )
         {
-            // The indexes have offsets relative to the start.
-            if (SizeBytes > 0 && scanner.Header.LastOffset.Value - StartOffset > int.MaxValue)
-                break;
-            Add(scanner.Header, scanner.Marker());
+            position = position < 0 ? batches.Position : position;
+            Add(batch, ProducerReplay.Marker(batches.File!, batch, batches.Position, batch.SizeInBytes));
+            batches.Take();
         }
 
-        if (scanner.State is not (BatchScan.Batch or BatchScan.End))
-            throw new IOException($"the batch at offset {EndOffset} is damaged; 'moldau log verify' examines the directory");
         if (SizeBytes > before)
-            regions.Add(region with { Length = SizeBytes - before });
-        return SizeBytes - before;
+            regions.Add(new FileRegion(batches.File!, position, SizeBytes - before));
+        return !hasMore;
     }
 
     /// <summary>Ends the run, at the end of its extract if that is given.</summary>

@@ -1,4 +1,5 @@
 using Moldau.Protocol;
+using Moldau.Storage.Integrity;
 using Moldau.Storage.Logs;
 using Moldau.Storage.Producers;
 using Moldau.Storage.Recovery;
@@ -15,9 +16,8 @@ public sealed class LogExtract : IDisposable
     // A compacted log is taken whole.
     private const int FilesMax = 256;
 
-    private readonly List<FileRegion> regions = [];
-    private int region;
-    private int position;
+    private readonly List<HeldBatches> parts = [];
+    private int part;
     private long nextOffset;
 
     private LogExtract(long from, byte[] openTransactions) => (nextOffset, EndOffset, OpenTransactions) = (from, from, openTransactions);
@@ -26,7 +26,7 @@ public sealed class LogExtract : IDisposable
     public long EndOffset { get; private set; }
 
     /// <summary>Gets the size of the batches.</summary>
-    public long SizeBytes => regions.Sum(static each => (long)each.Length);
+    public long SizeBytes => parts.Sum(static each => (long)each.SizeBytes);
 
     /// <summary>Gets the transactions that are open where the next run begins, as a producer snapshot; empty if there are none.</summary>
     public byte[] OpenTransactions { get; private set; }
@@ -37,33 +37,36 @@ public sealed class LogExtract : IDisposable
     /// <param name="to">The offset after the range, at which a batch begins.</param>
     /// <param name="openTransactions">The transactions that are open at the first offset; null to find them in the log.</param>
     /// <param name="enoughBytes">The size after which the range may end early, with a segment; null if it may not.</param>
-    /// <exception cref="IOException">The log cannot be read, or no longer has the first offset.</exception>
+    /// <exception cref="IOException">The log cannot be read, no longer has the first offset, or is damaged in the range.</exception>
     public static LogExtract Open(PartitionLog log, long from, long to, byte[]? openTransactions, long? enoughBytes)
     {
         byte[] open = openTransactions ?? OpenTransactionsAt(log, from);
-        return GuardedReads.Run(log, state => Hold(state, new LogExtract(from, open), to, enoughBytes), null, out ErrorCode error)
-            ?? throw new IOException(
-                error == ErrorCode.None ? $"offset {from} of {log} is no longer on the disk" : $"{log} cannot be read: {error}"
-            );
+        LogExtract? extract = GuardedReads.Run(
+            log,
+            state => Hold(log, state, new LogExtract(from, open), to, enoughBytes),
+            null,
+            out ErrorCode error
+        );
+        if (extract is not null)
+            return extract;
+        if (error == ErrorCode.CorruptMessage && log.Damage.FirstOrDefault(range => range.To >= from) is { } damage)
+            throw new DamagedRangeException(damage);
+        throw new IOException(
+            error == ErrorCode.None ? $"offset {from} of {log} is no longer on the disk" : $"{log} cannot be read: {error}"
+        );
     }
 
-    /// <summary>Checks and indexes the next batches. Returns null after the last one. Blocking.</summary>
+    /// <summary>Validates and indexes the next batches. Returns null after the last one. Blocking.</summary>
     /// <param name="enoughBytes">The size after which the run ends.</param>
-    /// <exception cref="IOException">A file cannot be read, or a batch is damaged.</exception>
+    /// <exception cref="IOException">A file cannot be read, or records are damaged or missing, which is recorded in the log.</exception>
     public BatchRun? Next(int enoughBytes)
     {
-        if (region == regions.Count)
+        BatchRun run = Begin();
+        Extend(run, enoughBytes);
+        if (run.SizeBytes == 0)
             return null;
-        var run = new BatchRun(nextOffset, OpenTransactions);
-        for (; region < regions.Count; region++, position = 0)
-        {
-            FileRegion rest = regions[region];
-            position += run.Add(rest with { Position = rest.Position + position, Length = rest.Length - position }, enoughBytes);
-            if (position < rest.Length)
-                break;
-        }
-
-        run.Finish(region == regions.Count ? EndOffset : null);
+        if (part < parts.Count)
+            run.Finish(null);
         (nextOffset, OpenTransactions) = (run.EndOffset, run.OpenAtEnd);
         return run;
     }
@@ -71,15 +74,38 @@ public sealed class LogExtract : IDisposable
     /// <inheritdoc/>
     public void Dispose()
     {
-        regions.ForEach(static each => each.File.Release());
-        regions.Clear();
+        parts.ForEach(static each => each.Dispose());
+        parts.Clear();
     }
+
+    /// <summary>Throws if the state of the producers at an offset may lack batches that were damaged.</summary>
+    internal static void RequireProducers(LogState log, long offset)
+    {
+        if (log.Damage.Unapplied is { } missed && missed.From < offset)
+            throw new IOException($"the transactions of {log.Partition} are not known until offset {missed.From} has been repaired");
+    }
+
+    /// <summary>Returns an empty run for the next batches.</summary>
+    internal BatchRun Begin() => new(nextOffset, OpenTransactions);
+
+    /// <summary>Adds batches to a run until it has enough, and finishes it after the last one. Blocking.</summary>
+    internal void Extend(BatchRun run, int enoughBytes)
+    {
+        while (part < parts.Count && run.Add(parts[part], enoughBytes))
+        {
+            if (++part == parts.Count)
+                run.Finish(EndOffset);
+        }
+    }
+
+    /// <summary>Runs a read on the threads of the disk, as <see cref="IRegionFile.RunRead"/> does.</summary>
+    internal Task? RunRead(Action read) => parts is [{ File: IRegionFile file }, ..] ? file.RunRead(read) : null;
 
     private static byte[] OpenTransactionsAt(PartitionLog log, long offset)
     {
         using HeldLog held = log.HoldSegments();
         LogState state = held.State;
-        return log.Unlocked(() =>
+        byte[] open = log.Unlocked(() =>
         {
             var producers = new ProducerStateTable();
             long known;
@@ -88,10 +114,12 @@ public sealed class LogExtract : IDisposable
             ProducerReplay.ReplayTo(state, producers, known, offset);
             return BatchRun.OpenTransactionsOf(producers);
         });
+        RequireProducers(state, offset);
+        return open;
     }
 
     // One array of segments is a consistent log: the cleaner replaces the oldest ones first.
-    private static LogExtract? Hold(LogState log, LogExtract extract, long to, long? enoughBytes)
+    private static LogExtract? Hold(PartitionLog owner, LogState log, LogExtract extract, long to, long? enoughBytes)
     {
         LogSegment[] segments = log.Segments;
         if (extract.EndOffset < segments[0].BaseOffset)
@@ -100,9 +128,9 @@ public sealed class LogExtract : IDisposable
         {
             for (int i = LogState.Floor(segments, extract.EndOffset); extract.EndOffset < to; i++)
             {
-                if (enoughBytes is { } enough && (extract.SizeBytes >= enough || extract.regions.Count == FilesMax))
+                if (enoughBytes is { } enough && (extract.SizeBytes >= enough || extract.parts.Count == FilesMax))
                     break;
-                extract.Add(log, segments[i], to, i + 1 < segments.Length ? segments[i + 1].BaseOffset : long.MaxValue);
+                extract.Add(owner, log, segments[i], to, i + 1 < segments.Length ? segments[i + 1].BaseOffset : long.MaxValue);
             }
 
             return extract;
@@ -114,15 +142,18 @@ public sealed class LogExtract : IDisposable
         }
     }
 
-    private void Add(LogState log, LogSegment segment, long to, long nextSegment)
+    private void Add(PartitionLog owner, LogState log, LogSegment segment, long to, long nextSegment)
     {
-        IndexRebuild.Ensure(log, segment);
-        // Before the searches, because the segment may grow.
-        int size = segment.Size;
-        int start = segment.Find(EndOffset, out BatchPlace first) ? first.Position : size,
-            end = to < nextSegment && segment.Find(to, out BatchPlace after) ? after.Position : size;
-        if (end > start)
-            regions.Add(new FileRegion(segment.Log.Acquire(), start, end - start));
-        EndOffset = Math.Min(to, nextSegment);
+        try
+        {
+            parts.Add(new HeldBatches(owner, log, segment, EndOffset, to, nextSegment));
+            EndOffset = Math.Min(to, nextSegment);
+        }
+        catch (IOException misfit) when (SegmentRead.IsMisfit(misfit))
+        {
+            // The next attempt finds new indexes, or the damage.
+            IndexRebuild.Examine(log, segment, misfit);
+            throw;
+        }
     }
 }

@@ -1,68 +1,73 @@
+using Microsoft.Win32.SafeHandles;
 using Moldau.Protocol;
-using Moldau.Storage.Checkpoints;
 using Moldau.Storage.Epochs;
-using Moldau.Storage.Files;
+using Moldau.Storage.Extracts;
+using Moldau.Storage.Indexes;
 using Moldau.Storage.Logs;
 using Moldau.Storage.Segments;
 
 namespace Moldau.Storage.Tiers;
 
 /// <summary>
-/// Represents a closed segment with everything that a copy of it needs, in the formats of its files. Its records stay readable until it
-/// is disposed, even if retention removes the segment.
+/// Represents a closed segment with everything that a copy of it needs. Its log returns only bytes that have passed the validator, and its
+/// indexes are made from these bytes, since the files of the indexes have no checksums. The records stay readable until it is disposed,
+/// even if retention removes the segment. Used by one thread at a time.
 /// </summary>
-public sealed class ClosedSegment : IDisposable
+public sealed class ClosedSegment : ISegmentContent, IRegionFile, IDisposable
 {
     private readonly LogState state;
     private readonly int truncations;
+    private readonly LogExtract extract;
+    private readonly BatchRun run;
 
-    private ClosedSegment(LogState state, LogSegment segment, long end)
+    // Set if the open transactions at the start of the segment are not known, so that its batches do not tell what its markers abort.
+    private readonly byte[]? storedAborts;
+
+    private ClosedSegment(LogState state, LogSegment segment, LogExtract extract, int truncations)
     {
-        this.state = state;
-        truncations = state.Truncations;
-        Extent = new SegmentExtent(segment.BaseOffset, end, segment.Size);
-        MaxTimestampMs = SegmentAge.LargestTimestampMs(state, segment);
-        // Indexes that were rebuilt may be in memory only, as may aborted transactions.
-        lock (state.Gate)
-            segment.FinishIndexes();
-        LogFlush.Run(state, FlushScope.Rolled);
-        OffsetIndex = ReadFile(segment.Offsets.File.Path) ?? [];
-        TimeIndex = ReadFile(segment.Times.File.Path) ?? [];
-        TransactionIndex = ReadFile(segment.Transactions.Path) is { Length: > 0 } aborted ? aborted : null;
+        (this.state, this.extract, this.truncations, run) = (state, extract, truncations, extract.Begin());
+        long end = extract.EndOffset;
+        Extent = new SegmentExtent(segment.BaseOffset, end, (int)extract.SizeBytes);
+        AbortedTransaction[]? aborted = ReadAborted(segment);
+        Stated = new SegmentSummary(SegmentAge.LargestTimestampMs(state, segment), aborted is not []);
+        if (aborted is [_, ..] && !HasProducersAt(state, segment.BaseOffset))
+            storedAborts = Indexes.TransactionIndex.Encode(aborted);
         ProducerSnapshot = BoundarySnapshots.Read(state, end);
         EpochStart[] epochs = Array.FindAll(state.Epochs.Entries, entry => entry.StartOffset < end);
-        LeaderEpochs = System.Text.Encoding.UTF8.GetBytes(LeaderEpochCheckpointFile.Format(epochs));
+        LeaderEpochs = BatchRun.EpochFile(epochs);
         var own = new EpochTable(epochs);
         own.TruncateFromStart(segment.BaseOffset);
         Epochs = own.Entries;
-        Log = segment.Log.Acquire();
     }
 
     /// <summary>Gets the offsets and the size.</summary>
     public SegmentExtent Extent { get; }
 
-    /// <summary>Gets the largest timestamp of the records, or the time of the file if they have none.</summary>
-    public long MaxTimestampMs { get; }
+    /// <summary>Gets what the indexes on the disk say about the records.</summary>
+    public SegmentSummary Stated { get; }
+
+    /// <summary>Gets <see cref="Stated"/> with what the batches add to it. Valid after the log has been read.</summary>
+    public SegmentSummary Found => new(Math.Max(Stated.MaxTimestampMs, run.MaxTimestampMs), TransactionIndex is not null);
 
     /// <summary>Gets the leader epochs within the segment.</summary>
     public IReadOnlyList<EpochStart> Epochs { get; }
 
-    /// <summary>Gets the file with the records.</summary>
-    public IRegionFile Log { get; }
+    /// <inheritdoc/>
+    public IRegionFile Log => this;
 
-    /// <summary>Gets the offset index.</summary>
-    public byte[] OffsetIndex { get; }
+    /// <inheritdoc/>
+    public byte[] OffsetIndex => run.OffsetIndex();
 
-    /// <summary>Gets the time index.</summary>
-    public byte[] TimeIndex { get; }
+    /// <inheritdoc/>
+    public byte[] TimeIndex => run.TimeIndex();
 
-    /// <summary>Gets the transaction index; null if no transaction is aborted in the segment.</summary>
-    public byte[]? TransactionIndex { get; }
+    /// <inheritdoc/>
+    public byte[]? TransactionIndex => storedAborts ?? run.TransactionIndex();
 
-    /// <summary>Gets the state of the producers at the end of the segment.</summary>
+    /// <inheritdoc/>
     public byte[] ProducerSnapshot { get; }
 
-    /// <summary>Gets the leader epochs of the whole log up to the end of the segment.</summary>
+    /// <inheritdoc/>
     public byte[] LeaderEpochs { get; }
 
     /// <summary>
@@ -70,30 +75,77 @@ public sealed class ClosedSegment : IDisposable
     /// </summary>
     public bool IsIntact => state.Truncations == truncations;
 
+    /// <inheritdoc/>
+    SafeFileHandle? IRegionFile.Handle => null;
+
     /// <summary>Opens the closed segment that has an offset; null if there is none. Blocking.</summary>
-    /// <exception cref="LogUnavailableException">The log is closed or cannot be read.</exception>
+    /// <exception cref="IOException">The log is closed or cannot be read, or the segment is damaged.</exception>
     public static ClosedSegment? Open(PartitionLog log, long offset)
     {
         using HeldLog held = log.HoldSegments();
         LogState state = held.State;
-        LogSegment[] segments = state.Segments;
+        (LogSegment[] segments, int truncations) = (state.Segments, state.Truncations);
         int at = LogState.Floor(segments, offset);
         if (at == segments.Length - 1 || segments[at].BaseOffset > offset)
             return null;
-        return log.Unlocked(() => new ClosedSegment(state, segments[at], segments[at + 1].BaseOffset));
+        LogExtract extract = LogExtract.Open(log, segments[at].BaseOffset, segments[at + 1].BaseOffset, null, null);
+        try
+        {
+            ClosedSegment closed = log.Unlocked(() => new ClosedSegment(state, segments[at], extract, truncations));
+            LogExtract.RequireProducers(state, extract.EndOffset);
+            // An empty segment is never read.
+            closed.Validate(0);
+            return closed;
+        }
+        catch
+        {
+            extract.Dispose();
+            throw;
+        }
     }
 
     /// <inheritdoc/>
-    public void Dispose() => Log.Release();
+    public void Dispose() => extract.Dispose();
 
-    private byte[]? ReadFile(string path)
+    /// <inheritdoc/>
+    int IRegionFile.Read(long position, Span<byte> target)
     {
-        if (!state.Files.FileExists(path))
-            return null;
-        using IFile file = state.Files.Open(path, FileOpen.Read);
-        return AtomicFile.ReadAll(file, path, Array.MaxLength);
+        Validate(position + target.Length);
+        return run.Read(position, target);
     }
+
+    /// <inheritdoc/>
+    Task? IRegionFile.RunRead(Action read) => extract.RunRead(read);
+
+    /// <inheritdoc/>
+    void IRegionFile.Release() { }
+
+    private static bool HasProducersAt(LogState log, long offset)
+    {
+        lock (log.Gate)
+            return log.LogStartOffset >= log.Segments[0].BaseOffset || log.Snapshots.Exists(snapshot => snapshot <= offset);
+    }
+
+    // Returns null if the index is damaged.
+    private static AbortedTransaction[]? ReadAborted(LogSegment segment)
+    {
+        try
+        {
+            return [.. segment.Transactions.Entries];
+        }
+        catch (IndexException)
+        {
+            return null;
+        }
+    }
+
+    private void Validate(long bytes) => extract.Extend(run, (int)Math.Min(bytes, int.MaxValue));
 }
+
+/// <summary>Contains what the metadata of the tier says about the records of a segment.</summary>
+/// <param name="MaxTimestampMs">Their largest timestamp, or the time of the file if they have none.</param>
+/// <param name="HasAborts">Whether a transaction may be aborted in the segment.</param>
+public readonly record struct SegmentSummary(long MaxTimestampMs, bool HasAborts);
 
 /// <summary>Describes a segment on the disk.</summary>
 /// <param name="BaseOffset">The base offset.</param>

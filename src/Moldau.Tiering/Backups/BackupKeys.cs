@@ -65,6 +65,9 @@ public static class BackupKeys
     public static Uuid OwnId(LogVersion version, long random) =>
         new(OwnMark | (random & ~OwnMask), ((long)version.LeaderEpoch << 32) | (uint)version.Sequence);
 
+    /// <summary>Returns whether a segment was written by the backup, and not by the tier.</summary>
+    public static bool IsOwn(Uuid id) => (id.MostSignificant & OwnMask) == OwnMark;
+
     /// <summary>Returns the key of a catalog. It ends as the keys of segments do.</summary>
     public static string Catalog(RemotePartition partition, Uuid ownId) =>
         $"{Catalogs}{partition.TopicId}/{partition.Partition}/{Number(0)}-{ownId}.catalog";
@@ -80,7 +83,7 @@ public static class BackupKeys
             && Uuid.TryParse(topic[^IdChars..], out Uuid topicId)
             && int.TryParse(number, NumberStyles.None, CultureInfo.InvariantCulture, out int partition)
             && Uuid.TryParse(name.Substring(OffsetChars + 1, IdChars), out Uuid id)
-            && (id.MostSignificant & OwnMask) == OwnMark
+            && IsOwn(id)
             ? new OwnObject(topicId, partition, id, new LogVersion((int)(id.LeastSignificant >> 32), (int)id.LeastSignificant))
             : null;
     }

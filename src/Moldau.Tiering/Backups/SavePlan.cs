@@ -114,8 +114,11 @@ public sealed record SavePlan(
                 .. epochs.Where(epoch => epoch.StartOffset > start && epoch.StartOffset < end),
             ];
 
-    // Two logs that have the same epoch at an offset have the same records up to there (KIP-101).
-    private static long CommonEnd(SavedLog saved, LeaderLog log, long start)
+    /// <summary>
+    /// Returns the offset below which a log has the saved records; at most <paramref name="start"/> if it has none from there on. Two logs
+    /// that have the same epoch at an offset have the same records up to there (KIP-101).
+    /// </summary>
+    public static long CommonEnd(SavedLog saved, LeaderLog log, long start)
     {
         long end = Math.Min(saved.EndOffset, log.LogEndOffset);
         while (end > start)

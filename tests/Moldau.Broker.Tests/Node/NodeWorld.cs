@@ -39,6 +39,9 @@ internal sealed class NodeWorld : IDisposable
     /// <summary>Gets or sets what serves the metrics of the nodes that are started.</summary>
     public ServeMonitor? ServeMonitor { get; set; } = MonitoringServer.Start;
 
+    /// <summary>Gets or sets the store of the nodes that are started. By default each that has tiered storage gets an empty one.</summary>
+    public SimulatedObjectStore? Store { get; set; }
+
     /// <summary>Gets the node that was started last.</summary>
     public BrokerNode Node { get; private set; } = null!;
 
@@ -85,7 +88,7 @@ internal sealed class NodeWorld : IDisposable
         Node = new BrokerNode(NodeOptions.Parse(given), process.Transport, process.Files, threads, Loggers)
         {
             ServeMonitor = ServeMonitor,
-            Store = StoreOf(given, process),
+            Store = (ObjectStores.IObjectStore?)Store ?? StoreOf(given, process),
         };
         await process.Scheduler.Start("start", () => Node.StartAsync());
     }

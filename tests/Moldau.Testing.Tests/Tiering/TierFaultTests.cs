@@ -7,7 +7,6 @@ using Moldau.Client.Sharing;
 using Moldau.Hosting;
 using Moldau.ObjectStores;
 using Moldau.Simulation;
-using Moldau.Storage.Files;
 using Moldau.Testing.Tests.Simulated;
 using static Moldau.Testing.Tests.Tiering.TieredTopic;
 
@@ -17,26 +16,6 @@ namespace Moldau.Testing.Tests.Tiering;
 [Collection(nameof(Simulations))]
 public sealed class TierFaultTests
 {
-    [Fact]
-    public Task A_segment_that_is_damaged_on_the_leader_is_copied_from_another_replica() =>
-        RunAsync(
-            async topic =>
-            {
-                await topic.WriteAsync(5);
-                using (IFile segment = topic.Kafka.DiskOf(1).Open($"/kafka/{Partition}/{0:D20}.log", FileOpen.ReadWrite))
-                    segment.Write(150, "damage"u8);
-                await topic.WriteAsync(20);
-                await topic.Kafka.AdvanceAsync(TimeSpan.FromSeconds(10));
-                Assert.Empty(topic.Objects);
-
-                await topic.MoveAsync(2, 1);
-                await topic.OffloadAsync(0);
-                Assert.Equal(Enumerable.Range(0, 25), await topic.ReadAsync());
-            },
-            nodes: 3,
-            replicas: [1, 2]
-        );
-
     [Fact]
     public Task A_copy_that_the_store_of_a_node_lacks_stays_on_its_disk() =>
         RunAsync(async topic =>

@@ -9,7 +9,6 @@ using Moldau.Storage.Epochs;
 using Moldau.Storage.Extracts;
 using Moldau.Storage.Tiers;
 using Moldau.Tiering.Backups;
-using Moldau.Tiering.Objects;
 
 namespace Moldau.Broker.Backups.Restoring;
 
@@ -19,8 +18,6 @@ namespace Moldau.Broker.Backups.Restoring;
 /// <param name="scheduler">Runs the work on the disk.</param>
 internal sealed class LogFiller(LogSource source, IReadOnlyList<PartitionLog> replicas, IScheduler scheduler)
 {
-    private const int ReadBytes = 4 << 20;
-
     // A log rolls only between appends.
     private const int AppendBytes = 1 << 20;
 
@@ -127,23 +124,9 @@ internal sealed class LogFiller(LogSource source, IReadOnlyList<PartitionLog> re
 
     private async Task DownloadAsync(SavedSegment saved, SegmentObjects objects, CancellationToken cancellation)
     {
-        SegmentManifest manifest = await objects.ReadManifestAsync(saved.Segment, cancellation);
-        int size = saved.Segment.SizeBytes;
-        byte[] window = new byte[Math.Min(size, ReadBytes)];
-        for (int position = 0, filled = 0; position < size; )
-        {
-            // A batch may be larger than the window.
-            if (filled == window.Length)
-                Array.Resize(ref window, (int)Math.Min(2L * filled, filled + (long)size - position));
-            int count = Math.Min(window.Length - filled, size - position);
-            await objects.ReadLogAsync(saved.Segment, manifest.Chunks, position, window.AsMemory(filled, count), cancellation);
-            (position, filled) = (position + count, filled + count);
-            int taken = await AppendAsync(window.AsMemory(0, filled));
-            window.AsSpan(taken..filled).CopyTo(window);
-            filled -= taken;
-            if (position == size && filled > 0)
-                throw new BackupException($"the segment {SegmentKey.Of(saved.Segment).Path} of the backup is damaged");
-        }
+        var download = new SegmentDownload(saved.Segment, objects, scheduler);
+        while (await download.NextAsync(cancellation) is { IsEmpty: false } batches)
+            await AppendAsync(batches);
     }
 
     private int Append(ReadOnlyMemory<byte> batches)

@@ -46,6 +46,7 @@ internal sealed class BackupPart(
         Returns = new TopicReturn(Services, Backup, node.Metadata);
         partitions.Changes.Refill = refill = new TopicRefill(Services, () => Backup.State);
         partitions.Changes.TopicDeleting = Backup.Deleting;
+        node.RepairSources.Add(new BackupRepairSource(Services, tiering.Services.Reads, () => Backup.State));
         tiering.Services.KeepsDeleted = Backup.Keeps;
         return Task.CompletedTask;
     }

@@ -61,12 +61,18 @@ internal sealed class BatchPositions
     }
 
     /// <summary>
-    /// Returns whether the index names an offset for a position that lies before the batch there: readers would skip records.
+    /// Returns what is known about the batches from a position on: the offset after those before them, and an offset that the index names
+    /// for them. Each is <see cref="long.MinValue"/> if it is not known.
     /// </summary>
-    public bool Contradict(int position, long baseOffset)
+    public (long Lowest, long Indexed) At(int position)
     {
         lock (gate)
-            return entries[IndexAt(position)] is { IsFromIndex: true } entry && entry.Position == position && entry.Offset < baseOffset;
+        {
+            Entry entry = entries[IndexAt(position)];
+            return entry.Position != position ? (long.MinValue, long.MinValue)
+                : entry.IsFromIndex ? (long.MinValue, entry.Offset)
+                : (entry.Offset, long.MinValue);
+        }
     }
 
     /// <summary>Records that the batches before a position end before an offset, so that a reader at it needs none of them.</summary>

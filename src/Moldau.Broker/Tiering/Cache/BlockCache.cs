@@ -87,7 +87,7 @@ internal sealed class BlockCache(
             while (!isClosed && plan.ReadsAhead && position < map.Segment.SizeBytes)
             {
                 CachedBlock? block = Expect(map, position, plan.BlockBytesFor(map));
-                if (block is null || block.IsEndGuessed || block.File?.Layout.EndsAtDamage == true)
+                if (block is null || block.IsEndGuessed || block.File?.Layout.Damage is not null)
                 {
                     plan = default;
                     break;

@@ -1,14 +1,16 @@
+using Moldau.Broker.Tiering.Objects;
 using Moldau.Protocol;
 using Moldau.Protocol.Batches;
+using Moldau.Storage.Files;
+using Moldau.Storage.Integrity;
 using Moldau.Storage.Segments;
-using Moldau.Tiering.Objects;
 
 namespace Moldau.Broker.Tiering.Cache;
 
 /// <summary>Represents whole batches in a block, and the offset after them.</summary>
 internal readonly record struct BatchRange(int Position, int Length, long NextOffset);
 
-/// <summary>Describes the batches of a block, whose checksums have been verified. Positions count from its start. Immutable.</summary>
+/// <summary>Describes the batches of a block, which have passed the validator. Positions count from its start. Immutable.</summary>
 internal sealed class BlockLayout
 {
     /// <summary>The size of the reads with which headers are searched.</summary>
@@ -21,28 +23,35 @@ internal sealed class BlockLayout
     private readonly List<(long Offset, int Position)> marks = [];
 
     /// <summary>Reads the batches up to the first that is incomplete or damaged, so that the records before a damage can be read.</summary>
-    /// <exception cref="TierException">The first batch is damaged.</exception>
-    public BlockLayout(SegmentMap map, int start, ReadOnlySpan<byte> bytes)
+    /// <param name="map">The segment.</param>
+    /// <param name="start">The position of the bytes in its log.</param>
+    /// <param name="bytes">The bytes.</param>
+    /// <param name="blockBytes">The size after which no batch of the block begins. Later ones only confirm offsets.</param>
+    public BlockLayout(SegmentMap map, int start, ReadOnlyMemory<byte> bytes, int blockBytes)
     {
-        BatchScan state;
-        while ((state = RecordBatch.Probe(bytes[Length..], out int size)) == BatchScan.Batch)
+        (long lowest, long indexed) = map.Positions.At(start);
+        bool isLast = start + bytes.Length == map.Segment.SizeBytes;
+        int framed = DownloadedBatches.FramedBytes(bytes.Span) is > 0 and var whole && !isLast ? whole : bytes.Length;
+        using SegmentValidator validator = new DownloadedBatches(bytes[..framed]).Validate(map.Segment, lowest);
+        for (long expected = validator.NextOffset; validator.MoveNext() && validator.Damage is null; expected = validator.NextOffset)
         {
-            ReadOnlySpan<byte> batch = bytes.Slice(Length, size);
-            if (!RecordBatch.IsValid(batch) || !Follows(map, start, new RecordBatchHeader(batch)))
-                break;
+            RecordBatchHeader batch = validator.Header;
+            // The offset of an index entry lies within a batch from its position on. An old, compressed message names only its last one.
+            if (expected <= indexed && batch.BaseOffset > indexed && !batch.IsLegacy)
+            {
+                (Length, ContradictsIndex) = (0, true);
+                return;
+            }
+
+            if (Length >= blockBytes)
+                return;
+            IsEndConfirmed = batch.BaseOffset == expected || batch.LastOffset == indexed || isLast || validator.EndPosition < framed;
             if (marks.Count == 0 || Length - marks[^1].Position >= MarkDistanceBytes)
                 marks.Add((NextOffset, Length));
-            NextOffset = new RecordBatchHeader(batch).LastOffset.Value + 1;
-            Length += size;
+            (Length, NextOffset) = (validator.EndPosition, validator.NextOffset);
         }
 
-        EndsAtDamage = state is BatchScan.Batch or BatchScan.Corrupt;
-        if (Length == 0)
-        {
-            throw new TierException(
-                $"Segment {SegmentKey.Of(map.Segment).Path} has no valid batch at byte {start}: its log or its offset index is damaged"
-            );
-        }
+        Damage = validator.Damage;
     }
 
     /// <summary>Gets the size of the valid batches.</summary>
@@ -51,15 +60,34 @@ internal sealed class BlockLayout
     /// <summary>Gets the offset after the last batch.</summary>
     public long NextOffset { get; } = long.MinValue;
 
-    /// <summary>Gets whether a damaged batch follows.</summary>
-    public bool EndsAtDamage { get; }
+    /// <summary>Gets the damage that follows the valid batches; null if there is none.</summary>
+    public DamagedRange? Damage { get; }
+
+    /// <summary>Gets whether the offsets contradict the index. Then no batch counts as valid.</summary>
+    public bool ContradictsIndex { get; }
+
+    /// <summary>
+    /// Gets whether the base offset of the last batch is known to be right. The checksum does not cover it, and only the next batch tells
+    /// a raised one from a gap that compaction has left.
+    /// </summary>
+    public bool IsEndConfirmed { get; } = true;
 
     /// <summary>Returns the position from which the batch with an offset is searched.</summary>
     public int Find(long offset) => marks[Sorted.Floor(marks, offset, static mark => mark.Offset)].Position;
 
     /// <summary>Returns the batches for a read at an offset below <see cref="NextOffset"/>; none if the first does not fit.</summary>
-    /// <exception cref="Moldau.Storage.Files.ColdReadException">The read would have to wait for the disk, and may not.</exception>
-    public BatchRange Select(IRegionFile file, in WantedBatches wanted, bool mayWait)
+    /// <exception cref="ColdReadException">The read would have to wait for the disk, and may not.</exception>
+    /// <exception cref="IOException">The file cannot be read, or is damaged.</exception>
+    public BatchRange Select(BlockFile file, in WantedBatches wanted, bool mayWait)
+    {
+        BatchRange range = Search(file.Content, wanted, mayWait);
+        // The records are sent from the file as it is. The headers that have decided the range count too.
+        int from = Find(wanted.Offset),
+            to = range.Position + range.Length + RecordBatchLayout.HeaderBytes;
+        return file.Verified.TryVerify(from, to - from, mayWait) ? range : throw new ColdReadException();
+    }
+
+    private BatchRange Search(IRegionFile file, in WantedBatches wanted, bool mayWait)
     {
         Span<byte> window = stackalloc byte[WindowBytes];
         var walk = new BatchWalker(file, Find(wanted.Offset), Length, window, mayWait);
@@ -88,12 +116,6 @@ internal sealed class BlockLayout
             (next, end) = (walk.Header.LastOffset.Value + 1, walk.Position + walk.Size);
         return new BatchRange(first, end - first, next);
     }
-
-    // The checksum does not cover the base offset. That of an old, compressed message is its last one, which indexes do not name.
-    private bool Follows(SegmentMap map, int start, RecordBatchHeader header) =>
-        header.BaseOffset >= NextOffset
-        && header.BaseOffset <= map.Segment.EndOffset
-        && (Length > 0 || header.IsLegacy || !map.Positions.Contradict(start, header.BaseOffset));
 }
 
 /// <summary>Describes the batches that a read asks for.</summary>

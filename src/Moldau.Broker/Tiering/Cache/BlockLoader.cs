@@ -4,7 +4,7 @@ using Moldau.Protocol.Compression;
 
 namespace Moldau.Broker.Tiering.Cache;
 
-/// <summary>Downloads a block, verifies its batches and writes its file. Thread-safe.</summary>
+/// <summary>Downloads a block, validates its batches and writes its file. Thread-safe.</summary>
 internal sealed class BlockLoader(SegmentObjects objects, Downloader downloader, CacheFolder folder, ColdReadOptions options)
 {
     /// <exception cref="TierException">The store, the records or the disk have failed.</exception>
@@ -15,22 +15,52 @@ internal sealed class BlockLoader(SegmentObjects objects, Downloader downloader,
             await AppendAsync(map, start, size, buffer, stopping);
             // Where the end was a guess, the first batch may be larger than the block.
             int room = map.Positions.Around(start).After - start;
-            if (
-                room > size
-                && size >= RecordBatchLayout.BytesToMagic
-                && RecordBatch.Probe(buffer.Span, room, out int first) == BatchScan.Batch
-                && first > size
-            )
+            if (room > size)
+                await CompleteBatchAsync(map, start, 0, room, buffer, stopping);
+            BlockLayout layout = await ValidateAsync(map, start, buffer, size);
+            if (!layout.IsEndConfirmed)
             {
-                await options.Throttle(first - size, stopping);
-                await AppendAsync(map, start + size, first - size, buffer, stopping);
+                await CompleteBatchAsync(map, start, layout.Length, map.Segment.SizeBytes - start, buffer, stopping);
+                layout = await ValidateAsync(map, start, buffer, layout.Length);
             }
 
             BlockFile? file = null;
-            await folder.RunAsync(() => file = folder.Write(new BlockLayout(map, start, buffer.Span), buffer.Span));
-            map.Positions.Learn(file!.Layout.NextOffset, start + file.Layout.Length);
-            return file;
+            await folder.RunAsync(() => file = folder.Write(layout, buffer.Span));
+            map.Positions.Learn(layout.NextOffset, start + layout.Length);
+            return file!;
         });
+
+    private async Task<BlockLayout> ValidateAsync(SegmentMap map, int start, PooledBuffer buffer, int blockBytes)
+    {
+        BlockLayout layout = null!;
+        await folder.RunAsync(() => layout = new BlockLayout(map, start, buffer.Memory, blockBytes));
+        return layout.Length > 0 ? layout
+            : layout.ContradictsIndex ? throw objects.Contradicted(map.Segment, start)
+            : throw objects.Damaged(map.Segment, start, layout.Damage!);
+    }
+
+    // Downloads what the buffer lacks of the batch at one of its positions, unless that batch would exceed a limit for the buffer.
+    private async Task CompleteBatchAsync(
+        SegmentMap map,
+        int start,
+        int position,
+        int limit,
+        PooledBuffer buffer,
+        CancellationToken stopping
+    )
+    {
+        await ExtendAsync(Math.Min(position + RecordBatchLayout.BytesToMagic, limit));
+        if (RecordBatch.Probe(buffer.Span[position..], limit - position, out int size) == BatchScan.Batch)
+            await ExtendAsync(position + size);
+
+        async Task ExtendAsync(int length)
+        {
+            if (length <= buffer.Length)
+                return;
+            await options.Throttle(length - buffer.Length, stopping);
+            await AppendAsync(map, start + buffer.Length, length - buffer.Length, buffer, stopping);
+        }
+    }
 
     private Task AppendAsync(SegmentMap map, int position, int size, PooledBuffer buffer, CancellationToken stopping)
     {

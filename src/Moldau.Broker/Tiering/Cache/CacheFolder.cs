@@ -1,12 +1,17 @@
 using System.Collections.Concurrent;
 using Microsoft.Extensions.Logging;
 using Moldau.Protocol.Transport;
+using Moldau.Storage.Extracts;
 using Moldau.Storage.Files;
 
 namespace Moldau.Broker.Tiering.Cache;
 
 /// <summary>Represents the open file of a block.</summary>
-internal sealed record BlockFile(string Path, IFile Content, BlockLayout Layout);
+/// <param name="Path">The path.</param>
+/// <param name="Content">The file.</param>
+/// <param name="Verified">The file, with reads that fail unless it still has the bytes that were written.</param>
+/// <param name="Layout">Its batches.</param>
+internal sealed record BlockFile(string Path, IFile Content, RepeatableRegion Verified, BlockLayout Layout);
 
 /// <summary>
 /// Creates and deletes the files of the cache. They are never flushed, since no later run reads them. Methods that block are called
@@ -66,7 +71,7 @@ internal sealed class CacheFolder
             files.CreateDirectory(folder);
             file = files.Open(path, FileOpen.CreateEmpty);
             file.Write(0, bytes[..layout.Length]);
-            return new BlockFile(path, file, layout);
+            return new BlockFile(path, file, new RepeatableRegion(file, bytes[..layout.Length]), layout);
         }
         catch (IOException failure)
         {

@@ -106,6 +106,10 @@ internal sealed class ColdReads : IAsyncDisposable
                 found = await ReadBlockAsync(block, wanted, cancellation);
                 (position, size) = (Math.Max(position, block.End), blocks.Grow(size));
             }
+            catch (TierException failure) when (failure.InnerException is DamagedObjectException { Range: var range } && range.To <= offset)
+            {
+                position = Math.Max(position + 1, range.EndPosition);
+            }
             finally
             {
                 if (found?.Records.Region is null)
@@ -183,7 +187,7 @@ internal sealed class ColdReads : IAsyncDisposable
     {
         try
         {
-            return block.File!.Layout.Select(block, wanted, mayWait: false);
+            return block.File!.Layout.Select(block.File, wanted, mayWait: false);
         }
         catch (ColdReadException)
         {
@@ -194,7 +198,7 @@ internal sealed class ColdReads : IAsyncDisposable
     private static async Task<BatchRange> SelectFromDiskAsync(CachedBlock block, WantedBatches wanted)
     {
         BatchRange range = default;
-        await block.RunRead(() => range = block.File!.Layout.Select(block, wanted, mayWait: true));
+        await block.RunRead(() => range = block.File!.Layout.Select(block.File, wanted, mayWait: true));
         return range;
     }
 

@@ -1,3 +1,4 @@
+using Moldau.Protocol;
 using Moldau.Storage;
 using Moldau.Storage.Segments;
 using Moldau.Tiering;
@@ -7,7 +8,7 @@ namespace Moldau.Broker.Tiering.Cache;
 /// <summary>Searches records of a remote segment by time. No thread waits for the store meanwhile (KAFKA-15859). Thread-safe.</summary>
 internal sealed class ColdSearch(IndexCache indexes, BlockCache blocks, Downloader downloader, ColdReadOptions options)
 {
-    private delegate bool Visit(CachedBlock block, in BatchWalker batch);
+    private delegate bool Visit(IRegionFile block, in BatchWalker batch);
 
     /// <summary>Returns the first record at or after both a timestamp and an offset; null if there is none.</summary>
     public async Task<TimestampedOffset?> ByTimeAsync(RemoteSegment segment, long timestampMs, long from, CancellationToken cancellation)
@@ -19,7 +20,7 @@ internal sealed class ColdSearch(IndexCache indexes, BlockCache blocks, Download
         await ScanAsync(
             segment,
             Math.Max(from, times.Find(timestampMs)),
-            (CachedBlock block, in BatchWalker batch) =>
+            (IRegionFile block, in BatchWalker batch) =>
                 batch.Header.MaxTimestamp >= timestampMs && (found = BatchSearch.AtOrAfter(block, batch, timestampMs, from)) is not null,
             cancellation
         );
@@ -39,7 +40,7 @@ internal sealed class ColdSearch(IndexCache indexes, BlockCache blocks, Download
         await ScanAsync(
             segment,
             from,
-            (CachedBlock block, in BatchWalker batch) =>
+            (IRegionFile block, in BatchWalker batch) =>
             {
                 long bestMs = best?.TimestampMs ?? -1;
                 if (
@@ -58,10 +59,10 @@ internal sealed class ColdSearch(IndexCache indexes, BlockCache blocks, Download
     private static bool Scan(CachedBlock block, long offset, Visit visit)
     {
         BlockLayout layout = block.File!.Layout;
-        var walk = new BatchWalker(block, layout.Find(offset), layout.Length, new byte[BlockLayout.WindowBytes]);
+        var walk = new BatchWalker(block.File.Verified, layout.Find(offset), layout.Length, new byte[BlockLayout.WindowBytes]);
         while (walk.MoveNext())
         {
-            if (walk.Header.LastOffset >= offset && visit(block, walk))
+            if (walk.Header.LastOffset >= offset && visit(block.File.Verified, walk))
                 return true;
         }
 

@@ -22,7 +22,6 @@ internal sealed class LogUploader(IObjectStore store, SegmentObjectOptions optio
     public async Task<ChunkIndex> UploadAsync(
         string key,
         FileRegion log,
-        ChecksumScan? scan,
         Func<int, CancellationToken, Task> throttle,
         CancellationToken cancellation
     )
@@ -42,7 +41,6 @@ internal sealed class LogUploader(IObjectStore store, SegmentObjectOptions optio
             await RunReadAsync(log, () =>
             {
                 Read(piece, plain);
-                scan?.Add(plain.Span);
                 if (compresses)
                     Compress(plain.Span, chunkBytes, frames, sizes);
             });

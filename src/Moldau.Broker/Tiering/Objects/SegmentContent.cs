@@ -1,4 +1,5 @@
 using Moldau.Protocol;
+using Moldau.Storage.Extracts;
 
 namespace Moldau.Broker.Tiering.Objects;
 
@@ -16,8 +17,4 @@ internal sealed record SegmentContent(
     byte[] ProducerSnapshot,
     byte[] LeaderEpochs,
     byte[]? TransactionIndex
-)
-{
-    /// <summary>Gets whether the upload fails at a damaged batch.</summary>
-    public bool RefusesDamage { get; init; }
-}
+) : ISegmentContent;

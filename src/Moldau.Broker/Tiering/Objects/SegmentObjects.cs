@@ -4,6 +4,8 @@ using Moldau.Protocol;
 using Moldau.Protocol.Batches;
 using Moldau.Protocol.Compression;
 using Moldau.Protocol.Transport;
+using Moldau.Storage.Extracts;
+using Moldau.Storage.Integrity;
 using Moldau.Tiering;
 using Moldau.Tiering.Objects;
 using PooledBuffer = Moldau.Protocol.Compression.PooledBuffer;
@@ -30,6 +32,33 @@ internal sealed class SegmentObjects(IObjectStore store, SegmentObjectOptions op
     /// <summary>Parses the key of any object of a segment. Returns false for all other keys.</summary>
     public static bool TryParseKey(string key, out SegmentKey parsed) => SegmentKey.TryParse(key, out parsed);
 
+    /// <summary>Returns whether a failure means that an object is damaged or missing, and not that the store has failed.</summary>
+    public static bool IsDamage(TierException failure) =>
+        failure.InnerException
+            is DamagedObjectException
+                or InvalidDataException
+                or RecordFormatException
+                or ObjectStoreException { Failure: ObjectStoreFailure.NoSuchObject };
+
+    /// <summary>Returns the failure for damage in bytes that were downloaded from a position of a segment's log.</summary>
+    public TierException Damaged(RemoteSegment segment, int start, DamagedRange range)
+    {
+        range = range with { Position = start + range.Position, EndPosition = start + range.EndPosition };
+        var cause = new DamagedObjectException(PathOf(segment) + SegmentKey.LogSuffix, range);
+        return new TierException(cause.Message, cause);
+    }
+
+    /// <summary>Returns the failure for an entry of the offset index that the batches contradict.</summary>
+    public TierException Contradicted(RemoteSegment segment, int position)
+    {
+        string path = PathOf(segment);
+        var cause = new InvalidDataException(
+            $"The object {path}{SegmentKey.LogSuffix} does not have the offsets at byte {position} that {path}{SegmentKey.IndexesSuffix} "
+                + "names: the log or its offset index is damaged"
+        );
+        return new TierException(cause.Message, cause);
+    }
+
     /// <summary>
     /// Uploads the log, the indexes and then the manifest. After a failure, <see cref="DeleteAsync"/> removes what is left.
     /// </summary>
@@ -40,14 +69,13 @@ internal sealed class SegmentObjects(IObjectStore store, SegmentObjectOptions op
     /// <returns>The custom metadata; null if there is none.</returns>
     public Task<byte[]?> UploadAsync(
         RemoteSegment segment,
-        SegmentContent content,
+        ISegmentContent content,
         Func<int, CancellationToken, Task> throttle,
         CancellationToken cancellation
     ) => GuardAsync("upload", segment, async path =>
         {
             var log = new FileRegion(content.Log, 0, segment.SizeBytes);
-            ChecksumScan? scan = content.RefusesDamage ? new ChecksumScan(segment) : null;
-            ChunkIndex chunks = await logs.UploadAsync(path + SegmentKey.LogSuffix, log, scan, throttle, cancellation);
+            ChunkIndex chunks = await logs.UploadAsync(path + SegmentKey.LogSuffix, log, throttle, cancellation);
             (byte[] indexes, ImmutableArray<IndexRange?> ranges) = JoinIndexes(content);
             await logs.PaceAsync(indexes.Length, cancellation);
             await store.PutAsync(path + SegmentKey.IndexesSuffix, indexes, cancellation);
@@ -126,7 +154,7 @@ internal sealed class SegmentObjects(IObjectStore store, SegmentObjectOptions op
             return true;
         });
 
-    private static (byte[] Bytes, ImmutableArray<IndexRange?> Ranges) JoinIndexes(SegmentContent content)
+    private static (byte[] Bytes, ImmutableArray<IndexRange?> Ranges) JoinIndexes(ISegmentContent content)
     {
         byte[]?[] parts =
         [

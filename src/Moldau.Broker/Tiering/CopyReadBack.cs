@@ -1,0 +1,111 @@
+using System.Collections.Immutable;
+using Moldau.Broker.Tiering.Objects;
+using Moldau.Protocol;
+using Moldau.Protocol.Transport;
+using Moldau.Storage;
+using Moldau.Storage.Tiers;
+using Moldau.Tiering;
+
+namespace Moldau.Broker.Tiering;
+
+/// <summary>
+/// Reads each copy from the store before local retention removes its records from a replica, whose disk may have the last intact ones. A
+/// damaged copy no longer counts: the replica keeps the records, and copies them again if it leads. Downloads run beside the turns of the
+/// partition, one at a time. Thread-safe.
+/// </summary>
+internal sealed class CopyReadBack(TieredPartition partition)
+{
+    private const int WindowBytes = 8 << 20;
+
+    private readonly TierServices services = partition.Services;
+    private readonly Lock gate = new();
+    private readonly HashSet<Uuid> intact = [];
+    private volatile ImmutableHashSet<Uuid> damaged = [];
+    private long pausedUntilMs = long.MinValue;
+    private int failures;
+
+    /// <summary>Gets the copies that were found damaged.</summary>
+    public ImmutableHashSet<Uuid> Damaged => damaged;
+
+    /// <summary>
+    /// Returns up to where the replica may remove its records, and begins to read the next copy that local retention waits for.
+    /// </summary>
+    /// <param name="view">The tier.</param>
+    /// <param name="copiedEnd">The offset up to which the tier has the records.</param>
+    public async Task<long> ReleasedEndAsync(TierView view, long copiedEnd)
+    {
+        PartitionLog log = partition.Log;
+        long start = log.LocalStartOffset;
+        // A store that is down or slow must not fill the disk with records that it has.
+        if (copiedEnd <= start || !log.Directory.HasAmpleRoom)
+            return copiedEnd;
+        long end = Math.Min(copiedEnd, await partition.OnDiskAsync(new LocalPart(log).DueEnd));
+        if (end <= start)
+            return end;
+        RemoteSegment[] copies = [.. view.CopiesOf(start, end)];
+        lock (gate)
+        {
+            intact.IntersectWith(copies.Select(static each => each.Id));
+            damaged = damaged.Except(damaged.Where(id => view.Remote.Find(id) is null));
+            if (copies.Where(each => !intact.Contains(each.Id)).MinBy(static each => each.StartOffset) is not { } next)
+                return end;
+            if (services.Scheduler.Time.MonotonicMs >= pausedUntilMs && !damaged.Contains(next.Id))
+            {
+                pausedUntilMs = long.MaxValue;
+                partition.RunBeside(cancellation => RunAsync(next, cancellation));
+            }
+
+            return Math.Max(start, next.StartOffset);
+        }
+    }
+
+    private async Task RunAsync(RemoteSegment segment, CancellationToken cancellation)
+    {
+        TierException? failure = null;
+        try
+        {
+            await services.ReadBacks.RunAsync(() => ReadAsync(segment, cancellation), cancellation);
+        }
+        catch (TierException thrown)
+        {
+            services.Failed("Reading a copy back", partition.Name, failure = thrown);
+        }
+        catch (OperationCanceledException) when (cancellation.IsCancellationRequested)
+        {
+            // The next term reads it again.
+        }
+
+        lock (gate)
+        {
+            failures = failure is null ? 0 : failures + 1;
+            pausedUntilMs = failure is null
+                ? long.MinValue
+                : services.Scheduler.Time.MonotonicMs + (long)services.Retries.After(failures - 1).TotalMilliseconds;
+        }
+
+        partition.Wake();
+    }
+
+    private async Task ReadAsync(RemoteSegment segment, CancellationToken cancellation)
+    {
+        // An empty mount point must not pass for the loss of the objects.
+        await services.Claim.EnsureAsync(cancellation);
+        try
+        {
+            await new SegmentDownload(segment, services.Objects, services.Scheduler, WindowBytes).VerifyAsync(cancellation);
+            lock (gate)
+                intact.Add(segment.Id);
+        }
+        catch (TierException failure) when (SegmentObjects.IsDamage(failure))
+        {
+            // Retention may have deleted the copy meanwhile.
+            TierView latest = await partition.ReadLatestAsync(cancellation);
+            if (latest.Remote.Find(segment.Id)?.State != RemoteSegmentState.CopyFinished)
+                return;
+            lock (gate)
+                damaged = damaged.Add(segment.Id);
+            services.Logger.CopyDamaged(partition.Name, segment.StartOffset, segment.EndOffset, failure.Message);
+            throw;
+        }
+    }
+}
