@@ -2,6 +2,7 @@ using Moldau.Protocol.Messages;
 using Moldau.Simulation.Disk;
 using Moldau.Storage;
 using Moldau.Storage.Files;
+using Moldau.Storage.Repairs;
 
 namespace Moldau.Broker.Tests.Replication;
 
@@ -21,7 +22,10 @@ public sealed class FollowerErrorTests
         cluster.WaitFor(() => cluster.PartitionOf(1, 1).HighWatermark == 1);
         cluster.Pass(TimeSpan.FromSeconds(5));
         Assert.Empty(cluster.ValuesOf(2));
+        Assert.Single(cluster.PartitionOf(1).Log.Damage);
         FlipLastByte(cluster);
+        using (SegmentRepair repair = SegmentRepair.Begin(cluster.PartitionOf(1).Log, 0)!)
+            Assert.True(repair.Salvage() && repair.Commit());
         cluster.WaitFor(() => cluster.PartitionOf(1).HighWatermark == 1);
         Assert.Equal(["damaged"], cluster.ValuesOf(2));
     }

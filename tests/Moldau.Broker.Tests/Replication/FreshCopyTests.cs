@@ -104,6 +104,10 @@ public sealed class FreshCopyTests
             LogStartOffset = 0,
             Records = new RecordBytes(batch),
         };
-        return await new FetchedDataApplier(log.Scheduler, NullLogger.Instance).ApplyAsync(followed, data);
+        var applier = new FetchedDataApplier(log.Scheduler, NullLogger.Instance);
+        long doubted = followed.DoubtedOffset;
+        FetchOutcome outcome = await applier.ApplyAsync(followed, data);
+        // A lone batch after a gap is believed when it comes a second time.
+        return followed.DoubtedOffset == doubted ? outcome : await applier.ApplyAsync(followed, data);
     }
 }
