@@ -24,6 +24,9 @@ internal static class Limits
     /// <summary>The time for which the journal is used after the flushes of two logs have met.</summary>
     public const int JournalSharedMs = 1000;
 
+    /// <summary>The time between two turns of a journal that has records of a deleted log. Two turns erase them.</summary>
+    public const int JournalErasureMs = 30_000;
+
     /// <summary>
     /// Logs of one directory that are opened concurrently. Opening reads the page cache and computes checksums, so more than the number of
     /// cores do not help.

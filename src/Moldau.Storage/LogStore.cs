@@ -43,7 +43,7 @@ public sealed class LogStore
         Files = retrying;
         Scheduler = scheduler;
         Logger = logger;
-        Handles = new FileHandleCache(Files, options.CachedFilesMax);
+        Handles = new FileHandleCache(Files, options.CachedFilesMax) { ChecksClosedFiles = options.FlushPolicy == FlushPolicy.Fsync };
         Handles.RunRead = (path, read) => DirectoryOf(path)?.RunColdRead(read);
         Handles.ReadFailed = ReadFailed;
         retrying.ReclaimDescriptors = Handles.CloseIdle;
@@ -86,6 +86,9 @@ public sealed class LogStore
 
     // -1 unless all directories were closed cleanly.
     private long CleanBrokerEpoch => Directories.Count == 0 ? -1 : Directories.Min(static directory => directory.PreviousBrokerEpoch);
+
+    /// <summary>Gets whether the last run has registered and stopped cleanly, and the start has found no loss: no tail is in doubt.</summary>
+    public bool WasClosedComplete => CleanBrokerEpoch >= 0 && !MayHaveLostRecords;
 
     /// <summary>Gets or sets the listener for appends, flushes and failures. Set it before logs are used.</summary>
     public ILogListener Listener
@@ -476,6 +479,13 @@ public sealed class LogStore
     /// <see cref="PreviousBrokerEpoch"/> after a crash too.
     /// </summary>
     public Task BeginRunAsync(Uuid incarnation) => SaveAsync(LastRun.Begin(LastRegistration, incarnation, Directories));
+
+    /// <summary>Records that acknowledged records may be missing. Called before <see cref="BeginRunAsync"/>, which makes that durable.</summary>
+    public void AdmitLoss()
+    {
+        LastRegistration = null;
+        directories.ForEach(static directory => directory.MayHaveLostRecords = true);
+    }
 
     /// <summary>Stores the epoch of the broker when its registration was accepted.</summary>
     public Task EndRunAsync(long brokerEpoch, Uuid incarnation) => SaveAsync(LastRun.End(brokerEpoch, incarnation, Directories));

@@ -33,7 +33,7 @@ internal sealed class CleanedSegment
     public void Finish(LogSegment last)
     {
         Segment.FinishIndexes();
-        Flush(Segment.Log);
+        Segment.Log.Flush();
         Segment.FlushIndexes();
         Segment.FlushedSize = Segment.Size;
         Segment.IndexesUnflushed = false;
@@ -45,19 +45,6 @@ internal sealed class CleanedSegment
     {
         Segment.Log.Retire();
         RemoveFiles();
-    }
-
-    private static void Flush(LogFile file)
-    {
-        OpenFile open = file.Acquire();
-        try
-        {
-            open.File.Flush();
-        }
-        finally
-        {
-            open.Release();
-        }
     }
 
     private void RemoveFiles()

@@ -38,6 +38,7 @@ internal sealed class Housekeeping
             new(options.RetentionCheckIntervalMs, Retain) { FirstMs = first },
             new(options.ProducerExpirationCheckIntervalMs, ExpireProducers),
             new(options.FlushCheckIntervalMs, FlushOverdue) { OnlyWhen = AnyFlushMs },
+            new(Limits.JournalErasureMs, directory.Journal.Turn) { OnlyWhen = () => directory.Journal.HasDeletedRecords },
         ];
     }
 

@@ -363,6 +363,8 @@ public sealed class LogDirectory
     internal void DeleteLater(string path, long delayMs, bool isFolder = false)
     {
         Deletions.Add(path, isFolder, UptimeMs + delayMs);
+        if (isFolder)
+            Journal.LogDeleted();
         Housekeeping.Wake();
     }
 

@@ -1,5 +1,4 @@
 using Moldau.Storage.Checkpoints;
-using Moldau.Storage.Journaling;
 using Moldau.Storage.Logs;
 using Moldau.Storage.Segments;
 
@@ -80,7 +79,7 @@ internal static class StoreClosing
             directory.FlushNames();
             directory.Journal.Delete();
             foreach (PartitionLog log in logs.Where(log => log.Directory == directory))
-                JournalMark.Delete(log.State);
+                log.State.Mark.Delete(log.State);
             OffsetCheckpoints.WriteAll(directory, store);
             if (store.Untouched.AreClean(directory))
                 CleanShutdownFile.Write(store.Files, directory.Path, brokerEpoch);

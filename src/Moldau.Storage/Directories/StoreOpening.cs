@@ -37,7 +37,7 @@ internal sealed class StoreOpening(LogStore store, IProgress<RecoveryProgress>? 
 
         if (store.Options.MetadataDirectory is { } metadata)
             Directories.Add(Prepare(metadata, hasMetadataOnly: true));
-        await ReplayJournalsAsync();
+        JournalReplay[] replays = await ReplayJournalsAsync();
         NoteOffline();
         closed.AddRange(work.Where(static log => log.IsFuture));
         new InterruptedMoves(store).Resolve(work);
@@ -50,6 +50,7 @@ internal sealed class StoreOpening(LogStore store, IProgress<RecoveryProgress>? 
         if (store.LastRegistration is null)
             Remove(static directory => directory.LastRegistration is not null, BrokerEpochFile.Remove);
         Remove(static directory => directory.HasFailedBefore, FailedFlushFile.Remove);
+        KeepProvenEnds(replays);
         foreach (LogDirectory directory in Directories.Where(static directory => !directory.IsOffline))
             LogMessages.DirectoryOpened(
                 store.Logger,
@@ -62,10 +63,43 @@ internal sealed class StoreOpening(LogStore store, IProgress<RecoveryProgress>? 
             );
     }
 
-    private Task ReplayJournalsAsync()
+    private async Task<JournalReplay[]> ReplayJournalsAsync()
     {
         ILookup<TopicPartition, FoundLog> logs = work.Where(static log => !log.IsFuture).ToLookup(static log => log.Partition);
-        return Task.WhenAll(Directories.Where(static each => !each.IsOffline).Select(each => new JournalReplay(each, logs).RunAsync()));
+        JournalReplay[] replays = [.. Directories.Where(static each => !each.IsOffline).Select(each => new JournalReplay(each, logs))];
+        await Task.WhenAll(replays.Select(static replay => replay.RunAsync()));
+        foreach (JournalReplay replay in replays)
+        {
+            for (int i = 0; i < work.Count; i++)
+            {
+                FoundLog log = work[i];
+                if (!log.IsFuture && replay.Ends.TryGetValue(log.Partition, out long end) && end > log.Checkpoints.ProvenEnd)
+                    work[i] = log with { Checkpoints = log.Checkpoints with { ProvenEnd = end } };
+            }
+        }
+
+        return replays;
+    }
+
+    // The recovery points take over what only the journal has proved. Otherwise the next start would truncate a log at its damage.
+    private void KeepProvenEnds(JournalReplay[] replays)
+    {
+        foreach (JournalReplay replay in replays.Where(static each => !each.Directory.IsOffline))
+        {
+            LogDirectory directory = replay.Directory;
+            try
+            {
+                if (directory.MayHaveLostRecords && replay.Ends.Count > 0)
+                    OffsetCheckpoints.WriteRecoveryPointFile(directory, store);
+            }
+            catch (IOException broken)
+            {
+                if (!directory.StaysOnlineAfter(broken))
+                    directory.Fail(broken);
+            }
+        }
+
+        Remove(directory => Array.Exists(replays, replay => replay.Directory == directory && replay.HasStoredEnds), ProvenEnds.Remove);
     }
 
     // The metadata may name another directory for a log that was being moved. An empty log would be created there.

@@ -18,6 +18,12 @@ internal sealed class FileHandleCache(IFileSystem files, int capacity = Limits.C
 
     public IFileSystem Files => files;
 
+    /// <summary>
+    /// Gets whether a flush reads back what was unflushed when the cache closed the file (<see cref="UnflushedWrites"/>). Off where flushes are
+    /// rare and promise nothing: whole segments would be read.
+    /// </summary>
+    public bool ChecksClosedFiles { get; init; }
+
     /// <summary>Gets the cached pages of index files, which themselves do not stay open.</summary>
     public IndexPageCache IndexPages { get; } = new();
 

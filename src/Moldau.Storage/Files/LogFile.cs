@@ -23,6 +23,13 @@ internal sealed class LogFile(FileHandleCache cache, string path)
         set => damage = value;
     }
 
+    // The writes that no flush has begun with, and those of flushes that have not succeeded.
+    private UnflushedWrites written,
+        flushing;
+
+    // The position below which unflushed writes were without a descriptor for some time.
+    private volatile int unwatchedEnd;
+
     /// <summary>Gets the current path.</summary>
     public string Path
     {
@@ -32,6 +39,9 @@ internal sealed class LogFile(FileHandleCache cache, string path)
                 return path;
         }
     }
+
+    /// <summary>Returns whether a failed write-back may have gone unnoticed for the unflushed bytes from a position on.</summary>
+    public bool MayHaveLost(int position) => position < unwatchedEnd;
 
     /// <summary>Creates the file, empty. Replaces an existing one.</summary>
     public void Create()
@@ -71,12 +81,29 @@ internal sealed class LogFile(FileHandleCache cache, string path)
 
     /// <summary>Flushes the file. Blocking.</summary>
     /// <exception cref="FileNotFoundException">Retention or the deletion of the topic has removed the file.</exception>
+    /// <exception cref="DiskException">The flush failed, or writes were lost while the file was closed.</exception>
     public void Flush()
     {
         OpenFile file = Acquire();
         try
         {
+            UnflushedWrites covered;
+            int unwatched;
+            lock (gate)
+            {
+                covered = flushing = flushing.And(written);
+                (written, unwatched) = (default, unwatchedEnd);
+            }
+
             file.File.Flush();
+            if (!covered.Before(unwatched).AreIn(file.File))
+                throw new DiskException(DiskFailure.Flush, Path, $"{Path}: the disk has lost writes while the file was closed");
+            lock (gate)
+            {
+                unwatchedEnd = 0;
+                if (flushing == covered)
+                    flushing = default;
+            }
         }
         finally
         {
@@ -119,7 +146,29 @@ internal sealed class LogFile(FileHandleCache cache, string path)
     internal void ReadFailed(IOException failure) => cache.ReadFailed(Path, failure);
 
     /// <summary>Called by the open file, under the lock, when the cache closes it.</summary>
-    internal void Closed() => open = null;
+    internal void Closed()
+    {
+        open = null;
+        if (cache.ChecksClosedFiles && flushing.And(written) is { IsEmpty: false } unflushed)
+            unwatchedEnd = unflushed.To;
+    }
+
+    /// <summary>Called by the open file after a write.</summary>
+    internal void Wrote(in UnflushedWrites batches)
+    {
+        lock (gate)
+            written = written.And(batches);
+    }
+
+    /// <summary>Called by the open file after its length was set.</summary>
+    internal void Resized(int length)
+    {
+        lock (gate)
+        {
+            (written, flushing) = (written.Before(length), flushing.Before(length));
+            unwatchedEnd = Math.Min(unwatchedEnd, length);
+        }
+    }
 }
 
 /// <summary>Represents an open log file with a reference count. Fetch responses send regions of it.</summary>
@@ -140,6 +189,20 @@ internal sealed class OpenFile(Lock gate, LogFile owner, IFile file) : IRegionFi
 
     /// <inheritdoc/>
     public SafeFileHandle? Handle => file.Handle;
+
+    /// <summary>Writes complete batches after the last one.</summary>
+    public void Append(int position, ReadOnlySpan<byte> batches)
+    {
+        file.Write(position, batches);
+        owner.Wrote(UnflushedWrites.Of(position, batches));
+    }
+
+    /// <summary>Truncates the file at the start of a batch, or extends it.</summary>
+    public void SetLength(int length)
+    {
+        file.SetLength(length);
+        owner.Resized(length);
+    }
 
     /// <inheritdoc/>
     public int Read(long position, Span<byte> target) => file.Read(position, target);

@@ -1,4 +1,5 @@
 using Moldau.Protocol;
+using Moldau.Protocol.Batches;
 using Moldau.Storage.Files;
 using Moldau.Storage.Logs;
 using Moldau.Storage.Segments;
@@ -12,7 +13,8 @@ namespace Moldau.Storage.Journaling;
 /// </summary>
 /// <remarks>
 /// An entry overwrites bytes of a segment when it is replayed. Whatever else gives these bytes another meaning (a truncation, a cleaning,
-/// another log of the same name) first calls <see cref="Leave"/> or <see cref="Forget"/>. Thread-safe.
+/// another log of the same name) first calls <see cref="Leave"/> or <see cref="Forget"/>. Entries also name the incarnation of their log
+/// (<see cref="JournalMark"/>), so that they are void even if the frame that says so is damaged. Thread-safe.
 /// </remarks>
 internal sealed class Journal
 {
@@ -29,9 +31,11 @@ internal sealed class Journal
     private readonly Lock logsGate = new();
     private long id,
         generation,
+        incarnations,
         fileBytes,
         fullLoggedMs = long.MinValue;
     private volatile bool isReleasing;
+    private bool isCreated;
 
     public Journal(LogDirectory directory, long bytes)
     {
@@ -39,16 +43,6 @@ internal sealed class Journal
         configuredBytes = bytes;
         files = [new JournalFile(directory, 0), new JournalFile(directory, 1)];
         Release = new JournalRelease(directory, this);
-    }
-
-    /// <summary>Gets the id of this run of the journal.</summary>
-    public long Id
-    {
-        get
-        {
-            lock (logsGate)
-                return id != 0 ? id : id = JournalMark.IdMin + (long)(directory.Unique() % (JournalMark.IdMin - 1));
-        }
     }
 
     /// <summary>Gets the loop that flushes the logs of the older file in place.</summary>
@@ -70,6 +64,18 @@ internal sealed class Journal
         }
     }
 
+    /// <summary>Gets whether a file may have records of a deleted log, until <see cref="Turn"/> has been called for each.</summary>
+    public bool HasDeletedRecords => files[0].HasDeletedRecords || files[1].HasDeletedRecords;
+
+    private long Id
+    {
+        get
+        {
+            lock (logsGate)
+                return id != 0 ? id : id = JournalMark.IdMin + (long)(directory.Unique() % (JournalMark.IdMin - 1));
+        }
+    }
+
     private bool IsFull => isReleasing && Current.Position >= fileBytes;
 
     private JournalFile Current => files[Volatile.Read(ref generation) & 1];
@@ -86,6 +92,12 @@ internal sealed class Journal
             && end.Position - log.Durable.Position <= Limits.JournalEntryBytesMax;
     }
 
+    /// <summary>Returns an incarnation for a log that no entry has had.</summary>
+    public LogIncarnation NextIncarnation(LogState log) => new(Id, Interlocked.Increment(ref incarnations), log.TopicId);
+
+    /// <summary>Records that a log is closed and deleted. Its records are erased from each file when that is next cleared.</summary>
+    public void LogDeleted() => Array.ForEach(files, static file => file.LogDeleted());
+
     /// <summary>Makes the appends to logs durable with one flush, and sets the outcome of each ticket. Blocking.</summary>
     /// <exception cref="IOException">Nothing has become durable.</exception>
     public void Commit(List<FlushTicket> round)
@@ -95,6 +107,7 @@ internal sealed class Journal
             frame.Truncate();
             copied.Clear();
             bool hasRoom = MakeRoom();
+            Current.BeginUse();
             foreach (FlushTicket ticket in round)
             {
                 ticket.Outcome =
@@ -105,7 +118,7 @@ internal sealed class Journal
             }
 
             if (!frame.IsEmpty)
-                Current.Append(frame.Seal(new JournalGeneration(Id, generation)));
+                AppendFrame();
             foreach ((LogState log, LogMark end) in copied)
                 log.Journaled = end;
         }
@@ -126,6 +139,7 @@ internal sealed class Journal
             Forget(log.Partition);
         }
 
+        log.Mark.Renew(log);
         log.Journaled = null;
     }
 
@@ -141,18 +155,18 @@ internal sealed class Journal
             frame.Truncate();
             frame.AddForgetting(partition);
             // Beyond the size of the file if need be: a partition is forgotten at most once for each of its entries.
-            Current.Append(frame.Seal(new JournalGeneration(Id, generation)));
+            AppendFrame();
             lock (logsGate)
                 Array.ForEach(files, file => file.Logs.Remove(partition));
         }
     }
 
-    /// <summary>Begins to flush the logs with entries in place, so that their recovery points advance. Blocking.</summary>
+    /// <summary>Begins to flush the logs with entries in place, so that their recovery points advance, and to clear the current file. Blocking.</summary>
     public void Turn()
     {
         lock (writeGate)
         {
-            if (!isReleasing && Current.Position > 0)
+            if (isCreated && !isReleasing && (Current.Position > 0 || HasDeletedRecords))
                 TurnLocked();
         }
     }
@@ -180,12 +194,25 @@ internal sealed class Journal
     public void Close() => Array.ForEach(files, static file => file.Close());
 
     /// <summary>Deletes the closed files, when all logs are flushed in place. Blocking.</summary>
-    public void Delete() => JournalFile.DeleteBoth(directory.Files, directory.Path, older: (int)(generation + 1) & 1);
+    public void Delete() => JournalFiles.Delete(directory.Files, directory.Path, older: (int)(generation + 1) & 1);
 
     private bool Contains(TopicPartition partition)
     {
         lock (logsGate)
             return files[0].Logs.ContainsKey(partition) || files[1].Logs.ContainsKey(partition);
+    }
+
+    private void AppendFrame()
+    {
+        if (!isCreated)
+        {
+            foreach (JournalFile file in files)
+                file.Create(Id);
+            JournalFiles.Require(directory.Files, directory.Path);
+            isCreated = true;
+        }
+
+        Current.Append(frame);
     }
 
     private bool MakeRoom()
@@ -219,15 +246,17 @@ internal sealed class Journal
         LogMark from,
             to;
         LogSegment segment;
+        LogIncarnation incarnation;
         try
         {
             lock (log.Gate)
             {
-                if (log.Mark != MarkState.Created || !Suffices(log))
+                if (log.Mark.State != MarkState.Created || !Suffices(log))
                     return false;
                 (from, to, segment, log.UnflushedSinceMs) = (log.Durable, log.End, log.Active, -1);
                 if (to.Position == from.Position)
                     return true;
+                (incarnation, log.Mark.IsUsed) = (log.Mark.Incarnation, true);
                 lock (logsGate)
                     Current.Logs[log.Partition] = log;
             }
@@ -237,13 +266,13 @@ internal sealed class Journal
             log.FlushGate.Exit();
         }
 
-        if (!TryRead(log.Partition, segment, from.Position, to.Position - from.Position))
+        if (!TryRead(log.Partition, incarnation, segment, from, to.Position - from.Position))
             return false;
         copied.Add((log, to));
         return true;
     }
 
-    private bool TryRead(TopicPartition partition, LogSegment segment, int position, int bytes)
+    private bool TryRead(TopicPartition partition, in LogIncarnation log, LogSegment segment, LogMark from, int bytes)
     {
         int before = frame.Length;
         try
@@ -251,7 +280,9 @@ internal sealed class Journal
             OpenFile file = segment.Log.Acquire();
             try
             {
-                if (file.Read(position, frame.Add(partition, segment.BaseOffset, position, bytes)) == bytes)
+                Span<byte> copy = frame.Add(partition, log, segment.BaseOffset, from.Position, bytes);
+                // The flush in place tells what became of bytes that were lost while the file was closed.
+                if (file.Read(from.Position, copy) == bytes && (!segment.Log.MayHaveLost(from.Position) || AreIntact(copy, from.Offset)))
                     return true;
             }
             finally
@@ -266,6 +297,14 @@ internal sealed class Journal
 
         frame.Truncate(before);
         return false;
+    }
+
+    private static bool AreIntact(ReadOnlySpan<byte> bytes, long next)
+    {
+        var batches = new RecordBatchEnumerator(bytes);
+        while (batches.MoveNext() && batches.Current.BaseOffset >= next && RecordBatch.IsValid(batches.CurrentBytes))
+            next = batches.Current.LastOffset + 1;
+        return batches.State == BatchScan.End;
     }
 }
 

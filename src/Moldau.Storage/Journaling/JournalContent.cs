@@ -1,7 +1,7 @@
 using Moldau.Protocol;
 using Moldau.Storage.Checkpoints;
 using Moldau.Storage.Files;
-using Moldau.Storage.Segments;
+using Moldau.Storage.Inspection;
 
 namespace Moldau.Storage.Journaling;
 
@@ -9,76 +9,75 @@ namespace Moldau.Storage.Journaling;
 internal sealed class JournalContent
 {
     private readonly Dictionary<TopicPartition, List<JournalEntry>> entries = [];
+    private readonly HashSet<string> topics = new(StringComparer.Ordinal);
+    private readonly List<FileDamage> damage = [];
 
     private JournalContent() { }
-
-    /// <summary>Gets the id of the journal, which the marks of its logs have.</summary>
-    public long Id { get; private set; }
 
     /// <summary>Gets the number of the file with the older generation.</summary>
     public int OlderFile { get; private set; }
 
-    /// <summary>Gets the partitions that have entries, in the order of their first ones.</summary>
+    /// <summary>Gets the partitions that have entries.</summary>
     public IReadOnlyCollection<TopicPartition> Partitions => entries.Keys;
 
-    /// <summary>Reads the journal of a directory. Returns null if it has none. Blocking.</summary>
+    /// <summary>Gets the damage that no crash explains. Entries may have been lost with it.</summary>
+    public IReadOnlyList<FileDamage> Damage => damage;
+
+    /// <summary>Reads the journal of a directory. Returns null if it has none, and should have none. Blocking.</summary>
     public static JournalContent? Read(IFileSystem files, string directory)
     {
-        string[] paths = [.. JournalFile.PathsIn(directory).Where(files.FileExists)];
-        if (paths.Length == 0)
+        string[] paths = JournalFiles.PathsIn(directory);
+        bool isRequired = JournalFiles.AreRequired(files, directory);
+        if (!isRequired && !Array.Exists(paths, files.FileExists))
             return null;
-        var content = new JournalContent();
-        var generations = paths.Select(path => ReadFile(files, path)).OfType<(JournalGeneration Generation, List<JournalEntry> Entries)>();
-        foreach ((JournalGeneration generation, List<JournalEntry> found) in generations.OrderBy(static each => each.Generation.Number))
+        StoredJournalFile[] stored = Array.ConvertAll(paths, path => StoredJournalFile.Read(files, path, isRequired));
+        var content = new JournalContent { OlderFile = stored[1].Generation?.Number < stored[0].Generation?.Number ? 1 : 0 };
+        (StoredJournalFile older, StoredJournalFile newer) = (stored[content.OlderFile], stored[1 - content.OlderFile]);
+        content.Add(older);
+        content.Add(newer);
+        if (content.damage.Count == 0 && older.Generation is { } first && newer.Generation is { } second)
         {
-            (content.Id, content.OlderFile) = (generation.JournalId, (int)(generation.Number + 1) & 1);
-            found.ForEach(content.Add);
+            if (second != first with { Number = first.Number + 1 })
+                content.damage.Add(new FileDamage(older.Path, 0, $"the file is an outdated copy, or does not belong to {newer.Path}"));
         }
 
         return content;
     }
 
-    /// <summary>Returns whether the entries are meant for the log in a folder, and nobody has opened it since.</summary>
-    public bool IsMarked(IFileSystem files, string folder) => files.FileExists(JournalMark.PathIn(folder, Id));
-
-    /// <summary>Writes the entries of a partition to its segments, and flushes them. Returns the bytes that were missing. Blocking.</summary>
-    /// <param name="files">The file system.</param>
-    /// <param name="partition">The partition.</param>
-    /// <param name="folder">The folder of its log.</param>
-    /// <param name="rewrites">Whether to write bytes that are there too: after a failed flush they may be in the page cache only.</param>
-    public long Restore(IFileSystem files, TopicPartition partition, string folder, bool rewrites)
+    /// <summary>
+    /// Returns the entries that are meant for the log in a folder, in order. There are none if the log was truncated, cleaned or replaced
+    /// since. Returns null if another program has opened the log. Blocking.
+    /// </summary>
+    public List<JournalEntry>? EntriesFor(IFileSystem files, TopicPartition partition, string folder)
     {
-        long restored = 0;
-        foreach (IGrouping<long, JournalEntry> segment in entries[partition].GroupBy(static entry => entry.SegmentBase))
-        {
-            string path = Path.Join(folder, SegmentNames.File(segment.Key, SegmentNames.Log));
-            if (!files.FileExists(path))
-            {
-                // Its name was durable before its first entry, so that retention has removed it. It must not return without its end.
-                files.FlushDirectory(folder);
-                continue;
-            }
-
-            using IFile file = files.Open(path, FileOpen.ReadWrite);
-            byte[] present = new byte[segment.Max(static entry => entry.Bytes.Length)];
-            foreach ((_, _, int position, ReadOnlyMemory<byte> bytes) in segment)
-            {
-                bool isMissing = !present.AsSpan(0, file.Read(position, present.AsSpan(0, bytes.Length))).SequenceEqual(bytes.Span);
-                if (isMissing || rewrites)
-                    file.Write(position, bytes.Span);
-                restored += isMissing ? bytes.Length : 0;
-            }
-
-            file.Flush();
-        }
-
-        return restored;
+        Uuid topicId = PartitionMetadataFile.Read(files, folder, out _) ?? Uuid.Zero;
+        List<JournalEntry> own = entries[partition]
+            .FindAll(entry => entry.Log.TopicId == topicId || entry.Log.TopicId == Uuid.Zero || topicId == Uuid.Zero);
+        if (own.Count == 0)
+            return own;
+        HashSet<(long JournalId, long Number)> marks = JournalMark.FindIn(files, folder);
+        return own.Exists(entry => marks.Any(mark => mark.JournalId == entry.Log.JournalId))
+            ? own.FindAll(entry => marks.Contains((entry.Log.JournalId, entry.Log.Number)))
+            : null;
     }
 
-    private static (JournalGeneration, List<JournalEntry>)? ReadFile(IFileSystem files, string path)
+    private void Add(StoredJournalFile file)
     {
-        using IFile file = files.Open(path, FileOpen.Read);
-        return JournalFrame.ReadAll(AtomicFile.ReadAll(file, path, Limits.JournalFileBytesMax), path);
+        damage.AddRange(file.Damage);
+        for (int i = 0; i < file.Frames.Count; i++)
+        {
+            if (file.Frames[i].Version == 0 && file.GapBefore(i) is { IsEmpty: false } gap)
+                DropPossiblyVoid(gap);
+            file.Frames[i].Entries(topics).ForEach(Add);
+        }
+    }
+
+    // Entries of version 0 name no incarnation, so that only the lost bytes could have told whether they still apply.
+    private void DropPossiblyVoid(ReadOnlyMemory<byte> gap)
+    {
+        HashSet<string> doubtful = [.. topics.Where(topic => StoredFrame.MayHaveForgotten(gap.Span, topic))];
+        foreach (TopicPartition partition in entries.Keys.Where(each => doubtful.Contains(each.Topic)).ToArray())
+            entries.Remove(partition);
     }
 
     private void Add(JournalEntry entry)

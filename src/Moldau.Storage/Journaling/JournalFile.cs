@@ -7,8 +7,9 @@ namespace Moldau.Storage.Journaling;
 /// <summary>
 /// Represents one of the two files of a journal. It grows ahead of its frames and is overwritten in later generations, because a flush that
 /// changes neither size nor allocation is one write for the disk instead of three. Used by one thread at a time, except for
-/// <see cref="Logs"/>.
+/// <see cref="Logs"/> and <see cref="HasDeletedRecords"/>.
 /// </summary>
+/// <remarks>The first frame is overwritten in place. It lies within one sector, which a power cut does not tear.</remarks>
 internal sealed class JournalFile(LogDirectory directory, int number)
 {
     private const int GrowthBytesMax = 1024 * 1024;
@@ -16,58 +17,80 @@ internal sealed class JournalFile(LogDirectory directory, int number)
     private static readonly byte[] Zeros = new byte[64 * 1024];
 
     private IFile? file;
-    private long allocated;
+    private JournalGeneration generation;
+    private long allocated,
+        flushedBytes,
+        declaredBytes;
+    private int deletions,
+        erasedDeletions;
+    private volatile bool hasHadFrames;
 
-    /// <summary>Gets the size of the frames of the current generation.</summary>
+    /// <summary>Gets the size of the frames of the current generation, without the first one.</summary>
     public long Position { get; private set; }
 
     /// <summary>Gets the logs with entries in the current generation. Guarded by a lock of the <see cref="Journal"/>.</summary>
     public Dictionary<TopicPartition, LogState> Logs { get; } = [];
 
-    /// <summary>Returns the paths of both files.</summary>
-    public static string[] PathsIn(string directory) =>
-        [Path.Join(directory, "moldau.journal-0"), Path.Join(directory, "moldau.journal-1")];
+    /// <summary>Gets whether frames of any generation may have records of a log that was deleted.</summary>
+    public bool HasDeletedRecords => Volatile.Read(ref deletions) != Volatile.Read(ref erasedDeletions);
 
-    /// <summary>Deletes both files durably, if there is one. Blocking.</summary>
-    /// <param name="files">The file system.</param>
-    /// <param name="directory">The log directory.</param>
-    /// <param name="older">The file with the older generation. It goes first: the newer one may make some of its entries void.</param>
-    public static void DeleteBoth(IFileSystem files, string directory, int older)
+    /// <summary>Creates the file and flushes its first frame, unless that is done. Blocking.</summary>
+    public void Create(long journalId)
     {
-        string[] paths = PathsIn(directory);
-        if (!Array.Exists(paths, files.FileExists))
+        if (flushedBytes > 0)
             return;
-        // A killed process may have renamed folders, or deleted the older file, without a flush. Neither may return without the journal.
-        files.FlushDirectory(directory);
-        foreach (string path in (string[])[paths[older], paths[1 - older]])
-        {
-            if (!files.FileExists(path))
-                continue;
-            files.DeleteFile(path);
-            files.FlushDirectory(directory);
-        }
+        file ??= directory.Files.Open(JournalFiles.PathsIn(directory.Path)[number], FileOpen.CreateEmpty);
+        generation = new JournalGeneration(journalId, number);
+        WriteFirstFrame(generation, JournalFrame.FirstFrameBytes);
+        file.Flush();
+        allocated = flushedBytes = declaredBytes = JournalFrame.FirstFrameBytes;
+    }
+
+    /// <summary>Records that the file is about to get a frame. Called before its logs are checked for their deletion.</summary>
+    public void BeginUse() => hasHadFrames = true;
+
+    /// <summary>Records that a log is deleted, and gets no more entries. The next <see cref="Clear"/> then erases all frames.</summary>
+    public void LogDeleted()
+    {
+        if (hasHadFrames)
+            Interlocked.Increment(ref deletions);
     }
 
     /// <summary>Appends a frame and flushes it. Blocking. If that fails, the next frame takes its place.</summary>
-    public void Append(ReadOnlySpan<byte> frame)
+    public void Append(JournalFrame frame)
     {
-        file ??= Create();
-        file.Write(Position, frame);
-        long end = Position + frame.Length;
-        if (end > allocated)
-            Grow(file, end);
+        // Only a size that is durable may be declared, so the first frame follows one flush behind.
+        long declared = flushedBytes,
+            start = JournalFrame.FirstFrameBytes + Position;
+        if (declared != declaredBytes)
+            WriteFirstFrame(generation, declared);
+        file!.Write(start, frame.Seal(generation, (int)start));
+        if (start + frame.Length > allocated)
+            Grow(file, start + frame.Length);
         file.Flush();
-        Position = end;
+        (declaredBytes, flushedBytes) = (declared, allocated);
+        Position += frame.Length;
     }
 
-    /// <summary>Makes all frames void, durably. Blocking.</summary>
+    /// <summary>Makes all frames void, durably, and erases them if they may have records of a deleted log. Blocking.</summary>
     public void Clear()
     {
-        if (file is null)
-            return;
-        file.Write(0, Zeros.AsSpan(0, JournalFrame.HeaderBytes));
-        file.Flush();
-        Position = 0;
+        int seen = Volatile.Read(ref deletions);
+        bool erases = seen != erasedDeletions;
+        if (erases)
+            (allocated, flushedBytes, hasHadFrames) = (JournalFrame.FirstFrameBytes, JournalFrame.FirstFrameBytes, false);
+        // The files take turns, and the other one has the next generation.
+        JournalGeneration next = generation with { Number = generation.Number + 2 };
+        WriteFirstFrame(next, flushedBytes);
+        file!.Flush();
+        if (erases)
+        {
+            file.SetLength(allocated);
+            file.Flush();
+        }
+
+        (generation, declaredBytes, Position) = (next, flushedBytes, 0);
+        Volatile.Write(ref erasedDeletions, seen);
     }
 
     /// <summary>Closes the file.</summary>
@@ -77,19 +100,11 @@ internal sealed class JournalFile(LogDirectory directory, int number)
         file = null;
     }
 
-    private IFile Create()
+    private void WriteFirstFrame(JournalGeneration of, long fileBytes)
     {
-        IFile created = directory.Files.Open(PathsIn(directory.Path)[number], FileOpen.CreateEmpty);
-        try
-        {
-            directory.Files.FlushDirectory(directory.Path);
-            return created;
-        }
-        catch (IOException)
-        {
-            created.Dispose();
-            throw;
-        }
+        Span<byte> frame = stackalloc byte[JournalFrame.FirstFrameBytes];
+        JournalFrame.WriteFirst(frame, of, fileBytes);
+        file!.Write(0, frame);
     }
 
     private void Grow(IFile open, long end)

@@ -1,3 +1,4 @@
+using System.Globalization;
 using Moldau.Storage.Files;
 using Moldau.Storage.Logs;
 using Moldau.Storage.Segments;
@@ -5,27 +6,51 @@ using Moldau.Storage.Segments;
 namespace Moldau.Storage.Journaling;
 
 /// <summary>
-/// Represents the empty file in the folder of a log without which the journal is not replayed into that log. Its name ends like that of an
-/// unfinished cleaning, so that Apache Kafka and every version of Moldau delete it before they change the log. The mark therefore proves
-/// that nobody has opened the log since the journal was written.
+/// Represents the empty file in the folder of a log without which the journal is not replayed into that log. Its name has the id of the
+/// journal and the incarnation of the log, and only entries with both are replayed. The name ends like that of an unfinished cleaning, so
+/// that Apache Kafka and every version of Moldau delete it before they change the log. The mark therefore also proves that nobody has opened
+/// the log since the journal was written.
 /// </summary>
-internal static class JournalMark
+internal sealed class JournalMark
 {
     /// <summary>The lowest journal id. A cleaned file makes swap files void from its offset on, so that its name must be above all.</summary>
     public const long IdMin = 1L << 62;
 
     private const string Suffix = ".moldau-journal" + SegmentNames.Cleaned;
 
-    /// <summary>Returns the path of the mark of a journal in a folder.</summary>
-    public static string PathIn(string folder, long journalId) => Path.Join(folder, SegmentNames.File(journalId, Suffix));
+    /// <summary>Gets or sets whether the file exists.</summary>
+    public MarkState State { get; set; }
+
+    /// <summary>Gets the incarnation in the name of the file. Changed with <see cref="LogState.Gate"/> held.</summary>
+    public LogIncarnation Incarnation { get; private set; }
+
+    /// <summary>Gets or sets whether the journal may have an entry for the incarnation. Guarded by <see cref="LogState.FlushGate"/>.</summary>
+    public bool IsUsed { get; set; }
 
     /// <summary>Returns whether a file is a mark.</summary>
     public static bool HasName(string name) => name.EndsWith(Suffix, StringComparison.Ordinal);
 
-    /// <summary>Creates the mark if the log is waiting for it. The next flush in place makes it durable. Blocking.</summary>
-    public static void CreateIfWanted(LogState log)
+    /// <summary>Returns what the marks in a folder name. Those of version 0 have the incarnation 0. Blocking.</summary>
+    public static HashSet<(long JournalId, long Number)> FindIn(IFileSystem files, string folder)
     {
-        if (log.Mark != MarkState.Wanted)
+        HashSet<(long, long)> marks = [];
+        foreach (string name in files.ListFiles(folder).Where(HasName))
+        {
+            string[] parts = name[..^Suffix.Length].Split('.');
+            if (TryParse(parts[0], out long id) && TryParse(parts.ElementAtOrDefault(1) ?? "0", out long number))
+                marks.Add((id, number));
+        }
+
+        return marks;
+
+        static bool TryParse(string text, out long value) =>
+            long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out value);
+    }
+
+    /// <summary>Creates the mark if the log is waiting for it. The next flush in place makes it durable. Blocking.</summary>
+    public void CreateIfWanted(LogState log)
+    {
+        if (State != MarkState.Wanted)
             return;
         try
         {
@@ -33,8 +58,9 @@ internal static class JournalMark
             {
                 if (log.Closed)
                     return;
-                log.Files.Open(PathIn(log.Folder, log.Directory.Journal.Id), FileOpen.CreateEmpty).Dispose();
-                (log.NamesUnflushed, log.Mark) = (true, MarkState.Created);
+                LogIncarnation first = log.Directory.Journal.NextIncarnation(log);
+                log.Files.Open(PathOf(log, first), FileOpen.CreateEmpty).Dispose();
+                (log.NamesUnflushed, Incarnation, State) = (true, first, MarkState.Created);
             }
         }
         catch (DiskException missing) when (log.Directory.StaysOnlineAfter(missing))
@@ -43,12 +69,45 @@ internal static class JournalMark
         }
     }
 
-    /// <summary>Deletes the mark of a closed log, after the journal is gone. Blocking.</summary>
-    public static void Delete(LogState log)
+    /// <summary>
+    /// Gives a log another incarnation, durably, so that no entry that it has had applies to it. Blocking. Called with
+    /// <see cref="LogState.FlushGate"/> held, when these entries are flushed in place.
+    /// </summary>
+    public void Renew(LogState log)
     {
-        if (log.Mark == MarkState.Created)
-            log.Files.DeleteFile(PathIn(log.Folder, log.Directory.Journal.Id));
+        if (!IsUsed)
+            return;
+        lock (log.Gate)
+        {
+            if (log.Closed)
+                return;
+            LogIncarnation next = log.Directory.Journal.NextIncarnation(log);
+            try
+            {
+                log.Files.Rename(PathOf(log, Incarnation), PathOf(log, next));
+            }
+            catch (FileNotFoundException)
+            {
+                // Somebody has deleted it, which is no reason to take the directory offline.
+                log.Files.Open(PathOf(log, next), FileOpen.CreateEmpty).Dispose();
+            }
+
+            (log.NamesUnflushed, Incarnation) = (true, next);
+        }
+
+        LogFlush.Run(log, FlushScope.All);
+        IsUsed = false;
     }
+
+    /// <summary>Deletes the mark of a closed log, after the journal is gone. Blocking.</summary>
+    public void Delete(LogState log)
+    {
+        if (State == MarkState.Created)
+            log.Files.DeleteFile(PathOf(log, Incarnation));
+    }
+
+    private static string PathOf(LogState log, in LogIncarnation incarnation) =>
+        Path.Join(log.Folder, SegmentNames.File(incarnation.JournalId, $".{incarnation.Number}{Suffix}"));
 }
 
 /// <summary>Specifies whether a log has a <see cref="JournalMark"/>.</summary>

@@ -56,9 +56,9 @@ internal sealed class JournalRounds
             }
 
             // Only this lock lets the state leave None.
-            if (log.Mark == MarkState.None)
-                log.Mark = MarkState.Wanted;
-            if (log.Mark != MarkState.Created || !Journal.Suffices(log))
+            if (log.Mark.State == MarkState.None)
+                log.Mark.State = MarkState.Wanted;
+            if (log.Mark.State != MarkState.Created || !Journal.Suffices(log))
                 return false;
             pace.Requested(Now, ref log.Ticket.PaceWindow);
             Enqueue(log.Ticket);

@@ -46,7 +46,7 @@ internal sealed class FlushTicket
 
     private void Flush()
     {
-        JournalMark.CreateIfWanted(Log);
+        Log.Mark.CreateIfWanted(Log);
         LogFlush.Run(Log, Covered);
     }
 }

@@ -117,8 +117,8 @@ internal sealed class LogState(LogDirectory directory, TopicPartition partition,
     /// <summary>Gets the offset below which everything survives a power cut, in the files of the log or in the journal.</summary>
     public LogMark Durable => flushed is var inPlace && journaled is { } later && later.Offset > inPlace.Offset ? later : inPlace;
 
-    /// <summary>Gets or sets whether the log has the mark of the journal.</summary>
-    public MarkState Mark { get; set; }
+    /// <summary>Gets the mark of the journal.</summary>
+    public JournalMark Mark { get; } = new();
 
     /// <summary>Gets or sets the start of the whole log. That of a tiered log may lie before its first segment.</summary>
     public long LogStartOffset

@@ -178,13 +178,13 @@ internal sealed class LogSegment
         OpenFile file = Log.Acquire();
         try
         {
-            file.File.Write(position, batches);
+            file.Append(position, batches);
         }
         catch (IOException)
         {
             // Some of the batches may have been written. A later, shorter append would leave complete batches after it that were never
             // acknowledged.
-            file.File.SetLength(position);
+            file.SetLength(position);
             throw;
         }
         finally
@@ -283,7 +283,11 @@ internal sealed class LogSegment
         [
             .. from range in Damage
             where range.From < offset
-            select range with { To = Math.Min(range.To, offset), EndPosition = Math.Min(range.EndPosition, cut) },
+            select range with
+            {
+                To = Math.Min(range.To, offset),
+                EndPosition = Math.Min(range.EndPosition, cut),
+            },
         ];
         Verified.Restart(cut);
         Offsets.TruncateTo(offset);
@@ -317,7 +321,7 @@ internal sealed class LogSegment
         OpenFile file = Log.Acquire();
         try
         {
-            file.File.SetLength(bytes);
+            file.SetLength(bytes);
         }
         finally
         {

@@ -1,4 +1,5 @@
 using Moldau.Protocol;
+using Moldau.Storage.Checkpoints;
 using Moldau.Storage.Files;
 using Moldau.Storage.Inspection;
 using Moldau.Storage.Journaling;
@@ -15,14 +16,17 @@ internal static class JournalCheck
         bool isAny = false;
         foreach (string directory in directories)
         {
-            string path = JournalFile.PathsIn(directory)[0];
+            string path = JournalFiles.PathsIn(directory)[0];
             try
             {
                 if (JournalContent.Read(disk, directory) is not { } content)
                     continue;
                 isAny = true;
-                string what = Replay(replayed, content, directory, directories);
-                JournalFile.DeleteBoth(replayed, directory, content.OlderFile);
+                List<FileDamage> damage = [.. content.Damage];
+                string what = Replay(replayed, content, directory, directories, damage);
+                JournalFiles.Delete(replayed, directory, content.OlderFile);
+                if (!CleanShutdownFile.Exists(disk, directory))
+                    findings.AddRange(damage.Select(static each => new RawFinding(each, true, Corrupt)));
                 findings.Add(new RawFinding(new FileDamage(path, null, what), false, Response.Removed("after its replay")));
             }
             catch (IOException broken)
@@ -34,19 +38,36 @@ internal static class JournalCheck
         return isAny ? replayed : disk;
     }
 
-    private static string Replay(IFileSystem files, JournalContent content, string own, IReadOnlyList<string> directories)
+    private static Response Corrupt => Response.Ignored("the rest of the journal is replayed, and the node may have lost records");
+
+    private static string Replay(
+        IFileSystem files,
+        JournalContent content,
+        string own,
+        IReadOnlyList<string> directories,
+        List<FileDamage> damage
+    )
     {
         long missing = 0;
         bool isStale = false;
+        Dictionary<TopicPartition, long> ends = ProvenEnds.Read(files, own);
         foreach (TopicPartition partition in content.Partitions)
         {
-            string[] folders = [.. directories.Select(each => Path.Join(each, partition.ToString()))];
-            if (Array.Find(folders, folder => content.IsMarked(files, folder)) is { } marked)
-                missing += content.Restore(files, partition, marked, rewrites: false);
-            else
-                isStale |= files.DirectoryExists(Path.Join(own, partition.ToString()));
+            foreach (string folder in directories.Select(each => Path.Join(each, partition.ToString())).Where(files.DirectoryExists))
+            {
+                List<JournalEntry>? entries = content.EntriesFor(files, partition, folder);
+                isStale |= entries is null && folder == Path.Join(own, partition.ToString());
+                var restore = new LogRestore(files, folder, rewrites: false);
+                restore.Run(entries ?? []);
+                missing += restore.MissingBytes;
+                ends[partition] = Math.Max(ends.GetValueOrDefault(partition), restore.ProvenEnd);
+                if (restore.Conflict is { } conflict)
+                    damage.Add(conflict);
+            }
         }
 
+        // For the forecast of the start, which finds no journal any more.
+        ProvenEnds.Write(files, own, ends);
         return isStale ? "another program has opened logs since the crash, and the journal is not replayed into them"
             : missing == 0 ? "the journal has nothing that the segments lack"
             : $"the journal has {missing} bytes that the segments lack: start this version of Moldau before any other program";

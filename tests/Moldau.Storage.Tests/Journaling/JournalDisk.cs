@@ -1,0 +1,52 @@
+using System.Text;
+using Moldau.Protocol;
+using Moldau.Simulation.Disk;
+using Moldau.Storage.Checkpoints;
+using Moldau.Storage.Files;
+using Moldau.Storage.Journaling;
+
+namespace Moldau.Storage.Tests.Journaling;
+
+/// <summary>Reads and damages the files of a stopped node.</summary>
+internal static class JournalDisk
+{
+    public const string First = "/one/moldau.journal-0",
+        Second = "/one/moldau.journal-1";
+
+    public static string SegmentOf(string topic, int partition = 0) => $"/one/{topic}-{partition}/00000000000000000000.log";
+
+    public static byte[] Bytes(this IFileSystem disk, string path)
+    {
+        using IFile file = disk.Open(path, FileOpen.Read);
+        return AtomicFile.ReadAll(file, path, int.MaxValue).ToArray();
+    }
+
+    /// <summary>Changes a file durably.</summary>
+    public static void Change(this IFileSystem disk, string path, Action<IFile> change)
+    {
+        using IFile file = disk.Open(path, FileOpen.OpenOrCreate);
+        change(file);
+        file.Flush();
+    }
+
+    public static void FlipBit(this IFileSystem disk, string path, int position)
+    {
+        byte flipped = (byte)(disk.Bytes(path)[position] ^ (1 << (position % 8)));
+        disk.Change(path, file => file.Write(position, [flipped]));
+    }
+
+    public static IReadOnlyList<StoredFrame> Frames(this SimulatedDisk disk) => StoredJournalFile.Read(disk, First, false).Frames;
+
+    public static List<string> Values(this PartitionLog log) =>
+        LogReading.Consume(log, log.LogEndOffset).ConvertAll(static record => Encoding.UTF8.GetString(record.Value!));
+
+    /// <summary>Appends batches of one size, each with one value.</summary>
+    public static void Write(this PartitionLog log, string prefix, int count)
+    {
+        for (int i = 0; i < count; i++)
+        {
+            byte[] batch = TestBatch.Of(0, $"{prefix}{log.LogEndOffset.Value:D2}");
+            Assert.Equal(ErrorCode.None, log.AppendAsLeader(batch, new AppendContext((LeaderEpoch)1)).Error);
+        }
+    }
+}
