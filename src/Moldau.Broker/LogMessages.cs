@@ -315,6 +315,34 @@ internal static partial class LogMessages
     [LoggerMessage(25, LogLevel.Information, "Moving partition {Partition} from {From} to {To}")]
     public static partial void MoveBegun(this ILogger logger, string partition, string from, string to);
 
+    [LoggerMessage(
+        800,
+        LogLevel.Information,
+        "After the unclean stop, {Logs} logs were compared with their other replicas. {Grown} of them lacked records at their ends, and {Bytes} bytes were copied"
+    )]
+    public static partial void TailsCompared(this ILogger logger, int logs, int grown, long bytes);
+
+    [LoggerMessage(
+        801,
+        LogLevel.Information,
+        "Before it registers, the broker waits up to {Ms} ms to compare the ends of {Logs} logs with their other replicas ({Brokers})"
+    )]
+    public static partial void TailsAwaited(this ILogger logger, int logs, long ms, string brokers);
+
+    [LoggerMessage(
+        802,
+        LogLevel.Warning,
+        "The ends of {Logs} logs could not be compared with all their replicas ({Brokers}). The broker continues with what the others have"
+    )]
+    public static partial void TailsNotCompared(this ILogger logger, int logs, string brokers);
+
+    [LoggerMessage(
+        803,
+        LogLevel.Warning,
+        "{Logs} logs lack records of another replica, such as {Example}: {Reason}. The broker registers as one that may have lost records, and copies them as a follower"
+    )]
+    public static partial void TailsIncomplete(this ILogger logger, int logs, string example, string reason);
+
     [LoggerMessage(30, LogLevel.Information, "Broker {NodeId} is registered with epoch {Epoch}")]
     public static partial void Registered(this ILogger logger, int nodeId, long epoch);
 

@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Logging;
 using Moldau.Broker.Controllers;
+using Moldau.Broker.Node.Tails;
 using Moldau.Broker.Partitions;
 using Moldau.Broker.Peers;
 using Moldau.Broker.Publishing;
@@ -72,6 +73,9 @@ internal sealed class BrokerLifecycle(
     /// <summary>Gets the epoch of the last registration; null if it is not kept.</summary>
     public PreviousRegistration? Previous { get; init; }
 
+    /// <summary>Gets the comparison of logs with their other replicas, which precedes the first registration; null for none.</summary>
+    public TailRecovery? Tails { get; init; }
+
     /// <summary>Gets a function that returns why the voters refuse this node or each other, or null if they do not.</summary>
     public Func<string?>? QuorumRefusal { get; init; }
 
@@ -81,9 +85,16 @@ internal sealed class BrokerLifecycle(
     public async Task StartAsync(BrokerRegistrationRequest request, CancellationToken cancellation)
     {
         registration = request;
+        if (Tails is { IsDue: true })
+        {
+            await InTimeAsync(Tails.WaitForMetadataAsync, cancellation);
+            await Tails.RunAsync(cancellation);
+        }
+
         if (Previous is not null)
             await Previous.BeginAsync();
-        long epoch = await RegisterInTimeAsync(cancellation);
+        long epoch = -1;
+        await InTimeAsync(async ended => epoch = await RegisterAsync(ended), cancellation);
         Begin(epoch);
         // The broker epoch is the offset of the registration in the metadata log.
         await WaitForMetadataAsync(epoch).WaitAsync(cancellation);
@@ -131,13 +142,17 @@ internal sealed class BrokerLifecycle(
         await node.Purgatory.WaitAsync(canShutDown, node.Purgatory.DeadlineAfter(ControlledShutdownTime), CancellationToken.None);
     }
 
-    private async Task<long> RegisterInTimeAsync(CancellationToken cancellation)
+    private async Task InTimeAsync(Func<CancellationToken, Task> step, CancellationToken cancellation)
     {
         int timeoutMs = node.Options.Values.Get(NodeKeys.InitialBrokerRegistrationTimeoutMs);
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        Task<long> registered = RegisterAsync(ended.Token);
-        if (await registered.EndsWithinAsync(TimeSpan.FromMilliseconds(timeoutMs), node.Scheduler))
-            return await registered;
+        Task done = step(ended.Token);
+        if (await done.EndsWithinAsync(TimeSpan.FromMilliseconds(timeoutMs), node.Scheduler))
+        {
+            await done;
+            return;
+        }
+
         ended.Cancel();
         throw new NodeStartException(
             $"broker {node.Options.NodeId} could not register with the controller within {timeoutMs} ms (initial.broker.registration.timeout.ms): {lastError ?? QuorumRefusal?.Invoke() ?? "it did not answer"}"

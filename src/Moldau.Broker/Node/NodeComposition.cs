@@ -74,7 +74,7 @@ internal static class NodeComposition
         }
 
         Add(new PublisherPart(node, quorum, partitions, parts));
-        Add(new RegistrationPart(node, roles, storage, quorum, listeners));
+        Add(new RegistrationPart(node, roles, storage, quorum, listeners, replication));
         if (tiering is not null)
             Add(new StoreClaimPart(node, storage, tiering));
         if (backup is not null)

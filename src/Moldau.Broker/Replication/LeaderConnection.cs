@@ -44,6 +44,10 @@ internal sealed class LeaderConnection(
     /// <summary>Gets the tag of the fetcher in metrics, named as in Kafka.</summary>
     public KeyValuePair<string, object?> ClientTag { get; } = new("clientId", $"ReplicaFetcherThread-{number}-{leader}");
 
+    /// <summary>Returns whether a client id is that of such a connection.</summary>
+    public static bool HasClientId(string? id) =>
+        id is not null && id.StartsWith("broker-", StringComparison.Ordinal) && id.Contains("-fetcher-", StringComparison.Ordinal);
+
     /// <summary>Sends a fetch in the version of the cluster's <c>metadata.version</c>, as Kafka's followers do.</summary>
     /// <param name="request">The request.</param>
     /// <param name="buffer">Takes the records of the response.</param>

@@ -24,6 +24,9 @@ internal sealed class ReplicaReader(LeaderConnection connection)
     /// <summary>Gets the node id of the broker.</summary>
     public BrokerId Broker => connection.Id;
 
+    /// <summary>Returns whether a request of any version has <see cref="AnyReplicaId"/>.</summary>
+    public static bool IsRead(FetchRequest request) => request.ReplicaId == AnyReplicaId || request.ReplicaState.ReplicaId == AnyReplicaId;
+
     /// <summary>Reads one replica. The first batch is returned even if it is larger than requested.</summary>
     /// <exception cref="KafkaException">The broker cannot be reached, or the connection was lost.</exception>
     public async Task<ReplicaRecords> ReadAsync(ReplicaRange range) => (await ReadAsync([range]))[0];

@@ -1,3 +1,4 @@
+using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using Moldau.Broker.Controllers;
 using Moldau.Broker.Node;
@@ -41,6 +42,9 @@ internal sealed class ClusterWorld : IDisposable
 
     /// <summary>Gets or sets what replaces the scheduler of the nodes that are started; null: nothing.</summary>
     public Func<int, IScheduler, IScheduler>? Threads { get; set; }
+
+    /// <summary>Gets or sets a function that returns the logger factory of each node that is started; null for none.</summary>
+    public Func<int, ILoggerFactory>? Logs { get; set; }
 
     /// <summary>
     /// Starts three nodes, which are brokers and voters, and runs a scenario. In the values of the settings <c>{id}</c> stands for the id
@@ -166,7 +170,13 @@ internal sealed class ClusterWorld : IDisposable
         }
 
         IScheduler threads = Threads?.Invoke(id, process.Scheduler) ?? process.Scheduler;
-        BrokerNode node = new(NodeOptions.Parse(given), process.Transport, process.Files, threads, NullLoggerFactory.Instance)
+        BrokerNode node = new(
+            NodeOptions.Parse(given),
+            process.Transport,
+            process.Files,
+            threads,
+            Logs?.Invoke(id) ?? NullLoggerFactory.Instance
+        )
         {
             Store = NodeWorld.StoreOf(given, process),
             ServeMonitor = MonitoringServer.Start,

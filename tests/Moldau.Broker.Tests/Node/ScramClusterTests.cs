@@ -3,6 +3,7 @@ using Moldau.Broker.Tests.Requests.Authentication;
 using Moldau.Client;
 using Moldau.Client.Admin;
 using Moldau.Client.Producing;
+using Moldau.Simulation;
 
 namespace Moldau.Broker.Tests.Node;
 
@@ -43,6 +44,29 @@ public sealed class ScramClusterTests
                     await stop;
                 await cluster.StartAllAsync(1, 2, 3);
                 await ProduceAsync(cluster, "after");
+            },
+            Settings
+        );
+
+    [Fact]
+    public void After_a_power_cut_brokers_log_in_to_compare_their_logs_before_any_has_registered() =>
+        ClusterWorld.Run(
+            3,
+            3,
+            0,
+            async cluster =>
+            {
+                cluster.Calm();
+                for (int id = 1; id <= 3; id++)
+                    await cluster.FormatAsync(id, null, $"{Mechanism}=[name=node,password=secret]");
+                await cluster.StartAllAsync(1, 2, 3);
+                await ProduceAsync(cluster, "before");
+                var lines = new LoggedLines();
+                cluster.Logs = _ => lines;
+                foreach (SimulatedHost machine in cluster.Machines)
+                    machine.PowerCut();
+                await cluster.StartAllAsync(1, 2, 3);
+                Assert.Equal((3, 0), (lines.Of(800).Count(), lines.Of(802).Count()));
             },
             Settings
         );

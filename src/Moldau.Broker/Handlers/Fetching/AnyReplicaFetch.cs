@@ -17,7 +17,7 @@ internal sealed class AnyReplicaFetch(StoredReplicas replicas, int nodeId)
 
     /// <summary>Returns whether a request has this replica id, and its sender may act as a broker. Others are served as consumers.</summary>
     public static bool Serves(FetchRequest request, Access access) =>
-        (request.ReplicaId == ReplicaReader.AnyReplicaId || request.ReplicaState.ReplicaId == ReplicaReader.AnyReplicaId)
+        ReplicaReader.IsRead(request)
         && (!access.IsRestricted || access.Check(ApiKey.Fetch, ResourceType.Cluster, Access.ClusterName) == ErrorCode.None);
 
     /// <summary>Fills the response, and returns the number of record bytes in it.</summary>

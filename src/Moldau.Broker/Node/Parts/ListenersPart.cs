@@ -11,7 +11,8 @@ namespace Moldau.Broker.Node.Parts;
 
 /// <summary>
 /// Runs the network server. Binds all listeners at the start. Those of the controller accept connections before the node registers, because
-/// the quorum may need this node to elect the controller that registers it; those for clients when all parts have started.
+/// the quorum may need this node to elect the controller that registers it; those for clients when all parts have started. After a
+/// crash, the listener between brokers serves reads of replicas before that (<see cref="StartGate"/>).
 /// </summary>
 internal sealed class ListenersPart(
     NodeContext node,
@@ -21,6 +22,8 @@ internal sealed class ListenersPart(
     IReadOnlyList<NodePart> parts
 ) : NodePart
 {
+    private readonly StartGate gate = new(node.Scheduler);
+    private string? earlyListener;
     private NetworkServer? network;
     private SaslListeners? sasl;
     private TlsListeners? tls;
@@ -59,6 +62,7 @@ internal sealed class ListenersPart(
             Quota = new RequestQuota(node.Quotas, node.Scheduler.Time),
             AddressRates = node.AddressRates,
             Metrics = node.Requests,
+            Gate = gate,
             Filter = node.RequestFilter,
             Outcomes = node.Outcomes,
             Housekeeping = reporter.Tick,
@@ -79,9 +83,18 @@ internal sealed class ListenersPart(
         network!.Start(Table, static listener => listener.Kind == ListenerKind.Controller);
     }
 
+    /// <summary>Begins to serve brokers that read the replicas of this node. Called at most once, after <see cref="ServeControllers"/>.</summary>
+    public void ServeReplicaReads()
+    {
+        earlyListener = NodeSecurity.ListenerOfBrokers(node.Options.Values);
+        gate.Shut();
+        network!.Start(Table, listener => listener.Kind != ListenerKind.Controller && IsEarly(listener));
+    }
+
     public override void AllStarted()
     {
-        network!.Start(Table, static listener => listener.Kind != ListenerKind.Controller);
+        gate.Open();
+        network!.Start(Table, listener => listener.Kind != ListenerKind.Controller && !IsEarly(listener));
         node.Logger.Serving(
             node.Options.NodeId,
             string.Join(", ", Bound.Select(static listener => $"{listener.Name}://{listener.Host}:{listener.Port}"))
@@ -90,6 +103,7 @@ internal sealed class ListenersPart(
 
     public override async Task StopAsync(bool clean)
     {
+        gate.Abandon();
         tls?.Stop();
         if (network is not null && clean)
             await network.StopAsync();
@@ -97,6 +111,8 @@ internal sealed class ListenersPart(
             network?.Abort();
         node.Events.Flush(isLast: true);
     }
+
+    private bool IsEarly(ListenerEndpoint listener) => string.Equals(listener.Name, earlyListener, StringComparison.OrdinalIgnoreCase);
 
     private ListenerOptions Bind(ListenerOptions listener)
     {

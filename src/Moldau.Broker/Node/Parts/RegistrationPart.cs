@@ -1,4 +1,5 @@
 using Moldau.Broker.Configuration;
+using Moldau.Broker.Node.Tails;
 using Moldau.Broker.Partitions;
 using Moldau.Broker.Publishing;
 
@@ -7,8 +8,14 @@ namespace Moldau.Broker.Node.Parts;
 /// <summary>
 /// Registers the node with the active controller, as a broker and as a controller, and gives up its leaderships before it stops.
 /// </summary>
-internal sealed class RegistrationPart(NodeContext node, NodeRoles roles, StoragePart storage, QuorumPart quorum, ListenersPart listeners)
-    : NodePart
+internal sealed class RegistrationPart(
+    NodeContext node,
+    NodeRoles roles,
+    StoragePart storage,
+    QuorumPart quorum,
+    ListenersPart listeners,
+    ReplicationPart? replication
+) : NodePart
 {
     private readonly ControllerLifecycle? controller = roles.IsController ? new ControllerLifecycle(node) : null;
     private BrokerLifecycle? broker;
@@ -30,6 +37,13 @@ internal sealed class RegistrationPart(NodeContext node, NodeRoles roles, Storag
             )
             {
                 Previous = new PreviousRegistration(node, storage.Store, () => quorum.Raft.Status),
+                Tails = new TailRecovery(
+                    node,
+                    storage.Store,
+                    () => quorum.Raft.Status,
+                    replication!.ConnectTo,
+                    listeners.ServeReplicaReads
+                ),
                 QuorumRefusal = () => quorum.Raft.Refusal,
             };
             storage.DirectoriesChanged += broker.DirectoriesChanged;

@@ -34,6 +34,9 @@ internal sealed record ServerParts(
     /// <summary>Gets the filter that requests pass before they are handled; null: none.</summary>
     public IRequestFilter? Filter { get; init; }
 
+    /// <summary>Gets the gate that holds back requests until the node has started; null for none.</summary>
+    public StartGate? Gate { get; init; }
+
     /// <summary>Gets what counts the requests of clients, and records their events; null: nothing does.</summary>
     public RequestOutcomes? Outcomes { get; init; }
 
@@ -41,7 +44,13 @@ internal sealed record ServerParts(
     public Action? Housekeeping { get; init; }
 
     /// <summary>Gets the steps that requests take.</summary>
-    public RequestPipeline Pipeline => field ??= new RequestPipeline(Quota, Metrics, Scheduler) { Filter = Filter, Outcomes = Outcomes };
+    public RequestPipeline Pipeline =>
+        field ??= new RequestPipeline(Quota, Metrics, Scheduler)
+        {
+            Gate = Gate,
+            Filter = Filter,
+            Outcomes = Outcomes,
+        };
 
     /// <summary>Gets the log of connections that were refused.</summary>
     public RefusedClients RefusedClients { get; } = new(Logger, Scheduler.Time);

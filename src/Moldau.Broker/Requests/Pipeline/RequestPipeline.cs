@@ -15,6 +15,9 @@ internal sealed class RequestPipeline(IClientQuota quota, RequestMetrics metrics
     /// <summary>Gets the filter that requests pass before they are handled; null: none.</summary>
     public IRequestFilter? Filter { get; init; }
 
+    /// <summary>Gets the gate that holds back requests until the node has started; null for none.</summary>
+    public StartGate? Gate { get; init; }
+
     /// <summary>Gets what records errors and pauses for clients and as events; null: nothing does.</summary>
     public RequestOutcomes? Outcomes { get; init; }
 
@@ -73,7 +76,15 @@ internal sealed class RequestPipeline(IClientQuota quota, RequestMetrics metrics
     }
 
     private ValueTask Handle(RequestContext context) =>
-        Filter is { } filter && filter.Concerns(context) ? HandleFilteredAsync(filter, context) : HandlePassed(context);
+        Gate is { } gate && gate.Holds(context) ? HandleAfterStartAsync(gate, context)
+        : Filter is { } filter && filter.Concerns(context) ? HandleFilteredAsync(filter, context)
+        : HandlePassed(context);
+
+    private async ValueTask HandleAfterStartAsync(StartGate gate, RequestContext context)
+    {
+        if (await gate.WaitAsync(context))
+            await Handle(context);
+    }
 
     private async ValueTask HandleFilteredAsync(IRequestFilter filter, RequestContext context)
     {

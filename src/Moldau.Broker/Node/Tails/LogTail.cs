@@ -1,0 +1,136 @@
+using Moldau.Broker.Partitions;
+using Moldau.Broker.Replication;
+using Moldau.Metadata.Image;
+using Moldau.Protocol;
+using Moldau.Protocol.Batches;
+using Moldau.Storage;
+
+namespace Moldau.Broker.Node.Tails;
+
+/// <summary>Specifies what follows from the answer of a replica.</summary>
+internal enum TailVerdict
+{
+    /// <summary>The replica has to be asked again.</summary>
+    Open,
+
+    /// <summary>The replica has nothing that continues the log.</summary>
+    Nothing,
+
+    /// <summary>The records continue the log.</summary>
+    Append,
+
+    /// <summary>The running leader has no committed record that the log lacks, so that no other replica has one.</summary>
+    Complete,
+
+    /// <summary>The replica has records that the log lacks, and they cannot be copied.</summary>
+    Lacking,
+}
+
+/// <summary>Represents the end of a log while it is compared with the other replicas of its partition. Not thread-safe.</summary>
+/// <remarks>
+/// The leader is asked first, then the replicas that may be elected, then the others. A replica that may be elected has the committed
+/// records, or a prefix of them after damage. If two of them differ at an offset, nothing is committed from there on, so that their order
+/// does not matter. Any other replica may end with records that the committed ones have replaced.
+/// </remarks>
+internal sealed class LogTail
+{
+    private const int PartitionBytes = 1024 * 1024;
+
+    private readonly PartitionRegistration registration;
+    private readonly List<int> open;
+    private readonly int[] eligible;
+
+    /// <summary>Initializes the comparison of a log with the replicas on some brokers.</summary>
+    public LogTail(PartitionLog log, PartitionRegistration registration, IEnumerable<int> brokers)
+    {
+        Log = log;
+        this.registration = registration;
+        open = [.. brokers.OrderBy(RankOf)];
+        eligible = [.. open.Where(broker => IsElectable(registration, broker))];
+    }
+
+    /// <summary>Gets the log.</summary>
+    public PartitionLog Log { get; }
+
+    /// <summary>Gets the leader epoch when the comparison began. Leaders of later epochs have not counted on this replica.</summary>
+    public LeaderEpoch Epoch => (LeaderEpoch)registration.LeaderEpoch;
+
+    /// <summary>Gets the leader in that epoch.</summary>
+    public int Leader => registration.Leader;
+
+    /// <summary>Gets the brokers whose replicas may still continue the log.</summary>
+    public IReadOnlyList<int> Open => open;
+
+    /// <summary>Gets the range that follows the log.</summary>
+    public ReplicaRange Next => new(Log.Partition, Log.TopicId, Log.LogEndOffset, LastEpoch, PartitionBytes);
+
+    // Not the latest epoch of the log, which may have no record.
+    private LeaderEpoch LastEpoch =>
+        Log.LogEndOffset > Log.LogStartOffset ? Log.EpochForOffset((Offset)(Log.LogEndOffset.Value - 1)) : LeaderEpoch.None;
+
+    /// <summary>Returns whether a broker may become the leader without an unclean election.</summary>
+    public static bool IsElectable(PartitionRegistration partition, int broker) =>
+        partition.Isr.Contains(broker) || partition.Elr.Contains(broker) || partition.LastKnownElr.Contains(broker);
+
+    /// <summary>Returns whether a log is empty, or has the epoch of its last record, without which its lineage is unknown.</summary>
+    public static bool IsComparable(PartitionLog log) =>
+        log.LogEndOffset == log.LogStartOffset || log.EpochForOffset((Offset)(log.LogEndOffset.Value - 1)) != LeaderEpoch.None;
+
+    /// <summary>Returns whether it is the turn of a broker.</summary>
+    public bool IsDue(int broker) => open.Contains(broker) && RankOf(broker) == RankOf(open[0]);
+
+    /// <summary>
+    /// Returns whether this broker and those that have answered are a majority of the replicas, with another eligible one if there is any.
+    /// </summary>
+    public bool HasMajority(Func<int, bool> hasAnswered) =>
+        2 * (1 + registration.Replicas.Count(hasAnswered)) > registration.Replicas.Length
+        && (eligible.Length == 0 || eligible.Any(hasAnswered));
+
+    /// <summary>Records that a broker is not asked again.</summary>
+    public void Close(int broker) => open.Remove(broker);
+
+    /// <summary>Records that no broker is asked again.</summary>
+    public void CloseAll() => open.Clear();
+
+    /// <summary>Judges the answer to <see cref="Next"/>.</summary>
+    /// <param name="answer">The answer.</param>
+    /// <param name="hadRoom">Whether the response would have had records if there were any.</param>
+    public TailVerdict Judge(in ReplicaRecords answer, bool hadRoom)
+    {
+        if (answer.Error != ErrorCode.None)
+            return JudgeError(answer);
+        var batches = new RecordBatchEnumerator(answer.Records.Span);
+        bool hasRecords = batches.MoveNext();
+        // What a leader has appended in its own epoch is committed only below its high watermark.
+        bool isUncommitted = Log.LogEndOffset >= answer.HighWatermark && (hasRecords ? batches.Current.LeaderEpoch : LastEpoch) == Epoch;
+        bool hasNothing = answer.Divergence is not null || (!hasRecords && hadRoom);
+        if (answer.LeadsIn == Epoch && (isUncommitted || hasNothing))
+            return TailVerdict.Complete;
+        if (!hasRecords)
+            return hasNothing ? TailVerdict.Nothing : TailVerdict.Open;
+        if (batches.Current.LeaderEpoch > Epoch)
+            return TailVerdict.Nothing;
+        bool fits = batches.Current.BaseOffset == Log.LogEndOffset;
+        return fits && !FetchedRecords.HaveGap(answer.Records, Log.LogEndOffset, isCompacted: false)
+            ? TailVerdict.Append
+            : TailVerdict.Lacking;
+    }
+
+    private TailVerdict JudgeError(in ReplicaRecords answer) =>
+        answer.Error switch
+        {
+            ErrorCode.OffsetMovedToTieredStorage => TailVerdict.Lacking,
+            ErrorCode.OffsetOutOfRange => answer.LogStart > Log.LogEndOffset ? TailVerdict.Lacking : TailVerdict.Nothing,
+            ErrorCode.CorruptMessage => answer.HighWatermark > Log.LogEndOffset ? TailVerdict.Lacking : TailVerdict.Nothing,
+            ErrorCode.NotLeaderOrFollower
+            or ErrorCode.UnknownTopicId
+            or ErrorCode.UnknownTopicOrPartition
+            or ErrorCode.InconsistentTopicId => TailVerdict.Nothing,
+            _ => TailVerdict.Open,
+        };
+
+    private int RankOf(int broker) =>
+        broker == Leader ? 0
+        : IsElectable(registration, broker) ? 1
+        : 2;
+}

@@ -1,0 +1,310 @@
+using Moldau.Broker.Node.Tails;
+using Moldau.Metadata.Image;
+using Moldau.Protocol;
+using Moldau.Protocol.Messages;
+using Moldau.Simulation;
+using Moldau.Storage;
+using Moldau.Storage.Files;
+
+namespace Moldau.Broker.Tests.Node;
+
+/// <summary>
+/// Takes acknowledged records from broker 1 after a crash. The controller runs apart, so that it can be the first broker to return, and no
+/// checkpoint shows the loss.
+/// </summary>
+public sealed class TailRecoveryTests
+{
+    private const int Compared = 800,
+        Awaited = 801,
+        NotCompared = 802,
+        Incomplete = 803;
+    private const int Controller = 4;
+    private const string Journal = "/data/moldau.journal-0";
+
+    private static readonly int BatchBytes = Batches.Of(0, "00").Length;
+
+    private readonly LoggedLines lines = new();
+    private ClusterWorld cluster = null!;
+    private int partitions,
+        written;
+
+    private IFileSystem Disk => cluster.Machines[0].Disk;
+
+    /// <summary>The other brokers return later than it waits for them.</summary>
+    [Theory]
+    [InlineData("corrupt")]
+    [InlineData("missing")]
+    public void After_a_power_failure_a_broker_whose_journal_is_damaged_does_not_lead(string journal) =>
+        Run(async () =>
+        {
+            await CreateAndWriteAsync(16, records: 40, 1, 2, 3);
+            CutPower();
+            Shorten(records: 10);
+            if (journal == "missing")
+                Array.ForEach([Journal, "/data/moldau.journal-1"], Disk.DeleteFile);
+            else
+                Change(Journal, static file => file.Write(4096, new byte[4096]));
+
+            await RestartAsync(othersAfter: TailComparison.LongWait + TimeSpan.FromSeconds(5));
+
+            await AssertNothingLostAsync(1, 2, 3);
+            Assert.All(Enumerable.Range(0, partitions), partition => Assert.NotEqual(1, Registration(partition).Leader));
+            Assert.Contains(lines.Of(902), static line => line.StartsWith($"{Journal} is corrupt", StringComparison.Ordinal));
+        });
+
+    [Theory]
+    [InlineData("shortened", 3)]
+    [InlineData("flipped", 3)]
+    [InlineData("shortened", 2)]
+    public void Damage_that_looks_like_a_torn_tail_is_completed_from_the_replicas_that_return(string damage, int returning) =>
+        Run(
+            async () =>
+            {
+                await CreateAndWriteAsync(4, records: 5, 1, 2, 3);
+                CutPower();
+                if (damage == "shortened")
+                    Shorten(records: 2);
+                else
+                    Change(SegmentOf(0), static file => file.Write(file.Length - 2, "x"u8));
+
+                int[] others = [.. Enumerable.Range(2, returning - 1)];
+                await RestartAsync(othersAfter: TimeSpan.FromSeconds(2), others);
+
+                await AssertNothingLostAsync([1, .. others]);
+                string copied = damage == "shortened" ? $"4 of them lacked records at their ends, and {12 * BatchBytes}" : "1 of them";
+                Assert.Contains(copied, Assert.Single(lines.Of(Compared)), StringComparison.Ordinal);
+                Assert.Contains("broker 2", Assert.Single(lines.Of(Awaited)), StringComparison.Ordinal);
+                Assert.Equal(3 - returning, lines.Of(NotCompared).Count());
+                Assert.Empty(lines.Of(Incomplete));
+            },
+            ("moldau.journal.bytes", "0")
+        );
+
+    [Fact]
+    public void A_broker_that_cannot_copy_what_it_lacks_registers_as_one_that_may_have_lost_records() =>
+        Run(
+            async () =>
+            {
+                await CreateAndWriteAsync(1, records: 5, 1, 2, 3);
+                var delete = new DeleteRecordsRequest
+                {
+                    TimeoutMs = 5000,
+                    Topics = [new() { Name = "t", Partitions = [new() { Offset = 3 }] }],
+                };
+                Assert.Equal(3, (await cluster.AskAsync(1, delete, 2)).Topics[0].Partitions[0].LowWatermark);
+                await PassAsync(TimeSpan.FromSeconds(1));
+                CutPower();
+                Shorten(records: 1);
+                Disk.DeleteFile("/data/log-start-offset-checkpoint");
+
+                await RestartAsync(othersAfter: TimeSpan.FromSeconds(2));
+
+                await AssertNothingLostAsync(1, 2, 3);
+                Assert.Contains("t-0", Assert.Single(lines.Of(Incomplete)), StringComparison.Ordinal);
+                Assert.Equal(-1, cluster.Node(1).Services.Store.PreviousBrokerEpoch);
+            },
+            ("moldau.journal.bytes", "0")
+        );
+
+    [Theory]
+    [InlineData(new[] { 1 }, 0)]
+    [InlineData(new[] { 1, 2, 3 }, 1)]
+    [InlineData(new[] { 2, 1, 3 }, 1)]
+    public void A_single_crashed_broker_waits_for_nobody(int[] replicas, int comparisons) =>
+        Run(async () =>
+        {
+            await CreateAndWriteAsync(2, records: 2, replicas);
+            // A running leader speaks for all replicas.
+            if (replicas[0] == 2)
+                cluster.Kill(3);
+            cluster.Kill(1);
+            await cluster.StartAsync(1);
+            Assert.Equal(comparisons, lines.Of(Compared).Count());
+            Assert.Empty(lines.Of(Awaited).Concat(lines.Of(NotCompared)));
+        });
+
+    [Fact]
+    public void Clients_are_not_answered_while_a_broker_waits_and_it_starts_alone_in_the_end() =>
+        Run(async () =>
+        {
+            await CreateAndWriteAsync(1, records: 2, 1, 2, 3);
+            CutPower();
+            Task started = cluster.StartAllAsync(1, Controller);
+            await cluster.UntilAsync(() => lines.Of(Awaited).Any());
+            RawClient client = await cluster.ConnectAsync(1);
+            int asked = await client.SendAsync(new ApiVersionsRequest(), 0);
+
+            Assert.True(await client.IsSilentForAsync(TimeSpan.FromSeconds(3)));
+            await started;
+
+            Assert.Equal(0, (await client.AnswerAsync<ApiVersionsResponse>(ApiKey.ApiVersions, 0, asked)).ErrorCode);
+            Assert.Single(lines.Of(NotCompared));
+            await cluster.UntilAsync(() => Registration(0).Leader == 1);
+        });
+
+    [Fact]
+    public void A_broker_that_is_killed_while_it_waits_compares_its_logs_at_the_next_start() =>
+        Run(
+            async () =>
+            {
+                await CreateAndWriteAsync(1, records: 3, 1, 2, 3);
+                CutPower();
+                Shorten(records: 2);
+                _ = cluster.StartAsync(1);
+                await cluster.StartAsync(Controller);
+                await cluster.UntilAsync(() => lines.Of(Awaited).Any());
+                cluster.Kill(1);
+
+                await cluster.StartAllAsync(1, 2, 3);
+
+                Assert.Contains("1 of them", Assert.Single(lines.Of(Compared)), StringComparison.Ordinal);
+                await AssertNothingLostAsync(1, 2, 3);
+            },
+            ("moldau.journal.bytes", "0")
+        );
+
+    /// <summary>Broker 2 ends with a record of its own leadership that the next leader has replaced, and it answers first.</summary>
+    [Fact]
+    public void The_tail_of_a_replica_that_is_out_of_sync_is_not_taken_instead_of_the_committed_one() =>
+        Run(
+            async () =>
+            {
+                await CreateAndWriteAsync(1, records: 2, 2, 1, 3);
+                foreach (SimulatedHost other in cluster.Machines.Where((_, index) => index != 1))
+                    cluster.World.Network.Block(cluster.Machines[1], other);
+                await cluster.AskAsync(2, Batches.Produce("t", 0, Batches.Of(0, "xx"), acks: 1), 9);
+                await cluster.UntilAsync(() => cluster.Replica(2, "t")!.Log.FlushedOffset == 3);
+                cluster.Kill(2);
+                await cluster.UntilAsync(() => Registration(0).Leader == 1);
+                await WriteAsync(1);
+                cluster.World.Network.Heal();
+                CutPower();
+                Shorten(records: 2);
+
+                Task started = cluster.StartAllAsync(1, 2, Controller);
+                await cluster.UntilAsync(() => lines.Of(Awaited).Any());
+                await PassAsync(TimeSpan.FromSeconds(1));
+                await cluster.StartAsync(3);
+                await started;
+
+                await AssertNothingLostAsync(1, 2, 3);
+            },
+            ("moldau.journal.bytes", "0")
+        );
+
+    private static string SegmentOf(int partition) => $"/data/t-{partition}/00000000000000000000.log";
+
+    private void Run(Func<Task> scenario, params (string Key, string Value)[] settings) =>
+        ClusterWorld.Run(
+            1,
+            3,
+            1,
+            async world =>
+            {
+                cluster = world;
+                cluster.Calm();
+                cluster.Logs = id => id == 1 ? lines : new LoggedLines();
+                for (int id = 1; id <= Controller; id++)
+                    await cluster.FormatAsync(id, release: null);
+                await cluster.StartAllAsync(1, 2, 3, Controller);
+                await scenario();
+            },
+            [("log.initial.task.delay.ms", "3600000"), ("replica.high.watermark.checkpoint.interval.ms", "3600000"), .. settings]
+        );
+
+    private async Task CreateAndWriteAsync(int count, int records, params int[] replicas)
+    {
+        partitions = count;
+        await cluster.CreateTopicAsync("t", [.. Enumerable.Repeat(replicas, count)]);
+        await WriteAsync(records);
+    }
+
+    private async Task WriteAsync(int records)
+    {
+        RawClient producer = await cluster.ConnectAsync(Registration(0).Leader);
+        long now = cluster.World.Driver.Scheduler.Time.GetUtcNow().ToUnixTimeMilliseconds();
+        for (int end = written + records; written < end; written++)
+        {
+            var request = new ProduceRequest { Acks = -1, TimeoutMs = 30_000 };
+            for (int partition = 0; partition < partitions; partition++)
+                Batches.Add(request, "t", partition, Batches.Of(now, $"{written:D2}"));
+            ProduceResponse response = await producer.AskAsync(request, 9);
+            Assert.All(response.Responses.SelectMany(static topic => topic.PartitionResponses), static each =>
+                Assert.Equal(0, each.ErrorCode)
+            );
+        }
+    }
+
+    private void CutPower()
+    {
+        foreach (SimulatedHost machine in cluster.Machines)
+            machine.PowerCut();
+        // Without a node, so that the test can change the disk.
+        cluster.Machines[0].Start();
+    }
+
+    private void Shorten(int records)
+    {
+        for (int partition = 0; partition < partitions; partition++)
+            Change(SegmentOf(partition), file => file.SetLength(Math.Min(file.Length, records * BatchBytes)));
+    }
+
+    private void Change(string path, Action<IFile> change)
+    {
+        using IFile file = Disk.Open(path, FileOpen.ReadWrite);
+        change(file);
+        file.Flush();
+    }
+
+    private async Task RestartAsync(TimeSpan othersAfter, int[]? others = null)
+    {
+        Task first = cluster.StartAsync(1);
+        await cluster.StartAsync(Controller);
+        await PassAsync(othersAfter);
+        await cluster.StartAllAsync(others ?? [2, 3]);
+        await first;
+    }
+
+    private Task PassAsync(TimeSpan time) => cluster.World.Driver.Scheduler.Delay(time);
+
+    private PartitionRegistration Registration(int partition) =>
+        cluster.Node(1).Context.Metadata.Image.Topics.Find("t")!.Partition(partition)!;
+
+    // A record that all of them acknowledge shows that they follow the leaders.
+    private async Task AssertNothingLostAsync(params int[] brokers)
+    {
+        await cluster.UntilAsync(() =>
+            Enumerable.Range(0, partitions).Select(Registration).All(each => each.HasLeader && each.Isr.Order().SequenceEqual(brokers))
+        );
+        for (int partition = 0; partition < partitions; partition++)
+        {
+            ProduceRequest last = Batches.Produce("t", partition, Batches.Of(0, $"{written:D2}"));
+            Assert.Equal(
+                written,
+                (await cluster.AskAsync(Registration(partition).Leader, last, 9)).Responses[0].PartitionResponses[0].BaseOffset
+            );
+            foreach (PartitionLog log in brokers.Select(broker => cluster.Replica(broker, "t", partition)!.Log))
+            {
+                // The repair of damaged ranges has tests of its own.
+                if (log.Damage.Count > 0)
+                    continue;
+                int start = (int)log.LogStartOffset.Value;
+                Assert.Equal(Enumerable.Range(start, written + 1 - start).Select(static offset => $"{offset:D2}"), ValuesOf(log));
+            }
+        }
+    }
+
+    private static List<string> ValuesOf(PartitionLog log)
+    {
+        List<string> values = [];
+        while (log.LogStartOffset.Value + values.Count is var next && next < log.LogEndOffset)
+        {
+            LogReadResult read = log.Read((Offset)next, int.MaxValue, log.LogEndOffset, atLeastOneBatch: true);
+            Assert.Equal(ErrorCode.None, read.Error);
+            values.AddRange(Batches.Values(read.Records));
+            read.Records.Region?.File.Release();
+        }
+
+        return values;
+    }
+}
