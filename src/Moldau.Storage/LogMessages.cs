@@ -112,9 +112,6 @@ internal static partial class LogMessages
     )]
     public static partial void LogStartsBehindEnd(ILogger logger, TopicPartition partition, long start, long end);
 
-    [LoggerMessage(111, LogLevel.Warning, "{Path} is not used: {Reason}")]
-    public static partial void CheckpointIgnored(ILogger logger, string path, string reason);
-
     [LoggerMessage(112, LogLevel.Warning, "{Path} could not be deleted. Delete it by hand if it takes space")]
     public static partial void NotRemoved(ILogger logger, Exception cause, string path);
 

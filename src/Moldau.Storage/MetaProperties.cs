@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Text;
 using Moldau.Protocol;
 using Moldau.Storage.Checkpoints;
+using Moldau.Storage.Directories;
 using Moldau.Storage.Files;
 
 namespace Moldau.Storage;
@@ -24,14 +25,23 @@ public sealed record MetaProperties(string ClusterId, BrokerId NodeId, Uuid? Dir
     /// </summary>
     public ClusterMembership Membership { get; init; }
 
-    /// <summary>Reads the file of a directory. Returns null if it is absent: the directory is not formatted.</summary>
-    /// <exception cref="CheckpointException">The file is damaged.</exception>
-    public static MetaProperties? Read(IFileSystem files, string directory)
+    /// <summary>
+    /// Reads the properties of a directory, from their copy if that is intact. Returns null if there are none: the directory is not
+    /// formatted.
+    /// </summary>
+    /// <exception cref="CheckpointException">The file is damaged, and has no intact copy.</exception>
+    public static MetaProperties? Read(IFileSystem files, string directory) =>
+        MetaPropertiesCopy.Read(files, directory)
+        ?? (
+            AtomicFile.Read(files, directory, FileName, Limits.SmallFileBytesMax) is { } text
+                ? Parse(Path.Join(directory, FileName), text)
+                : null
+        );
+
+    /// <summary>Parses the content of a file.</summary>
+    /// <exception cref="CheckpointException">The content is damaged.</exception>
+    internal static MetaProperties Parse(string path, string text)
     {
-        string? text = AtomicFile.Read(files, directory, FileName, Limits.SmallFileBytesMax);
-        if (text is null)
-            return null;
-        string path = Path.Join(directory, FileName);
         Dictionary<string, string> properties = Parse(text);
         if (!properties.TryGetValue("version", out string? version))
             throw new CheckpointException(path, "no version");
@@ -59,6 +69,13 @@ public sealed record MetaProperties(string ClusterId, BrokerId NodeId, Uuid? Dir
     /// <summary>Writes the file, atomically and durably. Blocking: flushes.</summary>
     public void Write(IFileSystem files, string directory)
     {
+        MetaPropertiesCopy.Remove(files, directory);
+        AtomicFile.Write(files, directory, FileName, Format());
+    }
+
+    /// <summary>Returns the content of the file.</summary>
+    internal string Format()
+    {
         var text = new StringBuilder("#\n");
         text.Append(CultureInfo.InvariantCulture, $"node.id={NodeId.Value}\n");
         if (DirectoryId is { } id)
@@ -66,7 +83,7 @@ public sealed record MetaProperties(string ClusterId, BrokerId NodeId, Uuid? Dir
         text.Append(CultureInfo.InvariantCulture, $"version=1\ncluster.id={ClusterId}\n");
         if (Membership != ClusterMembership.Settled)
             text.Append(CultureInfo.InvariantCulture, $"{MembershipProperty}={Membership.ToString().ToLowerInvariant()}\n");
-        AtomicFile.Write(files, directory, FileName, text.ToString());
+        return text.ToString();
     }
 
     // Parses the subset of Java's properties format that these files use: comments, '=' or ':' as separator, and escapes of these two.

@@ -116,10 +116,12 @@ public static class DiskLieCatalog
         disk.FlushDirectory(Folder(path));
     }
 
-    // Version and count stand above lines of topic, partition and offset.
+    // Version and count stand above lines of topic, partition and offset. The result has no checksum, as if Apache Kafka had written it.
     private static byte[] Raise(byte[] checkpoint, int by)
     {
         string[] lines = Encoding.UTF8.GetString(checkpoint).Split('\n');
+        if (lines is [var version, _, var checksum, .. var rest] && checksum.Contains(':', StringComparison.Ordinal))
+            lines = [version, (rest.Length - 1).ToString(CultureInfo.InvariantCulture), .. rest];
         for (int i = 2; i < lines.Length; i++)
         {
             if (lines[i].Split(' ') is [var topic, var partition, var offset])

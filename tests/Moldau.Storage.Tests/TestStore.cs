@@ -49,11 +49,11 @@ internal sealed class TestStore : IAsyncDisposable, ILogListener
     public static readonly DateTimeOffset Epoch = DateTimeOffset.FromUnixTimeMilliseconds(1_795_500_000_000);
     private bool closed;
 
-    private TestStore(LogStore logs, FakeTimeProvider time)
+    private TestStore(LogStore logs, FakeTimeProvider time, ILogListener? listener)
     {
         Logs = logs;
         Time = time;
-        logs.Listener = this;
+        logs.Listener = listener ?? this;
     }
 
     public LogStore Logs { get; }
@@ -76,7 +76,8 @@ internal sealed class TestStore : IAsyncDisposable, ILogListener
         long producerExpirationMs = 86_400_000,
         bool waitsForMetadata = false,
         int journalBytes = 0,
-        ulong seed = 1
+        ulong seed = 1,
+        ILogListener? listener = null
     )
     {
         var time = new FakeTimeProvider(now ?? Epoch);
@@ -93,7 +94,7 @@ internal sealed class TestStore : IAsyncDisposable, ILogListener
             JournalsLoneLogs = true,
         };
         LogStore logs = await LogStore.OpenAsync(options, files, new InlineScheduler(time, seed), NullLogger.Instance);
-        return new TestStore(logs, time);
+        return new TestStore(logs, time, listener);
     }
 
     public PartitionLog this[string topic, int partition] =>

@@ -67,9 +67,12 @@ public static class AtomicFile
     }
 }
 
-/// <summary>The exception for a checkpoint or property file that cannot be parsed. Its log directory is not used.</summary>
+/// <summary>The exception for a checkpoint or property file that cannot be parsed.</summary>
 public sealed class CheckpointException(string path, string reason) : IOException($"{path}: {reason}")
 {
     /// <summary>Gets the path of the file.</summary>
     public string Path { get; } = path;
+
+    /// <summary>Gets what is wrong with the file.</summary>
+    public string Reason { get; } = reason;
 }

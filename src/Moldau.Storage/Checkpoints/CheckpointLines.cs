@@ -7,12 +7,15 @@ internal struct CheckpointLines(string path, string text)
 {
     private int position;
 
+    /// <summary>Gets the text after the lines that were read.</summary>
+    public readonly string Rest => text[Math.Min(position, text.Length)..];
+
     /// <summary>Reads version and count. Returns the count.</summary>
     public int Header()
     {
         string version = Next();
         if (version != "0")
-            throw new CheckpointException(path, $"version '{version}' is unknown");
+            throw new CheckpointException(path, $"version '{Printable(version)}' is unknown");
         string line = Next();
         if (!int.TryParse(line, NumberStyles.None, CultureInfo.InvariantCulture, out int count))
             throw Malformed(line);
@@ -40,5 +43,8 @@ internal struct CheckpointLines(string path, string text)
     }
 
     /// <summary>Returns the exception for a line that is not an entry.</summary>
-    public readonly CheckpointException Malformed(string line) => new(path, $"malformed line '{line}'");
+    public readonly CheckpointException Malformed(string line) => new(path, $"malformed line '{Printable(line)}'");
+
+    // A damaged file may have any bytes, and they end up in the log and in events.
+    private static string Printable(string line) => string.Concat(line.Take(80).Select(static c => c is >= ' ' and <= '~' ? c : '?'));
 }

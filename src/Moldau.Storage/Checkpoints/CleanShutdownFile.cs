@@ -19,19 +19,25 @@ internal static class CleanShutdownFile
     public static bool Exists(IFileSystem files, string directory) => files.FileExists(Path.Join(directory, Name));
 
     /// <summary>Returns the broker epoch in the marker, or -1 if it cannot be parsed.</summary>
-    public static long ReadBrokerEpoch(IFileSystem files, string directory)
+    public static long ReadBrokerEpoch(IFileSystem files, string directory) => TryRead(files, directory, out long epoch) ? epoch : -1;
+
+    /// <summary>Reads the broker epoch in the marker: -1 in the empty one of old versions of Kafka. Returns false if it is damaged.</summary>
+    public static bool TryRead(IFileSystem files, string directory, out long brokerEpoch)
     {
-        string? text = AtomicFile.Read(files, directory, Name, Limits.SmallFileBytesMax);
-        if (string.IsNullOrWhiteSpace(text))
-            return -1;
+        brokerEpoch = -1;
         try
         {
+            string? text = AtomicFile.Read(files, directory, Name, Limits.SmallFileBytesMax);
+            if (string.IsNullOrWhiteSpace(text))
+                return true;
             using JsonDocument json = JsonDocument.Parse(text);
-            return json.RootElement.TryGetProperty("brokerEpoch", out JsonElement epoch) && epoch.TryGetInt64(out long value) ? value : -1;
+            brokerEpoch = json.RootElement.GetProperty("brokerEpoch").GetInt64();
+            return true;
         }
-        catch (JsonException)
+        catch (Exception e)
+            when (e is JsonException or InvalidOperationException or KeyNotFoundException or FormatException or CheckpointException)
         {
-            return -1;
+            return false;
         }
     }
 

@@ -9,8 +9,14 @@ namespace Moldau.Storage.Checkpoints;
 /// Represents Kafka's offset checkpoints: version (0), count, and a line of <c>topic partition offset</c> for each partition. A log
 /// directory has four of them.
 /// </summary>
+/// <remarks>
+/// The first entry is <c>moldau:crc32c:CHECKSUM 0 0</c>, over the name of the file and the other entries. No topic has such a name, so Apache
+/// Kafka and earlier versions pass over it, and drop it when they write the file. A file without it is taken as it is.
+/// </remarks>
 internal static class OffsetCheckpointFile
 {
+    private const string ChecksumPrefix = "moldau:crc32c:";
+
     /// <summary>Everything below the offset is durable. Recovery starts there.</summary>
     public const string RecoveryPoint = "recovery-point-offset-checkpoint";
 
@@ -32,27 +38,40 @@ internal static class OffsetCheckpointFile
     )
     {
         var text = new StringBuilder(16 + offsets.Count * 32);
-        text.Append("0\n").Append(CultureInfo.InvariantCulture, $"{offsets.Count}\n");
         foreach ((TopicPartition partition, long offset) in offsets)
             text.Append(CultureInfo.InvariantCulture, $"{partition.Topic} {partition.Partition} {offset}\n");
-        AtomicFile.Write(files, directory, name, text.ToString());
+        string entries = text.ToString();
+        string head = string.Create(CultureInfo.InvariantCulture, $"0\n{offsets.Count + 1}\n{ChecksumLine(name, entries)}\n");
+        AtomicFile.Write(files, directory, name, head + entries);
     }
 
     /// <summary>Reads the file. Returns no offsets if it is absent or empty.</summary>
     /// <exception cref="CheckpointException">The file is damaged.</exception>
-    public static Dictionary<TopicPartition, long> Read(IFileSystem files, string directory, string name)
+    public static Dictionary<TopicPartition, long> Read(IFileSystem files, string directory, string name) =>
+        Parse(Path.Join(directory, name), AtomicFile.Read(files, directory, name, Limits.CheckpointBytesMax));
+
+    /// <summary>Parses the content of a file.</summary>
+    /// <exception cref="CheckpointException">The content is damaged.</exception>
+    public static Dictionary<TopicPartition, long> Parse(string path, string? text)
     {
         var offsets = new Dictionary<TopicPartition, long>();
-        string? text = AtomicFile.Read(files, directory, name, Limits.CheckpointBytesMax);
         if (string.IsNullOrEmpty(text))
             return offsets;
-        var lines = new CheckpointLines(Path.Join(directory, name), text);
+        var lines = new CheckpointLines(path, text);
         int count = lines.Header();
         Span<Range> parts = stackalloc Range[4];
         string topic = "";
         for (int i = 0; i < count; i++)
         {
             string line = lines.Next();
+            // One colon suffices, so that a flipped bit does not turn the checksum into the entry of a topic.
+            if (line.Contains(':', StringComparison.Ordinal))
+            {
+                if (i > 0 || line != ChecksumLine(Path.GetFileName(path), lines.Rest))
+                    throw new CheckpointException(path, "the checksum is wrong");
+                continue;
+            }
+
             if (
                 line.AsSpan().Split(parts, ' ') != 3
                 || !int.TryParse(line.AsSpan(parts[1]), NumberStyles.None, CultureInfo.InvariantCulture, out int partition)
@@ -68,4 +87,6 @@ internal static class OffsetCheckpointFile
         lines.End();
         return offsets;
     }
+
+    private static string ChecksumLine(string name, string entries) => $"{ChecksumPrefix}{TextChecksum.Hex(name + entries)} 0 0";
 }

@@ -13,12 +13,17 @@ internal static class PartitionMetadataFile
     private const string BeforeId = "version: 0\ntopic_id: ";
     private const int IdChars = 22;
 
-    /// <summary>Writes the file. <see cref="Flush"/> makes it durable with the first flush of the log.</summary>
+    /// <summary>Writes the file and its mark. <see cref="Flush"/> makes it durable with the first flush of the log.</summary>
     public static void Write(IFileSystem files, string directory, Uuid topicId)
     {
-        using IFile file = files.Open(Path.Join(directory, Name), FileOpen.CreateEmpty);
-        file.Write(0, Encoding.ASCII.GetBytes($"{BeforeId}{topicId}"));
+        using (IFile file = files.Open(Path.Join(directory, Name), FileOpen.CreateEmpty))
+            file.Write(0, Encoding.ASCII.GetBytes(Format(topicId)));
+        if (topicId != Uuid.Zero && topicId != Uuid.ClusterMetadata)
+            TopicIdMark.Write(files, directory, topicId);
     }
+
+    /// <summary>Returns the content of the file.</summary>
+    public static string Format(Uuid topicId) => $"{BeforeId}{topicId}";
 
     /// <summary>Makes the file durable. Blocking.</summary>
     public static void Flush(IFileSystem files, string directory) => files.FlushIfPresent(Path.Join(directory, Name));
@@ -27,9 +32,13 @@ internal static class PartitionMetadataFile
     /// Returns the topic id, or null if the file is absent, empty, all zeros or truncated, as a crash before its first flush leaves it.
     /// </summary>
     /// <exception cref="CheckpointException">The file is damaged.</exception>
-    public static Uuid? Read(IFileSystem files, string directory)
+    public static Uuid? Read(IFileSystem files, string directory) =>
+        Parse(Path.Join(directory, Name), AtomicFile.Read(files, directory, Name, Limits.SmallFileBytesMax));
+
+    /// <summary>Parses the content of a file.</summary>
+    /// <exception cref="CheckpointException">The content is damaged.</exception>
+    public static Uuid? Parse(string path, string? text)
     {
-        string? text = AtomicFile.Read(files, directory, Name, Limits.SmallFileBytesMax);
         if (string.IsNullOrEmpty(text?.Trim('\0', ' ', '\n')) || IsTorn(text))
             return null;
         string? version = null,
@@ -52,7 +61,7 @@ internal static class PartitionMetadataFile
         }
 
         if (version != "0" || !Uuid.TryParse(id, out Uuid topicId))
-            throw new CheckpointException(Path.Join(directory, Name), "it has no topic id of version 0");
+            throw new CheckpointException(path, "it has no topic id of version 0");
         return topicId;
     }
 

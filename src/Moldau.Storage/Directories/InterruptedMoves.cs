@@ -166,7 +166,9 @@ internal sealed class InterruptedMoves(LogStore store)
         Uuid id = Uuid.Zero;
         Try(log, () =>
         {
-            id = PartitionMetadataFile.Read(store.Files, log.Folder, out _) ?? Uuid.Zero;
+            id = TopicIdMark.Find(store.Files.ListFiles(log.Folder))
+                ?? PartitionMetadataFile.Read(store.Files, log.Folder, out _)
+                ?? Uuid.Zero;
             return true;
         });
         return id;

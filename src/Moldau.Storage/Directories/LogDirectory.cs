@@ -29,6 +29,7 @@ public sealed class LogDirectory
         isCordoned;
     private int logCount;
     private long bytesSinceCheckpoint,
+        damagedFiles,
         shortageLoggedMs = long.MinValue;
 
     internal LogDirectory(LogStore store, string path, Uuid id)
@@ -199,7 +200,14 @@ public sealed class LogDirectory
     public static long ReservedBytesOf(long totalBytes) => VolumeSpace.ReserveOf(totalBytes);
 
     /// <summary>Logs damage in a file of the directory, and tells the listener.</summary>
-    public void Report(DamagedFile file) => store.Report(file);
+    public void Report(DamagedFile file)
+    {
+        Interlocked.Increment(ref damagedFiles);
+        store.Report(file);
+    }
+
+    /// <summary>Gets the number of damaged files that were reported.</summary>
+    internal long DamagedFiles => Interlocked.Read(ref damagedFiles);
 
     /// <summary>Reports the duration of a flush, with the wait for a thread.</summary>
     internal void FlushTook(TimeSpan duration) => store.FlushMeasured?.Invoke(duration);

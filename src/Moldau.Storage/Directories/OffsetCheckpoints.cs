@@ -35,8 +35,10 @@ internal static class OffsetCheckpoints
             LogState state = log.State;
             lock (state.Gate)
             {
-                if (!state.Closed)
-                    StraySnapshots.Clear(state, state.Flushed.Offset);
+                if (state.Closed)
+                    continue;
+                StraySnapshots.Clear(state, state.Flushed.Offset);
+                state.TransactionChecksums.Save();
             }
         }
 
@@ -80,6 +82,9 @@ internal static class OffsetCheckpoints
         if (copy.State.CleanedTo >= 0)
             WriteCleaned(directory, store);
     }
+
+    /// <summary>Writes one of the files.</summary>
+    public static void Rewrite(LogDirectory directory, LogStore store, string name) => Write(directory, store, name);
 
     /// <summary>Writes one of the files without one of the partitions.</summary>
     public static void WriteWithout(LogDirectory directory, LogStore store, string name, TopicPartition partition) =>
@@ -133,6 +138,8 @@ internal static class OffsetCheckpoints
             try
             {
                 OffsetCheckpointFile.Write(directory.Files, directory.Path, name, offsets);
+                if (name == OffsetCheckpointFile.LogStart)
+                    CheckpointCheck.CopyLogStarts(directory, offsets);
             }
             catch (IOException)
             {

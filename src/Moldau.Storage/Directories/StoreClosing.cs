@@ -56,6 +56,8 @@ internal static class StoreClosing
 
                 log.Active.FlushIndexes();
                 LogFlush.Run(log, FlushScope.All);
+                lock (log.Gate)
+                    log.TransactionChecksums.Save();
             }
         }
         catch (IOException broken)

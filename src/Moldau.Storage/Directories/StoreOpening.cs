@@ -2,6 +2,7 @@ using Moldau.Protocol;
 using Moldau.Storage.Checkpoints;
 using Moldau.Storage.Files;
 using Moldau.Storage.Inspection;
+using Moldau.Storage.Integrity;
 using Moldau.Storage.Journaling;
 using Moldau.Storage.Logs;
 using Moldau.Storage.Recovery;
@@ -202,6 +203,7 @@ internal sealed class StoreOpening(LogStore store, IProgress<RecoveryProgress>? 
                 FolderLock = folderLock,
                 HasMetadataOnly = hasMetadataOnly,
             };
+            MetaPropertiesCopy.Check(directory);
             List(directory);
         }
         // A directory that another process uses has not failed. Nothing is opened then.
@@ -238,10 +240,7 @@ internal sealed class StoreOpening(LogStore store, IProgress<RecoveryProgress>? 
         directory.LastRegistration = LastRun.Read(store.Files, directory.Path);
         directory.WasClean = CleanShutdownFile.Exists(store.Files, directory.Path);
         if (directory.WasClean)
-        {
-            directory.PreviousBrokerEpoch = CleanShutdownFile.ReadBrokerEpoch(store.Files, directory.Path);
-            CleanShutdownFile.Remove(store.Files, directory.Path);
-        }
+            TakeCleanShutdown(directory);
         else
         {
             // A killed node may have created, renamed and deleted folders that are only in the page cache. The flushes of this run have to
@@ -249,10 +248,10 @@ internal sealed class StoreOpening(LogStore store, IProgress<RecoveryProgress>? 
             directory.NameRemoved();
         }
 
-        Dictionary<TopicPartition, long> recoveryPoints = Checkpoint(directory, OffsetCheckpointFile.RecoveryPoint);
-        Dictionary<TopicPartition, long> starts = Checkpoint(directory, OffsetCheckpointFile.LogStart);
-        Dictionary<TopicPartition, long> watermarks = Checkpoint(directory, OffsetCheckpointFile.HighWatermark);
-        Dictionary<TopicPartition, long> cleaned = Checkpoint(directory, OffsetCheckpointFile.Cleaner);
+        Dictionary<TopicPartition, long> recoveryPoints = CheckpointCheck.Open(directory, OffsetCheckpointFile.RecoveryPoint);
+        Dictionary<TopicPartition, long> starts = CheckpointCheck.Open(directory, OffsetCheckpointFile.LogStart);
+        Dictionary<TopicPartition, long> watermarks = CheckpointCheck.Open(directory, OffsetCheckpointFile.HighWatermark);
+        Dictionary<TopicPartition, long> cleaned = CheckpointCheck.Open(directory, OffsetCheckpointFile.Cleaner);
         lastRun.AddCommitted(watermarks);
         foreach (string name in store.Files.ListDirectories(directory.Path))
         {
@@ -314,20 +313,14 @@ internal sealed class StoreOpening(LogStore store, IProgress<RecoveryProgress>? 
         directory.Space.Measure();
     }
 
-    // Without a checkpoint everything is read again, which is slow but correct.
-    private Dictionary<TopicPartition, long> Checkpoint(LogDirectory directory, string name)
+    // The existence of the marker tells that the stop was clean. Without its epoch the broker may count as possibly incomplete.
+    private void TakeCleanShutdown(LogDirectory directory)
     {
-        try
-        {
-            Dictionary<TopicPartition, long> offsets = OffsetCheckpointFile.Read(store.Files, directory.Path, name);
-            directory.Checkpointed[name] = [.. offsets.Keys];
-            return offsets;
-        }
-        catch (CheckpointException damaged)
-        {
-            LogMessages.CheckpointIgnored(store.Logger, damaged.Path, damaged.Message);
-            return [];
-        }
+        string path = Path.Join(directory.Path, CleanShutdownFile.Name);
+        if (!CleanShutdownFile.TryRead(store.Files, directory.Path, out long epoch))
+            FileHealing.Run(directory, path, "it has no broker epoch", "removed, as at every start", () => store.Files.DeleteFile(path));
+        directory.PreviousBrokerEpoch = epoch;
+        CleanShutdownFile.Remove(store.Files, directory.Path);
     }
 
     private void Open(in FoundLog item)

@@ -147,6 +147,17 @@ internal sealed class TransactionIndex(IFileSystem files, string path)
         hasZerosAtEnd = false;
     }
 
+    /// <summary>Returns whether the device has the entries that were written. Blocking.</summary>
+    public bool IsStored()
+    {
+        Content? before;
+        int written;
+        lock (fileGate)
+            (before, written) = (content, entriesInFile);
+        byte[]? bytes = Integrity.FileHealing.ReadStored(files, path, Limits.AbortedTransactionsPerSegmentMax * EntryBytes);
+        return before is null || bytes.AsSpan().StartsWith(Encode(before.Entries.AsSpan(0, written)));
+    }
+
     /// <summary>Writes and flushes all entries. Blocking. Returns whether there was anything to flush.</summary>
     public bool Flush()
     {

@@ -75,7 +75,7 @@ public static class IndexReading
         where T : struct
     {
         byte[] bytes;
-        using (IFile file = files.Open(path, FileOpen.Read))
+        using (IFile file = files.OpenUncached(path))
             bytes = Checkpoints.AtomicFile.ReadAll(file, path, int.MaxValue - 64);
         int used = bytes.AsSpan().LastIndexOfAnyExcept((byte)0) + 1;
         int count = Math.Min((used + entryBytes - 1) / entryBytes, bytes.Length / entryBytes);

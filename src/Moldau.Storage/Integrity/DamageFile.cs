@@ -1,6 +1,4 @@
 using System.Globalization;
-using System.Text;
-using Moldau.Protocol.Batches;
 using Moldau.Storage.Checkpoints;
 using Moldau.Storage.Files;
 using Moldau.Storage.Logs;
@@ -21,13 +19,15 @@ internal static class DamageFile
     /// <summary>Reads the file. One that is damaged itself stands for all offsets. Blocking.</summary>
     public static (IReadOnlyList<OffsetRange> Damaged, OffsetRange? Unapplied) Read(LogState log, out bool exists)
     {
-        string? text = AtomicFile.Read(log.Files, log.Folder, Name, Limits.CheckpointBytesMax);
+        string path = Path.Join(log.Folder, Name);
+        string? text = FileHealing.ReadStoredText(log.Files, path);
         exists = text is not null;
         if (text is null)
             return ([], null);
-        if (text.Split('\n', 2) is not [var checksum, var lines] || checksum != ChecksumOf(lines))
+        if (TextChecksum.Unseal(log.Partition.ToString(), text) is not { } lines)
         {
-            log.Directory.Report(new DamagedFile(Path.Join(log.Folder, Name), "the checksum is wrong", true, "the log is inspected again"));
+            FileHealing.Keep(log.Directory, log.Partition, path);
+            log.Directory.Report(new DamagedFile(path, "the checksum is wrong", true, "the log is inspected again"));
             return ([], new OffsetRange(0, long.MaxValue));
         }
 
@@ -36,6 +36,22 @@ internal static class DamageFile
             .Select(static line => line.Split(' '))
             .ToLookup(static words => words[0], static words => new OffsetRange(Number(words[1]), Number(words[2])));
         return ([.. ranges[Damaged]], ranges[Unapplied].FirstOrDefault());
+    }
+
+    /// <summary>Rewrites the file of a damaged log if it is lost or damaged itself. Blocking.</summary>
+    public static void Scrub(LogState log)
+    {
+        if (!log.Damage.StopsCleaning)
+            return;
+        string path = Path.Join(log.Folder, Name);
+        lock (log.Gate)
+        {
+            if (
+                log.Damage.StopsCleaning
+                && TextChecksum.Unseal(log.Partition.ToString(), FileHealing.ReadStoredText(log.Files, path)) is null
+            )
+                FileHealing.Run(log, path, "the file is missing or has a wrong checksum", "rewritten", log.Damage.Save);
+        }
     }
 
     /// <summary>Replaces the file, or deletes it if there is nothing to tell. Returns false if resources are missing. Blocking.</summary>
@@ -47,7 +63,7 @@ internal static class DamageFile
         try
         {
             if (lines.Length > 0)
-                AtomicFile.Write(log.Files, log.Folder, Name, $"{ChecksumOf(lines)}\n{lines}");
+                AtomicFile.Write(log.Files, log.Folder, Name, TextChecksum.Seal(log.Partition.ToString(), lines));
             else
             {
                 log.Files.DeleteFile(Path.Join(log.Folder, Name));
@@ -65,7 +81,4 @@ internal static class DamageFile
     private static string Line(string kind, long from, long to) => string.Create(CultureInfo.InvariantCulture, $"{kind} {from} {to}\n");
 
     private static long Number(string text) => long.Parse(text, CultureInfo.InvariantCulture);
-
-    private static string ChecksumOf(string lines) =>
-        Crc32C.Compute(Encoding.UTF8.GetBytes(lines)).ToString("x8", CultureInfo.InvariantCulture);
 }

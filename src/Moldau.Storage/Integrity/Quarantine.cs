@@ -27,7 +27,7 @@ public sealed class Quarantine
     /// Copies bytes of a file durably, as many as fit. Returns the path of the copy; null if there are no bytes or there is no space: a
     /// repair is more urgent than its evidence. Blocking.
     /// </summary>
-    /// <param name="partition">The partition to which the file belongs.</param>
+    /// <param name="partition">The partition to which the file belongs; the default value for a file of the directory.</param>
     /// <param name="name">The name of the file.</param>
     /// <param name="bytes">The damaged bytes.</param>
     /// <exception cref="IOException">The disk has failed.</exception>
@@ -74,7 +74,9 @@ public sealed class Quarantine
 
     // No topic name has a plus sign.
     private static string Tag(TopicPartition partition) =>
-        partition.ToString() is var name && name.Length > PartitionCharactersMax ? $"+{name[^PartitionCharactersMax..]}+" : $"+{name}+";
+        partition.Topic is null ? "+"
+        : partition.ToString() is var name && name.Length > PartitionCharactersMax ? $"+{name[^PartitionCharactersMax..]}+"
+        : $"+{name}+";
 
     private void Remove((string Name, long Bytes) file)
     {

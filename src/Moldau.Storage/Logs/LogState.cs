@@ -93,6 +93,9 @@ internal sealed class LogState(LogDirectory directory, TopicPartition partition,
     /// <summary>Gets what is known to be damaged.</summary>
     public LogDamage Damage => damage ?? Interlocked.CompareExchange(ref damage, new LogDamage(this), null) ?? damage;
 
+    /// <summary>Gets the checksums of the transaction indexes.</summary>
+    public TransactionChecksums TransactionChecksums => field ?? Interlocked.CompareExchange(ref field, new(this), null) ?? field;
+
     /// <summary>Gets or sets the next offset and the position of its batch.</summary>
     public LogMark End
     {

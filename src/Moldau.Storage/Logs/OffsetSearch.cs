@@ -1,4 +1,5 @@
 using Moldau.Storage.Files;
+using Moldau.Storage.Indexes;
 using Moldau.Storage.Integrity;
 using Moldau.Storage.Segments;
 
@@ -21,7 +22,10 @@ internal static class OffsetSearch
             // The record may be among damaged ones, unless a complete time index rules that out.
             foreach (DamagedRange range in segment.Damage)
             {
-                long from = !segment.HasFullIndexes || segment.Size == 0 ? start : mayHaveIt ? segment.Times.Lookup(targetMs).Offset : long.MaxValue;
+                long from =
+                    !segment.HasFullIndexes || segment.Size == 0 ? start
+                    : mayHaveIt ? segment.Times.Lookup(targetMs).Offset
+                    : long.MaxValue;
                 if (range.Overlaps(Math.Max(start, from), found?.Offset ?? long.MaxValue))
                     throw new DamagedRangeException(range);
             }
@@ -74,14 +78,30 @@ internal static class OffsetSearch
         }
     }
 
+    // Returns a position before which no record is wanted. An index entry counts only if its batch confirms it.
+    private static int ConfirmedStart(LogSegment segment, OpenFile file, long targetMs, long start)
+    {
+        TimestampOffset entry = segment.Times.Lookup(targetMs - 1);
+        long offset = Math.Max(entry.Offset, start);
+        int position = Math.Clamp(segment.Offsets.Lookup(offset).Position, 0, segment.Size);
+        var walk = new BatchWalker(file, position, segment.Size, stackalloc byte[Limits.WalkWindowBytes]);
+        while (position > 0 && walk.MoveNext())
+        {
+            if (walk.Header.LastOffset >= offset)
+                return walk.Header.BaseOffset <= offset && (offset == start || walk.Header.MaxTimestamp == entry.TimestampMs)
+                    ? walk.Position
+                    : 0;
+        }
+
+        return 0;
+    }
+
     private static TimestampedOffset? InSegment(LogSegment segment, long targetMs, long start)
     {
-        int position = segment.Offsets.Lookup(Math.Max(segment.Times.Lookup(targetMs).Offset, start)).Position;
-        if (position >= segment.Size)
-            return null;
         OpenFile file = segment.Log.Acquire();
         try
         {
+            int position = ConfirmedStart(segment, file, targetMs, start);
             var walk = new BatchWalker(file, position, segment.Size, stackalloc byte[Limits.WalkWindowBytes]);
             while (walk.MoveNext())
             {

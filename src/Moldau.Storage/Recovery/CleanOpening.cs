@@ -24,10 +24,13 @@ internal static class CleanOpening
         log.End = log.Flushed = new LogMark(next, active.BaseOffset, active.Size);
         LogDeletion.DeleteSnapshots(log, static (snapshot, end) => snapshot > end, next);
         StraySnapshots.Clear(log);
-        if (log.Snapshots.Count > 0)
+        // Without a snapshot the whole log is read: open transactions would otherwise pass for committed ones.
+        if (log.Snapshots.Count > 0 || next > log.LocalStartOffset)
             ProducerReplay.Rebuild(log, nowMs);
         else
             log.Producers.Clear(next);
+        // The next clean stop writes the snapshot that is missing.
+        log.Touched |= next > log.LocalStartOffset && !log.Snapshots.Contains(next);
         return true;
     }
 

@@ -1,6 +1,7 @@
 using Moldau.Protocol.Batches;
 using Moldau.Storage.Files;
 using Moldau.Storage.Indexes;
+using Moldau.Storage.Inspection;
 using Moldau.Storage.Integrity;
 using Moldau.Storage.Logs;
 using Moldau.Storage.Producers;
@@ -11,6 +12,12 @@ namespace Moldau.Storage.Recovery;
 /// <summary>Rebuilds the indexes of a segment from its log file if they are missing or damaged.</summary>
 internal static class IndexRebuild
 {
+    /// <summary>The problem of indexes when it is not known which of the two is wrong.</summary>
+    public const string Misfit = "the offset index or the time index does not match the segment";
+
+    /// <summary>What is done about a damaged index.</summary>
+    public const string Remedy = "rebuilt from the log";
+
     /// <summary>
     /// Finds out why a search has failed in a segment: records the damage of its log file, or rebuilds its indexes. Blocking. Of several
     /// callers at a time, one does the work.
@@ -24,7 +31,7 @@ internal static class IndexRebuild
             if (segment.Damage != known || segment.IndexRebuilds != rebuilds || SegmentInspection.Run(log, segment))
                 return;
             if (misfit is IndexException or FileNotFoundException)
-                Replace(log, segment);
+                Replace(log, segment, new FileDamage(segment.Offsets.File.Path, null, Misfit));
         });
     }
 
@@ -34,7 +41,14 @@ internal static class IndexRebuild
     public static void Ensure(LogState log, LogSegment segment)
     {
         if (!Fits(segment))
-            Rebuild(log, segment);
+            Heal(log, segment, new FileDamage(segment.Offsets.File.Path, null, Misfit));
+    }
+
+    /// <summary>Copies the offset and time index of a segment to the quarantine. Blocking.</summary>
+    public static void Quarantine(LogState log, LogSegment segment)
+    {
+        FileHealing.Keep(log.Directory, log.Partition, segment.Offsets.File.Path);
+        FileHealing.Keep(log.Directory, log.Partition, segment.Times.File.Path);
     }
 
     /// <summary>Returns whether the indexes of a segment match its log file. Reads a few kilobytes at most.</summary>
@@ -89,7 +103,10 @@ internal static class IndexRebuild
     /// Rebuilds the indexes of a segment that is in use. Reads it whole, which takes seconds. Appends continue meanwhile, unless they need
     /// this index or the caller holds their lock already. Blocking.
     /// </summary>
-    public static void Rebuild(LogState log, LogSegment segment)
+    public static void Rebuild(LogState log, LogSegment segment) => Heal(log, segment, null);
+
+    /// <summary>Rebuilds the indexes as <see cref="Rebuild(LogState, LogSegment)"/> does, and reports their damage.</summary>
+    public static void Heal(LogState log, LogSegment segment, FileDamage? damage)
     {
         int rebuilds = segment.IndexRebuilds;
         Exclusively(log, () =>
@@ -98,8 +115,19 @@ internal static class IndexRebuild
                 return;
             // First, because the old indexes may be the only evidence of records that are missing.
             SegmentInspection.Run(log, segment);
-            Replace(log, segment);
+            Replace(log, segment, damage);
         });
+    }
+
+    // Indexes that do not fit a damaged segment are not damaged themselves.
+    private static void Replace(LogState log, LogSegment segment, FileDamage? damage)
+    {
+        bool isToBlame = damage is not null && segment.Damage.Length == 0 && Array.IndexOf(log.Segments, segment) >= 0;
+        if (isToBlame)
+            Quarantine(log, segment);
+        Replace(log, segment);
+        if (isToBlame)
+            log.Directory.Report(new DamagedFile(damage!.Path, damage.Problem, true, Remedy));
     }
 
     private static void Exclusively(LogState log, Action work)
@@ -152,7 +180,11 @@ internal static class IndexRebuild
     private static void Replace(LogState log, LogSegment segment, LogSegment? built, int truncations)
     {
         if (log.Truncations == truncations && Array.IndexOf(log.Segments, segment) >= 0)
+        {
             segment.ReplaceIndexes(built);
+            // A clean stop has to add the last entry of the active segment's time index.
+            log.Touched = true;
+        }
         else if (built is not null)
             Discard(log, built);
     }

@@ -1,7 +1,5 @@
 using Moldau.Protocol;
-using Moldau.Storage.Checkpoints;
 using Moldau.Storage.Directories;
-using Moldau.Storage.Epochs;
 using Moldau.Storage.Integrity;
 using Moldau.Storage.Logs;
 using Moldau.Storage.Segments;
@@ -14,13 +12,7 @@ namespace Moldau.Storage.Recovery;
 /// <param name="LogStartOffset">The log start, if it differs from the first segment's base offset.</param>
 /// <param name="HighWatermark">The high watermark at the last checkpoint.</param>
 /// <param name="CleanedTo">The offset up to which the log is clean; -1 if it was never cleaned.</param>
-internal readonly record struct LogCheckpoints(
-    bool Clean,
-    long RecoveryPoint,
-    long LogStartOffset,
-    long HighWatermark,
-    long CleanedTo = -1
-)
+internal readonly record struct LogCheckpoints(bool Clean, long RecoveryPoint, long LogStartOffset, long HighWatermark, long CleanedTo = -1)
 {
     /// <summary>
     /// Gets the offset below which everything is known to have been flushed: by the recovery point, the high watermark of a durable run, or
@@ -49,16 +41,18 @@ internal static class LogLoader
         long nowMs
     )
     {
-        var log = new LogState(directory, partition, ReadTopicId(directory, folder), folder, config)
+        var log = new LogState(directory, partition, Uuid.Zero, folder, config)
         {
-            Epochs = new EpochTable(ReadEpochs(directory, folder)),
             LogStartOffset = checkpoints.LogStartOffset,
             CheckpointedRecoveryPoint = checkpoints.RecoveryPoint,
             ConfirmedRecoveryPoint = checkpoints.RecoveryPoint,
             CleanedTo = checkpoints.CleanedTo,
         };
         OpeningDamage damage = log.Damage.BeginOpening();
-        bool complete = OpenSegments(log, LeftoverFiles.Clear(log, checkpoints, nowMs), checkpoints.ProvenEnd, nowMs);
+        string? epochProblem = EpochCheck.Load(log);
+        IReadOnlyList<string> names = LeftoverFiles.Clear(log, checkpoints, nowMs);
+        bool complete = OpenSegments(log, names, checkpoints, nowMs);
+        TopicIdCheck.Open(log, names);
         if (log.Segments.Length == 0)
             Begin(log, checkpoints.LogStartOffset, nowMs);
         if (!config.IsTiered)
@@ -66,6 +60,8 @@ internal static class LogLoader
         bool isRecovered = FindEnd(log, checkpoints, complete, nowMs);
         if (log.End.Offset < log.LogStartOffset)
             StartOver(log, nowMs);
+        EpochCheck.Open(log, epochProblem);
+        log.TransactionChecksums.Open(names, checkpoints.Clean);
         // An epoch that starts at the log end has no record yet, but is valid.
         log.Epochs.TruncateFromEnd(log.End.Offset + 1);
         log.Epochs.TruncateFromStart(log.LogStartOffset);
@@ -85,9 +81,22 @@ internal static class LogLoader
             LogRecovery.Run(log, checkpoints, log.Segments[0].BaseOffset, nowMs);
         else if (checkpoints.Clean && complete && CleanOpening.Try(log, checkpoints.ProvenEnd, nowMs))
             return false;
+        else if (checkpoints.Clean)
+            RecoverActive(log, checkpoints, nowMs);
         else
-            LogRecovery.Run(log, checkpoints, checkpoints.Clean ? log.Active.BaseOffset : checkpoints.RecoveryPoint, nowMs);
+            LogRecovery.Run(log, checkpoints, checkpoints.RecoveryPoint, nowMs);
         return true;
+    }
+
+    // The active segment is not as a clean stop leaves it. If its batches turn out to be intact, its indexes were to blame.
+    private static void RecoverActive(LogState log, in LogCheckpoints checkpoints, long nowMs)
+    {
+        bool isMisfit = log.Active.Size > 0 && !IndexRebuild.Fits(log.Active);
+        if (isMisfit)
+            IndexRebuild.Quarantine(log, log.Active);
+        LogRecovery.Run(log, checkpoints, log.Active.BaseOffset, nowMs);
+        if (isMisfit && !log.IsCut && log.Active.Damage.Length == 0)
+            log.Directory.Report(new DamagedFile(log.Active.Offsets.File.Path, IndexRebuild.Misfit, true, IndexRebuild.Remedy));
     }
 
     private static void MarkUnflushed(LogState log, in LogCheckpoints checkpoints)
@@ -109,30 +118,8 @@ internal static class LogLoader
         && log.Epochs.Entries.Length == 0
         && Array.Exists(log.Segments, static segment => segment.Size > 0);
 
-    private static Uuid ReadTopicId(LogDirectory directory, string folder)
-    {
-        Uuid? id = PartitionMetadataFile.Read(directory.Files, folder, out CheckpointException? damage);
-        if (damage is not null)
-            LogMessages.CheckpointIgnored(directory.Logger, damage.Path, damage.Message);
-        return id ?? Uuid.Zero;
-    }
-
-    private static EpochStart[] ReadEpochs(LogDirectory directory, string folder)
-    {
-        try
-        {
-            return LeaderEpochCheckpointFile.Read(directory.Files, folder);
-        }
-        catch (CheckpointException damaged)
-        {
-            // The file is replaced atomically, so a crash does not damage it. Epochs are taken from the batches that are read.
-            LogMessages.CheckpointIgnored(directory.Logger, damaged.Path, damaged.Message);
-            return [];
-        }
-    }
-
     // Returns whether the last segment has its indexes. Those of the others are rebuilt here.
-    private static bool OpenSegments(LogState log, IReadOnlyList<string> files, long provenEnd, long nowMs)
+    private static bool OpenSegments(LogState log, IReadOnlyList<string> files, in LogCheckpoints checkpoints, long nowMs)
     {
         var segments = new List<LogSegment>();
         bool complete = true;
@@ -171,20 +158,23 @@ internal static class LogLoader
             if (hasTransactions || (!indexed && !isRecovered))
                 transactions.Ensure(segments[i], isMissing: !hasTransactions);
             if (!indexed && !isActive)
-                RebuildIndexes(log, segments[i], provenEnd);
+                RebuildIndexes(log, segments[i], checkpoints);
         }
 
         return complete;
     }
 
-    private static void RebuildIndexes(LogState log, LogSegment segment, long provenEnd)
+    private static void RebuildIndexes(LogState log, LogSegment segment, in LogCheckpoints checkpoints)
     {
         LogMessages.IndexRebuilt(log.Directory.Logger, log.Partition, segment.BaseOffset);
         // Recovery reads the other segments, whose ends may be torn.
-        if (log.NextOffsetOf(segment) <= provenEnd)
+        if (log.NextOffsetOf(segment) <= checkpoints.ProvenEnd)
             SegmentInspection.Run(log, segment);
+        string lost = segment.Offsets.File.Current.Exists ? segment.Times.File.Path : segment.Offsets.File.Path;
         IndexRebuild.Rebuild(segment, log.Config.IndexIntervalBytes);
         segment.FinishIndexes();
+        if (segment.Size > 0 && (checkpoints.Clean || log.NextOffsetOf(segment) < checkpoints.RecoveryPoint))
+            log.Directory.Report(new DamagedFile(lost, FileHealing.Missing, true, IndexRebuild.Remedy));
     }
 
     private static void Begin(LogState log, long offset, long nowMs)

@@ -41,14 +41,8 @@ internal static class ProducerReplay
             long offset = log.Snapshots[i];
             if (offset > atMost || offset <= log.LogStartOffset || offset < log.LocalStartOffset)
                 continue;
-            string path = Path.Join(log.Folder, SegmentNames.File(offset, SegmentNames.Snapshot));
-            if (ProducerSnapshotFile.Read(log.Files, path) is not { } producers)
-            {
-                log.Files.DeleteFile(path);
-                log.Snapshots.RemoveAt(i);
+            if (SnapshotCheck.Load(log, offset) is not { } producers)
                 continue;
-            }
-
             var expiry = new ProducerExpiry(log, nowMs);
             foreach (ProducerState producer in producers)
             {

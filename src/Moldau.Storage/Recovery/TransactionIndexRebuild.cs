@@ -1,6 +1,5 @@
-using Moldau.Protocol.Batches;
-using Moldau.Storage.Files;
 using Moldau.Storage.Indexes;
+using Moldau.Storage.Integrity;
 using Moldau.Storage.Logs;
 using Moldau.Storage.Producers;
 using Moldau.Storage.Segments;
@@ -24,12 +23,35 @@ internal sealed class TransactionIndexRebuild(LogState log)
     {
         if (!isMissing && IsReadable(segment.Transactions))
             return;
-        if (!isMissing)
-            LogMessages.IndexRebuilt(log.Directory.Logger, log.Partition, segment.BaseOffset);
         ReplayTo(segment.BaseOffset);
-        AbortedTransaction[] aborted = AbortedIn(segment);
+        AbortedTransaction[] aborted = AbortedIn(segment, segment == log.Active ? long.MaxValue : log.NextOffsetOf(segment));
+        // A crash may tear the index of a segment that reaches beyond the recovery point.
+        bool wasDurable = log.Directory.WasClean || (segment != log.Active && log.NextOffsetOf(segment) <= log.ConfirmedRecoveryPoint);
         if (!isMissing || aborted.Length > 0)
-            segment.Transactions.Replace(aborted);
+            Replace(segment, aborted, isDamage: wasDurable);
+    }
+
+    /// <summary>Compares the index of a segment with its batches, and replaces it if it differs. The end of the log is known.</summary>
+    public void Correct(LogSegment segment, bool isDamage)
+    {
+        ReplayTo(segment.BaseOffset);
+        AbortedTransaction[] aborted = AbortedIn(segment, log.NextOffsetOf(segment));
+        if (!segment.LoadedTransactions.SequenceEqual(aborted))
+            Replace(segment, aborted, isDamage);
+    }
+
+    // A failure ends the opening: the log must not be served with the old entries.
+    private void Replace(LogSegment segment, AbortedTransaction[] aborted, bool isDamage)
+    {
+        string path = segment.Transactions.Path;
+        if (isDamage)
+            FileHealing.Keep(log.Directory, log.Partition, path);
+        segment.Transactions.Replace(aborted);
+        log.NamesUnflushed = log.Touched = true;
+        if (isDamage)
+            log.Directory.Report(new DamagedFile(path, "aborted transactions are wrong or missing", true, IndexRebuild.Remedy));
+        else
+            LogMessages.IndexRebuilt(log.Directory.Logger, log.Partition, segment.BaseOffset);
     }
 
     private static bool IsReadable(TransactionIndex index)
@@ -62,10 +84,10 @@ internal sealed class TransactionIndexRebuild(LogState log)
         ProducerReplay.ReplayTo(log, producers, producers.EndOffset, offset);
     }
 
-    private AbortedTransaction[] AbortedIn(LogSegment segment)
+    private AbortedTransaction[] AbortedIn(LogSegment segment, long end)
     {
         List<AbortedTransaction> aborted = [];
-        ProducerReplay.Replay(log, producers, segment, segment == log.Active ? long.MaxValue : log.NextOffsetOf(segment), aborted);
+        ProducerReplay.Replay(log, producers, segment, end, aborted);
         return [.. aborted];
     }
 }

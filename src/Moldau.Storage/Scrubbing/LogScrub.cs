@@ -1,13 +1,40 @@
+using Moldau.Storage.Integrity;
 using Moldau.Storage.Logs;
 using Moldau.Storage.Segments;
 
 namespace Moldau.Storage.Scrubbing;
 
-/// <summary>Checks the segments of one log up to the end that it had at the beginning. Blocking.</summary>
+/// <summary>Checks the small files of one log, and its segments up to the end that it had at the beginning. Blocking.</summary>
 internal sealed class LogScrub(ScrubPass pass, LogState log)
 {
     /// <summary>Returns the steps from the segment of an offset on, each with the bytes that it counts.</summary>
-    public IEnumerable<long> Steps(long from)
+    public IEnumerable<long> Steps(long from) => SmallFiles().Concat(Segments(from));
+
+    private IEnumerable<long> SmallFiles()
+    {
+        yield return Check(TopicIdCheck.Scrub) + Check(EpochCheck.Scrub);
+        Check(DamageFile.Scrub);
+        Check(static log => log.TransactionChecksums.Scrub());
+        long[] snapshots;
+        lock (log.Gate)
+            snapshots = [.. log.Snapshots];
+        foreach (long offset in snapshots)
+            yield return Check(log => SnapshotCheck.Scrub(log, offset));
+    }
+
+    // The lock keeps the folder and the segments in place.
+    private long Check(Action<LogState> check)
+    {
+        lock (log.SwapGate)
+        {
+            if (!log.Closed)
+                check(log);
+        }
+
+        return Limits.ScrubFileBytes;
+    }
+
+    private IEnumerable<long> Segments(long from)
     {
         long end = log.End.Offset;
         for (int attempt = 0; !log.Closed; )

@@ -23,16 +23,18 @@ internal sealed class ScrubPass(LogStore store, LogDirectory directory, ScrubPos
     /// <summary>Gets the bytes of all segments when the pass began or was resumed.</summary>
     public long BytesTotal { get; private set; }
 
-    /// <summary>Gets or sets the number of damaged ranges.</summary>
+    /// <summary>Gets or sets the number of damaged ranges and files.</summary>
     public long Findings { get; set; } = before.Findings;
 
     /// <summary>Runs steps until they have counted a number of bytes, or the pass ends. Returns the bytes.</summary>
     public long Run(long bytes)
     {
         steps ??= Steps().GetEnumerator();
-        long spent = 0;
+        long spent = 0,
+            reported = directory.DamagedFiles;
         while (spent < bytes && !directory.IsOffline && steps.MoveNext())
             spent += steps.Current;
+        Findings += directory.DamagedFiles - reported;
         return spent;
     }
 

@@ -22,6 +22,6 @@ public sealed record ScrubProgress(string Directory)
     /// <summary>Gets when the last complete pass ended; null if there is none.</summary>
     public DateTimeOffset? Ended { get; init; }
 
-    /// <summary>Gets the number of damaged ranges that the pass has met.</summary>
+    /// <summary>Gets the number of damaged ranges and files that the pass has met.</summary>
     public long Findings { get; init; }
 }

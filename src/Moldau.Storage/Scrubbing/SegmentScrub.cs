@@ -7,13 +7,14 @@ using Moldau.Storage.Segments;
 
 namespace Moldau.Storage.Scrubbing;
 
-/// <summary>Reads one segment from the device. Nothing is concluded from a segment that changes meanwhile. Blocking.</summary>
+/// <summary>Reads one segment and its indexes from the device. Nothing is concluded from a segment that changes meanwhile. Blocking.</summary>
 internal sealed class SegmentScrub : IDisposable
 {
     private readonly ScrubPass pass;
     private readonly LogSegment segment;
     private readonly LateFile file;
     private readonly SegmentInspection inspection;
+    private readonly IndexScrub indexes;
 
     public SegmentScrub(ScrubPass pass, LogState log, LogSegment segment)
     {
@@ -23,6 +24,7 @@ internal sealed class SegmentScrub : IDisposable
         {
             WasActive = segment == log.Active;
             inspection = new SegmentInspection(log, segment, file);
+            indexes = new IndexScrub(log, segment);
         }
     }
 
@@ -46,11 +48,14 @@ internal sealed class SegmentScrub : IDisposable
         try
         {
             bool hasMore = true;
-            while (hasMore && batches.EndPosition - from < Limits.ScanWindowBytes)
-                hasMore = inspection.MoveNext();
+            while (batches.EndPosition - from < Limits.ScanWindowBytes && (hasMore = inspection.MoveNext()))
+                indexes.Add(batches);
             pass.BytesDone += bytes = batches.EndPosition - from;
-            if (!hasMore && (IsComplete = inspection.IsCurrent))
-                pass.Findings += segment.Damage.Length;
+            if (hasMore || !(IsComplete = inspection.IsCurrent))
+                return true;
+            pass.Findings += segment.Damage.Length;
+            indexes.Finish(inspection);
+            bytes += indexes.Bytes;
             return true;
         }
         catch (FileNotFoundException)

@@ -71,6 +71,9 @@ internal sealed class LogSegment
     public TransactionIndex Transactions =>
         transactions ?? SetOnce(ref transactions, new(cache.Files, FirstPath(SegmentNames.TransactionIndex)));
 
+    /// <summary>Gets the aborted transactions without reading a file. Opening a log reads all indexes that have any.</summary>
+    public ReadOnlySpan<AbortedTransaction> LoadedTransactions => transactions is { IsLoaded: true } index ? index.Entries.AsSpan() : [];
+
     /// <summary>Gets whether the transaction index has changes, or a name, that are not durable.</summary>
     public bool HasUnflushedTransactions => transactions is { Dirty: true } or { NameUnflushed: true };
 
@@ -155,6 +158,9 @@ internal sealed class LogSegment
     /// </summary>
     public void UnloadIndexes()
     {
+        // The time index has been checked, and may be damaged by the time it is read again.
+        if (size > 0)
+            _ = Largest;
         if (offsets is { File.Current.Pending: 0 })
             offsets = null;
         if (times is { File.Current.Pending: 0 })
@@ -175,6 +181,9 @@ internal sealed class LogSegment
     public void Append(ReadOnlySpan<byte> batches, int indexIntervalBytes)
     {
         int position = size;
+        // Before the write: the read of the time index may lack a descriptor, and the append must then have had no effect.
+        if (largest is null || bytesSinceIndexEntry + (long)batches.Length > indexIntervalBytes)
+            _ = (Largest, Times.Last);
         OpenFile file = Log.Acquire();
         try
         {
@@ -283,7 +292,11 @@ internal sealed class LogSegment
         [
             .. from range in Damage
             where range.From < offset
-            select range with { To = Math.Min(range.To, offset), EndPosition = Math.Min(range.EndPosition, cut) },
+            select range with
+            {
+                To = Math.Min(range.To, offset),
+                EndPosition = Math.Min(range.EndPosition, cut),
+            },
         ];
         Verified.Restart(cut);
         Offsets.TruncateTo(offset);

@@ -22,6 +22,12 @@ internal static class SegmentSearch
             var walk = new BatchWalker(file, last.Position, segment.Size, stackalloc byte[Limits.WalkWindowBytes]);
             if (!walk.MoveNext() || (last.Position > 0 && walk.Header.BaseOffset > last.Offset))
                 return false;
+            // Retention would take a segment whose time index has lost its last entries for older than it is.
+            do
+            {
+                if (walk.Header.MaxTimestamp > latest.TimestampMs)
+                    return false;
+            } while (walk.MoveNext());
             if (latest.TimestampMs < 0)
                 return segment.FirstTimestampMs < 0;
             int from = segment.Offsets.Lookup(latest.Offset).Position;

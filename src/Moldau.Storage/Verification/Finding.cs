@@ -21,7 +21,7 @@ public enum StartOutcome
     /// <summary>The file is renamed to its final name.</summary>
     Renamed,
 
-    /// <summary>The file cannot be parsed. It is replaced later.</summary>
+    /// <summary>The file, or a part of it, is not used.</summary>
     Ignored,
 
     /// <summary>The log directory goes offline.</summary>

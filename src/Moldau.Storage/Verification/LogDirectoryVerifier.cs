@@ -79,6 +79,7 @@ public static class LogDirectoryVerifier
         CompareDirectories(checks, clusterId, findings);
         CompareTopics(files, checks, findings);
         StartForecast start = await StartForecast.RunAsync(files, directories, LogConfig.Default, scheduler);
+        AddReported(start, findings);
         PartitionCheck[] logs = [.. checks.SelectMany(static check => check.Check.Partitions.Values)];
         Finding[] complete =
         [
@@ -103,6 +104,17 @@ public static class LogDirectoryVerifier
             losses,
             start.Messages
         );
+    }
+
+    // A start compares files with their copies and checksums. For an index it may name the wrong one of the two.
+    private static void AddReported(StartForecast start, List<RawFinding> findings)
+    {
+        HashSet<string> known = [.. findings.Where(static raw => raw.IsDamage).Select(static raw => raw.Damage.Path)];
+        foreach ((string path, string problem, _, string remedy) in start.DamagedFiles)
+        {
+            if (problem != Recovery.IndexRebuild.Misfit && known.Add(path))
+                findings.Add(new RawFinding(new FileDamage(path, null, problem), true, Response.Kept(remedy)));
+        }
     }
 
     private static void CompareDirectories(List<(string Path, DirectoryCheck Check)> checks, string? clusterId, List<RawFinding> findings)

@@ -3,6 +3,7 @@ using Moldau.Storage.Checkpoints;
 using Moldau.Storage.Epochs;
 using Moldau.Storage.Files;
 using Moldau.Storage.Inspection;
+using Moldau.Storage.Integrity;
 using Moldau.Storage.Journaling;
 using Moldau.Storage.Segments;
 
@@ -41,20 +42,25 @@ internal sealed class PartitionCheck(IFileSystem files, string folder, List<RawF
         ];
         long end = segments.Length > 0 ? segments[0] : 0;
         (int Epoch, long Offset) latest = (-1, -1);
+        IReadOnlyList<EpochStart>? epochs = isClosed ? ReadEpochs() : null;
+        List<(string Path, long From, long To)> gaps = [];
         for (int i = 0; i < segments.Length; i++)
         {
             string path = Path.Join(folder, SegmentNames.File(segments[i], SegmentNames.Log));
-            if (i > 0)
-                CheckNeighbours(path, end, segments[i], isCompacted);
-            var segment = new SegmentCheck(files, folder, segments[i], findings);
+            if (end < segments[i])
+                gaps.Add((path, end, segments[i]));
+            long next = i + 1 < segments.Length ? segments[i + 1] : long.MaxValue;
+            var segment = new SegmentCheck(files, folder, segments[i], findings) { NextBaseOffset = next, Epochs = epochs };
             segment.Run(isOpen: !isClosed && i == segments.Length - 1, deep, position => progress(path, Bytes + position));
             if (segment.LatestEpoch.Epoch > latest.Epoch)
                 latest = segment.LatestEpoch;
-            end = Math.Max(Math.Max(end, segments[i]), segment.LastOffset + 1 ?? 0);
+            (end, isCompacted) = (segment.EndOffset, isCompacted || segment.ShowsCompaction);
             Bytes += segment.Bytes;
             Segments++;
         }
 
+        foreach ((string path, long from, long to) in gaps.Where(_ => !isCompacted))
+            Add(path, 0, $"offsets {from} to {to - 1} are missing before it", Response.Kept("they are repaired from another replica"));
         EndOffset = end;
         CheckEpochs(isClosed, latest);
         foreach (string name in names)
@@ -69,27 +75,27 @@ internal sealed class PartitionCheck(IFileSystem files, string folder, List<RawF
         string path = Path.Join(folder, PartitionMetadataFile.Name);
         try
         {
-            TopicId = SmallFiles.TopicId(files, path);
+            TopicId = SmallFiles.TopicId(files, path) is { } stored ? TopicIdMark.Find(names) ?? stored : null;
             if (TopicId is null)
                 Add(path, null, "the topic's id is missing", Response.Kept(UnknownTopic));
         }
         catch (CheckpointException unreadable)
         {
-            Add(path, null, Reason(unreadable, path), Response.Kept(UnknownTopic));
+            Add(path, null, unreadable.Reason, Response.Kept(UnknownTopic));
         }
     }
 
-    private void CheckNeighbours(string path, long end, long next, bool isCompacted)
+    private EpochStart[]? ReadEpochs()
     {
-        if (next < end)
-            Add(
-                path,
-                0,
-                $"the segment begins at offset {next}, the one before it ends at {end - 1}",
-                Response.Kept("some offsets occur twice")
-            );
-        else if (next > end && !isCompacted)
-            Add(path, 0, $"offsets {end} to {next - 1} are missing before it", Response.Kept("consumers continue after the gap"));
+        try
+        {
+            return new EpochTable(LeaderEpochCheckpointFile.Read(files, folder)).Entries;
+        }
+        catch (CheckpointException)
+        {
+            // Reported by CheckEpochs.
+            return null;
+        }
     }
 
     private void CheckEpochs(bool isClosed, (int Epoch, long Offset) latest)
@@ -110,7 +116,7 @@ internal sealed class PartitionCheck(IFileSystem files, string folder, List<RawF
         }
         catch (CheckpointException unreadable)
         {
-            Add(path, null, Reason(unreadable, path), WhenKept);
+            Add(path, null, unreadable.Reason, WhenKept);
             return;
         }
 
@@ -140,7 +146,7 @@ internal sealed class PartitionCheck(IFileSystem files, string folder, List<RawF
 
     private void CheckFile(string name, long[] segments)
     {
-        if (JournalMark.HasName(name))
+        if (JournalMark.HasName(name) || TopicIdMark.HasName(name) || name is TransactionChecksums.Name or DamageFile.Name)
             return;
         string path = Path.Join(folder, name);
         DataFileKind kind = DataFileNames.KindOf(name);
@@ -213,12 +219,9 @@ internal sealed class PartitionCheck(IFileSystem files, string folder, List<RawF
         }
         catch (CheckpointException unreadable)
         {
-            Add(path, null, Reason(unreadable, path), untouched);
+            Add(path, null, unreadable.Reason, untouched);
         }
     }
-
-    private static string Reason(CheckpointException unreadable, string path) =>
-        unreadable.Message.Replace(path + ": ", "", StringComparison.Ordinal);
 
     private void Add(string path, long? position, string problem, Response untouched) =>
         findings.Add(new RawFinding(new FileDamage(path, position, problem), true, untouched));

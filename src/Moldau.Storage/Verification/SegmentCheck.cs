@@ -1,13 +1,28 @@
+using Moldau.Protocol;
+using Moldau.Protocol.Batches;
+using Moldau.Storage.Epochs;
 using Moldau.Storage.Files;
 using Moldau.Storage.Indexes;
 using Moldau.Storage.Inspection;
+using Moldau.Storage.Integrity;
+using Moldau.Storage.Recovery;
 using Moldau.Storage.Segments;
 
 namespace Moldau.Storage.Verification;
 
-/// <summary>Reads a complete segment and compares the entries of its indexes with it, in one pass.</summary>
+/// <summary>Validates a complete segment and compares the entries of its indexes with it, in one pass.</summary>
 internal sealed class SegmentCheck
 {
+    private static readonly Response WhenLogIsKept = Response.Kept(
+        "these records are not served until they are repaired from another replica or the object store"
+    );
+    private static readonly Response WhenIndexIsKept = Response.Kept("the scrubber rebuilds it");
+
+    // The scrubber compares the file with what the start has read.
+    private static readonly Response WhenTransactionIndexIsKept = Response.Kept(
+        "a start does not see it; remove the segment's .index, .timeindex and .txnindex, and the next start rebuilds them"
+    );
+
     private readonly IFileSystem files;
     private readonly List<RawFinding> findings;
     private readonly string log,
@@ -15,13 +30,8 @@ internal sealed class SegmentCheck
         timePath,
         transactionPath;
     private readonly long baseOffset;
-    private IReadOnlyList<OffsetIndexEntry> offsets = [];
-    private IReadOnlyList<TimeIndexEntry> times = [];
     private IReadOnlyList<AbortedTransaction> aborted = [];
-    private int nextOffset,
-        nextTime,
-        nextAborted;
-    private long largestMs = -1;
+    private int nextAborted;
 
     public SegmentCheck(IFileSystem files, string folder, long baseOffset, List<RawFinding> findings)
     {
@@ -36,8 +46,17 @@ internal sealed class SegmentCheck
         string PathOf(string suffix) => Path.Join(folder, SegmentNames.File(baseOffset, suffix));
     }
 
-    /// <summary>Gets the last offset in the segment; null if it has no batch.</summary>
-    public long? LastOffset { get; private set; }
+    /// <summary>Gets the base offset of the next segment; <see cref="long.MaxValue"/> if there is none.</summary>
+    public required long NextBaseOffset { get; init; }
+
+    /// <summary>Gets the leader epochs of the log; null unless they are known to be complete.</summary>
+    public IReadOnlyList<EpochStart>? Epochs { get; init; }
+
+    /// <summary>Gets the offset after the last batch, or after damage whose end is known.</summary>
+    public long EndOffset { get; private set; }
+
+    /// <summary>Gets whether offsets are missing among intact batches, as only compaction leaves it.</summary>
+    public bool ShowsCompaction { get; private set; }
 
     /// <summary>Gets the newest leader epoch in the segment and its first offset here; -1 for none.</summary>
     public (int Epoch, long Offset) LatestEpoch { get; private set; } = (-1, -1);
@@ -48,44 +67,32 @@ internal sealed class SegmentCheck
     /// <summary>Runs the check. <paramref name="isOpen"/>: this is the active segment of a log that was not closed.</summary>
     public void Run(bool isOpen, bool deep, Action<long> progress)
     {
-        offsets = Index(offsetPath, IndexReading.Offsets, isOpen);
-        times = Index(timePath, IndexReading.Times, isOpen);
+        var indexes = new IndexComparison(
+            baseOffset,
+            (offsetPath, Index(offsetPath, IndexReading.Offsets, isOpen)),
+            (timePath, Index(timePath, IndexReading.Times, isOpen))
+        );
         if (files.FileExists(transactionPath))
             aborted = Index(transactionPath, IndexReading.Transactions, isOpen);
-        using var reader = new SegmentReader(files, log, verify: true);
-        Bytes = reader.Length;
-        while (reader.MoveNext())
+        using IFile file = files.Open(log, FileOpen.Read);
+        (Bytes, EndOffset) = (file.Length, baseOffset);
+        var bounds = new SegmentBounds(baseOffset, NextBaseOffset, (int)Math.Min(Bytes, int.MaxValue)) { Epochs = Epochs };
+        using var batches = new SegmentValidator(file, bounds);
+        while (batches.MoveNext())
         {
-            InspectedBatch batch = reader.Current!;
-            progress(batch.Position);
-            bool isSound = reader.Damage is null;
-            if (reader.Damage is { } damage)
-                findings.Add(new RawFinding(damage, true, WhenLogIsKept));
-            if (batch.BaseOffset < baseOffset)
-                Add(
-                    log,
-                    batch.Position,
-                    $"the batch at offset {batch.BaseOffset} is below the segment's base offset {baseOffset}",
-                    WhenLogIsKept
-                );
-            else if (batch.LastOffset >= batch.BaseOffset)
-                Compare(reader, batch, isSound, deep);
+            progress(batches.Position);
+            if (batches.Damage is { } damage)
+                Skip(damage, indexes);
+            else
+                Compare(file, batches, indexes, deep);
         }
 
-        if (reader.Damage is { } tail)
-            findings.Add(new RawFinding(tail, true, WhenLogIsKept));
-        Finish(isOpen);
+        indexes.Finish(isClosed: !isOpen && files.FileExists(timePath));
+        foreach (FileDamage wrong in new[] { indexes.OffsetDamage, indexes.TimeDamage }.OfType<FileDamage>())
+            findings.Add(new RawFinding(wrong, true, WhenIndexIsKept));
+        if (nextAborted < aborted.Count)
+            WrongAbort($"no transaction ends at offset {aborted[nextAborted].LastOffset}");
     }
-
-    private static readonly Response WhenLogIsKept = Response.Kept("a start does not read this part; consumers get an error there");
-    private static readonly Response WhenIndexIsKept = Response.Kept(
-        "a start does not see it; remove the file and the next start rebuilds it"
-    );
-
-    // If only this file is missing, the next start cannot know that the segment had aborted transactions.
-    private static readonly Response WhenTransactionIndexIsKept = Response.Kept(
-        "a start does not see it; remove the segment's .index, .timeindex and .txnindex, and the next start rebuilds them"
-    );
 
     private IReadOnlyList<T> Index<T>(string path, Func<IFileSystem, string, IndexContent<T>> read, bool isOpen)
     {
@@ -103,123 +110,64 @@ internal sealed class SegmentCheck
         return content.Entries;
     }
 
-    // The header of a damaged batch is used as well.
-    private void Compare(SegmentReader reader, InspectedBatch batch, bool isSound, bool deep)
+    private void Skip(DamagedRange damage, IndexComparison indexes)
     {
-        LastOffset = batch.LastOffset;
-        if (batch.LeaderEpoch > LatestEpoch.Epoch)
-            LatestEpoch = (batch.LeaderEpoch, batch.BaseOffset);
-        CompareOffsets(batch);
-        CompareTimes(batch);
-        if (!isSound)
-            return;
-        if (batch.IsControl && batch.ProducerId >= 0)
-            CompareTransactions(reader, batch);
-        else if (deep)
-            Decompress(reader);
+        string offsets =
+            damage.To == long.MaxValue ? $"from offset {damage.From} on"
+            : damage.To > damage.From ? $"offsets {damage.From} to {damage.To - 1}"
+            : $"before offset {damage.From}";
+        Add(log, damage.Position, $"{damage.Problem}: {damage.EndPosition - damage.Position} bytes, {offsets}", WhenLogIsKept);
+        indexes.Skip(damage);
+        while (nextAborted < aborted.Count && aborted[nextAborted].LastOffset < damage.To)
+            nextAborted++;
+        EndOffset = damage.To == long.MaxValue ? damage.From : damage.To;
     }
 
-    private void CompareOffsets(InspectedBatch batch)
+    private void Compare(IFile file, SegmentValidator batch, IndexComparison indexes, bool deep)
     {
-        for (; nextOffset < offsets.Count && offsets[nextOffset].Position <= batch.Position; nextOffset++)
+        RecordBatchHeader header = batch.Header;
+        ShowsCompaction |= !header.IsLegacy && (header.BaseOffset > EndOffset || header.Count <= header.LastOffsetDelta);
+        EndOffset = batch.NextOffset;
+        if (!header.IsLegacy && header.LeaderEpoch.Value > LatestEpoch.Epoch)
+            LatestEpoch = (header.LeaderEpoch.Value, header.BaseOffset);
+        indexes.Add(header, batch.Position);
+        try
         {
-            OffsetIndexEntry entry = offsets[nextOffset];
-            if (entry.Position < batch.Position)
-                Add(
-                    offsetPath,
-                    EntryAt(nextOffset, OffsetIndex.EntryBytes),
-                    $"entry {nextOffset} points to byte {entry.Position}, where no batch starts",
-                    WhenIndexIsKept
-                );
-            else if (baseOffset + entry.RelativeOffset != batch.LastOffset)
-                Add(
-                    offsetPath,
-                    EntryAt(nextOffset, OffsetIndex.EntryBytes),
-                    $"entry {nextOffset} says offset {baseOffset + entry.RelativeOffset}, the batch at byte {entry.Position} ends at {batch.LastOffset}",
-                    WhenIndexIsKept
-                );
+            if (header.IsControl && header.HasProducerId)
+                CompareTransactions(header, ProducerReplay.Marker(file, header, batch.Position, header.SizeInBytes) is { Commit: false });
+            else if (deep)
+                Decompress(file, batch);
+        }
+        catch (RecordFormatException broken)
+        {
+            string problem = $"the records of the batch at offset {header.BaseOffset.Value} cannot be read: {broken.Message}";
+            Add(log, batch.Position, problem, Response.Kept("its checksum is right; consumers get an error there"));
         }
     }
 
-    private void CompareTimes(InspectedBatch batch)
+    private void CompareTransactions(in RecordBatchHeader marker, bool isAbort)
     {
-        long before = largestMs;
-        largestMs = Math.Max(largestMs, batch.MaxTimestampMs);
-        for (; nextTime < times.Count && baseOffset + times[nextTime].RelativeOffset <= batch.LastOffset; nextTime++)
-        {
-            TimeIndexEntry entry = times[nextTime];
-            if (entry.TimestampMs == batch.MaxTimestampMs && before <= entry.TimestampMs)
-                continue;
-            Add(
-                timePath,
-                EntryAt(nextTime, TimeIndex.EntryBytes),
-                $"entry {nextTime} says {entry.TimestampMs} up to offset {baseOffset + entry.RelativeOffset}, the batch there says {batch.MaxTimestampMs}, those before it {before}",
-                WhenIndexIsKept
-            );
-        }
-    }
-
-    private void CompareTransactions(SegmentReader reader, InspectedBatch batch)
-    {
-        IReadOnlyList<InspectedRecord> records = reader.ReadRecords();
-        if (reader.Damage is { } damage)
-            findings.Add(new RawFinding(damage, true, WhenLogIsKept));
-        bool isAbort = records is [{ Key: [_, _, 0, 0, ..] }, ..];
-        for (; nextAborted < aborted.Count && aborted[nextAborted].LastOffset <= batch.LastOffset; nextAborted++)
+        for (; nextAborted < aborted.Count && aborted[nextAborted].LastOffset <= marker.LastOffset; nextAborted++)
         {
             AbortedTransaction entry = aborted[nextAborted];
-            if (entry.LastOffset == batch.LastOffset && isAbort && entry.ProducerId.Value == batch.ProducerId)
-                continue;
-            Add(
-                transactionPath,
-                EntryAt(nextAborted, TransactionIndex.EntryBytes),
-                $"entry {nextAborted}: producer {entry.ProducerId.Value} aborted no transaction at offset {entry.LastOffset}",
-                WhenTransactionIndexIsKept
-            );
+            if (entry.LastOffset != marker.LastOffset || !isAbort || entry.ProducerId != marker.ProducerId)
+                WrongAbort($"producer {entry.ProducerId.Value} aborted no transaction at offset {entry.LastOffset}");
         }
     }
 
-    private void Decompress(SegmentReader reader)
+    private static void Decompress(IFile file, SegmentValidator batch)
     {
-        reader.ReadRecords();
-        if (reader.Damage is { } damage)
-            findings.Add(new RawFinding(damage, true, WhenLogIsKept));
+        using BatchBytes bytes = BatchBytes.Read(file, batch.Position, batch.EndPosition - batch.Position);
+        foreach (Record _ in RecordReader.Open(bytes.Memory)) { }
     }
 
-    private void Finish(bool isOpen)
-    {
-        if (nextOffset < offsets.Count)
-            Add(
-                offsetPath,
-                EntryAt(nextOffset, OffsetIndex.EntryBytes),
-                $"entry {nextOffset} points to byte {offsets[nextOffset].Position}, after the last batch",
-                WhenIndexIsKept
-            );
-        if (nextTime < times.Count)
-            Add(
-                timePath,
-                EntryAt(nextTime, TimeIndex.EntryBytes),
-                $"entry {nextTime} is of offset {baseOffset + times[nextTime].RelativeOffset}, after the last batch",
-                WhenIndexIsKept
-            );
-        if (nextAborted < aborted.Count)
-            Add(
-                transactionPath,
-                EntryAt(nextAborted, TransactionIndex.EntryBytes),
-                $"entry {nextAborted}: no transaction ends at offset {aborted[nextAborted].LastOffset}",
-                WhenTransactionIndexIsKept
-            );
-        // A closed segment has an entry for its largest timestamp.
-        if (!isOpen && files.FileExists(timePath) && largestMs >= 0 && (times.Count == 0 || times[^1].TimestampMs < largestMs))
-            Add(
-                timePath,
-                (long)times.Count * TimeIndex.EntryBytes,
-                $"the entry for the largest timestamp {largestMs} is missing",
-                WhenIndexIsKept
-            );
-    }
-
-    private static long EntryAt(int index, int entryBytes) => (long)index * entryBytes;
+    private void WrongAbort(string problem) =>
+        Add(
+            transactionPath,
+            (long)nextAborted * TransactionIndex.EntryBytes,
+            $"entry {nextAborted}: {problem}",
+            WhenTransactionIndexIsKept
+        );
 
     private void Add(string path, long? position, string problem, Response untouched) =>
         findings.Add(new RawFinding(new FileDamage(path, position, problem), true, untouched));

@@ -5,6 +5,7 @@ using Moldau.Storage.Checkpoints;
 using Moldau.Storage.Directories;
 using Moldau.Storage.Files;
 using Moldau.Storage.Inspection;
+using Moldau.Storage.Integrity;
 using Moldau.Storage.Logs;
 using Moldau.Storage.Recovery;
 using Moldau.Storage.Segments;
@@ -28,6 +29,9 @@ internal sealed class StartForecast
 
     /// <summary>Gets the warnings of the start.</summary>
     public List<string> Messages { get; } = [];
+
+    /// <summary>Gets the damaged files that the start has reported.</summary>
+    public List<DamagedFile> DamagedFiles { get; } = [];
 
     /// <summary>Opens the logs as a start does.</summary>
     public static async Task<StartForecast> RunAsync(
@@ -53,6 +57,7 @@ internal sealed class StartForecast
         {
             forecast.store = await LogStore.OpenAsync(options, forecast.files, scheduler, new MessageCollector(forecast.Messages));
             forecast.OpenWaitingLogs(forecast.store, config);
+            forecast.store.Listener = new DamageCollector(forecast.DamagedFiles);
             foreach (LogDirectory directory in forecast.store.Directories)
             {
                 if (directory.Failure is { } failure)
@@ -180,6 +185,17 @@ internal sealed class StartForecast
         {
             return false;
         }
+    }
+
+    private sealed class DamageCollector(List<DamagedFile> files) : ILogListener
+    {
+        public void Appended(PartitionLog log) { }
+
+        public void Flushed(PartitionLog log) { }
+
+        public void Failed(LogDirectory directory, Exception cause) { }
+
+        public void FileDamaged(DamagedFile file) => files.Add(file);
     }
 
     private sealed class MessageCollector(List<string> messages) : ILogger

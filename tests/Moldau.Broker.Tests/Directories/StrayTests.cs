@@ -32,10 +32,11 @@ public sealed class StrayTests
     public void A_log_with_another_topic_id_is_renamed_and_replaced_by_a_new_one() =>
         NodeWorld.Run(async world =>
         {
-            await world.CreateTopicAsync("t");
+            Uuid topic = await world.CreateTopicAsync("t");
             RawClient client = await world.ConnectAsync();
             await client.AskAsync(Batches.Produce("t", 0, Batches.Of(world.Now(), "old")), 9);
             await world.StopNodeAsync();
+            world.Machine.Disk.DeleteFile($"/data/t-0/moldau.topic-id.{topic}");
             using (Storage.Files.IFile file = world.Machine.Disk.Open("/data/t-0/partition.metadata", Storage.Files.FileOpen.CreateEmpty))
                 file.Write(0, System.Text.Encoding.ASCII.GetBytes($"version: 0\ntopic_id: {new Uuid(7, 7)}"));
             await world.StartNodeAsync();

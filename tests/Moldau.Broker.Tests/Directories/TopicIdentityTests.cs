@@ -135,6 +135,11 @@ public sealed class TopicIdentityTests
     private static void Replace(SimulatedDisk disk, string content)
     {
         disk.DeleteFile(File);
+        // The file would be restored from its mark.
+        foreach (
+            string mark in disk.ListFiles("/data/t-0").Where(static name => name.StartsWith("moldau.topic-id.", StringComparison.Ordinal))
+        )
+            disk.DeleteFile($"/data/t-0/{mark}");
         if (content == Absent)
             return;
         using IFile file = disk.Open(File, FileOpen.CreateEmpty);

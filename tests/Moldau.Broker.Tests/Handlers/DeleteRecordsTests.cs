@@ -65,7 +65,7 @@ public sealed class DeleteRecordsTests
                 world.Machine.Disk.BeforeOperation += operation =>
                     written +=
                         operation.Kind == DiskOperationKind.Flush
-                        && operation.Path.Contains("log-start-offset-checkpoint", StringComparison.Ordinal)
+                        && operation.Path.Contains("/log-start-offset-checkpoint", StringComparison.Ordinal)
                             ? 1
                             : 0;
                 DeleteRecordsResponse response = await client.AskAsync(request, 2);

@@ -106,12 +106,12 @@ public sealed class LogDirectoryVerifierTests
     }
 
     [Fact]
-    public async Task A_damaged_batch_above_the_recovery_point_ends_the_log()
+    public async Task A_torn_batch_above_the_recovery_point_ends_the_log()
     {
         DamagedStore store = await DamagedStore.Create(clean: false);
         store.Disk.DeleteFile("/data/" + OffsetCheckpointFile.RecoveryPoint);
         string path = store.Segments[0] + ".log";
-        store.Change(path, static bytes => [.. bytes[..^1], (byte)(bytes[^1] ^ 1)]);
+        store.Change(path, static bytes => bytes[..^1]);
         VerifyReport report = await store.Verify();
         Finding finding = Assert.Single(report.Findings, static finding => finding.IsDamage);
         Assert.Equal((path, StartOutcome.Cut), (finding.Damage.Path, finding.Outcome));
@@ -119,6 +119,29 @@ public sealed class LogDirectoryVerifierTests
         Assert.NotEmpty(report.StartMessages);
         await store.AssertStartDoes(report);
         Assert.False(store.Disk.FileExists(store.Segments[1] + ".log"));
+    }
+
+    [Theory]
+    [InlineData(70, "a batch has a wrong checksum")]
+    [InlineData(16, "the length or magic of a batch is wrong")]
+    [InlineData(6, "the base offset of a batch is out of order")]
+    public async Task A_corrupt_batch_before_intact_ones_is_kept_with_its_offsets(int at, string problem)
+    {
+        DamagedStore store = await DamagedStore.Create(clean: false);
+        store.Disk.DeleteFile("/data/" + OffsetCheckpointFile.RecoveryPoint);
+        string path = store.Segments[0] + ".log";
+        store.Change(path, bytes => [.. bytes[..at], (byte)(bytes[at] ^ 16), .. bytes[(at + 1)..]]);
+        VerifyReport report = await AssertOnly(store, path, 0, StartOutcome.Kept);
+        Assert.Matches($"^{problem}: .* offsets 0 to 0$", report.Findings.Single(static each => each.IsDamage).Damage.Problem);
+        Assert.Empty(report.Losses);
+    }
+
+    [Fact]
+    public async Task A_topic_id_that_differs_from_its_mark_is_rebuilt()
+    {
+        DamagedStore store = await DamagedStore.Create(clean: true);
+        store.Write("/data/t-0/partition.metadata", PartitionMetadataFile.Format(new Uuid(1, 3)));
+        await AssertOnly(store, "/data/t-0/partition.metadata", null, StartOutcome.Rebuilt);
     }
 
     [Fact]
@@ -185,7 +208,7 @@ public sealed class LogDirectoryVerifierTests
         DamagedStore store = await DamagedStore.Create(clean: true);
         string path = store.Segments[0] + ".timeindex";
         store.Change(path, static bytes => bytes[..^12]);
-        await AssertOnly(store, path, store.Disk.FileLength(path), StartOutcome.Kept);
+        await AssertOnly(store, path, store.Disk.FileLength(path), StartOutcome.Rebuilt);
     }
 
     [Fact]
@@ -202,11 +225,11 @@ public sealed class LogDirectoryVerifierTests
     [InlineData(OffsetCheckpointFile.RecoveryPoint)]
     [InlineData(OffsetCheckpointFile.HighWatermark)]
     [InlineData(OffsetCheckpointFile.LogStart)]
-    public async Task An_unreadable_checkpoint_is_ignored(string name)
+    public async Task An_unreadable_checkpoint_is_replaced(string name)
     {
         DamagedStore store = await DamagedStore.Create(clean: true);
         store.Write("/data/" + name, "0\n2\nt 0 1\n");
-        VerifyReport report = await AssertOnly(store, "/data/" + name, null, StartOutcome.Ignored);
+        VerifyReport report = await AssertOnly(store, "/data/" + name, null, StartOutcome.Rebuilt);
         Assert.Contains(report.StartMessages, message => message.Contains(name, StringComparison.Ordinal));
     }
 
@@ -280,8 +303,7 @@ public sealed class LogDirectoryVerifierTests
         store.Change(store.Segments[0] + ".log", first => [.. first, .. second]);
         VerifyReport report = await store.Verify();
         Assert.Contains(report.Findings, finding =>
-            finding.Damage.Path == store.Segments[1] + ".log"
-            && finding.Damage.Problem.Contains("the one before it ends at", StringComparison.Ordinal)
+            finding.Damage.Path == store.Segments[0] + ".log" && finding.Damage.Problem.Contains("out of order", StringComparison.Ordinal)
         );
     }
 
@@ -293,7 +315,7 @@ public sealed class LogDirectoryVerifierTests
     {
         DamagedStore store = await DamagedStore.Create(clean: true);
         store.Write("/data/t-0/leader-epoch-checkpoint", text);
-        VerifyReport report = await AssertOnly(store, "/data/t-0/leader-epoch-checkpoint", null, StartOutcome.Ignored);
+        VerifyReport report = await AssertOnly(store, "/data/t-0/leader-epoch-checkpoint", null, StartOutcome.Rebuilt);
         Assert.Contains(problem, report.Findings[0].Damage.Problem, StringComparison.Ordinal);
     }
 
@@ -302,6 +324,7 @@ public sealed class LogDirectoryVerifierTests
     {
         DamagedStore store = await DamagedStore.Create(clean: true);
         store.Write("/data/t-0/partition.metadata", "version: 9\ntopic_id: x");
+        store.Disk.DeleteFile($"/data/t-0/{TopicIdMark.Prefix}{new Uuid(1, 1)}");
         VerifyReport report = await store.Verify();
         Assert.Equal(StartOutcome.Kept, Assert.Single(report.Findings).Outcome);
         await using TestStore opened = await TestStore.Open(store.Disk, "/data");

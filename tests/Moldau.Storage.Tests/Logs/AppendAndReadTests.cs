@@ -73,7 +73,10 @@ public sealed class AppendAndReadTests
         PartitionLog log = store.Create("t");
         log.AppendAsLeader(TestBatch.Of(5, "a"), Client);
         disk.PowerCut();
-        Assert.Equal(["00000000000000000000.log", "leader-epoch-checkpoint", "partition.metadata"], disk.ListFiles("/data/t-0"));
+        Assert.Equal(
+            ["00000000000000000000.log", "leader-epoch-checkpoint", $"moldau.topic-id.{log.TopicId}", "partition.metadata"],
+            disk.ListFiles("/data/t-0")
+        );
         await using TestStore again = await TestStore.Open(disk, "/data");
         Assert.Equal(
             (log.TopicId, new LeaderEpoch(3), 1L),

@@ -55,7 +55,12 @@ public sealed class KafkaLogDirectoryTests
         {
             JsonElement files = after.GetProperty(partition);
             IEnumerable<string> expected = files.EnumerateObject().Select(static file => file.Name).Order(StringComparer.Ordinal);
-            Assert.Equal(expected, new PhysicalFileSystem().ListFiles(Path.Join(data, partition)));
+            Assert.Equal(
+                expected,
+                new PhysicalFileSystem()
+                    .ListFiles(Path.Join(data, partition))
+                    .Where(static name => !name.StartsWith("moldau.", StringComparison.Ordinal))
+            );
             FolderFacts.AssertSame(files, Path.Join(data, partition), except: ["leader-epoch-checkpoint"]);
         }
     }
@@ -278,7 +283,10 @@ public sealed class KafkaLogDirectoryTests
         {
             string[] expected = files.GetProperty(name).GetString()!.Split('\n');
             string[] found = File.ReadAllText(Path.Join(data, name)).Split('\n');
-            Assert.Equal(expected.Order(StringComparer.Ordinal), found.Order(StringComparer.Ordinal));
+            // The checksum is one more entry.
+            Assert.Equal(["0", $"{expected.Length - 2}"], found[..2]);
+            Assert.Matches("^moldau:crc32c:[0-9a-f]{8} 0 0$", found[2]);
+            Assert.Equal(expected[2..].Order(StringComparer.Ordinal), found[3..].Order(StringComparer.Ordinal));
         }
 
         Assert.Equal("{\"version\":0,\"brokerEpoch\":7}", File.ReadAllText(Path.Join(data, CleanShutdownFile.Name)));

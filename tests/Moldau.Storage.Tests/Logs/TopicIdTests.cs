@@ -63,7 +63,7 @@ public sealed class TopicIdTests
     [Theory]
     [InlineData("")]
     [InlineData("version: 1")]
-    public async Task A_damaged_partition_metadata_concerns_its_log_only(string content)
+    public async Task A_damaged_partition_metadata_without_its_mark_concerns_its_log_only(string content)
     {
         var disk = new SimulatedDisk(1);
         await using (TestStore store = await TestStore.Open(disk, "/data"))
@@ -74,6 +74,7 @@ public sealed class TopicIdTests
 
         using (Storage.Files.IFile file = disk.Open("/data/t-0/partition.metadata", Storage.Files.FileOpen.CreateEmpty))
             file.Write(0, System.Text.Encoding.ASCII.GetBytes(content));
+        disk.DeleteFile($"/data/t-0/{TopicIdMark.Prefix}{new Uuid(1, 1)}");
         await using TestStore again = await TestStore.Open(disk, "/data");
         Assert.Empty(again.Failures);
         Assert.Equal((Uuid.Zero, new Uuid(1, 5)), (again["t", 0].TopicId, again["other", 0].TopicId));

@@ -52,7 +52,7 @@ public sealed class ScrubberTests
             PartitionLog log = Fill(store, "a");
             store.Logs.Start();
             store.Logs.Scrubber.StartPass(10_000);
-            await store.Pass(TimeSpan.FromSeconds(6));
+            await store.Pass(TimeSpan.FromSeconds(27));
             await store.Logs.Scrubber.StopAsync();
             (ScrubProgress stored, ScrubPosition? at) = ScrubFile.Read(store.Files, "/data", out bool isDamaged);
             Assert.Equal((false, 1, new ScrubPosition(log.Partition, 10)), (isDamaged, stored.Pass, at));

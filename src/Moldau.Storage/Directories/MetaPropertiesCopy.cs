@@ -1,0 +1,92 @@
+using System.Numerics;
+using Moldau.Storage.Checkpoints;
+using Moldau.Storage.Files;
+using Moldau.Storage.Integrity;
+
+namespace Moldau.Storage.Directories;
+
+/// <summary>
+/// Represents <c>moldau.meta</c>, a copy of <c>meta.properties</c> with a checksum, which Apache Kafka ignores. It is made when a directory
+/// is opened whose ids are final. No program changes them afterwards, so the copy is right where the two differ, unless somebody has
+/// entered another cluster id or node id. Blocking.
+/// </summary>
+internal static class MetaPropertiesCopy
+{
+    public const string Name = "moldau.meta";
+
+    /// <summary>Returns the properties in the copy; null if it is absent, damaged or outdated.</summary>
+    public static MetaProperties? Read(IFileSystem files, string directory)
+    {
+        string path = Path.Join(directory, Name);
+        if (TextChecksum.Unseal(Name, FileHealing.ReadStoredText(files, path)) is not { } text)
+            return null;
+        MetaProperties copy = MetaProperties.Parse(path, text);
+        bool isOutdated =
+            ReadOriginal(files, Path.Join(directory, MetaProperties.FileName), out _) is { } stored
+            && (IsEdit(copy.ClusterId, stored.ClusterId) || IsEdit(copy.NodeId.ToString(), stored.NodeId.ToString()));
+        return isOutdated ? null : copy;
+    }
+
+    /// <summary>Removes the copy durably before the properties are changed.</summary>
+    public static void Remove(IFileSystem files, string directory)
+    {
+        if (!files.FileExists(Path.Join(directory, Name)))
+            return;
+        files.DeleteFile(Path.Join(directory, Name));
+        files.FlushDirectory(directory);
+    }
+
+    /// <summary>Restores either file from the other.</summary>
+    public static void Check(LogDirectory directory)
+    {
+        string path = Path.Join(directory.Path, MetaProperties.FileName);
+        MetaProperties? stored = ReadOriginal(directory.Files, path, out string problem);
+        if (Read(directory.Files, directory.Path) is not { } copy)
+            Copy(directory, stored);
+        else if (copy != stored)
+            FileHealing.Run(directory, path, problem, $"restored from {Name}", () =>
+                AtomicFile.Write(directory.Files, directory.Path, MetaProperties.FileName, copy.Format())
+            );
+    }
+
+    // Damage flips a bit, cuts a value short, or joins it with the next line.
+    private static bool IsEdit(string before, string after) =>
+        !after.Any(char.IsControl)
+        && before.Zip(after, static (a, b) => BitOperations.PopCount((uint)(a ^ b))).Sum() > 1
+        && !after.Contains('\uFFFD', StringComparison.Ordinal);
+
+    private static void Copy(LogDirectory directory, MetaProperties? stored)
+    {
+        if (stored is not { Membership: ClusterMembership.Settled, DirectoryId: not null })
+            return;
+        string path = Path.Join(directory.Path, Name);
+        try
+        {
+            if (directory.Files.FileExists(path))
+                FileHealing.Run(directory, path, "the copy is damaged or outdated", "rewritten", Write);
+            else
+                Write();
+        }
+        catch (DiskException shortage) when (directory.StaysOnlineAfter(shortage))
+        {
+            // The next scrub or start tries again.
+        }
+
+        void Write() => AtomicFile.Write(directory.Files, directory.Path, Name, TextChecksum.Seal(Name, stored.Format()));
+    }
+
+    private static MetaProperties? ReadOriginal(IFileSystem files, string path, out string problem)
+    {
+        try
+        {
+            string? text = FileHealing.ReadStoredText(files, path);
+            problem = text is null ? FileHealing.Missing : "the ids have changed";
+            return text is null ? null : MetaProperties.Parse(path, text);
+        }
+        catch (CheckpointException damaged)
+        {
+            problem = damaged.Reason;
+            return null;
+        }
+    }
+}

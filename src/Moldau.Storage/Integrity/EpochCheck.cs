@@ -1,0 +1,165 @@
+using Moldau.Protocol;
+using Moldau.Protocol.Batches;
+using Moldau.Storage.Checkpoints;
+using Moldau.Storage.Epochs;
+using Moldau.Storage.Files;
+using Moldau.Storage.Logs;
+using Moldau.Storage.Segments;
+
+namespace Moldau.Storage.Integrity;
+
+/// <summary>
+/// Checks <c>leader-epoch-checkpoint</c>, from which replicas learn where to truncate. Its format has no room for a checksum, so a start
+/// compares it with the batches on both sides of each change of the epoch, and with the last one. Blocking.
+/// </summary>
+internal static class EpochCheck
+{
+    private const string Contradicted = "the epochs do not match the batches of the log";
+
+    /// <summary>Reads the epochs of a log that is being opened. Returns what is wrong with a file that cannot be used, or null.</summary>
+    public static string? Load(LogState log)
+    {
+        try
+        {
+            EpochStart[] stored = LeaderEpochCheckpointFile.Read(log.Files, log.Folder);
+            log.Epochs = new EpochTable(stored);
+            return log.Epochs.Entries.Length == stored.Length ? null : "the epochs are out of order";
+        }
+        catch (CheckpointException damaged)
+        {
+            return damaged.Reason;
+        }
+    }
+
+    /// <summary>Rebuilds the epochs from the batches if they are wrong. Called when the end of a log that is being opened is known.</summary>
+    public static void Open(LogState log, string? problem)
+    {
+        // The quorum judges its own log.
+        if (problem is null && (log.Partition == Directories.WellKnown.ClusterMetadata || AgreesAtBoundaries(log)))
+            return;
+        var built = new EpochTable(log.Epochs.Entries);
+        List<long> contradictions = [];
+        foreach (LogSegment segment in log.Segments)
+            Read(log, segment, built, contradictions);
+        // No checksum covers the epoch of a batch either. One that stands alone against the table is the damaged part.
+        if (problem is null && contradictions is [var lone] && log.Epochs.EpochAt(lone).Value >= 0)
+            SegmentInspection.Run(log, log.Segments[LogState.Floor(log.Segments, lone)]);
+        else if (problem is not null || contradictions.Count > 0)
+        {
+            built.MarkDirty();
+            log.Epochs = built;
+            Heal(log, problem ?? Contradicted, "rebuilt from the log", built.Entries);
+        }
+    }
+
+    /// <summary>Compares the file of an open log with its epochs. Called with <see cref="LogState.SwapGate"/> held.</summary>
+    public static void Scrub(LogState log)
+    {
+        if (FindDifference(log, out _) is null)
+            return;
+        // A flush may have been writing the file.
+        lock (log.FlushGate)
+        {
+            if (FindDifference(log, out EpochStart[] epochs) is { } problem)
+                Heal(log, problem, "rewritten", epochs);
+        }
+    }
+
+    private static string PathOf(LogState log) => Path.Join(log.Folder, LeaderEpochCheckpointFile.Name);
+
+    private static void Heal(LogState log, string problem, string remedy, EpochStart[] epochs) =>
+        FileHealing.Run(log, PathOf(log), problem, remedy, () => LeaderEpochCheckpointFile.Write(log.Files, log.Folder, epochs));
+
+    private static string? FindDifference(LogState log, out EpochStart[] epochs)
+    {
+        lock (log.Gate)
+        {
+            epochs = log.Epochs.Entries;
+            // The next flush replaces the file.
+            if (log.Epochs.Dirty)
+                return null;
+        }
+
+        try
+        {
+            string? text = FileHealing.ReadStoredText(log.Files, PathOf(log));
+            return LeaderEpochCheckpointFile.Parse(PathOf(log), text).AsSpan().SequenceEqual(epochs) ? null
+                : text is null ? FileHealing.Missing
+                : Contradicted;
+        }
+        catch (CheckpointException damaged)
+        {
+            return damaged.Reason;
+        }
+    }
+
+    private static bool AgreesAtBoundaries(LogState log) =>
+        log.Epochs.Entries.All(entry =>
+            entry.StartOffset <= log.LocalStartOffset || (AgreesAt(log, entry.StartOffset - 1) && AgreesAt(log, entry.StartOffset))
+        ) && AgreesAt(log, log.End.Offset - 1);
+
+    private static bool AgreesAt(LogState log, long offset)
+    {
+        LogSegment segment = log.Segments[LogState.Floor(log.Segments, offset)];
+        if (offset < log.LocalStartOffset || offset >= log.End.Offset || segment.Size == 0)
+            return true;
+        OpenFile file = segment.Log.Acquire();
+        try
+        {
+            int position = Math.Clamp(segment.Offsets.Lookup(offset).Position, 0, segment.Size);
+            var walk = new BatchWalker(file, position, segment.Size, stackalloc byte[Limits.WalkWindowBytes]);
+            while (walk.MoveNext())
+            {
+                if (walk.Header.LastOffset >= offset)
+                    return !Contradicts(log, walk.Header);
+            }
+
+            return true;
+        }
+        catch (IOException misfit) when (SegmentRead.IsMisfit(misfit))
+        {
+            // The segment or its index is damaged, and tells nothing about the table.
+            return true;
+        }
+        finally
+        {
+            file.Release();
+        }
+    }
+
+    // Batches before the first entry have later epochs if those of the cluster have started over.
+    private static bool Contradicts(LogState log, in RecordBatchHeader batch)
+    {
+        if (batch.IsLegacy || batch.LeaderEpoch.Value < 0 || batch.LastOffset < log.LocalStartOffset)
+            return false;
+        LeaderEpoch expected = log.Epochs.EpochAt(Math.Max(batch.BaseOffset, log.LocalStartOffset));
+        return expected.Value >= 0
+            ? expected != batch.LeaderEpoch
+            : log.Epochs.Entries is not [var first, ..] || batch.LeaderEpoch.Value <= first.Epoch.Value;
+    }
+
+    // Collects two contradictions at most.
+    private static void Read(LogState log, LogSegment segment, EpochTable built, List<long> contradictions)
+    {
+        if (segment.Size == 0)
+            return;
+        OpenFile file = segment.Log.Acquire();
+        try
+        {
+            using var batches = new SegmentValidator(file, new SegmentBounds(segment.BaseOffset, log.NextOffsetOf(segment), segment.Size));
+            while (batches.MoveNext())
+            {
+                if (batches.Damage is not null || batches.Header.IsLegacy || batches.NextOffset <= log.LocalStartOffset)
+                    continue;
+                long offset = Math.Max(batches.Header.BaseOffset, log.LocalStartOffset);
+                if (contradictions.Count < 2 && Contradicts(log, batches.Header))
+                    contradictions.Add(offset);
+                built.AssignFromLog(batches.Header.LeaderEpoch, offset);
+            }
+        }
+        finally
+        {
+            file.Release();
+        }
+    }
+}

@@ -1,0 +1,72 @@
+using Moldau.Protocol;
+using Moldau.Storage.Checkpoints;
+using Moldau.Storage.Directories;
+using Moldau.Storage.Files;
+using Moldau.Storage.Logs;
+
+namespace Moldau.Storage.Integrity;
+
+/// <summary>Keeps <c>partition.metadata</c> and <see cref="TopicIdMark"/> equal: a wrong id would make the log a stray. Blocking.</summary>
+internal static class TopicIdCheck
+{
+    /// <summary>Determines the topic id of a log that is being opened, whose segments are known.</summary>
+    public static void Open(LogState log, IReadOnlyList<string> names)
+    {
+        Uuid? stored = PartitionMetadataFile.Read(log.Files, log.Folder, out CheckpointException? damage);
+        bool isMetadata = log.Partition == WellKnown.ClusterMetadata;
+        Uuid? known = isMetadata ? (stored is null && damage is null ? null : Uuid.ClusterMetadata) : TopicIdMark.Find(names);
+        log.TopicId = known ?? stored ?? Uuid.Zero;
+        // The file of a log without records may not have been flushed yet.
+        bool isTorn = stored is null && damage is null && Array.TrueForAll(log.Segments, static segment => segment.Size == 0);
+        if (known is null && damage is not null)
+            log.Directory.Report(new DamagedFile(damage.Path, damage.Reason, false, "the topic of the log is unknown"));
+        else if (known is null && stored is { } id && !names.Any(TopicIdMark.HasName))
+            Mark(log, id);
+        else if (known is not null && isTorn)
+            Rewrite(log);
+        else if (known is not null && known != stored)
+            Heal(log, damage?.Reason ?? ProblemOf(stored));
+    }
+
+    /// <summary>Checks the file of an open log. Called with <see cref="LogState.SwapGate"/> held.</summary>
+    public static void Scrub(LogState log)
+    {
+        Uuid id;
+        lock (log.Gate)
+            id = log.TopicIdUnflushed ? Uuid.Zero : log.TopicId;
+        if (id == Uuid.Zero)
+            return;
+        string path = PathOf(log);
+        try
+        {
+            if (PartitionMetadataFile.Parse(path, FileHealing.ReadStoredText(log.Files, path)) is var stored && stored != id)
+                Heal(log, ProblemOf(stored));
+        }
+        catch (CheckpointException damaged)
+        {
+            Heal(log, damaged.Reason);
+        }
+    }
+
+    private static string PathOf(LogState log) => Path.Join(log.Folder, PartitionMetadataFile.Name);
+
+    private static string ProblemOf(Uuid? stored) => stored is null ? "the topic id is missing" : $"the topic id {stored} is wrong";
+
+    private static void Heal(LogState log, string problem) =>
+        FileHealing.Run(log, PathOf(log), problem, $"rewritten with the id {log.TopicId}", () => Rewrite(log));
+
+    private static void Rewrite(LogState log) =>
+        AtomicFile.Write(log.Files, log.Folder, PartitionMetadataFile.Name, PartitionMetadataFile.Format(log.TopicId));
+
+    private static void Mark(LogState log, Uuid id)
+    {
+        try
+        {
+            TopicIdMark.Write(log.Files, log.Folder, id);
+        }
+        catch (DiskException shortage) when (log.Directory.StaysOnlineAfter(shortage))
+        {
+            // The next start tries again.
+        }
+    }
+}

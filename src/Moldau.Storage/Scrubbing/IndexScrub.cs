@@ -1,0 +1,102 @@
+using Moldau.Storage.Files;
+using Moldau.Storage.Indexes;
+using Moldau.Storage.Inspection;
+using Moldau.Storage.Integrity;
+using Moldau.Storage.Logs;
+using Moldau.Storage.Recovery;
+using Moldau.Storage.Segments;
+
+namespace Moldau.Storage.Scrubbing;
+
+/// <summary>Checks the files of a segment's indexes while its batches are read, and replaces wrong ones. Blocking.</summary>
+internal sealed class IndexScrub
+{
+    private readonly LogState log;
+    private readonly LogSegment segment;
+    private readonly int rebuilds;
+    private readonly bool isClosed;
+    private readonly IndexFile.View offsets,
+        times;
+    private IndexComparison? comparison;
+    private FileDamage? damage;
+
+    /// <summary>Notes the entries that the files should have. Called with the lock held.</summary>
+    public IndexScrub(LogState log, LogSegment segment)
+    {
+        (this.log, this.segment, rebuilds, isClosed) = (log, segment, segment.IndexRebuilds, segment != log.Active);
+        // The active segment of an unchanged log is as the clean stop has closed it.
+        isClosed |= !log.Touched && segment.Size > 0;
+        (offsets, times) = (segment.Offsets.File.Current, segment.Times.File.Current);
+    }
+
+    /// <summary>Gets the size of the files.</summary>
+    public long Bytes => (long)offsets.InFile * OffsetIndex.EntryBytes + (long)times.InFile * TimeIndex.EntryBytes;
+
+    private IndexComparison Comparison =>
+        comparison ??= new IndexComparison(
+            segment.BaseOffset,
+            Read(segment.Offsets.File.Path, offsets, IndexReading.Offsets),
+            Read(segment.Times.File.Path, times, IndexReading.Times)
+        );
+
+    /// <summary>Compares the entries up to the batch at which a validator stands.</summary>
+    public void Add(SegmentValidator batch)
+    {
+        if (batch.Damage is null)
+            Comparison.Add(batch.Header, batch.Position);
+    }
+
+    /// <summary>Replaces what is wrong, after the last batch of a segment that has not changed.</summary>
+    public void Finish(SegmentInspection inspection)
+    {
+        Comparison.Finish(isClosed && times.Pending == 0);
+        damage ??= Comparison.OffsetDamage ?? Comparison.TimeDamage;
+        lock (log.SwapGate)
+        {
+            if (!inspection.IsCurrent)
+                return;
+            // The indexes of a damaged segment tell what it has lost.
+            if (damage is not null && segment.Damage.Length == 0 && segment.IndexRebuilds == rebuilds)
+                IndexRebuild.Heal(log, segment, damage);
+            HealTransactions();
+        }
+    }
+
+    // All entries are in memory, and were checked when the log was opened.
+    private void HealTransactions()
+    {
+        if (segment.LoadedTransactions.IsEmpty || segment.Transactions.IsStored())
+            return;
+        TransactionIndex index = segment.Transactions;
+        lock (log.FlushGate)
+            lock (log.Gate)
+            {
+                FileHealing.Run(log, index.Path, "aborted transactions are wrong or missing", "rewritten", () =>
+                {
+                    index.Replace([.. index.Entries]);
+                    log.NamesUnflushed = log.Touched = true;
+                });
+            }
+    }
+
+    // Entries that were written after the view was taken belong to batches that are not read.
+    private (string, IReadOnlyList<T>) Read<T>(string path, IndexFile.View view, Func<IFileSystem, string, IndexContent<T>> read)
+    {
+        if (!view.Exists && !isClosed)
+            return (path, []);
+        try
+        {
+            IndexContent<T> content = read(log.Files, path);
+            if (content.Entries.Count < view.InFile)
+                damage ??= new FileDamage(path, null, $"{content.Entries.Count} of {view.InFile} entries are left");
+            else if (isClosed)
+                damage ??= content.Damage;
+            return (path, [.. content.Entries.Take(view.InFile)]);
+        }
+        catch (IOException unreadable) when (unreadable is not DiskException { Failure: not DiskFailure.Io })
+        {
+            damage ??= new FileDamage(path, null, unreadable is FileNotFoundException ? FileHealing.Missing : "the file cannot be read");
+            return (path, []);
+        }
+    }
+}
