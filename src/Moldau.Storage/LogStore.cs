@@ -318,8 +318,7 @@ public sealed class LogStore
             PartitionMetadataFile.Write(Files, folder, topicId);
             var state = new LogState(directory, partition, topicId, folder, config)
             {
-                NamesUnflushed = true,
-                TopicIdUnflushed = true,
+                Flush = { HasNewNames = true, HasNewTopicId = true },
                 Touched = true,
             };
             state.Segments = [LogRoll.Begin(state, 0, directory.NowMs)];
@@ -418,7 +417,7 @@ public sealed class LogStore
         try
         {
             // Its folder is kept for its records, and no journal is replayed into it.
-            if (isStray && state.Durable != state.Flushed)
+            if (isStray && state.Flush.Durable != state.Flush.InPlace)
                 LogFlush.Run(state, FlushScope.All);
             lock (state.SwapGate)
                 lock (state.Gate)

@@ -28,7 +28,7 @@ public sealed class PartitionLog
     {
         this.log = log;
         spaceUse = WellKnown.SpaceUseOf(log.Partition);
-        log.FlushOnAppend = log.Directory.FlushPolicy == FlushPolicy.Fsync;
+        log.Flush.IsOnAppend = log.Directory.FlushPolicy == FlushPolicy.Fsync;
         log.Ticket = new FlushTicket(log, this);
     }
 
@@ -82,7 +82,7 @@ public sealed class PartitionLog
     public Offset LogEndOffset => (Offset)log.End.Offset;
 
     /// <summary>Gets the offset below which everything is durable, in the segments or in the journal.</summary>
-    public Offset FlushedOffset => (Offset)log.Durable.Offset;
+    public Offset FlushedOffset => (Offset)log.Flush.Durable.Offset;
 
     /// <summary>Gets the high watermark, as last set by the broker.</summary>
     public Offset HighWatermark => (Offset)log.HighWatermark;
@@ -156,11 +156,11 @@ public sealed class PartitionLog
     /// </summary>
     public bool FlushOnAppend
     {
-        get => log.FlushOnAppend;
+        get => log.Flush.IsOnAppend;
         set
         {
             using HeldLog held = Hold();
-            held.State.FlushOnAppend = value;
+            held.State.Flush.IsOnAppend = value;
         }
     }
 
@@ -371,7 +371,7 @@ public sealed class PartitionLog
                 return false;
             Checkpoints.PartitionMetadataFile.Write(log.Files, log.Folder, topicId);
             log.TopicId = topicId;
-            log.TopicIdUnflushed = log.NamesUnflushed = log.Touched = true;
+            log.Flush.HasNewTopicId = log.Flush.HasNewNames = log.Touched = true;
             return true;
         });
 
@@ -534,7 +534,7 @@ public sealed class PartitionLog
     private void RequestFlushAfterAppend(bool rolled)
     {
         LogState now = log;
-        if (now.FlushOnAppend || now.End.Offset - now.Flushed.Offset >= now.Config.FlushMessages)
+        if (now.Flush.IsOnAppend || now.End.Offset - now.Flush.InPlace.Offset >= now.Config.FlushMessages)
             Request(now, FlushScope.All);
         else if (rolled)
             Request(now, FlushScope.Rolled);

@@ -46,7 +46,7 @@ internal readonly record struct DirtySection(
         long dirty = log.CleanedTo < start || log.CleanedTo > log.End.Offset ? start : log.CleanedTo;
         ReadOnlySpan<LogSegment> closed = segments.AsSpan(LogState.Floor(segments, dirty)..^1);
         // Segments that are not durable are excluded, since recovery takes a gap in them for lost records.
-        long bound = Math.Min(Math.Min(log.LastStableOffset, segments[^1].BaseOffset), log.Flushed.Offset);
+        long bound = Math.Min(Math.Min(log.LastStableOffset, segments[^1].BaseOffset), log.Flush.InPlace.Offset);
         if (log.Config.MinCompactionLagMs > 0)
             bound = Math.Min(bound, FirstTooYoung(log, closed, nowMs - log.Config.MinCompactionLagMs));
         bound = Math.Max(bound, dirty);

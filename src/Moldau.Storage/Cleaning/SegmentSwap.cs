@@ -34,7 +34,7 @@ internal sealed class SegmentSwap(LogState log, LogSegment[] old, LogSegment[] c
         lock (log.SwapGate)
         {
             int at = Find();
-            lock (log.FlushGate)
+            lock (log.Flush.Gate)
                 log.Directory.Journal.Leave(log);
             Prepare();
             IsCommitted = true;
@@ -59,7 +59,7 @@ internal sealed class SegmentSwap(LogState log, LogSegment[] old, LogSegment[] c
         if (log.Closed || !there || log.Truncations != truncations)
             throw new CleaningAbandonedException(log.Partition);
         // Recovery starts after the cleaned segments: it would take the gaps between them for lost records.
-        Invariant.That(log.ConfirmedRecoveryPoint >= segments[at + old.Length].BaseOffset);
+        Invariant.That(log.Recovery.ConfirmedPoint >= segments[at + old.Length].BaseOffset);
         return at;
     }
 
@@ -92,16 +92,16 @@ internal sealed class SegmentSwap(LogState log, LogSegment[] old, LogSegment[] c
         foreach (LogSegment segment in cleaned)
             segment.ReplaceSuffix(SegmentNames.Swap, "");
         MoveFlushedMark(segments[at + old.Length]);
-        StraySnapshots.Clear(log, log.CheckpointedRecoveryPoint);
+        StraySnapshots.Clear(log, log.Recovery.CheckpointedPoint);
         log.Verify();
     }
 
     // The flushed mark may be at the end of a segment that is replaced: that segment was flushed to its end before the next one began.
     private void MoveFlushedMark(LogSegment next)
     {
-        if (log.Flushed.SegmentBase < old[0].BaseOffset || log.Flushed.SegmentBase >= next.BaseOffset)
+        if (log.Flush.InPlace.SegmentBase < old[0].BaseOffset || log.Flush.InPlace.SegmentBase >= next.BaseOffset)
             return;
-        Invariant.That(log.Flushed.Offset == next.BaseOffset);
-        log.Flushed = new LogMark(next.BaseOffset, next.BaseOffset, 0);
+        Invariant.That(log.Flush.InPlace.Offset == next.BaseOffset);
+        log.Flush.InPlace = new LogMark(next.BaseOffset, next.BaseOffset, 0);
     }
 }

@@ -271,9 +271,9 @@ internal sealed class Housekeeping
             // The clock may have been set back since the append.
             lock (state.Gate)
                 overdue =
-                    state.UnflushedSinceMs >= 0
+                    state.Flush.UnflushedSinceMs >= 0
                     && state.Config.FlushMs < long.MaxValue
-                    && Math.Abs(now - state.UnflushedSinceMs) >= state.Config.FlushMs;
+                    && Math.Abs(now - state.Flush.UnflushedSinceMs) >= state.Config.FlushMs;
             if (overdue)
                 log.RequestFlush();
         }

@@ -37,7 +37,7 @@ internal static class OffsetCheckpoints
             {
                 if (state.Closed)
                     continue;
-                StraySnapshots.Clear(state, state.Flushed.Offset);
+                StraySnapshots.Clear(state, state.Flush.InPlace.Offset);
                 state.TransactionChecksums.Save();
             }
         }
@@ -59,7 +59,7 @@ internal static class OffsetCheckpoints
         lock (directory.CheckpointGate)
         {
             foreach (LogState log in Write(directory, store, OffsetCheckpointFile.RecoveryPoint))
-                log.ConfirmedRecoveryPoint = log.CheckpointedRecoveryPoint;
+                log.Recovery.ConfirmedPoint = log.Recovery.CheckpointedPoint;
         }
     }
 
@@ -92,12 +92,12 @@ internal static class OffsetCheckpoints
 
     private static void Save(PartitionLog[] logs)
     {
-        long unsaved = logs.Sum(static log => log.State.BytesSinceSnapshot);
-        foreach (LogState log in logs.Select(static log => log.State).OrderByDescending(static log => log.BytesSinceSnapshot))
+        long unsaved = logs.Sum(static log => log.State.Recovery.BytesSinceSnapshot);
+        foreach (LogState log in logs.Select(static log => log.State).OrderByDescending(static log => log.Recovery.BytesSinceSnapshot))
         {
             if (unsaved <= Limits.RecoveryScanBytesKept)
                 break;
-            unsaved -= log.BytesSinceSnapshot;
+            unsaved -= log.Recovery.BytesSinceSnapshot;
             Segments.LogSegment active;
             lock (log.Gate)
             {
@@ -107,7 +107,7 @@ internal static class OffsetCheckpoints
                 active = log.Active;
                 active.Offsets.File.Persist();
                 active.Times.File.Persist();
-                log.NamesUnflushed = true;
+                log.Flush.HasNewNames = true;
             }
 
             // The transaction index is left to the flush of the log: a concurrent one must not take it for durable before it is.
@@ -178,9 +178,9 @@ internal static class OffsetCheckpoints
         long point;
         do
         {
-            log.CheckpointedRecoveryPoint = point = log.Flushed.Offset;
+            log.Recovery.CheckpointedPoint = point = log.Flush.InPlace.Offset;
             Interlocked.MemoryBarrier();
-        } while (log.Flushed.Offset < point);
+        } while (log.Flush.InPlace.Offset < point);
         return point;
     }
 
@@ -189,10 +189,12 @@ internal static class OffsetCheckpoints
         {
             OffsetCheckpointFile.RecoveryPoint => RecoveryPoint(log),
             // A follower may fetch ahead of its flushes. After a power cut, the records would be missed: see LastRun.
-            OffsetCheckpointFile.HighWatermark => log.FlushOnAppend ? Math.Min(log.HighWatermark, log.Durable.Offset) : log.HighWatermark,
+            OffsetCheckpointFile.HighWatermark => log.Flush.IsOnAppend
+                ? Math.Min(log.HighWatermark, log.Flush.Durable.Offset)
+                : log.HighWatermark,
             OffsetCheckpointFile.Cleaner => log.CleanedTo >= 0 ? log.CleanedTo : null,
             _ when log.Config.IsTiered => log.LogStartOffset,
             // While a power cut can still bring back removed segments, the start offset is needed to keep their records deleted.
-            _ => log.LogStartOffset > log.Segments[0].BaseOffset || log.Removals != log.RemovalsFlushed ? log.LogStartOffset : null,
+            _ => log.LogStartOffset > log.Segments[0].BaseOffset || log.Flush.HasNewRemovals ? log.LogStartOffset : null,
         };
 }

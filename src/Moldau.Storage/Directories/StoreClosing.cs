@@ -50,7 +50,7 @@ internal static class StoreClosing
                     log.Active.FinishIndexes();
                     log.Producers.EndOffset = log.End.Offset;
                     LogRoll.Snapshot(log);
-                    log.NamesUnflushed = true;
+                    log.Flush.HasNewNames = true;
                 }
 
                 log.Active.FlushIndexes();

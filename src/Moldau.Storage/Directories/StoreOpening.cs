@@ -382,18 +382,18 @@ internal sealed class StoreOpening(LogStore store, IProgress<RecoveryProgress>? 
     {
         LogState state = LogLoader.Load(item.Directory, item.Partition, item.Folder, config, item.Checkpoints, nowMs);
         // The checkpoints that vouch for the log may have their names in the page cache only.
-        if (state.IsFlushDeferred)
+        if (state.Flush.IsDeferred)
             item.Directory.FlushNames();
         // Recovered data may be in the page cache only, and counts as flushed after this.
-        else if (state.NamesUnflushed && store.Options.FlushPolicy == FlushPolicy.Fsync)
+        else if (state.Flush.HasNewNames && store.Options.FlushPolicy == FlushPolicy.Fsync)
         {
             LogFlush.Run(state, FlushScope.All);
-            state.IsCut = false;
+            state.Flush.IsCut = false;
         }
 
         var log = new PartitionLog(state);
         // Not with the first append, which may be that of a coordinator, whose thread must not block.
-        if (!state.IsFlushDeferred)
+        if (!state.Flush.IsDeferred)
             log.PrepareFirstAppend();
         store.Add(log);
         return log;

@@ -58,7 +58,7 @@ internal static class EpochCheck
         if (FindDifference(log, out _) is null)
             return;
         // A flush may have been writing the file.
-        lock (log.FlushGate)
+        lock (log.Flush.Gate)
         {
             if (FindDifference(log, out EpochStart[] epochs) is { } problem)
                 Heal(log, problem, "rewritten", epochs);

@@ -49,7 +49,7 @@ internal static class ProducerRebuild
             LogSegment segment = log.Segments[i];
             List<AbortedTransaction> aborted = [];
             isWhole &= ProducerReplay.Replay(log, producers, segment, log.NextOffsetOf(segment), aborted);
-            lock (log.FlushGate)
+            lock (log.Flush.Gate)
                 lock (log.Gate)
                 {
                     long next = log.NextOffsetOf(segment);
@@ -73,21 +73,20 @@ internal static class ProducerRebuild
         if (!segment.Transactions.Entries.SequenceEqual(aborted))
             segment.Transactions.Replace([.. aborted]);
         long next = producers.EndOffset;
-        foreach (long offset in log.Snapshots.FindAll(offset => offset > segment.BaseOffset && offset <= next))
+        foreach (long offset in log.Recovery.Snapshots.Where(offset => offset > segment.BaseOffset && offset <= next).ToArray())
         {
-            log.Files.DeleteFile(Path.Join(log.Folder, SegmentNames.File(offset, SegmentNames.Snapshot)));
-            log.Snapshots.Remove(offset);
+            log.Files.DeleteFile(log.Recovery.SnapshotPath(offset));
+            log.Recovery.RemoveSnapshot(offset);
         }
 
         if (next > segment.BaseOffset)
         {
-            string path = Path.Join(log.Folder, SegmentNames.File(next, SegmentNames.Snapshot));
+            string path = log.Recovery.SnapshotPath(next);
             ProducerSnapshotFile.Write(log.Files, path, ProducerSnapshotFile.Encode(producers.Ordered()));
-            log.Snapshots.Insert(~log.Snapshots.BinarySearch(next), next);
-            log.UnflushedSnapshots.Add(next);
+            log.Recovery.AddSnapshot(next, isFlushed: false);
         }
 
-        log.NamesUnflushed = log.Touched = true;
+        log.Flush.HasNewNames = log.Touched = true;
         if (segment != log.Active)
             return;
         log.Producers = producers;

@@ -17,13 +17,12 @@ internal static class SnapshotCheck
     /// </summary>
     public static List<ProducerState>? Load(LogState log, long offset)
     {
-        string path = PathOf(log, offset);
+        string path = log.Recovery.SnapshotPath(offset);
         if (log.Files.FileExists(path) && ProducerSnapshotFile.Read(log.Files, path) is { } producers && Fits(producers, offset))
             return producers;
-        log.Snapshots.Remove(offset);
-        log.UnflushedSnapshots.Remove(offset);
+        log.Recovery.RemoveSnapshot(offset);
         // A crash may have torn one that was written at the recovery point or above it.
-        if (log.Damage.Opening is not null && !log.Directory.WasClean && offset >= log.ConfirmedRecoveryPoint)
+        if (log.Damage.Opening is not null && !log.Directory.WasClean && offset >= log.Recovery.ConfirmedPoint)
             log.Files.DeleteFile(path);
         else
             FileHealing.Run(log, path, Damaged, Replayed, () => log.Files.DeleteFile(path));
@@ -35,13 +34,12 @@ internal static class SnapshotCheck
     {
         if (IsStored(log, offset))
             return;
-        string path = PathOf(log, offset);
+        string path = log.Recovery.SnapshotPath(offset);
         lock (log.Gate)
         {
-            if (!log.Snapshots.Contains(offset) || IsStored(log, offset))
+            if (!log.Recovery.Snapshots.Contains(offset) || IsStored(log, offset))
                 return;
-            log.Snapshots.Remove(offset);
-            log.UnflushedSnapshots.Remove(offset);
+            log.Recovery.RemoveSnapshot(offset);
             log.Touched = true;
             FileHealing.Run(log, path, Damaged, Replayed, () => log.Files.DeleteFile(path));
         }
@@ -50,10 +48,8 @@ internal static class SnapshotCheck
             BoundarySnapshots.Read(log, offset);
     }
 
-    private static string PathOf(LogState log, long offset) => Path.Join(log.Folder, SegmentNames.File(offset, SegmentNames.Snapshot));
-
     private static bool IsStored(LogState log, long offset) =>
-        FileHealing.ReadStored(log.Files, PathOf(log, offset), Limits.SnapshotBytesMax) is { } bytes
+        FileHealing.ReadStored(log.Files, log.Recovery.SnapshotPath(offset), Limits.SnapshotBytesMax) is { } bytes
         && ProducerSnapshotFile.Decode(bytes) is { } producers
         && Fits(producers, offset);
 

@@ -33,7 +33,7 @@ internal static class TopicIdCheck
     {
         Uuid id;
         lock (log.Gate)
-            id = log.TopicIdUnflushed ? Uuid.Zero : log.TopicId;
+            id = log.Flush.HasNewTopicId ? Uuid.Zero : log.TopicId;
         if (id == Uuid.Zero)
             return;
         string path = PathOf(log);

@@ -64,7 +64,7 @@ internal sealed class TransactionChecksums(LogState log)
         long end = 0;
         foreach (LogSegment segment in log.Segments)
         {
-            if (Below(segment, log.Flushed.Offset) is [.., var last])
+            if (Below(segment, log.Flush.InPlace.Offset) is [.., var last])
                 end = last.LastOffset + 1;
         }
 

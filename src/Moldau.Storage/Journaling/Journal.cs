@@ -87,9 +87,10 @@ internal sealed class Journal
     public static bool Suffices(LogState log)
     {
         LogMark end = log.End;
-        return log is { NamesUnflushed: false, TopicIdUnflushed: false, Epochs.Dirty: false, Active.IndexesUnflushed: false, Closed: false }
-            && log.Flushed.SegmentBase == end.SegmentBase
-            && end.Position - log.Durable.Position <= Limits.JournalEntryBytesMax;
+        return log
+                is { Flush.HasNewNames: false, Flush.HasNewTopicId: false, Epochs.Dirty: false, Active.IndexesUnflushed: false, Closed: false }
+            && log.Flush.InPlace.SegmentBase == end.SegmentBase
+            && end.Position - log.Flush.Durable.Position <= Limits.JournalEntryBytesMax;
     }
 
     /// <summary>Returns an incarnation for a log that no entry has had.</summary>
@@ -120,13 +121,13 @@ internal sealed class Journal
             if (!frame.IsEmpty)
                 AppendFrame();
             foreach ((LogState log, LogMark end) in copied)
-                log.Journaled = end;
+                log.Flush.Journaled = end;
         }
     }
 
     /// <summary>
     /// Flushes a log in place and makes its entries void, before its segments are changed. Blocking. Called with
-    /// <see cref="LogState.FlushGate"/> held; the log gets no new entries until that is released.
+    /// <see cref="FlushState.Gate"/> held; the log gets no new entries until that is released.
     /// </summary>
     public void Leave(LogState log)
     {
@@ -140,7 +141,7 @@ internal sealed class Journal
         }
 
         log.Mark.Renew(log);
-        log.Journaled = null;
+        log.Flush.Journaled = null;
     }
 
     /// <summary>Makes the entries of a partition void, durably. Its log is flushed in place, or gone. Blocking if it has entries.</summary>
@@ -241,7 +242,7 @@ internal sealed class Journal
     private bool TryCopy(LogState log)
     {
         // A flush in place has taken the changes of other files and not finished them, or the log is being truncated or moved.
-        if (!log.FlushGate.TryEnter())
+        if (!log.Flush.Gate.TryEnter())
             return false;
         LogMark from,
             to;
@@ -253,7 +254,7 @@ internal sealed class Journal
             {
                 if (log.Mark.State != MarkState.Created || !Suffices(log))
                     return false;
-                (from, to, segment, log.UnflushedSinceMs) = (log.Durable, log.End, log.Active, -1);
+                (from, to, segment, log.Flush.UnflushedSinceMs) = (log.Flush.Durable, log.End, log.Active, -1);
                 if (to.Position == from.Position)
                     return true;
                 (incarnation, log.Mark.IsUsed) = (log.Mark.Incarnation, true);
@@ -263,7 +264,7 @@ internal sealed class Journal
         }
         finally
         {
-            log.FlushGate.Exit();
+            log.Flush.Gate.Exit();
         }
 
         if (!TryRead(log.Partition, incarnation, segment, from, to.Position - from.Position))

@@ -24,7 +24,7 @@ internal sealed class JournalMark
     /// <summary>Gets the incarnation in the name of the file. Changed with <see cref="LogState.Gate"/> held.</summary>
     public LogIncarnation Incarnation { get; private set; }
 
-    /// <summary>Gets or sets whether the journal may have an entry for the incarnation. Guarded by <see cref="LogState.FlushGate"/>.</summary>
+    /// <summary>Gets or sets whether the journal may have an entry for the incarnation. Guarded by <see cref="FlushState.Gate"/>.</summary>
     public bool IsUsed { get; set; }
 
     /// <summary>Returns whether a file is a mark.</summary>
@@ -60,7 +60,7 @@ internal sealed class JournalMark
                     return;
                 LogIncarnation first = log.Directory.Journal.NextIncarnation(log);
                 log.Files.Open(PathOf(log, first), FileOpen.CreateEmpty).Dispose();
-                (log.NamesUnflushed, Incarnation, State) = (true, first, MarkState.Created);
+                (log.Flush.HasNewNames, Incarnation, State) = (true, first, MarkState.Created);
             }
         }
         catch (DiskException missing) when (log.Directory.StaysOnlineAfter(missing))
@@ -71,7 +71,7 @@ internal sealed class JournalMark
 
     /// <summary>
     /// Gives a log another incarnation, durably, so that no entry that it has had applies to it. Blocking. Called with
-    /// <see cref="LogState.FlushGate"/> held, when these entries are flushed in place.
+    /// <see cref="FlushState.Gate"/> held, when these entries are flushed in place.
     /// </summary>
     public void Renew(LogState log)
     {
@@ -92,7 +92,7 @@ internal sealed class JournalMark
                 log.Files.Open(PathOf(log, next), FileOpen.CreateEmpty).Dispose();
             }
 
-            (log.NamesUnflushed, Incarnation) = (true, next);
+            (log.Flush.HasNewNames, Incarnation) = (true, next);
         }
 
         LogFlush.Run(log, FlushScope.All);

@@ -43,7 +43,7 @@ internal sealed class JournalRounds
     /// <summary>Requests that the appends to a log become durable. Returns false if it has to be flushed in place. Never blocks.</summary>
     public bool TryRequest(LogState log)
     {
-        if (!log.FlushOnAppend)
+        if (!log.Flush.IsOnAppend)
             return false;
         lock (gate)
         {

@@ -10,7 +10,7 @@ internal static class CutFlush
     /// <summary>Flushes if it is due. Blocking.</summary>
     public static void Run(LogState log)
     {
-        if (!log.IsCut)
+        if (!log.Flush.IsCut)
             return;
         try
         {

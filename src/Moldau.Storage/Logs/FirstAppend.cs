@@ -4,12 +4,12 @@ namespace Moldau.Storage.Logs;
 
 /// <summary>
 /// Runs the flushes that must precede the first append to a log: that of the topic id of a new log, and the one that a start after a crash
-/// has deferred (<see cref="LogState.IsFlushDeferred"/>).
+/// has deferred (<see cref="FlushState.IsDeferred"/>).
 /// </summary>
 internal static class FirstAppend
 {
     /// <summary>Returns whether <see cref="Prepare"/> has to wait for the disk.</summary>
-    public static bool IsSlow(LogState log) => log.TopicIdUnflushed || log.IsFlushDeferred;
+    public static bool IsSlow(LogState log) => log.Flush.HasNewTopicId || log.Flush.IsDeferred;
 
     /// <summary>Flushes what is due. Blocking if <see cref="IsSlow"/>. Called without the lock.</summary>
     /// <exception cref="IOException">The directory fails, or resources are missing.</exception>
@@ -24,11 +24,11 @@ internal static class FirstAppend
 
     private static void Run(LogState log)
     {
-        lock (log.FlushGate)
+        lock (log.Flush.Gate)
         {
-            if (log is { IsFlushDeferred: true, Closed: false })
+            if (log is { Flush.IsDeferred: true, Closed: false })
                 RunDeferredFlush(log);
-            if (log is { TopicIdUnflushed: true, Closed: false })
+            if (log is { Flush.HasNewTopicId: true, Closed: false })
                 FlushTopicId(log);
         }
     }
@@ -38,7 +38,7 @@ internal static class FirstAppend
         LogFlush.Run(log, FlushScope.All);
         // Nothing was cut meanwhile: appends and truncations wait for the FlushGate.
         lock (log.Gate)
-            log.IsCut = log.IsFlushDeferred = false;
+            log.Flush.IsCut = log.Flush.IsDeferred = false;
     }
 
     // As in Kafka. Nobody could tell later whether records without it belong to a deleted topic of the same name.
@@ -46,6 +46,7 @@ internal static class FirstAppend
     {
         PartitionMetadataFile.Flush(log.Files, log.Folder);
         log.Files.FlushDirectory(log.Folder);
-        log.TopicIdUnflushed = false;
+        lock (log.Gate)
+            log.Flush.HasNewTopicId = false;
     }
 }

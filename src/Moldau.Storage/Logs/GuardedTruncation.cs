@@ -37,7 +37,7 @@ internal static class GuardedTruncation
     )
     {
         // No flush may finish in between and raise the flushed offset again.
-        lock (state.FlushGate)
+        lock (state.Flush.Gate)
         {
             log.Locked(static _ => true, beforehand: () => state.Directory.Journal.Leave(state));
             // Unknown damage would fail the truncation and take the directory offline, or move the cut.
@@ -72,7 +72,7 @@ internal static class GuardedTruncation
                 log.Locked(static _ => true, beforehand: state.Directory.SaveLogStarts);
             // Without the lock, so that nothing else waits for the disk.
             if (error == ErrorCode.None)
-                log.Locked(_ => state.IsCut = false, beforehand: () => CutFlush.Run(state));
+                log.Locked(_ => state.Flush.IsCut = false, beforehand: () => CutFlush.Run(state));
             return error;
         }
     }

@@ -30,19 +30,19 @@ internal static class LogAppend
 
         LogSegment active = log.Active;
         // An append that fails is cut off.
-        log.IsCut = true;
+        log.Flush.IsCut = true;
         active.Append(batches, log.Config.IndexIntervalBytes);
-        log.IsCut = false;
+        log.Flush.IsCut = false;
         // After the write: one that lacks space is repeated, and would then remove the epochs of earlier batches. Readers see the batches
         // once the end is set.
         AssignEpochs(log, batches);
         ApplyToProducers(log, active, batches, markers, nowMs);
         log.Touched = true;
         log.AppendedMs = nowMs;
-        log.BytesSinceSnapshot += batches.Length;
+        log.Recovery.BytesSinceSnapshot += batches.Length;
         log.Directory.Appended(batches.Length);
-        if (log.UnflushedSinceMs < 0)
-            log.UnflushedSinceMs = nowMs;
+        if (log.Flush.UnflushedSinceMs < 0)
+            log.Flush.UnflushedSinceMs = nowMs;
         log.End = new LogMark(shape.LastOffset + 1, active.BaseOffset, active.Size);
     }
 

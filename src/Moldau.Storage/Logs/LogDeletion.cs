@@ -14,12 +14,12 @@ internal static class LogDeletion
     public static void Delete(LogState log, ReadOnlySpan<LogSegment> segments)
     {
         if (segments.Length > 0)
-            log.Removals++;
+            log.Flush.Removed();
         foreach (LogSegment segment in segments)
         {
             segment.AddSuffix(SegmentNames.Deleted);
             segment.Log.Retire();
-            log.NamesUnflushed = true;
+            log.Flush.HasNewNames = true;
             DeleteLater(log, segment.BaseOffset, SegmentNames.Log);
             DeleteLater(log, segment.BaseOffset, SegmentNames.OffsetIndex);
             DeleteLater(log, segment.BaseOffset, SegmentNames.TimeIndex);
@@ -30,16 +30,15 @@ internal static class LogDeletion
     /// <summary>Removes the producer snapshots that match a rule. Called with the lock held.</summary>
     public static void DeleteSnapshots(LogState log, Func<long, long, bool> rule, long argument)
     {
-        for (int i = log.Snapshots.Count - 1; i >= 0; i--)
+        for (int i = log.Recovery.Snapshots.Count - 1; i >= 0; i--)
         {
-            long offset = log.Snapshots[i];
+            long offset = log.Recovery.Snapshots[i];
             if (!rule(offset, argument))
                 continue;
-            string path = Path.Join(log.Folder, SegmentNames.File(offset, SegmentNames.Snapshot));
+            string path = log.Recovery.SnapshotPath(offset);
             if (log.Files.FileExists(path))
                 log.Files.Rename(path, path + SegmentNames.Deleted);
-            log.Snapshots.RemoveAt(i);
-            log.UnflushedSnapshots.Remove(offset);
+            log.Recovery.RemoveSnapshot(offset);
             DeleteLater(log, offset, SegmentNames.Snapshot);
         }
     }
@@ -47,9 +46,9 @@ internal static class LogDeletion
     /// <summary>Deletes the files that the last run removed, after the delay in the configuration of the log.</summary>
     public static void DeleteRemovedFiles(LogState log)
     {
-        foreach (string name in log.RemovedFiles)
+        foreach (string name in log.Recovery.RemovedFiles)
             log.Directory.DeleteLater(Path.Join(log.Folder, name), log.Config.FileDeleteDelayMs);
-        log.RemovedFiles.Clear();
+        log.Recovery.RemovedFiles.Clear();
     }
 
     private static void DeleteLater(LogState log, long offset, string suffix) =>

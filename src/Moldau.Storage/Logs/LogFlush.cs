@@ -27,7 +27,7 @@ internal static class LogFlush
     public static void Run(LogState log, FlushScope scope)
     {
         // One flush at a time: a second one would find nothing to flush and return before the first is done.
-        lock (log.FlushGate)
+        lock (log.Flush.Gate)
         {
             try
             {
@@ -65,7 +65,7 @@ internal static class LogFlush
     public static void RunForJournal(LogState log)
     {
         Run(log, FlushScope.All);
-        if (log.Removals != log.RemovalsFlushed)
+        if (log.Flush.HasNewRemovals)
             Run(log, FlushScope.All);
     }
 
@@ -77,7 +77,7 @@ internal static class LogFlush
         foreach (SegmentPlan step in plan.Segments)
             Flush(step);
         foreach (long snapshot in plan.Snapshots)
-            log.Files.FlushIfPresent(Path.Join(log.Folder, SegmentNames.File(snapshot, SegmentNames.Snapshot)));
+            log.Files.FlushIfPresent(log.Recovery.SnapshotPath(snapshot));
         if (plan.Epochs is { } epochs)
             LeaderEpochCheckpointFile.Write(log.Files, log.Folder, epochs);
         // Not part of the plan: this flush may just have created the file of a transaction index.
@@ -100,7 +100,7 @@ internal static class LogFlush
             LogMark target = scope == FlushScope.All ? log.End : new LogMark(log.Active.BaseOffset, log.Active.BaseOffset, 0);
             List<SegmentPlan> steps = [];
             // Starts one segment earlier: a segment that was flushed completely and rolled since has indexes to flush.
-            for (int i = Math.Max(0, LogState.Floor(segments, log.Flushed.Offset) - 1); i < segments.Length; i++)
+            for (int i = Math.Max(0, LogState.Floor(segments, log.Flush.InPlace.Offset) - 1); i < segments.Length; i++)
             {
                 bool rolled = i < segments.Length - 1;
                 if (!rolled && scope == FlushScope.Rolled)
@@ -110,21 +110,21 @@ internal static class LogFlush
                     steps.Add(new SegmentPlan(segments[i], segments[i].Size, indexes));
             }
 
-            if (steps.Count == 0 && !log.NamesUnflushed && !log.Epochs.Dirty && target.Offset <= log.Flushed.Offset)
+            if (steps.Count == 0 && !log.Flush.HasNewNames && !log.Epochs.Dirty && target.Offset <= log.Flush.InPlace.Offset)
                 return null;
             var plan = new Plan(
                 target,
                 log.Truncations,
                 steps,
-                [.. log.UnflushedSnapshots],
+                log.Recovery.TakeUnflushed(),
                 log.Epochs.Dirty ? log.Epochs.TakeDirty() : null,
-                log.NamesUnflushed,
-                log.TopicIdUnflushed,
-                log.Removals
+                log.Flush.HasNewNames,
+                log.Flush.HasNewTopicId,
+                log.Flush.Removals
             );
-            log.UnflushedSnapshots.Clear();
-            log.NamesUnflushed = false;
-            log.UnflushedSinceMs = -1;
+
+            log.Flush.HasNewNames = false;
+            log.Flush.UnflushedSinceMs = -1;
             return plan;
         }
     }
@@ -134,8 +134,9 @@ internal static class LogFlush
     {
         lock (log.Gate)
         {
-            log.NamesUnflushed |= plan.Names;
-            log.UnflushedSnapshots.InsertRange(0, plan.Snapshots);
+            log.Flush.HasNewNames |= plan.Names;
+            foreach (long snapshot in plan.Snapshots.Intersect(log.Recovery.Snapshots).ToArray())
+                log.Recovery.AddSnapshot(snapshot, isFlushed: false);
             if (plan.Epochs is not null)
                 log.Epochs.MarkDirty();
         }
@@ -165,9 +166,9 @@ internal static class LogFlush
         lock (log.Gate)
         {
             if (plan.Names)
-                log.RemovalsFlushed = plan.Removals;
+                log.Flush.RemovalsFlushed(plan.Removals);
             if (plan.TopicId)
-                log.TopicIdUnflushed = false;
+                log.Flush.HasNewTopicId = false;
             if (log.Truncations != plan.Truncations)
                 return false;
             foreach (SegmentPlan step in plan.Segments)
@@ -177,10 +178,10 @@ internal static class LogFlush
                     step.Segment.IndexesUnflushed = false;
             }
 
-            if (plan.Target.Offset <= log.Flushed.Offset)
+            if (plan.Target.Offset <= log.Flush.InPlace.Offset)
                 return true;
             Invariant.That(plan.Target.Offset <= log.End.Offset);
-            log.Flushed = plan.Target;
+            log.Flush.InPlace = plan.Target;
             return true;
         }
     }
@@ -189,7 +190,7 @@ internal static class LogFlush
         LogMark Target,
         int Truncations,
         List<SegmentPlan> Segments,
-        List<long> Snapshots,
+        long[] Snapshots,
         EpochStart[]? Epochs,
         bool Names,
         bool TopicId,

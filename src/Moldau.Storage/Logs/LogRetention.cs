@@ -47,7 +47,7 @@ internal sealed class LogRetention(LogState log)
     public void Prepare(long nowMs)
     {
         long dueEnd = DueEnd(nowMs);
-        if (log.IsFlushDeferred && log.Active.Size > 0 && dueEnd > log.Active.BaseOffset)
+        if (log.Flush.IsDeferred && log.Active.Size > 0 && dueEnd > log.Active.BaseOffset)
             FirstAppend.Prepare(log);
     }
 

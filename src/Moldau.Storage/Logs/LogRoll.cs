@@ -39,7 +39,7 @@ internal static class LogRoll
         log.Producers.EndOffset = baseOffset;
         Snapshot(log);
         LogSegment next = Begin(log, baseOffset, nowMs);
-        log.NamesUnflushed = true;
+        log.Flush.HasNewNames = true;
         log.Segments = active.Size == 0 && active.BaseOffset > baseOffset ? [.. log.Segments[..^1], next] : [.. log.Segments, next];
         log.End = new LogMark(baseOffset, baseOffset, 0);
         log.Verify();
@@ -64,14 +64,13 @@ internal static class LogRoll
     public static void Snapshot(LogState log)
     {
         long offset = log.Producers.EndOffset;
-        log.BytesSinceSnapshot = 0;
-        if (offset == 0 || (log.Snapshots.Count > 0 && log.Snapshots[^1] >= offset))
+        log.Recovery.BytesSinceSnapshot = 0;
+        if (offset == 0 || (log.Recovery.Snapshots.Count > 0 && log.Recovery.Snapshots[^1] >= offset))
             return;
-        string path = System.IO.Path.Join(log.Folder, SegmentNames.File(offset, SegmentNames.Snapshot));
+        string path = log.Recovery.SnapshotPath(offset);
         ProducerSnapshotFile.Write(log.Files, path, ProducerSnapshotFile.Encode(log.Producers.Ordered()));
-        log.Snapshots.Add(offset);
-        log.UnflushedSnapshots.Add(offset);
-        log.NamesUnflushed = true;
+        log.Recovery.AddSnapshot(offset, isFlushed: false);
+        log.Flush.HasNewNames = true;
     }
 
     private static long SpanMs(LogSegment active, long maxTimestampMs, long nowMs) =>

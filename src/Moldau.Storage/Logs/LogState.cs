@@ -13,26 +13,40 @@ namespace Moldau.Storage.Logs;
 /// Contains the state of a partition's log. Changes require <see cref="Gate"/>, which is never held across a flush or an await. Segments,
 /// marks and offsets are replaced as a whole, so that readers need no lock.
 /// </summary>
-internal sealed class LogState(LogDirectory directory, TopicPartition partition, Uuid topicId, string folder, LogConfig config)
+internal sealed class LogState
 {
-    private volatile LogConfig config = config;
+    private volatile LogConfig config;
     private volatile LogSegment[] segments = [];
     private volatile LogMark end = new(0, 0, 0);
-    private volatile LogMark flushed = new(0, 0, 0);
-    private volatile LogMark? journaled;
     private long logStartOffset,
         highWatermark,
         lastStableOffset,
         cleanedTo = -1;
     private int truncations;
-    private LogRetention? retention;
-    private LogDamage? damage;
+
+    public LogState(LogDirectory directory, TopicPartition partition, Uuid topicId, string folder, LogConfig config)
+    {
+        (Directory, Partition, TopicId, Folder, this.config) = (directory, partition, topicId, folder, config);
+        (Flush, Recovery, Retention, Damage, TransactionChecksums) = (new(this), new(this), new(this), new(this), new(this));
+    }
+
+    /// <summary>Gets how much of the log is durable.</summary>
+    public FlushState Flush { get; }
+
+    /// <summary>Gets where the next recovery would begin.</summary>
+    public RecoveryState Recovery { get; }
+
+    /// <summary>Gets what removes old segments.</summary>
+    public LogRetention Retention { get; }
+
+    /// <summary>Gets what is known to be damaged.</summary>
+    public LogDamage Damage { get; }
+
+    /// <summary>Gets the checksums of the transaction indexes.</summary>
+    public TransactionChecksums TransactionChecksums { get; }
 
     /// <summary>Gets the lock for changes.</summary>
     public Lock Gate { get; } = new();
-
-    /// <summary>Gets the lock that serialises flushes. Taken by blocking work only, never with <see cref="Gate"/> held.</summary>
-    public Lock FlushGate { get; } = new();
 
     /// <summary>
     /// Gets the lock that serialises index rebuilds of closed segments. Taken by blocking work only, never with <see cref="Gate"/> held.
@@ -45,7 +59,7 @@ internal sealed class LogState(LogDirectory directory, TopicPartition partition,
     /// </summary>
     public Lock SwapGate { get; } = new();
 
-    public LogDirectory Directory { get; } = directory;
+    public LogDirectory Directory { get; }
 
     /// <summary>
     /// Gets or sets the other directory whose disk is written to with <see cref="Gate"/> held, while the log is moved there; null
@@ -61,13 +75,13 @@ internal sealed class LogState(LogDirectory directory, TopicPartition partition,
     /// <summary>Gets whether a write hangs on the disk that changes of this log have to wait for.</summary>
     public bool IsBlocked => Directory.IsBlocked || WaitsFor is { IsBlocked: true };
 
-    public TopicPartition Partition { get; } = partition;
+    public TopicPartition Partition { get; }
 
     /// <summary>Gets or sets the topic id; zero while it is unknown.</summary>
-    public Uuid TopicId { get; set; } = topicId;
+    public Uuid TopicId { get; set; }
 
     /// <summary>Gets or sets the folder of the partition.</summary>
-    public string Folder { get; set; } = folder;
+    public string Folder { get; set; }
 
     public LogConfig Config
     {
@@ -81,7 +95,7 @@ internal sealed class LogState(LogDirectory directory, TopicPartition partition,
     public LogSegment[] Segments
     {
         get => segments;
-        set => segments = value;
+        set => segments = Owned(value);
     }
 
     public LogSegment Active => segments[^1];
@@ -90,35 +104,12 @@ internal sealed class LogState(LogDirectory directory, TopicPartition partition,
 
     public ProducerStateTable Producers { get; set; } = new();
 
-    /// <summary>Gets what is known to be damaged.</summary>
-    public LogDamage Damage => damage ?? Interlocked.CompareExchange(ref damage, new LogDamage(this), null) ?? damage;
-
-    /// <summary>Gets the checksums of the transaction indexes.</summary>
-    public TransactionChecksums TransactionChecksums => field ?? Interlocked.CompareExchange(ref field, new(this), null) ?? field;
-
     /// <summary>Gets or sets the next offset and the position of its batch.</summary>
     public LogMark End
     {
         get => end;
-        set => end = value;
+        set => end = Owned(value);
     }
-
-    /// <summary>Gets or sets the offset below which everything is durable in the files of the log.</summary>
-    public LogMark Flushed
-    {
-        get => flushed;
-        set => flushed = value;
-    }
-
-    /// <summary>Gets or sets the end of the log's last entry in the journal; null if it has none since it was last truncated.</summary>
-    public LogMark? Journaled
-    {
-        get => journaled;
-        set => journaled = value;
-    }
-
-    /// <summary>Gets the offset below which everything survives a power cut, in the files of the log or in the journal.</summary>
-    public LogMark Durable => flushed is var inPlace && journaled is { } later && later.Offset > inPlace.Offset ? later : inPlace;
 
     /// <summary>Gets the mark of the journal.</summary>
     public JournalMark Mark { get; } = new();
@@ -132,9 +123,6 @@ internal sealed class LogState(LogDirectory directory, TopicPartition partition,
 
     /// <summary>Gets the first offset that can be read from the disk.</summary>
     public long LocalStartOffset => Math.Max(LogStartOffset, segments[0].BaseOffset);
-
-    /// <summary>Gets what removes old segments.</summary>
-    public LogRetention Retention => retention ?? Interlocked.CompareExchange(ref retention, new LogRetention(this), null) ?? retention;
 
     public long HighWatermark
     {
@@ -156,38 +144,6 @@ internal sealed class LogState(LogDirectory directory, TopicPartition partition,
         set => Volatile.Write(ref lastStableOffset, value);
     }
 
-    /// <summary>Gets the offsets of the producer snapshots in the folder, ascending.</summary>
-    public List<long> Snapshots { get; } = [];
-
-    /// <summary>Gets the snapshots that are not flushed.</summary>
-    public List<long> UnflushedSnapshots { get; } = [];
-
-    /// <summary>Gets the names of removed files that the last run left in the folder.</summary>
-    public List<string> RemovedFiles { get; } = [];
-
-    /// <summary>Gets or sets whether records were removed from the end without a flush since (<see cref="CutFlush"/>).</summary>
-    public bool IsCut { get; set; }
-
-    /// <summary>Gets or sets whether the folder has names that are not flushed.</summary>
-    public bool NamesUnflushed { get; set; }
-
-    /// <summary>Gets or sets how often segments were removed.</summary>
-    public int Removals { get; set; }
-
-    /// <summary>Gets or sets how many of these removals are durable. A power cut brings back the files of later ones.</summary>
-    public int RemovalsFlushed { get; set; }
-
-    /// <summary>Gets or sets whether <c>partition.metadata</c> is not flushed.</summary>
-    public bool TopicIdUnflushed { get; set; }
-
-    /// <summary>
-    /// Gets or sets whether the log was recovered without a flush (<see cref="Recovery.IdleLogs"/>), which its first append waits for.
-    /// </summary>
-    public bool IsFlushDeferred { get; set; }
-
-    /// <summary>Gets or sets whether each append requests a flush (<see cref="FlushPolicy.Fsync"/>).</summary>
-    public bool FlushOnAppend { get; set; }
-
     /// <summary>
     /// Gets or sets the newest leader epoch of which this node knows. Appends and truncations that belong to an older one are refused.
     /// </summary>
@@ -200,14 +156,8 @@ internal sealed class LogState(LogDirectory directory, TopicPartition partition,
     public int Truncations
     {
         get => Volatile.Read(ref truncations);
-        set => Volatile.Write(ref truncations, value);
+        set => Volatile.Write(ref truncations, Owned(value));
     }
-
-    /// <summary>Gets or sets the recovery point that was last written to the checkpoint file.</summary>
-    public long CheckpointedRecoveryPoint { get; set; }
-
-    /// <summary>Gets or sets the recovery point that is durable in the checkpoint file.</summary>
-    public long ConfirmedRecoveryPoint { get; set; }
 
     /// <summary>Gets or sets the offset up to which the log is clean, as in the cleaner's checkpoint; -1 if it was never cleaned.</summary>
     public long CleanedTo
@@ -216,21 +166,13 @@ internal sealed class LogState(LogDirectory directory, TopicPartition partition,
         set => Volatile.Write(ref cleanedTo, value);
     }
 
-    /// <summary>Gets or sets the bytes appended since the last producer snapshot, which recovery may have to read again.</summary>
-    public long BytesSinceSnapshot { get; set; }
-
-    /// <summary>
-    /// Gets or sets the time at which the oldest unflushed record was appended, for <c>flush.ms</c>; -1 if there is none.
-    /// </summary>
-    public long UnflushedSinceMs { get; set; } = -1;
-
     /// <summary>Gets or sets when the last batch was appended.</summary>
     public long AppendedMs { get; set; }
 
     /// <summary>Gets or sets whether the log was changed since it was opened.</summary>
     public bool Touched { get; set; }
 
-    /// <summary>Gets or sets the ticket for the group commit.</summary>
+    /// <summary>Gets or sets the ticket for the group commit; null until a <see cref="PartitionLog"/> has the state.</summary>
     public FlushTicket Ticket { get; set; } = null!;
 
     /// <summary>Gets or sets whether the log is closed or deleted.</summary>
@@ -267,6 +209,16 @@ internal sealed class LogState(LogDirectory directory, TopicPartition partition,
     public void AssertHeld() => Invariant.That(Gate.IsHeldByCurrentThread);
 
     /// <summary>
+    /// Returns a value that is about to be stored. Stops the node unless the current thread holds <see cref="Gate"/>, or the log is still
+    /// being opened or copied, so that no other thread knows it.
+    /// </summary>
+    public T Owned<T>(T value)
+    {
+        Invariant.That(Gate.IsHeldByCurrentThread || Ticket is null);
+        return value;
+    }
+
+    /// <summary>
     /// Updates the last stable offset. Called with the lock held after a change of the high watermark or the transactions.
     /// </summary>
     public void UpdateLastStableOffset()
@@ -296,7 +248,7 @@ internal sealed class LogState(LogDirectory directory, TopicPartition partition,
         for (int i = 1; i < all.Length; i++)
             Invariant.That(all[i].BaseOffset > all[i - 1].BaseOffset);
         Invariant.That(End.Offset >= all[^1].BaseOffset && End.SegmentBase == all[^1].BaseOffset && End.Position == all[^1].Size);
-        Invariant.That(Flushed.Offset <= End.Offset);
+        Invariant.That(Flush.InPlace.Offset <= End.Offset);
         Invariant.That(LogStartOffset <= End.Offset);
         Invariant.That(Producers.EndOffset <= End.Offset);
     }

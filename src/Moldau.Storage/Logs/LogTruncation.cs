@@ -20,11 +20,11 @@ internal static class LogTruncation
         if (segment.Find(offset, out BatchPlace place))
             offset = Math.Min(offset, place.BaseOffset);
         int position = segment.CutPosition(offset);
-        if (offset >= log.Flushed.Offset && offset >= HighestRecoveryPoint(log))
+        if (offset >= log.Flush.InPlace.Offset && offset >= HighestRecoveryPoint(log))
             return false;
         log.Truncations++;
-        if (offset < log.Flushed.Offset)
-            log.Flushed = new LogMark(offset, segment.BaseOffset, position);
+        if (offset < log.Flush.InPlace.Offset)
+            log.Flush.InPlace = new LogMark(offset, segment.BaseOffset, position);
         // A checkpoint that is being written stores its point first and then looks at the flushed offset.
         Interlocked.MemoryBarrier();
         return offset < HighestRecoveryPoint(log);
@@ -67,7 +67,7 @@ internal static class LogTruncation
         ProducerStateTable producers = ProducerReplay.StateAt(log, offset, nowMs);
         LogDeletion.DeleteSnapshots(log, static (snapshot, end) => snapshot > end, offset);
         log.Truncations++;
-        log.IsCut = true;
+        log.Flush.IsCut = true;
         // The list is changed last: a full volume may refuse a new name, and the truncation is then repeated.
         LogDeletion.Delete(log, segments.AsSpan(keep));
         log.Segments = segments[..keep];
@@ -91,7 +91,7 @@ internal static class LogTruncation
     public static void TruncateFully(LogState log, long start, long offset, long nowMs)
     {
         log.Truncations++;
-        log.IsCut = true;
+        log.Flush.IsCut = true;
         LogSegment[] segments = log.Segments;
         // Created first, since a missing descriptor must leave the log as it was. One of the removed segments may have the same name.
         LogSegment next = LogRoll.NewSegment(log, offset, nowMs, SegmentNames.Temporary);
@@ -103,10 +103,10 @@ internal static class LogTruncation
         LogDeletion.Delete(log, log.Config.IsTiered ? [] : segments);
         next.ReplaceSuffix(SegmentNames.Temporary, "");
         log.Segments = [next];
-        log.NamesUnflushed = true;
+        log.Flush.HasNewNames = true;
         log.End = new LogMark(offset, offset, 0);
         log.Truncations++;
-        log.Flushed = new LogMark(Math.Min(log.Flushed.Offset, offset), offset, 0);
+        log.Flush.InPlace = new LogMark(Math.Min(log.Flush.InPlace.Offset, offset), offset, 0);
         log.LogStartOffset = start;
         log.HighWatermark = offset;
         log.Retention.TieredEnd = 0;
@@ -118,7 +118,7 @@ internal static class LogTruncation
     }
 
     // If the file with a lower one could not be written, the disk still has the confirmed one.
-    private static long HighestRecoveryPoint(LogState log) => Math.Max(log.CheckpointedRecoveryPoint, log.ConfirmedRecoveryPoint);
+    private static long HighestRecoveryPoint(LogState log) => Math.Max(log.Recovery.CheckpointedPoint, log.Recovery.ConfirmedPoint);
 
     private static void ClampMarks(LogState log)
     {
@@ -126,7 +126,7 @@ internal static class LogTruncation
         log.LogStartOffset = Math.Min(log.LogStartOffset, log.End.Offset);
         log.HighWatermark = Math.Min(log.HighWatermark, log.End.Offset);
         log.Retention.TieredEnd = Math.Min(log.Retention.TieredEnd, log.End.Offset);
-        if (log.Flushed.Offset > log.End.Offset)
-            log.Flushed = log.End;
+        if (log.Flush.InPlace.Offset > log.End.Offset)
+            log.Flush.InPlace = log.End;
     }
 }

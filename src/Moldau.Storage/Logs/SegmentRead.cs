@@ -26,7 +26,7 @@ internal readonly record struct SegmentRead(long From, int BytesMax, long UpperB
         LogSegment segment = segments[index];
         if (index + 1 < segments.Length && upperBound >= segments[index + 1].BaseOffset)
             return segment.Size;
-        LogMark flushed = log.Durable;
+        LogMark flushed = log.Flush.Durable;
         LogMark? mark =
             upperBound >= end.Offset ? end
             : upperBound == flushed.Offset ? flushed

@@ -165,7 +165,7 @@ internal sealed class LogCopy
         target.Journal.Forget(source.Partition);
         target.Files.CreateDirectory(folder);
         PartitionMetadataFile.Write(target.Files, folder, source.TopicId);
-        State.NamesUnflushed = State.TopicIdUnflushed = State.Touched = true;
+        State.Flush.HasNewNames = State.Flush.HasNewTopicId = State.Touched = true;
         target.NamesChanged();
         truncations = source.Truncations;
         LogSegment first = LogRoll.Begin(State, source.Segments[0].BaseOffset, target.NowMs);

@@ -30,7 +30,7 @@ internal static class LogSwap
         copy.Flush();
         target.Directory.Watch.Wake();
         lock (source.SwapGate)
-            lock (source.FlushGate)
+            lock (source.Flush.Gate)
             {
                 lock (source.Gate)
                 {
@@ -88,7 +88,7 @@ internal static class LogSwap
     {
         target.Config = source.Config;
         target.TopicId = source.TopicId;
-        target.FlushOnAppend = source.FlushOnAppend;
+        target.Flush.IsOnAppend = source.Flush.IsOnAppend;
         target.Producers = source.Producers;
         target.Epochs = new Epochs.EpochTable(source.Epochs.Entries, dirty: true);
         target.LogStartOffset = source.LogStartOffset;
@@ -104,7 +104,7 @@ internal static class LogSwap
     {
         LogState target = copy.State;
         LogFlush.Run(target, FlushScope.All);
-        Invariant.That(target.Flushed.Offset == target.End.Offset);
+        Invariant.That(target.Flush.InPlace.Offset == target.End.Offset);
         OffsetCheckpoints.WriteIncoming(target.Directory, store, copy);
         MoveCompleteFile.Write(target.Files, target.Folder);
     }
@@ -144,7 +144,7 @@ internal static class LogSwap
         {
             lock (target.Gate)
             {
-                target.NamesUnflushed = true;
+                target.Flush.HasNewNames = true;
                 MoveCompleteFile.Remove(target.Files, target.Folder);
             }
         }
@@ -194,6 +194,6 @@ internal static class LogSwap
         }
 
         source.Directory.NamesChanged();
-        source.NamesUnflushed = true;
+        source.Flush.HasNewNames = true;
     }
 }

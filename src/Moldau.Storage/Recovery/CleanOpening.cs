@@ -21,16 +21,16 @@ internal static class CleanOpening
         if (!active.IndexesFit() || !FindEnd(active, out long next) || (provenEnd > 0 && next != provenEnd))
             return false;
         active.IndexesTrusted = true;
-        log.End = log.Flushed = new LogMark(next, active.BaseOffset, active.Size);
+        log.End = log.Flush.InPlace = new LogMark(next, active.BaseOffset, active.Size);
         LogDeletion.DeleteSnapshots(log, static (snapshot, end) => snapshot > end, next);
         StraySnapshots.Clear(log);
         // Without a snapshot the whole log is read: open transactions would otherwise pass for committed ones.
-        if (log.Snapshots.Count > 0 || next > log.LocalStartOffset)
+        if (log.Recovery.Snapshots.Count > 0 || next > log.LocalStartOffset)
             ProducerReplay.Rebuild(log, nowMs);
         else
             log.Producers.Clear(next);
         // The next clean stop writes the snapshot that is missing.
-        log.Touched |= next > log.LocalStartOffset && !log.Snapshots.Contains(next);
+        log.Touched |= next > log.LocalStartOffset && !log.Recovery.Snapshots.Contains(next);
         return true;
     }
 

@@ -17,6 +17,6 @@ internal static class IdleLogs
         // The coordinators and the quorum append on threads that must not block.
         && WellKnown.SpaceUseOf(log.Partition) == SpaceUse.Records
         && log.End.Offset == checkpoints.RecoveryPoint
-        && log is { IsCut: false, NamesUnflushed: false, Epochs.Dirty: false, RemovedFiles.Count: 0 }
+        && log is { Flush.IsCut: false, Flush.HasNewNames: false, Epochs.Dirty: false, Recovery.RemovedFiles.Count: 0 }
         && !Array.Exists(log.Segments, static segment => segment.IndexesUnflushed || segment.HasUnflushedTransactions);
 }

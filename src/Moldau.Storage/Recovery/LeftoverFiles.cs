@@ -25,7 +25,7 @@ internal static class LeftoverFiles
         foreach (string name in names)
         {
             if (name.EndsWith(SegmentNames.Deleted, StringComparison.Ordinal))
-                log.RemovedFiles.Add(name);
+                log.Recovery.RemovedFiles.Add(name);
             if (IsStray(name))
                 strays = true;
             else if (
@@ -37,7 +37,7 @@ internal static class LeftoverFiles
         if (names.Contains(MoveCompleteFile.Name))
         {
             MoveCompleteFile.Remove(log.Files, log.Folder);
-            log.NamesUnflushed = true;
+            log.Flush.HasNewNames = true;
         }
 
         if (strays)
@@ -88,7 +88,7 @@ internal static class LeftoverFiles
         );
         foreach (string name in swaps)
             log.Files.Rename(Path.Join(log.Folder, name), Path.Join(log.Folder, name[..^SegmentNames.Swap.Length]));
-        log.NamesUnflushed = true;
+        log.Flush.HasNewNames = true;
     }
 
     // Returns the range of offsets that the swapped segments replace.

@@ -44,8 +44,7 @@ internal static class LogLoader
         var log = new LogState(directory, partition, Uuid.Zero, folder, config)
         {
             LogStartOffset = checkpoints.LogStartOffset,
-            CheckpointedRecoveryPoint = checkpoints.RecoveryPoint,
-            ConfirmedRecoveryPoint = checkpoints.RecoveryPoint,
+            Recovery = { CheckpointedPoint = checkpoints.RecoveryPoint, ConfirmedPoint = checkpoints.RecoveryPoint },
             CleanedTo = checkpoints.CleanedTo,
         };
         OpeningDamage damage = log.Damage.BeginOpening();
@@ -95,21 +94,21 @@ internal static class LogLoader
         if (isMisfit)
             IndexRebuild.Quarantine(log, log.Active);
         LogRecovery.Run(log, checkpoints, log.Active.BaseOffset, nowMs);
-        if (isMisfit && !log.IsCut && log.Active.Damage.Length == 0)
+        if (isMisfit && !log.Flush.IsCut && log.Active.Damage.Length == 0)
             log.Directory.Report(new DamagedFile(log.Active.Offsets.File.Path, IndexRebuild.Misfit, true, IndexRebuild.Remedy));
     }
 
     private static void MarkUnflushed(LogState log, in LogCheckpoints checkpoints)
     {
         // First, while the flags show only what recovery has changed.
-        log.IsFlushDeferred = IdleLogs.Includes(log, checkpoints);
-        log.Active.IndexesUnflushed = log.NamesUnflushed = log.Touched = true;
+        log.Flush.IsDeferred = IdleLogs.Includes(log, checkpoints);
+        log.Active.IndexesUnflushed = log.Flush.HasNewNames = log.Touched = true;
         if (checkpoints.Clean)
             return;
         // A killed process may have left a truncation, the topic id and the removal of segments in the page cache only.
-        log.IsCut = log.TopicIdUnflushed = true;
-        if (log.IsFlushDeferred && log.Segments[0].BaseOffset > 0)
-            log.Removals++;
+        log.Flush.IsCut = log.Flush.HasNewTopicId = true;
+        if (log.Flush.IsDeferred && log.Segments[0].BaseOffset > 0)
+            log.Flush.Removed();
     }
 
     // Without epochs, the metadata log would seem to be older than its latest snapshot, and be replaced by it. They are in the batches.
@@ -129,7 +128,7 @@ internal static class LogLoader
             if (!SegmentNames.TryParse(name, out long offset, out ReadOnlySpan<char> suffix))
                 continue;
             if (suffix.SequenceEqual(SegmentNames.Snapshot))
-                log.Snapshots.Add(offset);
+                log.Recovery.AddSnapshot(offset, isFlushed: true);
             if (!suffix.SequenceEqual(SegmentNames.Log))
                 continue;
             var segment = new LogSegment(log.Directory.Handles, log.Folder, offset, nowMs);
@@ -141,7 +140,6 @@ internal static class LogLoader
         }
 
         log.Segments = [.. segments];
-        log.Snapshots.Sort();
         var transactions = new TransactionIndexRebuild(log);
         for (int i = 0; i < segments.Count; i++)
         {
@@ -152,7 +150,7 @@ internal static class LogLoader
             if (!indexed && isActive)
                 complete = false;
             // Recovery reads the active segment, but applies only batches above the newest producer snapshot.
-            bool isRecovered = isActive && (log.Snapshots.Count == 0 || log.Snapshots[^1] <= segments[i].BaseOffset);
+            bool isRecovered = isActive && (log.Recovery.Snapshots.Count == 0 || log.Recovery.Snapshots[^1] <= segments[i].BaseOffset);
             // Before the other indexes: their presence tells an interrupted start that this one is complete.
             bool hasTransactions = names.Contains(SegmentNames.File(segments[i].BaseOffset, SegmentNames.TransactionIndex));
             if (hasTransactions || (!indexed && !isRecovered))
@@ -181,7 +179,7 @@ internal static class LogLoader
     {
         LogSegment first = LogRoll.NewSegment(log, offset, nowMs);
         first.Create();
-        log.NamesUnflushed = true;
+        log.Flush.HasNewNames = true;
         log.Touched = true;
         log.Segments = [first];
     }

@@ -109,12 +109,12 @@ internal static class LogRecovery
     // Snapshots above the recovery point may be incomplete, or cover lost batches.
     private static void DropSnapshotsAfter(LogState log, long recoveryPoint)
     {
-        for (int i = log.Snapshots.Count - 1; i >= 0; i--)
+        for (int i = log.Recovery.Snapshots.Count - 1; i >= 0; i--)
         {
-            if (log.Snapshots[i] <= recoveryPoint)
+            if (log.Recovery.Snapshots[i] <= recoveryPoint)
                 continue;
-            log.Files.DeleteFile(Path.Join(log.Folder, SegmentNames.File(log.Snapshots[i], SegmentNames.Snapshot)));
-            log.Snapshots.RemoveAt(i);
+            log.Files.DeleteFile(log.Recovery.SnapshotPath(log.Recovery.Snapshots[i]));
+            log.Recovery.RemoveSnapshot(log.Recovery.Snapshots[i]);
         }
     }
 
@@ -142,7 +142,7 @@ internal static class LogRecovery
     private static void Drop(LogState log, LogSegment[] segments, int from)
     {
         log.Segments = segments[..from];
-        log.IsCut = true;
+        log.Flush.IsCut = true;
         LogDeletion.Delete(log, segments.AsSpan(from));
     }
 
@@ -150,7 +150,7 @@ internal static class LogRecovery
     {
         LogSegment active = log.Active;
         log.End = new LogMark(next, active.BaseOffset, active.Size);
-        log.Flushed = recoveryPoint >= next ? log.End : MarkAt(log, Math.Max(recoveryPoint, log.Segments[0].BaseOffset));
+        log.Flush.InPlace = recoveryPoint >= next ? log.End : MarkAt(log, Math.Max(recoveryPoint, log.Segments[0].BaseOffset));
         if (log.Producers.EndOffset > next)
         {
             // The log ends below its recovery point: files are missing, and the snapshot covers their batches.

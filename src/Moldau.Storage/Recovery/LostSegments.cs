@@ -33,7 +33,7 @@ internal static class LostSegments
         foreach (long offset in lost)
         {
             log.Files.Open(Path.Join(log.Folder, SegmentNames.File(offset, SegmentNames.Log)), FileOpen.CreateEmpty).Dispose();
-            log.NamesUnflushed = log.Touched = true;
+            log.Flush.HasNewNames = log.Touched = true;
         }
 
         return lost.Count > 0;

@@ -36,9 +36,9 @@ internal static class ProducerReplay
     public static long LoadSnapshot(LogState log, ProducerStateTable into, long atMost, long nowMs)
     {
         into.Clear(log.LocalStartOffset);
-        for (int i = log.Snapshots.Count - 1; i >= 0; i--)
+        for (int i = log.Recovery.Snapshots.Count - 1; i >= 0; i--)
         {
-            long offset = log.Snapshots[i];
+            long offset = log.Recovery.Snapshots[i];
             if (offset > atMost || offset <= log.LogStartOffset || offset < log.LocalStartOffset)
                 continue;
             if (SnapshotCheck.Load(log, offset) is not { } producers)

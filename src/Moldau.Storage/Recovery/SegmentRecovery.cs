@@ -40,7 +40,7 @@ internal sealed class SegmentRecovery(LogState log, LogCheckpoints checkpoints, 
             if (valid < size)
             {
                 file.File.SetLength(valid);
-                log.IsCut = true;
+                log.Flush.IsCut = true;
             }
 
             // See FailedFlushFile: only pages that are written again reach the disk with the next flush.
@@ -123,7 +123,7 @@ internal sealed class SegmentRecovery(LogState log, LogCheckpoints checkpoints, 
         }
 
         NextOffset = header.LastOffset + 1;
-        log.BytesSinceSnapshot += header.SizeInBytes;
+        log.Recovery.BytesSinceSnapshot += header.SizeInBytes;
     }
 
     // Unflushed writes may reach the disk in any order, so that intact batches after the damage prove nothing by themselves. But what has

@@ -13,20 +13,19 @@ internal static class StraySnapshots
     public static void Clear(LogState log, long usableUpTo = long.MaxValue)
     {
         long newest = -1;
-        foreach (long offset in log.Snapshots)
+        foreach (long offset in log.Recovery.Snapshots)
         {
             if (offset <= usableUpTo)
                 newest = Math.Max(newest, offset);
         }
 
-        for (int i = log.Snapshots.Count - 1; i >= 0; i--)
+        for (int i = log.Recovery.Snapshots.Count - 1; i >= 0; i--)
         {
-            long offset = log.Snapshots[i];
+            long offset = log.Recovery.Snapshots[i];
             if (offset >= newest || offset > usableUpTo || IsSegment(log, offset))
                 continue;
-            log.Files.DeleteFile(Path.Join(log.Folder, SegmentNames.File(offset, SegmentNames.Snapshot)));
-            log.Snapshots.RemoveAt(i);
-            log.UnflushedSnapshots.Remove(offset);
+            log.Files.DeleteFile(log.Recovery.SnapshotPath(offset));
+            log.Recovery.RemoveSnapshot(offset);
         }
     }
 

@@ -26,7 +26,7 @@ internal sealed class TransactionIndexRebuild(LogState log)
         ReplayTo(segment.BaseOffset);
         AbortedTransaction[] aborted = AbortedIn(segment, segment == log.Active ? long.MaxValue : log.NextOffsetOf(segment));
         // A crash may tear the index of a segment that reaches beyond the recovery point.
-        bool wasDurable = log.Directory.WasClean || (segment != log.Active && log.NextOffsetOf(segment) <= log.ConfirmedRecoveryPoint);
+        bool wasDurable = log.Directory.WasClean || (segment != log.Active && log.NextOffsetOf(segment) <= log.Recovery.ConfirmedPoint);
         if (!isMissing || aborted.Length > 0)
             Replace(segment, aborted, isDamage: wasDurable);
     }
@@ -47,7 +47,7 @@ internal sealed class TransactionIndexRebuild(LogState log)
         if (isDamage)
             FileHealing.Keep(log.Directory, log.Partition, path);
         segment.Transactions.Replace(aborted);
-        log.NamesUnflushed = log.Touched = true;
+        log.Flush.HasNewNames = log.Touched = true;
         if (isDamage)
             log.Directory.Report(new DamagedFile(path, "aborted transactions are wrong or missing", true, IndexRebuild.Remedy));
         else
@@ -69,14 +69,14 @@ internal sealed class TransactionIndexRebuild(LogState log)
 
     private void ReplayTo(long offset)
     {
-        for (int i = log.Snapshots.Count - 1; i >= 0 && log.Snapshots[i] > producers.EndOffset; i--)
+        for (int i = log.Recovery.Snapshots.Count - 1; i >= 0 && log.Recovery.Snapshots[i] > producers.EndOffset; i--)
         {
-            if (log.Snapshots[i] > offset)
+            if (log.Recovery.Snapshots[i] > offset)
                 continue;
-            string path = Path.Join(log.Folder, SegmentNames.File(log.Snapshots[i], SegmentNames.Snapshot));
+            string path = log.Recovery.SnapshotPath(log.Recovery.Snapshots[i]);
             if (ProducerSnapshotFile.Read(log.Files, path) is not { } snapshot)
                 continue;
-            producers = new ProducerStateTable { EndOffset = log.Snapshots[i] };
+            producers = new ProducerStateTable { EndOffset = log.Recovery.Snapshots[i] };
             snapshot.ForEach(producers.Load);
             break;
         }

@@ -68,13 +68,13 @@ internal sealed class IndexScrub
         if (segment.LoadedTransactions.IsEmpty || segment.Transactions.IsStored())
             return;
         TransactionIndex index = segment.Transactions;
-        lock (log.FlushGate)
+        lock (log.Flush.Gate)
             lock (log.Gate)
             {
                 FileHealing.Run(log, index.Path, "aborted transactions are wrong or missing", "rewritten", () =>
                 {
                     index.Replace([.. index.Entries]);
-                    log.NamesUnflushed = log.Touched = true;
+                    log.Flush.HasNewNames = log.Touched = true;
                 });
             }
     }

@@ -17,7 +17,7 @@ internal sealed class LogScrub(ScrubPass pass, LogState log)
         Check(static log => log.TransactionChecksums.Scrub());
         long[] snapshots;
         lock (log.Gate)
-            snapshots = [.. log.Snapshots];
+            snapshots = [.. log.Recovery.Snapshots];
         foreach (long offset in snapshots)
             yield return Check(log => SnapshotCheck.Scrub(log, offset));
     }

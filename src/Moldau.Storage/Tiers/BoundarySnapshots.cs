@@ -34,13 +34,11 @@ public static class BoundarySnapshots
         byte[] content = ProducerSnapshotFile.Encode(producers.Ordered());
         lock (log.Gate)
         {
-            int at = log.Snapshots.BinarySearch(offset);
-            if (at >= 0)
+            if (log.Recovery.Snapshots.Contains(offset))
                 return content;
-            ProducerSnapshotFile.Write(log.Files, Path.Join(log.Folder, SegmentNames.File(offset, SegmentNames.Snapshot)), content);
-            log.Snapshots.Insert(~at, offset);
-            log.UnflushedSnapshots.Add(offset);
-            log.NamesUnflushed = true;
+            ProducerSnapshotFile.Write(log.Files, log.Recovery.SnapshotPath(offset), content);
+            log.Recovery.AddSnapshot(offset, isFlushed: false);
+            log.Flush.HasNewNames = true;
         }
 
         return content;

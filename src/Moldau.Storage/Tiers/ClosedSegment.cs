@@ -123,7 +123,7 @@ public sealed class ClosedSegment : ISegmentContent, IRegionFile, IDisposable
     private static bool HasProducersAt(LogState log, long offset)
     {
         lock (log.Gate)
-            return log.LogStartOffset >= log.Segments[0].BaseOffset || log.Snapshots.Exists(snapshot => snapshot <= offset);
+            return log.LogStartOffset >= log.Segments[0].BaseOffset || log.Recovery.Snapshots.Any(snapshot => snapshot <= offset);
     }
 
     // Returns null if the index is damaged.

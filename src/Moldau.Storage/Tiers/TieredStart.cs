@@ -48,7 +48,7 @@ public sealed class TieredStart
         using HeldLog held = log.HoldSegments();
         LogState state = held.State;
         // A flush in between would write the epochs of the empty log.
-        lock (state.FlushGate)
+        lock (state.Flush.Gate)
         {
             ErrorCode error = log.TruncateFullyAndStartAt((Offset)logStart, leaderEpoch);
             if (error != ErrorCode.None)
@@ -88,7 +88,7 @@ public sealed class TieredStart
     {
         LogTruncation.TruncateFully(log, logStart, offset, nowMs);
         log.Epochs = new EpochTable(epochs);
-        log.Snapshots.Add(offset);
+        log.Recovery.AddSnapshot(offset, isFlushed: true);
         producers.ForEach(log.Producers.Load);
         log.UpdateLastStableOffset();
     }

@@ -30,7 +30,7 @@ public sealed class ForgottenWriteBackTests
         log.Write("old", Records);
         List<string> expected = log.Values();
         CloseFiles(store);
-        Lose(log.State.Flushed.Position + from, zeros);
+        Lose(log.State.Flush.InPlace.Position + from, zeros);
 
         OffsetCheckpoints.WriteRecoveryPoints(log.Directory, store);
 
@@ -74,7 +74,7 @@ public sealed class ForgottenWriteBackTests
 
         OffsetCheckpoints.WriteRecoveryPoints(log.Directory, store);
 
-        Assert.Equal((Records + 3, false, batches), (log.State.Flushed.Offset, log.Directory.IsOffline, read / BatchBytes));
+        Assert.Equal((Records + 3, false, batches), (log.State.Flush.InPlace.Offset, log.Directory.IsOffline, read / BatchBytes));
     }
 
     private static PartitionLog Create(LogStore store, string topic) =>

@@ -233,7 +233,7 @@ public sealed class JournalDamageTests
     // Takes from the segment all that a power cut can.
     private void CutPower(PartitionLog log)
     {
-        int flushed = log.State.Flushed.Position;
+        int flushed = log.State.Flush.InPlace.Position;
         disk.PowerCut();
         disk.Change(SegmentOf("a"), file => file.SetLength(flushed));
     }

@@ -32,7 +32,7 @@ public sealed class JournalErasureTests
 
                 kept.Write("public", 1);
                 await store.Pass(TimeSpan.FromSeconds(1));
-                Assert.Equal((15, 16), (kept.State.Flushed.Offset, kept.FlushedOffset.Value));
+                Assert.Equal((15, 16), (kept.State.Flush.InPlace.Offset, kept.FlushedOffset.Value));
             },
             with: static options =>
                 options with

@@ -162,7 +162,7 @@ public sealed class JournalTests
         await using TestStore store = await WriteAsync();
         PartitionLog log = store["a", 0];
         store.Logs.PutAside(log.Partition);
-        Assert.Equal(Records, log.State.Flushed.Offset);
+        Assert.Equal(Records, log.State.Flush.InPlace.Offset);
     }
 
     [Fact]
@@ -172,7 +172,7 @@ public sealed class JournalTests
         disk.Faults.Rule = static operation =>
             operation.Kind == DiskOperationKind.Write && IsOfJournal(operation.Path) ? DiskFailure.Full : null;
         store["a", 0].AppendAsLeader(TestBatch.Sized(200), Client);
-        Assert.Equal(Records + 1, store["a", 0].State.Flushed.Offset);
+        Assert.Equal(Records + 1, store["a", 0].State.Flush.InPlace.Offset);
         Assert.Empty(store.Failures);
     }
 
@@ -195,7 +195,7 @@ public sealed class JournalTests
         PartitionLog log = store.Create("a");
         for (int i = 0; i < Records; i++)
             log.AppendAsLeader(TestBatch.Sized(200), Client);
-        Assert.Equal((1, Records), (log.State.Flushed.Offset, log.FlushedOffset.Value));
+        Assert.Equal((1, Records), (log.State.Flush.InPlace.Offset, log.FlushedOffset.Value));
         return store;
     }
 
@@ -204,7 +204,7 @@ public sealed class JournalTests
     // Takes from the segment all that a power cut can.
     private void CutPower(PartitionLog log)
     {
-        int flushed = log.State.Flushed.Position;
+        int flushed = log.State.Flush.InPlace.Position;
         disk.PowerCut();
         using IFile file = disk.Open(Segment, FileOpen.ReadWrite);
         file.SetLength(flushed);

@@ -4,6 +4,7 @@ using Moldau.Protocol.Batches;
 using Moldau.Simulation.Disk;
 using Moldau.Storage.Checkpoints;
 using Moldau.Storage.Epochs;
+using Moldau.Storage.Logs;
 using Moldau.Storage.Producers;
 using Moldau.Storage.Tiers;
 
@@ -108,9 +109,7 @@ public sealed class TieredLogTests
         PartitionLog log = Fill(store);
         log.DeleteRecords((Offset)1);
         // A recovery has removed the snapshots.
-        foreach (long offset in log.State.Snapshots)
-            disk.DeleteFile($"/data/t-0/{offset:D20}.snapshot");
-        log.State.Snapshots.Clear();
+        RemoveSnapshots(log.State);
         Offload(log);
         disk.FlushDirectory("/data/t-0");
         SimulatedDisk after = isClean ? disk : disk.Clone(2);
@@ -205,9 +204,7 @@ public sealed class TieredLogTests
     {
         await using TestStore store = await TestStore.Open(disk, "/data", Tiered);
         PartitionLog log = Fill(store);
-        foreach (long offset in log.State.Snapshots)
-            disk.DeleteFile($"/data/t-0/{offset:D20}.snapshot");
-        log.State.Snapshots.Clear();
+        RemoveSnapshots(log.State);
         using ClosedSegment segment = ClosedSegment.Open(log, 2)!;
         Assert.Equal(1, BoundarySnapshots.StableEnd(segment.ProducerSnapshot, 4));
     }
@@ -274,5 +271,11 @@ public sealed class TieredLogTests
 
         log.SetHighWatermark(log.LogEndOffset);
         return log;
+    }
+
+    private static void RemoveSnapshots(LogState log)
+    {
+        lock (log.Gate)
+            LogDeletion.DeleteSnapshots(log, static (_, _) => true, 0);
     }
 }

@@ -1,0 +1,88 @@
+namespace Moldau.Storage.Logs;
+
+/// <summary>
+/// Tracks how much of a log is durable, and what its next flush has to include. Readers need no lock. Changes require the lock of the log,
+/// which they assert.
+/// </summary>
+internal sealed class FlushState(LogState log)
+{
+    private volatile LogMark flushed = new(0, 0, 0);
+    private volatile LogMark? journaled;
+    private int flushedRemovals;
+
+    /// <summary>Gets the lock that serialises flushes. Taken by blocking work only, never with the lock of the log held.</summary>
+    public Lock Gate { get; } = new();
+
+    /// <summary>Gets or sets the offset below which everything is durable in the files of the log.</summary>
+    public LogMark InPlace
+    {
+        get => flushed;
+        set => flushed = log.Owned(value);
+    }
+
+    /// <summary>Gets or sets the end of the log's last entry in the journal; null if it has none since it was last truncated.</summary>
+    public LogMark? Journaled
+    {
+        get => journaled;
+        set => journaled = value;
+    }
+
+    /// <summary>Gets the offset below which everything survives a power cut, in the files of the log or in the journal.</summary>
+    public LogMark Durable => flushed is var inPlace && journaled is { } later && later.Offset > inPlace.Offset ? later : inPlace;
+
+    /// <summary>Gets or sets whether each append requests a flush (<see cref="FlushPolicy.Fsync"/>).</summary>
+    public bool IsOnAppend
+    {
+        get;
+        set => field = log.Owned(value);
+    }
+
+    /// <summary>Gets or sets whether records were removed from the end without a flush since (<see cref="CutFlush"/>).</summary>
+    public bool IsCut
+    {
+        get;
+        set => field = log.Owned(value);
+    }
+
+    /// <summary>Gets or sets whether the folder has names that are not flushed.</summary>
+    public bool HasNewNames
+    {
+        get;
+        set => field = log.Owned(value);
+    }
+
+    /// <summary>Gets or sets whether <c>partition.metadata</c> is not flushed.</summary>
+    public bool HasNewTopicId
+    {
+        get;
+        set => field = log.Owned(value);
+    }
+
+    /// <summary>
+    /// Gets or sets whether the log was recovered without a flush (<see cref="Recovery.IdleLogs"/>), which its first append waits for.
+    /// </summary>
+    public bool IsDeferred
+    {
+        get;
+        set => field = log.Owned(value);
+    }
+
+    /// <summary>Gets or sets when the oldest unflushed record was appended, for <c>flush.ms</c>; -1 if there is none.</summary>
+    public long UnflushedSinceMs
+    {
+        get;
+        set => field = log.Owned(value);
+    } = -1;
+
+    /// <summary>Gets how often segments were removed.</summary>
+    public int Removals { get; private set; }
+
+    /// <summary>Gets whether a power cut could bring back the files of removed segments.</summary>
+    public bool HasNewRemovals => Removals != flushedRemovals;
+
+    /// <summary>Records that segments were removed.</summary>
+    public void Removed() => Removals = log.Owned(Removals + 1);
+
+    /// <summary>Records that the removals up to a value of <see cref="Removals"/> are durable.</summary>
+    public void RemovalsFlushed(int removals) => flushedRemovals = log.Owned(removals);
+}
