@@ -39,7 +39,7 @@ public sealed class RepeatableRegion : IRegionFile
     /// <exception cref="IOException">The file cannot be read, or has changed.</exception>
     public int ReadCached(long position, Span<byte> target) => Read(position, target, mayWait: false);
 
-    /// <summary>Checks that a part of the file has not changed. Returns false if that would have to wait for the disk, and may not.</summary>
+    /// <summary>Checks that a part of the file has not changed. Returns false if it may not wait for the disk, but has to.</summary>
     /// <exception cref="IOException">The file cannot be read, or has changed.</exception>
     public bool TryVerify(long position, int length, bool mayWait)
     {

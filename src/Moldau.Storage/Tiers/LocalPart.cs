@@ -17,7 +17,7 @@ public readonly struct LocalPart(PartitionLog log)
     /// <summary>Gets the offset below which the cleaner may have removed records; -1 if it never ran.</summary>
     public long CleanedTo => log.State.CleanedTo;
 
-    /// <summary>Returns the offset below which local retention would remove segments if the tier had them; 0 after a failure. Blocking.</summary>
+    /// <summary>Returns the offset below which segments exceed the local retention; 0 after a failure. Blocking.</summary>
     public long DueEnd() => GuardedReads.Run(log, static state => state.Retention.DueEnd(state.Directory.NowMs), 0);
 
     /// <summary>Returns the base offset of the segment with an offset; that of the first segment for an earlier offset.</summary>

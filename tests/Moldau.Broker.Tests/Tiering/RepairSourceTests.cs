@@ -9,7 +9,7 @@ using Moldau.Storage.Tiers;
 
 namespace Moldau.Broker.Tests.Tiering;
 
-/// <summary>Tests the tier and the backup as sources of repairs. The log has five batches of one record, each of which fills a segment.</summary>
+/// <summary>Tests the tier and the backup as sources of repairs. The log has five segments of one record each.</summary>
 public sealed class RepairSourceTests
 {
     private const string Tier = "the tier",

@@ -14,7 +14,8 @@ internal static class TierLies
     public static IReadOnlyList<Lie> All { get; } =
     [
         AfterUpload("dropped-puts", "the store lacks", static (store, path) => DeleteAsync(store, path + SegmentKey.LogSuffix)),
-        AfterUpload("other-segments", "cannot be read at offset", SwapAsync),
+        // The replicas refuse such copies, and keep their segments.
+        AfterUpload("other-segments", "is copied", SwapAsync),
         AfterUpload("forged-records", "was before", ForgeAsync),
         AfterUpload("hidden-aborts", "shows the aborted", static (store, path) => HideAsync(store, path, SegmentIndexKind.Transaction)),
         AfterUpload("hidden-producers", "has forgotten the producer", static (store, path) =>

@@ -7,7 +7,7 @@ using Moldau.Storage.Tiers;
 
 namespace Moldau.Storage.Tests.Extracts;
 
-/// <summary>Tests what the tier and the backup get from a damaged log. It has the segments 0, 4 and 8, with a batch for each offset.</summary>
+/// <summary>Tests what the tier and the backup get from a damaged log. It has the segments 0, 4 and 8, and one record a batch.</summary>
 public sealed class DamagedUploadTests
 {
     private const string Second = "/data/t-0/00000000000000000004";

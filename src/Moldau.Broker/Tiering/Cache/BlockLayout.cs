@@ -45,13 +45,17 @@ internal sealed class BlockLayout
 
             if (Length >= blockBytes)
                 return;
-            IsEndConfirmed = batch.BaseOffset == expected || batch.LastOffset == indexed || isLast || validator.EndPosition < framed;
+            bool follows = batch.BaseOffset == expected && batch.LastOffset >= indexed;
+            IsEndConfirmed = follows || batch.LastOffset == indexed || isLast || validator.EndPosition < framed;
             if (marks.Count == 0 || Length - marks[^1].Position >= MarkDistanceBytes)
                 marks.Add((NextOffset, Length));
             (Length, NextOffset) = (validator.EndPosition, validator.NextOffset);
         }
 
         Damage = validator.Damage;
+        // A lowered base offset leaves the indexed one without a batch, and readers would skip its records.
+        if (NextOffset <= indexed && Length > 0 && (isLast || Damage is not null))
+            (Length, ContradictsIndex) = (0, true);
     }
 
     /// <summary>Gets the size of the valid batches.</summary>

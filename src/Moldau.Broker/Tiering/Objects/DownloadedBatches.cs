@@ -11,7 +11,7 @@ namespace Moldau.Broker.Tiering.Objects;
 /// <summary>Presents bytes of a remote segment's log to the validator. They begin with a batch, from which positions count.</summary>
 internal sealed class DownloadedBatches(ReadOnlyMemory<byte> bytes)
 {
-    /// <summary>Returns the size of the batches that their length fields show as complete. All bytes count if one of these is wrong.</summary>
+    /// <summary>Returns the size of the batches that are complete by their lengths; that of all bytes if a length is invalid.</summary>
     public static int FramedBytes(ReadOnlySpan<byte> bytes)
     {
         int framed = 0;

@@ -28,7 +28,7 @@ public sealed class ColdDamageTests
 
     [Theory]
     [MemberData(nameof(Flips))]
-    public void A_cold_read_ends_before_a_damaged_batch_wherever_it_lies_in_its_block(int at, byte bit) =>
+    public void A_cold_read_neither_returns_nor_skips_a_damaged_batch(int at, byte bit) =>
         ColdWorld.Run(async cold =>
         {
             for (int number = 0; number < 12; number++)
@@ -39,10 +39,18 @@ public sealed class ColdDamageTests
                 await cold.AddAsync(sample);
                 foreach (SampleBatch batch in sample.Batches.OrderBy(_ => cold.Random.Next()))
                 {
-                    if (batch == damaged)
-                        AssertNames(sample, await Assert.ThrowsAsync<TierException>(() => ReadAsync(cold, sample, batch)));
-                    else
-                        Assert.Equal(sample.Log.AsSpan(batch.Position, batch.Size).ToArray(), await ReadAsync(cold, sample, batch));
+                    try
+                    {
+                        byte[] read = await ReadAsync(cold, sample, batch);
+                        Assert.NotEqual(damaged, batch);
+                        Assert.Equal(sample.Log.AsSpan(batch.Position, batch.Size).ToArray(), read);
+                    }
+                    catch (TierException failure)
+                    {
+                        // A read begins at an entry of the index, and may have to pass the damage on its way to a neighbour.
+                        AssertNames(sample, failure);
+                        Assert.InRange(sample.Batches.IndexOf(batch), number - 2, number + 4);
+                    }
                 }
             }
         });
