@@ -209,7 +209,13 @@ public sealed class TailRecoveryTests
                 await cluster.StartAllAsync(1, 2, 3, Controller);
                 await scenario();
             },
-            [("log.initial.task.delay.ms", "3600000"), ("replica.high.watermark.checkpoint.interval.ms", "3600000"), .. settings]
+            [
+                // Brokers without a majority then wait for 5 s.
+                ("broker.session.timeout.ms", "30000"),
+                ("log.initial.task.delay.ms", "3600000"),
+                ("replica.high.watermark.checkpoint.interval.ms", "3600000"),
+                .. settings,
+            ]
         );
 
     private async Task CreateAndWriteAsync(int count, int records, params int[] replicas)

@@ -47,9 +47,10 @@ internal sealed class TailComparison(NodeContext node, IReadOnlyList<LogTail> ta
     /// <summary>Gets the logs that lack records of another replica, with the reason.</summary>
     public List<(PartitionLog Log, string Reason)> Lacking { get; } = [];
 
-    // If the sessions of all replicas expire first, the controller keeps only the last ones eligible, and those may never return.
+    // The controller fences a broker that seems gone after a third of its session. It would then lose its place in the ISR to
+    // replicas that may never return.
     private TimeSpan Patience =>
-        TimeSpan.FromMilliseconds(Math.Min(LongWait.TotalMilliseconds, node.Options.Values.Get(NodeKeys.BrokerSessionTimeoutMs) / 2.0));
+        TimeSpan.FromMilliseconds(Math.Min(LongWait.TotalMilliseconds, node.Options.Values.Get(NodeKeys.BrokerSessionTimeoutMs) / 6.0));
 
     private TimeSpan Elapsed => node.Scheduler.Time.GetElapsedTime(began);
 
