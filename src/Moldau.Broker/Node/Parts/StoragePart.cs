@@ -2,6 +2,7 @@ using Moldau.Broker.Configuration;
 using Moldau.Broker.Controllers;
 using Moldau.Broker.Partitions;
 using Moldau.Broker.Quorum;
+using Moldau.Broker.Quorum.Healing;
 using Moldau.Broker.Quorum.Membership;
 using Moldau.Storage;
 
@@ -16,6 +17,9 @@ internal sealed class StoragePart(NodeContext node, IProgress<RecoveryProgress>?
     /// </summary>
     public event Action? MetadataLogFlushed;
 
+    /// <summary>Raised when the metadata log has found damage.</summary>
+    public event Action? MetadataLogDamaged;
+
     /// <summary>Raised after the flush of a partition. Called by many threads.</summary>
     public event Action<PartitionLog>? PartitionFlushed;
 
@@ -27,6 +31,9 @@ internal sealed class StoragePart(NodeContext node, IProgress<RecoveryProgress>?
 
     /// <summary>Raised when writes to a log directory hang, and when they no longer do.</summary>
     public event Action<LogDirectory>? DirectoryBlocked;
+
+    /// <summary>Raised when a log has new damage, with the lock of the log held.</summary>
+    public event Action? LogDamaged;
 
     /// <summary>Gets the identity of the node.</summary>
     public NodeIdentity Identity { get; private set; } = null!;
@@ -55,9 +62,12 @@ internal sealed class StoragePart(NodeContext node, IProgress<RecoveryProgress>?
         )
         {
             Store = Store,
+            MetadataLogDamaged = () => MetadataLogDamaged?.Invoke(),
             PartitionFlushed = log => PartitionFlushed?.Invoke(log),
             DirectoryRoomChanged = () => DirectoryRoomChanged?.Invoke(),
             DirectoryBlocked = Blocked,
+            LogDamaged = () => LogDamaged?.Invoke(),
+            OtherFileDamaged = node.Damage.Report,
         };
         Cordon(node.Options);
         node.DynamicConfig.WhenChanged(Apply);
@@ -87,7 +97,10 @@ internal sealed class StoragePart(NodeContext node, IProgress<RecoveryProgress>?
     {
         try
         {
-            LogStoreOptions options = StorageOptions.AtStart(node.Options, hasTier: node.Store is not null);
+            LogStoreOptions options = StorageOptions.AtStart(node.Options, hasTier: node.Store is not null) with
+            {
+                Inspect = MetadataInspection.For(node.Files, QuorumPart.OptionsOf(node.Options, Identity)),
+            };
             return await LogStore.OpenAsync(options, node.Files, node.Scheduler, node.Logger, progress);
         }
         catch (DuplicateLogException duplicate)
