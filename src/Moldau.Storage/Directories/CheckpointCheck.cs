@@ -66,7 +66,11 @@ internal static class CheckpointCheck
             {
                 string? text = FileHealing.ReadStoredText(directory.Files, path);
                 bool isComplete = directory.Checkpointed[name].SetEquals(OffsetCheckpointFile.Parse(path, text).Keys);
-                problem = isComplete ? null : "partitions are missing";
+                // A write that lacked resources may have replaced the file, or not have reached the copy.
+                problem =
+                    isComplete || text?.Contains(':', StringComparison.Ordinal) == true || (file != name && directory.LogStartsChanged)
+                        ? null
+                        : "partitions are missing";
             }
             catch (CheckpointException damaged)
             {

@@ -58,6 +58,7 @@ internal static class StoreClosing
                 LogFlush.Run(log, FlushScope.All);
                 lock (log.Gate)
                     log.TransactionChecksums.Save();
+                log.TransactionChecksums.Flush();
             }
         }
         catch (IOException broken)

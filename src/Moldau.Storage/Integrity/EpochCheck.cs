@@ -32,7 +32,7 @@ internal static class EpochCheck
     }
 
     /// <summary>Rebuilds the epochs from the batches if they are wrong. Called when the end of a log that is being opened is known.</summary>
-    public static void Open(LogState log, string? problem)
+    public static void Open(LogState log, string? problem, bool hadEpochs)
     {
         // The quorum judges its own log.
         if (problem is null && (log.Partition == Directories.WellKnown.ClusterMetadata || AgreesAtBoundaries(log)))
@@ -46,9 +46,13 @@ internal static class EpochCheck
             SegmentInspection.Run(log, log.Segments[LogState.Floor(log.Segments, lone)]);
         else if (problem is not null || contradictions.Count > 0)
         {
+            // A crash may bring back records whose epochs were removed with them.
+            bool isLate =
+                hadEpochs && log.Epochs.Entries is [var first, ..] && contradictions is [var offset, ..] && offset < first.StartOffset;
             built.MarkDirty();
-            log.Epochs = built;
-            Heal(log, problem ?? Contradicted, "rebuilt from the log", built.Entries);
+            (log.Epochs, log.Touched) = (built, true);
+            if (!isLate || log.Directory.WasClean)
+                Heal(log, problem ?? Contradicted, "rebuilt from the log", built.Entries);
         }
     }
 

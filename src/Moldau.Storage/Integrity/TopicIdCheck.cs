@@ -17,8 +17,8 @@ internal static class TopicIdCheck
         Uuid? known = isMetadata ? (stored is null && damage is null ? null : Uuid.ClusterMetadata) : TopicIdMark.Find(names);
         log.TopicId = known ?? stored ?? Uuid.Zero;
         // The file of a log without records may not have been flushed yet.
-        bool isTorn = stored is null && damage is null && Array.TrueForAll(log.Segments, static segment => segment.Size == 0);
-        if (known is null && damage is not null)
+        bool isTorn = stored is null && Array.TrueForAll(log.Segments, static segment => segment.Size == 0);
+        if (known is null && damage is not null && !isTorn)
             log.Directory.Report(new DamagedFile(damage.Path, damage.Reason, false, "the topic of the log is unknown"));
         else if (known is null && stored is { } id && !names.Any(TopicIdMark.HasName))
             Mark(log, id);

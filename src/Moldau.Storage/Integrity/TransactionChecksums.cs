@@ -13,7 +13,7 @@ namespace Moldau.Storage.Integrity;
 /// <summary>
 /// Represents <c>moldau.aborted</c> in the folder of a log with aborted transactions, which Apache Kafka ignores. A transaction index has
 /// no checksum, and a lost one looks like that of a segment without aborts. This file has an offset, and for each segment the CRC-32C of
-/// its entries below that offset. A difference only makes a start read the segment, so the file may be stale and is never flushed.
+/// its entries below that offset. A difference only makes a start read the segment, so the file may be stale, and only a clean stop flushes it.
 /// </summary>
 internal sealed class TransactionChecksums(LogState log)
 {
@@ -34,9 +34,8 @@ internal sealed class TransactionChecksums(LogState log)
             var rebuild = new TransactionIndexRebuild(log);
             foreach (LogSegment segment in log.Segments)
             {
-                // The cleaner changes entries in ways that a replay does not, and may have done so since the file was written.
                 if (LineOf(segment, end) != expected.GetValueOrDefault(segment.BaseOffset.ToString(CultureInfo.InvariantCulture)))
-                    rebuild.Correct(segment, isDamage: isClean || segment.BaseOffset >= log.CleanedTo);
+                    rebuild.Correct(segment, isDamage: !MayDiffer(segment, isClean));
             }
         }
 
@@ -73,7 +72,7 @@ internal sealed class TransactionChecksums(LogState log)
             return;
         try
         {
-            saved = null;
+            (saved, log.Touched) = (null, true);
             Write(text);
             saved = text;
         }
@@ -82,6 +81,19 @@ internal sealed class TransactionChecksums(LogState log)
             // The next checkpoint tries again.
         }
     }
+
+    /// <summary>Makes the file durable. Called without the lock.</summary>
+    public void Flush()
+    {
+        if (saved is not "")
+            log.Files.FlushIfPresent(PathOfFile);
+    }
+
+    // A replay does not yield the same entries after compaction or retention, and a crash may interrupt the removal of a segment's files.
+    private bool MayDiffer(LogSegment segment, bool isClean) =>
+        (!isClean && !log.Files.FileExists(segment.Transactions.Path))
+        || segment.Transactions.Entries.Any(entry => entry.FirstOffset >= 0 && entry.FirstOffset < log.Segments[0].BaseOffset)
+        || OffsetGaps.MayBeCompacted(log, segment.BaseOffset);
 
     private static ReadOnlySpan<AbortedTransaction> Below(LogSegment segment, long end)
     {

@@ -50,6 +50,7 @@ internal static class LogLoader
         };
         OpeningDamage damage = log.Damage.BeginOpening();
         string? epochProblem = EpochCheck.Load(log);
+        bool hadEpochs = log.Epochs.Entries.Length > 0;
         IReadOnlyList<string> names = LeftoverFiles.Clear(log, checkpoints, nowMs);
         bool complete = OpenSegments(log, names, checkpoints, nowMs);
         TopicIdCheck.Open(log, names);
@@ -60,18 +61,23 @@ internal static class LogLoader
         bool isRecovered = FindEnd(log, checkpoints, complete, nowMs);
         if (log.End.Offset < log.LogStartOffset)
             StartOver(log, nowMs);
-        EpochCheck.Open(log, epochProblem);
+        EpochCheck.Open(log, epochProblem, hadEpochs);
         log.TransactionChecksums.Open(names, checkpoints.Clean);
-        // An epoch that starts at the log end has no record yet, but is valid.
-        log.Epochs.TruncateFromEnd(log.End.Offset + 1);
-        log.Epochs.TruncateFromStart(log.LogStartOffset);
-        log.SetHighWatermark(Math.Max(checkpoints.HighWatermark, log.LocalStartOffset));
-        log.Verify();
+        SettleOffsets(log, checkpoints);
         damage.Finish(log);
         if (isRecovered)
             MarkUnflushed(log, checkpoints);
         log.Active.UnloadIndexes();
         return log;
+    }
+
+    private static void SettleOffsets(LogState log, in LogCheckpoints checkpoints)
+    {
+        // An epoch that starts at the log end has no record yet, but is valid.
+        log.Epochs.TruncateFromEnd(log.End.Offset + 1);
+        log.Epochs.TruncateFromStart(log.LogStartOffset);
+        log.SetHighWatermark(Math.Max(checkpoints.HighWatermark, log.LocalStartOffset));
+        log.Verify();
     }
 
     // Returns whether the log had to be recovered.
@@ -173,7 +179,8 @@ internal static class LogLoader
         string lost = segment.Offsets.File.Current.Exists ? segment.Times.File.Path : segment.Offsets.File.Path;
         IndexRebuild.Rebuild(segment, log.Config.IndexIntervalBytes);
         segment.FinishIndexes();
-        if (segment.Size > 0 && (checkpoints.Clean || log.NextOffsetOf(segment) < checkpoints.RecoveryPoint))
+        // A crash may interrupt the renames of retention or compaction.
+        if (segment.Size > 0 && checkpoints.Clean)
             log.Directory.Report(new DamagedFile(lost, FileHealing.Missing, true, IndexRebuild.Remedy));
     }
 

@@ -25,8 +25,9 @@ internal sealed class TransactionIndexRebuild(LogState log)
             return;
         ReplayTo(segment.BaseOffset);
         AbortedTransaction[] aborted = AbortedIn(segment, segment == log.Active ? long.MaxValue : log.NextOffsetOf(segment));
-        // A crash may tear the index of a segment that reaches beyond the recovery point.
-        bool wasDurable = log.Directory.WasClean || (segment != log.Active && log.NextOffsetOf(segment) <= log.ConfirmedRecoveryPoint);
+        // A crash may tear the index of a segment that reaches beyond the recovery point, or interrupt the renames of its files.
+        bool wasDurable =
+            log.Directory.WasClean || (!isMissing && segment != log.Active && log.NextOffsetOf(segment) <= log.ConfirmedRecoveryPoint);
         if (!isMissing || aborted.Length > 0)
             Replace(segment, aborted, isDamage: wasDurable);
     }

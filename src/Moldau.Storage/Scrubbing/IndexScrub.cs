@@ -87,7 +87,8 @@ internal sealed class IndexScrub
         try
         {
             IndexContent<T> content = read(log.Files, path);
-            if (content.Entries.Count < view.InFile)
+            // The only entry of a time index may be all zeros, like preallocated space.
+            if (content.Entries.Count < view.InFile && (view != times || segment.Largest.TimestampMs != 0))
                 damage ??= new FileDamage(path, null, $"{content.Entries.Count} of {view.InFile} entries are left");
             else if (isClosed)
                 damage ??= content.Damage;

@@ -6,6 +6,7 @@ using Moldau.Storage.Directories;
 using Moldau.Storage.Files;
 using Moldau.Storage.Integrity;
 using Moldau.Storage.Scrubbing;
+using Moldau.Storage.Tests.Lives;
 
 namespace Moldau.Storage.Tests.Scrubbing;
 
@@ -155,6 +156,27 @@ public sealed class SmallFileDamageTests : ILogListener
         }
     }
 
+    [Theory]
+    [InlineData(4)]
+    [InlineData(7)]
+    public async Task A_power_cut_leaves_nothing_that_counts_as_damage(ulong seed)
+    {
+        var life = new StoreLife(seed);
+        await life.RunAsync(steps: 200, images: true);
+        foreach (LifeImage image in life.Images.Where(static (_, index) => index % 3 == 0))
+        {
+            image.Disk.PowerCut();
+            await using TestStore store = await TestStore.Open(
+                image.Disk,
+                StoreLife.Directories,
+                configOf: StoreLife.ConfigOf,
+                listener: this
+            );
+            Scrub(store);
+            Assert.True(reports.Count == 0, $"{image.Operation}: {string.Join(", ", reports)}");
+        }
+    }
+
     void ILogListener.Appended(PartitionLog log) { }
 
     void ILogListener.Flushed(PartitionLog log) { }
@@ -167,6 +189,7 @@ public sealed class SmallFileDamageTests : ILogListener
     private static bool IsHarmless(string file, string moment, string damage) =>
         (file == MetaPropertiesCopy.Name && damage == "lost")
         || file == CleanShutdownFile.Name
+        || (moment == "killed" && damage == "lost" && file.StartsWith(Closed, StringComparison.Ordinal))
         || (file == Active + ".index" && damage is "halved" or "emptied")
         || (
             moment == "killed"
@@ -246,9 +269,12 @@ public sealed class SmallFileDamageTests : ILogListener
 
     private static void Scrub(TestStore store)
     {
-        using var pass = new ScrubPass(store.Logs, store.Logs.Directories[0], ScrubPosition.Start, new ScrubProgress("/data"));
-        pass.Run(long.MaxValue);
-        Assert.Null(pass.Position);
+        foreach (LogDirectory directory in store.Logs.Directories)
+        {
+            using var pass = new ScrubPass(store.Logs, directory, ScrubPosition.Start, new ScrubProgress(directory.Path));
+            pass.Run(long.MaxValue);
+            Assert.Null(pass.Position);
+        }
     }
 
     private static bool TryDamage(SimulatedDisk disk, string path, string damage)
