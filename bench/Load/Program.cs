@@ -2,6 +2,7 @@ using Moldau.Load;
 using Moldau.Load.Compare;
 using Moldau.Load.Compare.Runs;
 using Moldau.Load.Partitions;
+using Moldau.Load.Scrub;
 using Moldau.Load.Startup;
 using Moldau.Load.Tables;
 using Moldau.Load.Tier;
@@ -20,6 +21,9 @@ try
             return 0;
         case ["tier", .. var rest]:
             await TierBench.RunAsync(TierOptions.Parse(rest));
+            return 0;
+        case ["scrub", .. var rest]:
+            await ScrubBench.RunAsync(ScrubOptions.Parse(rest));
             return 0;
         case ["tables", .. var rest]:
             await TablesBench.RunAsync(TablesOptions.Parse(rest));

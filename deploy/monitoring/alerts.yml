@@ -58,6 +58,25 @@ groups:
         annotations:
           summary: "A replica that was not in sync became the leader: acknowledged records may be lost"
 
+      - alert: MoldauRecordsLost
+        expr: moldau_damage_ranges{state="lost"} > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $value }} damaged ranges of records on {{ $labels.instance }} have no intact copy: consumers get an error there"
+
+      - alert: MoldauDamageNotRepaired
+        expr: sum without (state) (moldau_damage_ranges{state!="lost"}) + moldau_damage_files > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $value }} damaged ranges or files on {{ $labels.instance }} are not repaired"
+
+      - alert: MoldauDamageFound
+        expr: sum without (type) (increase(moldau_damage_found_total[1h])) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has found corrupt data within the last hour: its disk may be failing"
+
       - alert: MoldauLogNotCompacted
         expr: kafka_log_logcleanermanager_uncleanable_partitions_count > 0
         labels: {severity: warning}

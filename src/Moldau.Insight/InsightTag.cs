@@ -12,8 +12,42 @@ public static class InsightTag
     /// <summary>The tag: "MO" in ASCII. Kafka numbers its own from 0, and other vendors from 10,000.</summary>
     public const int Number = 0x4D4F;
 
+    /// <summary>The tag of an <see cref="IntegrityOrder"/>, which a request may have beside its question.</summary>
+    public const int OrderNumber = Number + 1;
+
+    /// <summary>Maximum size of an order. One with the longest name of a topic takes 400 bytes.</summary>
+    private const int OrderBytes = 4096;
+
     /// <summary>Creates a request for parts of a report.</summary>
     public static DescribeClusterRequest Ask(InsightParts parts) => new() { UnknownTags = [new UnknownTag(Number, [(byte)parts])] };
+
+    /// <summary>Creates a request that has a node carry out an order, and then report.</summary>
+    public static DescribeClusterRequest Ask(InsightParts parts, IntegrityOrder order)
+    {
+        DescribeClusterRequest request = Ask(parts);
+        request.UnknownTags!.Add(
+            new UnknownTag(OrderNumber, JsonSerializer.SerializeToUtf8Bytes(order, ReportJson.Default.IntegrityOrder))
+        );
+        return request;
+    }
+
+    /// <summary>Returns whether a request has an order, without reading it.</summary>
+    public static bool HasOrder(DescribeClusterRequest request) => Find(request.UnknownTags, OrderNumber) is not null;
+
+    /// <summary>Returns the order in a request; null if there is none, or it is malformed.</summary>
+    public static IntegrityOrder? OrderOf(DescribeClusterRequest request)
+    {
+        try
+        {
+            return Find(request.UnknownTags, OrderNumber) is { Length: <= OrderBytes } json
+                ? JsonSerializer.Deserialize(json, ReportJson.Default.IntegrityOrder)
+                : null;
+        }
+        catch (JsonException)
+        {
+            return null;
+        }
+    }
 
     /// <summary>Returns what a request asks for; null if it is a plain DescribeCluster. Further bytes are for later releases.</summary>
     public static InsightParts? QuestionOf(DescribeClusterRequest request) =>
@@ -28,7 +62,7 @@ public static class InsightTag
     public static NodeReport? ReportOf(DescribeClusterResponse response) =>
         Find(response.UnknownTags) is { } json ? JsonSerializer.Deserialize(json, ReportJson.Default.NodeReport) : null;
 
-    private static byte[]? Find(List<UnknownTag>? tags) => tags?.Find(static tag => tag.Tag == Number).Data;
+    private static byte[]? Find(List<UnknownTag>? tags, int number = Number) => tags?.Find(tag => tag.Tag == number).Data;
 }
 
 [JsonSourceGenerationOptions(
@@ -39,4 +73,5 @@ public static class InsightTag
     RespectNullableAnnotations = true
 )]
 [JsonSerializable(typeof(NodeReport))]
+[JsonSerializable(typeof(IntegrityOrder))]
 internal sealed partial class ReportJson : JsonSerializerContext;

@@ -25,8 +25,11 @@ public enum InsightParts
     /// <summary>The object store, and what the tiered partitions have in it.</summary>
     Tier = 32,
 
+    /// <summary>Damage, and the progress of the scrubber.</summary>
+    Integrity = 64,
+
     /// <summary>Everything.</summary>
-    All = Events | Clients | Partitions | Gauges | Metrics | Tier,
+    All = Events | Clients | Partitions | Gauges | Metrics | Tier | Integrity,
 }
 
 /// <summary>Represents the answer of one node. Parts that were not asked for are empty.</summary>
@@ -58,6 +61,9 @@ public sealed record NodeReport
 
     /// <summary>Gets or sets the state of tiered storage; null if it was not asked for, or the release of the node has none.</summary>
     public TierReport? Tier { get; set; }
+
+    /// <summary>Gets or sets damage and scrubbing; null if they were not asked for, or the release of the node knows neither.</summary>
+    public IntegrityReport? Integrity { get; set; }
 
     /// <summary>Gets or sets the series of the metrics in <see cref="NodeGauge.Names"/>.</summary>
     public IReadOnlyList<NodeGauge> Gauges { get; set; } = [];

@@ -46,6 +46,8 @@ public sealed class UsageTests(MoldauCli cli)
     [InlineData("topic", "list", "--timeout", "0")]
     [InlineData("topic", "list", "--timeout", "NaN")]
     [InlineData("transaction", "list", "--older-than", "NaN")]
+    [InlineData("cluster", "scrub", "--rate", "0")]
+    [InlineData("topic", "accept-gap", "any", "--offsets", "9-1")]
     [InlineData("token", "create", "--max-hours", "-1")]
     [InlineData("produce", "any", "--batch-size", "65M")]
     [InlineData("start", "--listen", "here")]

@@ -39,6 +39,9 @@ internal sealed record StartupOptions
               tier                 tiered storage: cold reads, producing beside them, a new replica, many segments, a restore
                 --gb N             records in the tier (10); the disk needs that and 3 GB
                 --node --quick     as above; quick: 40 MB
+              scrub                the scrubber: its speed, producing beside it, and the repair of one bad batch
+                --gb N             size of the partition (10); the disk needs twice that
+                --node --quick     as above; quick: 20 MB
               tables               a topic into an Iceberg table: a worker beside Spark, and a worker with 1,000 partitions
                 --millions N       records in each topic (4)
                 --node --quick     as above; quick: 20,000 records, without Spark

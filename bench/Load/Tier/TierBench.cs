@@ -108,13 +108,14 @@ internal sealed class TierBench(TierOptions options, MoldauProgram program, stri
         double[] loads = [0, PacedBytesPerSecond, double.PositiveInfinity];
         Dictionary<double, List<double>> latencies = loads.ToDictionary(static load => load, static _ => new List<double>());
         await using var producer = new Producer(cluster.Client, new ProducerOptions { Linger = TimeSpan.Zero });
-        await ProduceAsync(producer, []);
+        var record = new ProducerRecord(TierCluster.Hot, new byte[TierCluster.ValueBytes]);
+        await PacedLoad.MeasureAsync(producer, record, options.LatencyTime);
         foreach (double load in (double[])[.. loads, .. loads.Reverse()])
         {
             string[] reader = ["read-cold", cluster.Bootstrap, $"{localStart}", Text(options.LatencyTime.TotalSeconds * 1.25), Text(load)];
             Task reading = load == 0 ? Task.CompletedTask : ChildProcess.RunAsync(Environment.ProcessPath!, reader);
             await Task.Delay(load == 0 ? TimeSpan.Zero : options.LatencyTime / 4);
-            await ProduceAsync(producer, latencies[load]);
+            latencies[load].AddRange(await PacedLoad.MeasureAsync(producer, record, options.LatencyTime));
             await reading;
         }
 
@@ -124,38 +125,6 @@ internal sealed class TierBench(TierOptions options, MoldauProgram program, stri
         Row("… beside a cold reader at full speed", $"{p99[2] / p99[0]:0.00}×", "≤ 1.2×");
 
         static string Text(double number) => number.ToString(CultureInfo.InvariantCulture);
-    }
-
-    // An open loop: records are sent at their times, whether or not the ones before were acknowledged.
-    private async Task ProduceAsync(Producer producer, List<double> latenciesMs)
-    {
-        var record = new ProducerRecord(TierCluster.Hot, new byte[TierCluster.ValueBytes]);
-        List<Task<double>> sent = [];
-        await Task.Factory.StartNew(
-            () =>
-            {
-                for (var watch = Stopwatch.StartNew(); watch.Elapsed < options.LatencyTime; Thread.Sleep(1))
-                {
-                    while (sent.Count * 2 < watch.Elapsed.TotalMilliseconds)
-                        sent.Add(SendAsync());
-                }
-            },
-            CancellationToken.None,
-            TaskCreationOptions.LongRunning,
-            TaskScheduler.Default
-        );
-        double[] measured = [.. (await Task.WhenAll(sent)).Order()];
-        latenciesMs.AddRange(measured);
-        Console.WriteLine(
-            $"  p50 {measured[measured.Length / 2]:0.0} ms, p99 {measured[measured.Length * 99 / 100]:0.0} ms, most {measured[^1]:0.0} ms"
-        );
-
-        async Task<double> SendAsync()
-        {
-            long began = Stopwatch.GetTimestamp();
-            await producer.ProduceAsync(record);
-            return Stopwatch.GetElapsedTime(began).TotalMilliseconds;
-        }
     }
 
     private async Task MeasureNewReplicaAsync(TierCluster cluster)

@@ -27,6 +27,7 @@ internal static class NodeComposition
         if (roles.IsBroker)
             Add(new StorePart(node));
         StoragePart storage = Add(new StoragePart(node, progress));
+        IntegrityPart integrity = Add(new IntegrityPart(node, storage));
         QuorumPart quorum = Add(new QuorumPart(node, storage, roles));
         ControllerPart? controller = roles.IsController ? Add(new ControllerPart(node, roles, storage, quorum)) : null;
         ListenersPart? listeners = null;
@@ -57,8 +58,9 @@ internal static class NodeComposition
         var reporter = new NodeReporter(node.Options.NodeId, node.Events, node.Outcomes.Clients, storage.Partitions, monitoring.Metrics)
         {
             Tier = () => tiering?.Monitor,
+            Integrity = () => integrity.Reporter.Report(),
         };
-        TopicsPart topics = Add(new TopicsPart(node, storage, quorum, reporter, backup));
+        TopicsPart topics = Add(new TopicsPart(node, storage, quorum, reporter, integrity, backup));
         Add(new QuotasPart(node));
         if (roles.IsBroker)
             Add(new TelemetryPart(node));

@@ -32,6 +32,9 @@ internal sealed class NodeReporter(int node, EventLog events, ClientTable client
     /// <summary>Gets what returns the state of tiered storage, or null on a node without a store.</summary>
     public Func<TierMonitor?> Tier { get; init; } = static () => null;
 
+    /// <summary>Gets what returns the damage and the progress of the scrubber.</summary>
+    public required Func<IntegrityReport> Integrity { get; init; }
+
     /// <summary>Logs counted repeats of events, and takes a sample if one is due.</summary>
     public void Tick()
     {
@@ -49,7 +52,11 @@ internal sealed class NodeReporter(int node, EventLog events, ClientTable client
     }
 
     /// <summary>Returns a report. Takes time in proportion to the clients and partitions: not for a socket thread.</summary>
-    public NodeReport Report(InsightParts parts) => ReportedMetrics.AddTo(ReadActivity(parts), parts, metrics);
+    public NodeReport Report(InsightParts parts) =>
+        ReportedMetrics.AddTo(ReadActivity(parts), parts, metrics) with
+        {
+            Integrity = parts.HasFlag(InsightParts.Integrity) ? Integrity() : null,
+        };
 
     private NodeReport ReadActivity(InsightParts parts)
     {

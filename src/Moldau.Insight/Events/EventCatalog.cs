@@ -7,6 +7,7 @@ public static class EventCatalog
 {
     private const string WhichMember = "member {member}[ with instance id {instance}] (client {client}, {address})",
         WhichClient = "client {client} (user {user}, {address})",
+        WhichRange = "{file}, byte {position}[, offsets {firstOffset} to {lastOffset}]",
         WhichSetting = "[ ({setting}[={limit}])]";
 
     public static readonly EventKind MemberJoined = OfMember(
@@ -258,6 +259,98 @@ public static class EventCatalog
         IsWarning = true,
     };
 
+    public static readonly EventKind DamageFound = OfDamage(
+        1070,
+        "damage-found",
+        $"The replica of {{subject}}-{{partition}} is damaged in {WhichRange}: {{reason}}",
+        "A node has found [corruption](corruption.md) in a segment, and begins to repair it."
+    ) with
+    {
+        IsWarning = true,
+    };
+
+    public static readonly EventKind DamageRepaired = OfDamage(
+        1071,
+        "damage-repaired",
+        $"The replica of {{subject}}-{{partition}} was repaired {{reason}}: {WhichRange}",
+        "The records are intact again. The reason names the source: another broker, the object store, or the replica's own bytes."
+    );
+
+    public static readonly EventKind RepairWaiting = OfDamage(
+        1072,
+        "repair-waiting",
+        $"The repair of {{subject}}-{{partition}} in {WhichRange} waits: {{reason}}",
+        "A replica or store that may have an intact copy does not answer, or the copy cannot be written. The node keeps trying."
+    ) with
+    {
+        IsWarning = true,
+    };
+
+    public static readonly EventKind RecordsLost = OfDamage(
+        1073,
+        "records-lost",
+        $"No intact copy of {{subject}}-{{partition}} exists for {WhichRange}: {{reason}}",
+        "No replica and no store has the records. Consumers get an error there until `moldau topic accept-gap` gives them up."
+    ) with
+    {
+        IsWarning = true,
+    };
+
+    public static readonly EventKind GapAccepted = OfDamage(
+        1074,
+        "gap-accepted",
+        $"The replica of {{subject}}-{{partition}} has given up the records without an intact copy in {WhichRange}",
+        "A replica has replaced lost records with a gap, as an operator has asked. Their offsets are not used again."
+    );
+
+    public static readonly EventKind DamageRemoved = OfDamage(
+        1075,
+        "damage-removed",
+        $"The damage of {{subject}}-{{partition}} in {WhichRange} needs no repair any more: {{reason}}",
+        "Retention or a truncation has removed the damaged records, or the replica has left the node."
+    );
+
+    public static readonly EventKind FileDamaged = new(
+        1076,
+        "file-damaged",
+        SubjectTypes.File,
+        "{subject} is damaged: {reason}; {remedy}",
+        "A file other than a segment, such as the journal or the metadata log, is damaged and not repaired yet."
+    )
+    {
+        IsWarning = true,
+    };
+
+    public static readonly EventKind FileRepaired = new(
+        1077,
+        "file-repaired",
+        SubjectTypes.File,
+        "{subject} was damaged, and is repaired: {reason}; {remedy}",
+        "A file other than a segment, such as an index or a checkpoint, was rebuilt or replaced."
+    );
+
+    public static readonly EventKind ScrubRequested = new(
+        1078,
+        "scrub-requested",
+        SubjectTypes.Cluster,
+        $"A pass of the scrubber was started by {WhichClient}[: {{change}}]",
+        "Somebody has run `moldau cluster scrub`."
+    )
+    {
+        DistinctBy = [Client, User, Address, Change],
+    };
+
+    public static readonly EventKind GapRequested = new(
+        1079,
+        "gap-requested",
+        SubjectTypes.Topic,
+        $"Topic {{subject}}: {WhichClient} accepts a gap at offsets {{firstOffset}} to {{lastOffset}} of partition {{partition}}[: {{reason}}]",
+        "Somebody has run `moldau topic accept-gap`."
+    )
+    {
+        DistinctBy = [Client, User, Address, Partition, FirstOffset, Reason],
+    };
+
     /// <summary>Gets all kinds, by id.</summary>
     public static IReadOnlyList<EventKind> All { get; } =
     [
@@ -287,6 +380,16 @@ public static class EventCatalog
         BalancePostponed,
         TierFailed,
         StoreMissing,
+        DamageFound,
+        DamageRepaired,
+        RepairWaiting,
+        RecordsLost,
+        GapAccepted,
+        DamageRemoved,
+        FileDamaged,
+        FileRepaired,
+        ScrubRequested,
+        GapRequested,
     ];
 
     // Not distinct by member id: a consumer that is removed again and again returns with a new one each time.
@@ -295,6 +398,9 @@ public static class EventCatalog
 
     private static EventKind OfBalancing(int id, string name, string template, string meaning) =>
         new(id, name, SubjectTypes.Cluster, template, meaning) { DistinctBy = [Reason] };
+
+    private static EventKind OfDamage(int id, string name, string template, string meaning) =>
+        new(id, name, SubjectTypes.Topic, template, meaning) { DistinctBy = [EventField.File, FirstOffset, LastOffset] };
 
     private static EventKind OfTopic(int id, string name, string template, string meaning) =>
         new(id, name, SubjectTypes.Topic, template, meaning) { DistinctBy = [Client, User, Address, Change] };

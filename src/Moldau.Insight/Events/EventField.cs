@@ -66,6 +66,21 @@ public static class EventField
     /// <summary>What the tier was doing, as a phrase, such as one of <see cref="TierWork"/>.</summary>
     public const string Work = "work";
 
+    /// <summary>The path of a file.</summary>
+    public const string File = "file";
+
+    /// <summary>A position in <see cref="File"/>, in bytes.</summary>
+    public const string Position = "position";
+
+    /// <summary>The first offset of a range.</summary>
+    public const string FirstOffset = "firstOffset";
+
+    /// <summary>The last offset of a range.</summary>
+    public const string LastOffset = "lastOffset";
+
+    /// <summary>What the node has done about damage, or what is still to do, as a phrase.</summary>
+    public const string Remedy = "remedy";
+
     /// <summary>What was changed, as a phrase.</summary>
     public const string Change = "change";
 }

@@ -40,6 +40,9 @@ public static class SubjectTypes
     /// <summary>The subject is a <c>client.id</c>.</summary>
     public const string Client = "client";
 
+    /// <summary>The subject is the path of a file, or the key of an object.</summary>
+    public const string File = "file";
+
     /// <summary>The subject is the id of the cluster.</summary>
     public const string Cluster = "cluster";
 }

@@ -3,6 +3,7 @@ using Moldau.Client.Admin;
 using Moldau.Client.Clusters;
 using Moldau.Client.Connections;
 using Moldau.Insight;
+using Moldau.Operations.Integrity;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
 
@@ -25,6 +26,9 @@ internal sealed record BrokerSurvey(
     IReadOnlyDictionary<int, BrokerFailure> Failures
 )
 {
+    /// <summary>Gets the damage of the brokers that report it.</summary>
+    public IReadOnlyList<BrokerDamage> Damage { get; init; } = [];
+
     /// <summary>Gets the messages of the failures that are refusals.</summary>
     public IReadOnlyDictionary<int, string> Refusals =>
         Failures.Where(static each => each.Value.IsRefusal).ToDictionary(static each => each.Key, static each => each.Value.Error.Message);
@@ -44,7 +48,10 @@ internal sealed record BrokerSurvey(
         return new BrokerSurvey(
             answers.Where(static each => each.Found is not null).ToDictionary(static each => each.Broker, static each => each.Found!),
             answers.Where(static each => each.Failure is not null).ToDictionary(static each => each.Broker, static each => each.Failure!)
-        );
+        )
+        {
+            Damage = [.. answers.SelectMany(static each => BrokerDamage.Of(each.Broker, each.Integrity))],
+        };
     }
 
     // One attempt to connect: an address at which nothing listens must not take the whole timeout.
@@ -55,13 +62,17 @@ internal sealed record BrokerSurvey(
         {
             KafkaConnection connection = await session.Client.Cluster.BrokerAsync(broker.Id, LinkPurpose.Disks, session.Cancellation);
             DescribeClusterResponse found = await connection.SendAsync(
-                InsightTag.Ask(InsightParts.None),
+                InsightTag.Ask(InsightParts.Integrity),
                 cancellation: session.Cancellation
             );
-            if (StrangerIn(found, clusterId, broker.Id) is { } stranger)
+            NodeReport? report = InsightTag.ReportOf(found);
+            if (StrangerIn(found, report, clusterId, broker.Id) is { } stranger)
                 throw new KafkaException(ErrorCode.InconsistentClusterId, $"{stranger} answers at {broker.Host}:{broker.Port}");
             isReached = true;
-            return new Answer(broker.Id, await session.Admin.Cluster.DescribeLogDirsAsync(broker.Id, session.Cancellation), null);
+            return new Answer(broker.Id, await session.Admin.Cluster.DescribeLogDirsAsync(broker.Id, session.Cancellation), null)
+            {
+                Integrity = report?.Integrity,
+            };
         }
         catch (KafkaException e)
         {
@@ -70,12 +81,16 @@ internal sealed record BrokerSurvey(
     }
 
     // Brokers of Apache Kafka tell only their cluster.
-    private static string? StrangerIn(DescribeClusterResponse found, string clusterId, int broker) =>
+    private static string? StrangerIn(DescribeClusterResponse found, NodeReport? report, string clusterId, int broker) =>
         found.ErrorCode != 0 ? null
         : found.ClusterId != clusterId ? "a broker of another cluster"
-        : InsightTag.ReportOf(found) is { } report && report.Node != broker ? $"broker {report.Node}"
+        : report is not null && report.Node != broker ? $"broker {report.Node}"
         : null;
 
     /// <summary>Represents the log directories of a broker, or its failure.</summary>
-    internal sealed record Answer(int Broker, IReadOnlyList<LogDirDescription>? Found, BrokerFailure? Failure);
+    internal sealed record Answer(int Broker, IReadOnlyList<LogDirDescription>? Found, BrokerFailure? Failure)
+    {
+        /// <summary>Gets its damage; null if it has not reported any.</summary>
+        public IntegrityReport? Integrity { get; init; }
+    }
 }

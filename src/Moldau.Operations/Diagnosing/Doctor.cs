@@ -12,6 +12,7 @@ internal static class Doctor
     private static readonly Func<Evidence, IEnumerable<Finding>>[] Rules =
     [
         BrokerRules.Apply,
+        DamageRules.Apply,
         TierBacklogRules.Apply,
         TierRules.Apply,
         DiskRules.Apply,

@@ -13,6 +13,10 @@ internal static class RuleNames
     public const string DiskFull = "disk-full";
     public const string DiskFilling = "disk-filling";
     public const string DiskSlow = "disk-slow";
+    public const string RecordsLost = "records-lost";
+    public const string ReplicaDamaged = "replica-damaged";
+    public const string FileDamaged = "file-damaged";
+    public const string DamageRepaired = "damage-repaired";
     public const string StoreMissing = "store-missing";
     public const string TierBehind = "tier-behind";
     public const string TierReadsFail = "tier-reads-fail";

@@ -68,6 +68,7 @@ internal sealed record ClusterStatus(
         view = view with { Moving = ((await moving).Found ?? []).ToDictionary(static move => move.Partition) };
         List<PartitionStatus> partitions = PartitionStatus.Of(view, minIsr);
         List<string> problems = HealthProblems.Of(view, (await quorum).Found, partitions);
+        problems.AddRange(HealthProblems.Of(brokers.Damage));
         if ((await quorum).Error is { } error)
             problems.Insert(0, $"the metadata quorum has no leader, or does not answer{FailureText.OfForwarded(error)}");
         return new ClusterStatus(view, (await quorum).Found, partitions, lags, problems)

@@ -1,6 +1,9 @@
 using Moldau.Client.Admin;
 using Moldau.Client.Clusters;
+using Moldau.Insight;
 using Moldau.Operations.Clusters;
+using Moldau.Operations.Formats;
+using Moldau.Operations.Integrity;
 using Moldau.Protocol;
 
 namespace Moldau.Operations.Health;
@@ -63,6 +66,15 @@ internal static class HealthProblems
         AddPartitions(problems, partitions, PartitionHealth.UnderReplicated, "under-replicated");
         return problems;
     }
+
+    /// <summary>Returns a problem for each broker with damaged replicas.</summary>
+    public static IEnumerable<string> Of(IEnumerable<BrokerDamage> damage) =>
+        from each in damage
+        where each.Entry is { IsOpen: true, Topic: not null }
+        group each.Entry by each.Broker into same
+        let lost = same.Count(static entry => entry.State == DamageStates.Lost)
+        select $"broker {same.Key} has {Numbers.Of(same.Count(), "damaged range")} of records"
+            + (lost > 0 ? $", {lost} without an intact copy" : "");
 
     /// <summary>Returns the time since a voter's last fetch from the leader; null for the leader, and if it is unknown.</summary>
     public static long? SilentMs(QuorumDescription quorum, QuorumReplica voter)

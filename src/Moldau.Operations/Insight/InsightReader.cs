@@ -30,15 +30,23 @@ internal static class InsightReader
     }
 
     /// <summary>Returns what the brokers of a cluster that was described before report within a deadline.</summary>
+    /// <param name="access">The cluster.</param>
+    /// <param name="cluster">The brokers.</param>
+    /// <param name="parts">What to ask for.</param>
+    /// <param name="deadline">How long to wait for their reports.</param>
+    /// <param name="order">What each is to do before it reports; null for nothing.</param>
     public static async Task<ClusterInsight> ReadAsync(
         IClusterAccess access,
         ClusterDescription cluster,
         InsightParts parts,
-        TimeSpan deadline
+        TimeSpan deadline,
+        IntegrityOrder? order = null
     )
     {
         (NodeReport? Report, SilentNode? Silent)[] answers = await Task.WhenAll(
-            cluster.Brokers.Select(broker => AskAsync(access, broker, parts, deadline))
+            cluster.Brokers.Select(broker =>
+                AskAsync(access, broker, order is null ? InsightTag.Ask(parts) : InsightTag.Ask(parts, order), deadline)
+            )
         );
         IEnumerable<SilentNode> down = cluster.Fenced.Select(static broker => new SilentNode(broker.Id, SilenceCause.NoAnswer, "down"));
         return new ClusterInsight(
@@ -61,7 +69,7 @@ internal static class InsightReader
     private static async Task<(NodeReport?, SilentNode?)> AskAsync(
         IClusterAccess access,
         BrokerEndpoint broker,
-        InsightParts parts,
+        DescribeClusterRequest request,
         TimeSpan deadline
     )
     {
@@ -70,7 +78,9 @@ internal static class InsightReader
         try
         {
             KafkaConnection connection = await access.Client.Cluster.BrokerAsync(broker.Id, LinkPurpose.Reports, either.Token);
-            DescribeClusterResponse response = await connection.SendAsync(InsightTag.Ask(parts), cancellation: either.Token);
+            // An order may take longer than the timeout of other requests.
+            TimeSpan? timeout = InsightTag.HasOrder(request) ? deadline : null;
+            DescribeClusterResponse response = await connection.SendAsync(request, timeout, cancellation: either.Token);
             return (ErrorCode)response.ErrorCode switch
             {
                 ErrorCode.None when InsightTag.ReportOf(response) is { } report => (report, null),

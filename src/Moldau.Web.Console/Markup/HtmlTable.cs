@@ -31,13 +31,13 @@ internal static class HtmlTable
             return Cell.Of(text == "-" ? null : text) with
             {
                 Tone = column.Name is "state" or "health" ? ToneOf(text) : Tone.Plain,
-                IsLong = column.Name is "reason",
+                IsLong = column.Name is "reason" or "file",
             };
         }
 
         return column.Name switch
         {
-            "id" or "node" or "partition" or "leader" or "before" or "after" => new Cell(text, number),
+            "id" or "node" or "partition" or "leader" or "before" or "after" or "firstOffset" or "lastOffset" => new Cell(text, number),
             var name when name.StartsWith("bytes", StringComparison.Ordinal) => Cell.Bytes((long)number),
             _ => new Cell(number.ToString("#,0.##", CultureInfo.InvariantCulture), number),
         };
@@ -46,8 +46,8 @@ internal static class HtmlTable
     private static Tone ToneOf(string state) =>
         state switch
         {
-            "up" => Tone.Good,
-            "down" or "offline" or "under-min-isr" => Tone.Bad,
+            "up" or "repaired" => Tone.Good,
+            "down" or "offline" or "under-min-isr" or "lost" => Tone.Bad,
             _ => Tone.Warning,
         };
 }

@@ -1,5 +1,6 @@
 using Moldau.Client.Admin;
 using Moldau.Client.Clusters;
+using Moldau.Insight;
 using Moldau.Operations;
 using Moldau.Operations.Insight;
 using Moldau.Protocol;
@@ -7,7 +8,7 @@ using Moldau.Web.Markup;
 
 namespace Moldau.Web.Pages;
 
-/// <summary>Shows a broker with its log directories and settings.</summary>
+/// <summary>Shows a broker with its log directories, its damage and its settings.</summary>
 internal static class BrokerPage
 {
     private static readonly (ConfigSource Source, string Title)[] Sources =
@@ -40,7 +41,12 @@ internal static class BrokerPage
     private static async Task WriteDetailsAsync(PageRequest page, Html html, BrokerEndpoint broker)
     {
         (IClusterAccess cluster, int id) = (page.Cluster, broker.Id);
-        Task<ClusterInsight> tier = TierFigures.ReadAsync(cluster, [broker]);
+        Task<ClusterInsight> report = InsightReader.ReadAsync(
+            cluster,
+            new ClusterDescription("", -1, [broker]),
+            InsightParts.Tier | InsightParts.Integrity,
+            ShownSizes.LongestWait
+        );
         var resource = new ConfigResource(ConfigResourceType.Broker, $"{id}");
         Task<IReadOnlyList<ConfigEntry>> settings = cluster.Admin.Configs.DescribeAsync(
             resource,
@@ -51,7 +57,8 @@ internal static class BrokerPage
         await html.TryAsync(async () =>
             BrokersPage.WriteDirectories(html, [new(id, await cluster.Admin.Cluster.DescribeLogDirsAsync(id, cluster.Cancellation))])
         );
-        TierFigures.Write(html, await tier);
+        IntegrityFigures.Write(html, await report);
+        TierFigures.Write(html, await report);
         html.Write($"<h2>Settings</h2>");
         await html.TryAsync(async () => WriteSettings(html, page, id, await settings));
     }

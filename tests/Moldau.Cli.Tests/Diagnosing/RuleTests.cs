@@ -67,6 +67,39 @@ public sealed class RuleTests
     }
 
     [Fact]
+    public void A_damaged_leader_is_named_instead_of_the_follower_that_cannot_fetch_past_it()
+    {
+        IReadOnlyList<Finding> With(string state)
+        {
+            var damage = new DamageEntry("/data/orders-0/0.log", state, "a batch has a wrong checksum")
+            {
+                Topic = "orders",
+                From = 10,
+                To = 20,
+            };
+            NodeReport[] reports =
+            [
+                new()
+                {
+                    Node = 1,
+                    Integrity = new IntegrityReport { Damage = [damage] },
+                },
+                new() { Node = 2, Gauges = [new(NodeGauge.FailedReplicas, "", 1)] },
+            ];
+            return Doctor
+                .Diagnose(Of([new(0, ErrorCode.None, 1, 1, [1, 2], [1], [])]) with { Insight = new ClusterInsight(reports, []) })
+                .Findings;
+        }
+
+        Finding finding = Assert.Single(With(DamageStates.Waiting));
+        Assert.Equal((RuleNames.ReplicaDamaged, Severity.Critical, Subject.Broker(1)), (finding.Rule, finding.Severity, finding.Subject));
+        Assert.Contains("/data/orders-0/0.log, offsets 10 to 19", finding.Text, StringComparison.Ordinal);
+        Assert.Equal(RuleNames.RecordsLost, Assert.Single(With(DamageStates.Lost)).Rule);
+        // That may be the work of retention.
+        Assert.All(With(DamageStates.Suspected), static each => Assert.Equal(Subject.Broker(2), each.Subject));
+    }
+
+    [Fact]
     public void The_gauges_of_each_broker_are_compared_with_the_thresholds_of_the_alerts()
     {
         NodeGauge[] gauges =

@@ -73,6 +73,8 @@ internal sealed class Ward : IAsyncDisposable
 
     public string AddressOf(int node) => $"127.0.0.1:{addresses[node - 1].Port}";
 
+    public string DataFolderOf(int node) => Path.Combine(folder, $"{node}");
+
     /// <summary>Creates a topic with the replicas of each partition, and waits until all nodes know it.</summary>
     public async Task CreateAsync(string topic, int[][] replicas, params (string Key, string Value)[] configs)
     {
@@ -128,7 +130,7 @@ internal sealed class Ward : IAsyncDisposable
             $"listeners=PLAINTEXT://{AddressOf(id)}{(id == 1 ? $",CONTROLLER://{Controller}" : "")}",
             "controller.listener.names=CONTROLLER",
             $"controller.quorum.voters=1@{Controller}",
-            $"log.dirs={Path.Combine(folder, $"{id}")}",
+            $"log.dirs={DataFolderOf(id)}",
             "moldau.journal.bytes=0",
             "group.initial.rebalance.delay.ms=0",
             "offsets.topic.num.partitions=1",

@@ -18,18 +18,21 @@ namespace Moldau.Broker.Handlers;
 /// v2 includes fenced brokers on request (KIP-1073). Errors: UNSUPPORTED_ENDPOINT_TYPE, MISMATCHED_ENDPOINT_TYPE,
 /// CLUSTER_AUTHORIZATION_FAILED (from controllers), BROKER_NOT_AVAILABLE (while the voters of a new cluster have not agreed on its id).
 /// A request with the tagged field of <see cref="InsightTag"/> gets the node's report instead of the brokers, or
-/// CLUSTER_AUTHORIZATION_FAILED without Describe on the cluster (docs/adr/0020).
+/// CLUSTER_AUTHORIZATION_FAILED without Describe on the cluster (docs/adr/0020). An <see cref="IntegrityOrder"/> beside it needs Alter
+/// on the cluster and is carried out first; INVALID_REQUEST if it is malformed or unknown, BROKER_NOT_AVAILABLE if the node stops.
 /// </remarks>
 /// <param name="metadata">The published metadata.</param>
 /// <param name="clusterId">The cluster id.</param>
 /// <param name="quorum">Returns this node's replica of the metadata log.</param>
 /// <param name="report">Creates the report of this node.</param>
-/// <param name="scheduler">Runs that away from the socket threads.</param>
+/// <param name="orders">Carries out orders.</param>
+/// <param name="scheduler">Creates reports away from the socket threads.</param>
 internal sealed class DescribeClusterHandler(
     MetadataCache metadata,
     string clusterId,
     Func<RaftNode> quorum,
     Func<InsightParts, NodeReport> report,
+    IIntegrityOrders orders,
     IScheduler scheduler
 ) : ApiHandler<DescribeClusterRequest, DescribeClusterResponse>(ApiKey.DescribeCluster, 0, 2, ListenerKind.Both)
 {
@@ -45,15 +48,40 @@ internal sealed class DescribeClusterHandler(
     private async ValueTask ReportAsync(RequestContext<DescribeClusterRequest, DescribeClusterResponse> context, InsightParts parts)
     {
         DescribeClusterResponse response = context.Response;
-        if (!context.Access.AllowsOnCluster(AclOperation.Describe))
+        (ErrorCode error, string? message) =
+            !context.Access.AllowsOnCluster(AclOperation.Describe)
+                ? (ErrorCode.ClusterAuthorizationFailed, "Events, clients and traffic need the permission Describe on the cluster.")
+            : InsightTag.HasOrder(context.Request) ? await ObeyAsync(context)
+            : (ErrorCode.None, null);
+        if (error != ErrorCode.None)
         {
-            response.ErrorCode = (short)ErrorCode.ClusterAuthorizationFailed;
-            response.ErrorMessage = "Events, clients and traffic need the permission Describe on the cluster.";
+            (response.ErrorCode, response.ErrorMessage) = ((short)error, message);
             return;
         }
 
         response.ClusterId = clusterId;
         await scheduler.RunBlockingOn(ReportThreads, () => InsightTag.Answer(response, report(parts)));
+    }
+
+    private async Task<(ErrorCode, string?)> ObeyAsync(RequestContext<DescribeClusterRequest, DescribeClusterResponse> context)
+    {
+        if (!context.Access.AllowsOnCluster(AclOperation.Alter))
+            return (ErrorCode.ClusterAuthorizationFailed, "Starting a scrub and accepting a gap need the permission Alter on the cluster.");
+        try
+        {
+            IntegrityOrder? order = InsightTag.OrderOf(context.Request);
+            if (order is { Scrub: { BytesPerSecond: null or >= 0 } scrub, Gap: null })
+                orders.StartScrub(scrub, context.Access, context.ClientId);
+            else if (order is { Gap: { Topic.Length: > 0, Partition: >= 0, From: >= 0 } gap, Scrub: null } && gap.From < gap.To)
+                await orders.AcceptAsync(gap, context.Access, context.ClientId);
+            else
+                return (ErrorCode.InvalidRequest, "The order is malformed, or unknown to this release.");
+            return (ErrorCode.None, null);
+        }
+        catch (OperationCanceledException)
+        {
+            return (ErrorCode.BrokerNotAvailable, "The node is stopping.");
+        }
     }
 
     private ValueTask DescribeAsync(RequestContext<DescribeClusterRequest, DescribeClusterResponse> context)

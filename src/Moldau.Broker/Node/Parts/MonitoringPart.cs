@@ -79,6 +79,9 @@ internal sealed class MonitoringPart(NodeContext node, NodeRoles roles, LifeSign
             case StoragePart storage:
                 Add(storage);
                 break;
+            case IntegrityPart integrity:
+                Metrics.Add(new IntegrityMetrics(integrity.Reporter, integrity.History, node.Scheduler.Time).Create());
+                break;
             case QuorumPart quorum:
                 Metrics.Add(new QuorumMetrics(quorum.Raft, node.Metadata, node.Scheduler.Time, nodeId).Create(roles.IsController));
                 if (roles.IsController)

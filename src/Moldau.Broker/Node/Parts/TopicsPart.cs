@@ -6,8 +6,14 @@ using Moldau.Metadata.Configuration;
 namespace Moldau.Broker.Node.Parts;
 
 /// <summary>Serves the APIs that read and change the metadata, and creates topics automatically.</summary>
-internal sealed class TopicsPart(NodeContext node, StoragePart storage, QuorumPart quorum, NodeReporter reporter, BackupPart? backup)
-    : NodePart
+internal sealed class TopicsPart(
+    NodeContext node,
+    StoragePart storage,
+    QuorumPart quorum,
+    NodeReporter reporter,
+    IntegrityPart integrity,
+    BackupPart? backup
+) : NodePart
 {
     /// <summary>Gets the automatic creation of topics. Set by the start.</summary>
     public TopicAutoCreation AutoCreation { get; private set; } = null!;
@@ -18,7 +24,14 @@ internal sealed class TopicsPart(NodeContext node, StoragePart storage, QuorumPa
     public override IEnumerable<ApiHandler> Handlers =>
         [
             new MetadataHandler(node.Metadata, AutoCreation, storage.Identity.ClusterId),
-            new DescribeClusterHandler(node.Metadata, storage.Identity.ClusterId, () => quorum.Raft, reporter.Report, node.Scheduler),
+            new DescribeClusterHandler(
+                node.Metadata,
+                storage.Identity.ClusterId,
+                () => quorum.Raft,
+                reporter.Report,
+                integrity,
+                node.Scheduler
+            ),
             new DescribeTopicPartitionsHandler(node.Metadata, () => node.Options.Values.Get(TopicDefaultKeys.MaxRequestPartitionSizeLimit)),
             new DescribeConfigsHandler(node.Metadata, node.DynamicConfig, node.Logger, node.Options.NodeId),
             new ListConfigResourcesHandler(node.Metadata),

@@ -134,10 +134,13 @@ internal static class Examination
 
     private static async Task<ClusterInsight> InsightAsync(Probe probe)
     {
-        const InsightParts Parts = InsightParts.Events | InsightParts.Clients | InsightParts.Gauges | InsightParts.Tier;
+        const InsightParts Parts =
+            InsightParts.Events | InsightParts.Clients | InsightParts.Gauges | InsightParts.Tier | InsightParts.Integrity;
         ClusterInsight insight = await InsightReader.ReadAsync(probe.Cluster, probe.Reached, Parts, probe.Cluster.Timeout);
         foreach (string gap in insight.Gaps)
-            probe.Skip("clients, the reasons of rebalances, and the speed of disks", gap);
+            probe.Skip("damage, clients, the reasons of rebalances, and the speed of disks", gap);
+        foreach (NodeReport earlier in insight.Reports.Where(static report => report.Integrity is null))
+            probe.Skip($"the damage of broker {earlier.Node}", "its release does not report any");
         return insight;
     }
 }

@@ -71,7 +71,7 @@ internal static class LagRules
         [
             .. causes[Cause.Stuck]
                 .Where(each => each.IsCommitted || !group.Id.StartsWith("console-consumer-", StringComparison.Ordinal))
-                .Where(each => !TierRules.WaitsForStore(evidence, each)),
+                .Where(each => !TierRules.WaitsForStore(evidence, each) && !DamageRules.WaitsForRepair(evidence, each)),
         ];
         if (stuck.Length > 0)
             yield return Stuck(group, stuck);

@@ -27,7 +27,8 @@ internal static class NodeRules
             [
                 new("The log of the node names the partition and the damage (event 123), and 'moldau log verify' the file."),
                 new(
-                    "If other replicas are in sync, stop the node, delete the folder of the partition, and start the node: it copies the partition."
+                    "Let the node find and repair the damage, and then restart it. Do not delete the folder of the partition.",
+                    ShellCommand.Of("cluster scrub")
                 ),
             ]
         ),
@@ -38,6 +39,8 @@ internal static class NodeRules
         from report in evidence.Insight.Reports
         from gauge in report.Gauges
         where gauge.Name == rule.Alert.Measure && rule.Alert.IsRaisedBy(gauge.Value)
+        // A follower that refuses the batches of a damaged leader is not to blame.
+        where rule.Rule != RuleNames.ReplicaFailed || gauge.Value > DamageRules.HinderedOn(evidence, report.Node)
         select new Finding(
             rule.Rule,
             // Only the validity of a certificate becomes negative.

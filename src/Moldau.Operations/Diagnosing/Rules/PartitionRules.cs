@@ -15,8 +15,8 @@ internal static class PartitionRules
         [
             .. BrokerRules.Troubled(status).Union(DiskRules.Troubled(status)).SelectMany(id => Harm.By(status, id)),
         ];
-        HashSet<TopicPartition> ofTier = [.. TierRules.Hindered(evidence)];
-        PartitionStatus[] others = [.. status.Partitions.Where(each => !explained.Contains(each) && !ofTier.Contains(each.Partition))];
+        HashSet<TopicPartition> hindered = [.. TierRules.Hindered(evidence), .. DamageRules.Hindered(evidence)];
+        PartitionStatus[] others = [.. status.Partitions.Where(each => !explained.Contains(each) && !hindered.Contains(each.Partition))];
         if (others.Length > 0)
             yield return UnreachedLeader(status.View, others) ?? Unhealthy(evidence, others);
         ClusterView view = status.View;

@@ -13,6 +13,7 @@ internal static class ClusterCommand
                     ClusterStatusCommand.Create(),
                     ClusterDrainCommand.Create(),
                     ClusterRebalanceCommand.Create(),
+                    ClusterScrubCommand.Create(),
                     ClusterVotersCommand.Create(),
                     ClusterDescribeCommand.Create(),
                     ClusterFeaturesCommand.Create(),

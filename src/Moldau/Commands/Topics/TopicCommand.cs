@@ -15,6 +15,7 @@ internal static class TopicCommand
                     TopicDescribeCommand.Create(),
                     TopicAlterCommand.Create(),
                     TopicTrimCommand.Create(),
+                    TopicAcceptGapCommand.Create(),
                     TopicCopyCommand.Create(),
                     TopicDeleteCommand.Create(),
                     TopicRestoreCommand.Create(),

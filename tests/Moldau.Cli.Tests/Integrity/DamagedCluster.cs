@@ -1,0 +1,125 @@
+using Moldau.Cli.Tests.Diagnosing;
+using Moldau.Client;
+using Moldau.Client.Admin;
+using Moldau.Insight;
+using Moldau.Operations.Health;
+using Moldau.Operations.Integrity;
+using Moldau.Processes;
+using Moldau.Protocol;
+using Moldau.Web.Visitors;
+
+namespace Moldau.Cli.Tests.Integrity;
+
+/// <summary>Runs three nodes as processes, and waits until they have repaired themselves. Their output goes to files.</summary>
+internal sealed class DamagedCluster : IAsyncDisposable
+{
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(90);
+
+    private static readonly Dictionary<string, string> Settings = new()
+    {
+        ["broker.heartbeat.interval.ms"] = "250",
+        ["broker.session.timeout.ms"] = "2000",
+        ["offsets.topic.num.partitions"] = "1",
+        ["transaction.state.log.num.partitions"] = "1",
+        ["log.flush.offset.checkpoint.interval.ms"] = "1000",
+        ["metadata.log.max.record.bytes.between.snapshots"] = "4096",
+    };
+
+    private readonly List<TextWriter> logs = [];
+
+    public DamagedCluster(string folder)
+    {
+        var program = new MoldauProgram(MoldauCli.Executable);
+        Nodes = [.. NodeSetup.OfCluster(folder, 3).Select(setup => new NodeProcess(program, setup with { Settings = Settings }))];
+        foreach (NodeProcess node in Nodes)
+        {
+            TextWriter log = TextWriter.Synchronized(new StreamWriter($"{node.Setup.Folder}.log") { AutoFlush = true });
+            logs.Add(log);
+            node.Said += log.WriteLine;
+            node.Start();
+        }
+    }
+
+    public NodeProcess[] Nodes { get; }
+
+    public string Bootstrap => Nodes[0].Setup.Seat!.Addresses;
+
+    /// <summary>Waits until all nodes run, and all replicas are in sync.</summary>
+    public Task HealthyAsync() => UntilAsync(static async access => (await ClusterStatus.ReadAsync(access)).Problems);
+
+    /// <summary>Lets all nodes scrub, and waits until they have repaired what they find and are in sync.</summary>
+    public async Task HealAsync()
+    {
+        ScrubWatch? watch = null;
+        await UntilAsync(async access =>
+        {
+            await access.Admin.Topics.ListAsync(access.Cancellation);
+            ClusterDescription cluster = await access.Admin.Cluster.DescribeAsync(access.Cancellation);
+            IntegrityOrder? order = watch is null ? new() { Scrub = new() { BytesPerSecond = 0 } } : null;
+            ClusterIntegrity now = await ClusterIntegrity.AskAsync(access, cluster, [1, 2, 3], order, access.Timeout);
+            if (now.Silent.Count > 0)
+                return [.. now.Silent.Select(static each => $"{each}")];
+            watch ??= new ScrubWatch(now);
+            return [.. watch.Incomplete(now), .. now.Damage.Where(static each => NeedsRepair(each.Entry)).Select(static each => $"{each}")];
+        });
+        await HealthyAsync();
+    }
+
+    /// <summary>Waits until the replicas of some partitions have the same bytes.</summary>
+    public Task EqualAsync(IEnumerable<TopicPartition> partitions) =>
+        UntilAsync(_ =>
+            Task.FromResult<IReadOnlyList<string>>([
+                .. from partition in partitions
+                let first = BytesOf(Nodes[0], partition)
+                where Nodes.Skip(1).Any(node => !BytesOf(node, partition).SequenceEqual(first))
+                select $"the replicas of {partition} differ",
+            ])
+        );
+
+    public async ValueTask DisposeAsync()
+    {
+        foreach (NodeProcess node in Nodes)
+            await node.DisposeAsync();
+        logs.ForEach(static log => log.Dispose());
+    }
+
+    // A damaged journal is replaced, but stays listed: what it had may be lost if there is no other replica.
+    private static bool NeedsRepair(DamageEntry entry) =>
+        entry.EndedMs is null && !Path.GetFileName(entry.Path).Contains("journal", StringComparison.Ordinal);
+
+    private static byte[] BytesOf(NodeProcess node, TopicPartition partition)
+    {
+        using var all = new MemoryStream();
+        foreach (string segment in Corruption.Segments(node.Setup.DataFolder, $"{partition}"))
+        {
+            using var file = new FileStream(segment, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete);
+            file.CopyTo(all);
+        }
+
+        return all.ToArray();
+    }
+
+    private async Task UntilAsync(Func<ServerAccess, Task<IReadOnlyList<string>>> problemsOf)
+    {
+        await using ServerAccess access = Visit.AccessTo(Bootstrap, TimeSpan.FromSeconds(5));
+        using var pace = new PeriodicTimer(TimeSpan.FromMilliseconds(100));
+        for (long began = access.Time.GetTimestamp(); await pace.WaitForNextTickAsync(access.Cancellation); )
+        {
+            if (Array.Find(Nodes, static node => !node.IsRunning) is { } ended)
+                Assert.Fail($"node {ended.Setup.Seat!.Node} has ended:\n{ended.Log}");
+            IReadOnlyList<string> problems;
+            try
+            {
+                problems = await problemsOf(access);
+            }
+            catch (KafkaException e)
+            {
+                problems = [e.Message];
+            }
+
+            if (problems.Count == 0)
+                return;
+            Assert.True(access.Time.GetElapsedTime(began) < Patience, string.Join('\n', problems));
+        }
+    }
+}
