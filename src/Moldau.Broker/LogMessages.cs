@@ -233,6 +233,20 @@ internal static partial class LogMessages
     [LoggerMessage(4601, LogLevel.Debug, "Copied the offsets {First} to {Last} of {Partition} to the tier, {Bytes} bytes")]
     public static partial void SegmentCopied(this ILogger logger, RemotePartition partition, long first, long last, int bytes);
 
+    [LoggerMessage(
+        840,
+        LogLevel.Error,
+        "The copy of {Partition} with the offsets {From} to {To} is damaged in the tier. This node keeps the records until a leader has copied them again: {Reason}"
+    )]
+    public static partial void CopyDamaged(this ILogger logger, RemotePartition partition, long from, long to, string reason);
+
+    [LoggerMessage(
+        841,
+        LogLevel.Warning,
+        "The time or transaction index of the segment of {Partition} at offset {From} lacks entries. The segment is copied again, with what its batches show"
+    )]
+    public static partial void CopyMisdescribed(this ILogger logger, RemotePartition partition, long from);
+
     [LoggerMessage(4602, LogLevel.Information, "Retention has moved the start of the tiered partition {Partition} to offset {Start}")]
     public static partial void TierRetained(this ILogger logger, RemotePartition partition, long start);
 
@@ -605,6 +619,9 @@ internal static partial class LogMessages
         "{Count} replicas are suspended, because their log directory cannot store records: other brokers lead these partitions until it can"
     )]
     public static partial void ReplicasSuspended(this ILogger logger, int count);
+
+    [LoggerMessage(910, LogLevel.Warning, "{Partition} is damaged on this node, which hands the leadership to another replica")]
+    public static partial void DamagedLeaderResigns(this ILogger logger, string partition);
 
     [LoggerMessage(234, LogLevel.Information, "{Count} suspended replicas return, and follow their leaders again")]
     public static partial void ReplicasReturned(this ILogger logger, int count);
