@@ -44,7 +44,7 @@ public sealed partial class RandomDamageTests(MoldauCli cli, ITestOutputHelper o
             await cluster.HealthyAsync();
             await RunRoundsAsync(cluster, new Random(seed));
             await cluster.EqualAsync([.. CheckedLoad.AllPartitions, new("__consumer_offsets", 0), new("__transaction_state", 0)]);
-            Assert.Equal([0, 0, 0], await Task.WhenAll(cluster.Nodes.Select(static node => node.StopAsync())));
+            Assert.All(await Task.WhenAll(cluster.Nodes.Select(static node => node.StopAsync())), static code => Assert.Equal(0, code));
             (await cli.RunAsync(["log", "verify", .. cluster.Nodes.Select(static node => node.Setup.DataFolder)])).Succeeded();
         }
 

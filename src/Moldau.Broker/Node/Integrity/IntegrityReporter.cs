@@ -1,6 +1,6 @@
 using Moldau.Broker.Repair;
 using Moldau.Insight;
-using Moldau.Protocol;
+using Moldau.Metadata;
 using Moldau.Storage;
 
 namespace Moldau.Broker.Node.Integrity;
