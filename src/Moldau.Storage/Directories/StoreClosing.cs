@@ -1,5 +1,4 @@
 using Moldau.Storage.Checkpoints;
-using Moldau.Storage.Journaling;
 using Moldau.Storage.Logs;
 using Moldau.Storage.Segments;
 
@@ -56,6 +55,8 @@ internal static class StoreClosing
 
                 log.Active.FlushIndexes();
                 LogFlush.Run(log, FlushScope.All);
+                lock (log.Gate)
+                    log.TransactionChecksums.Save();
             }
         }
         catch (IOException broken)
@@ -80,7 +81,7 @@ internal static class StoreClosing
             directory.FlushNames();
             directory.Journal.Delete();
             foreach (PartitionLog log in logs.Where(log => log.Directory == directory))
-                JournalMark.Delete(log.State);
+                log.State.Mark.Delete(log.State);
             OffsetCheckpoints.WriteAll(directory, store);
             if (store.Untouched.AreClean(directory))
                 CleanShutdownFile.Write(store.Files, directory.Path, brokerEpoch);

@@ -2,6 +2,7 @@ using Moldau.Protocol;
 using Moldau.Storage.Checkpoints;
 using Moldau.Storage.Files;
 using Moldau.Storage.Inspection;
+using Moldau.Storage.Integrity;
 using Moldau.Storage.Journaling;
 using Moldau.Storage.Logs;
 using Moldau.Storage.Recovery;
@@ -38,7 +39,7 @@ internal sealed class StoreOpening(LogStore store, IProgress<RecoveryProgress>? 
         if (store.Options.MetadataDirectory is { } metadata)
             Directories.Add(Prepare(metadata, hasMetadataOnly: true));
         await InspectAsync();
-        await ReplayJournalsAsync();
+        JournalReplay[] replays = await ReplayJournalsAsync();
         NoteOffline();
         closed.AddRange(work.Where(static log => log.IsFuture));
         new InterruptedMoves(store).Resolve(work);
@@ -51,6 +52,7 @@ internal sealed class StoreOpening(LogStore store, IProgress<RecoveryProgress>? 
         if (store.LastRegistration is null)
             Remove(static directory => directory.LastRegistration is not null, BrokerEpochFile.Remove);
         Remove(static directory => directory.HasFailedBefore, FailedFlushFile.Remove);
+        KeepProvenEnds(replays);
         foreach (LogDirectory directory in Directories.Where(static directory => !directory.IsOffline))
             LogMessages.DirectoryOpened(
                 store.Logger,
@@ -63,10 +65,43 @@ internal sealed class StoreOpening(LogStore store, IProgress<RecoveryProgress>? 
             );
     }
 
-    private Task ReplayJournalsAsync()
+    private async Task<JournalReplay[]> ReplayJournalsAsync()
     {
         ILookup<TopicPartition, FoundLog> logs = work.Where(static log => !log.IsFuture).ToLookup(static log => log.Partition);
-        return Task.WhenAll(Directories.Where(static each => !each.IsOffline).Select(each => new JournalReplay(each, logs).RunAsync()));
+        JournalReplay[] replays = [.. Directories.Where(static each => !each.IsOffline).Select(each => new JournalReplay(each, logs))];
+        await Task.WhenAll(replays.Select(static replay => replay.RunAsync()));
+        foreach (JournalReplay replay in replays)
+        {
+            for (int i = 0; i < work.Count; i++)
+            {
+                FoundLog log = work[i];
+                if (!log.IsFuture && replay.Ends.TryGetValue(log.Partition, out long end) && end > log.Checkpoints.ProvenEnd)
+                    work[i] = log with { Checkpoints = log.Checkpoints with { ProvenEnd = end } };
+            }
+        }
+
+        return replays;
+    }
+
+    // The recovery points take over what only the journal has proved. Otherwise the next start would truncate a log at its damage.
+    private void KeepProvenEnds(JournalReplay[] replays)
+    {
+        foreach (JournalReplay replay in replays.Where(static each => !each.Directory.IsOffline))
+        {
+            LogDirectory directory = replay.Directory;
+            try
+            {
+                if (directory.MayHaveLostRecords && replay.Ends.Count > 0)
+                    OffsetCheckpoints.WriteRecoveryPointFile(directory, store);
+            }
+            catch (IOException broken)
+            {
+                if (!directory.StaysOnlineAfter(broken))
+                    directory.Fail(broken);
+            }
+        }
+
+        Remove(directory => Array.Exists(replays, replay => replay.Directory == directory && replay.HasStoredEnds), ProvenEnds.Remove);
     }
 
     private Task InspectAsync() =>
@@ -208,6 +243,7 @@ internal sealed class StoreOpening(LogStore store, IProgress<RecoveryProgress>? 
                 FolderLock = folderLock,
                 HasMetadataOnly = hasMetadataOnly,
             };
+            MetaPropertiesCopy.Check(directory);
             List(directory);
         }
         // A directory that another process uses has not failed. Nothing is opened then.
@@ -244,10 +280,7 @@ internal sealed class StoreOpening(LogStore store, IProgress<RecoveryProgress>? 
         directory.LastRegistration = LastRun.Read(store.Files, directory.Path);
         directory.WasClean = CleanShutdownFile.Exists(store.Files, directory.Path);
         if (directory.WasClean)
-        {
-            directory.PreviousBrokerEpoch = CleanShutdownFile.ReadBrokerEpoch(store.Files, directory.Path);
-            CleanShutdownFile.Remove(store.Files, directory.Path);
-        }
+            TakeCleanShutdown(directory);
         else
         {
             // A killed node may have created, renamed and deleted folders that are only in the page cache. The flushes of this run have to
@@ -255,10 +288,10 @@ internal sealed class StoreOpening(LogStore store, IProgress<RecoveryProgress>? 
             directory.NameRemoved();
         }
 
-        Dictionary<TopicPartition, long> recoveryPoints = Checkpoint(directory, OffsetCheckpointFile.RecoveryPoint);
-        Dictionary<TopicPartition, long> starts = Checkpoint(directory, OffsetCheckpointFile.LogStart);
-        Dictionary<TopicPartition, long> watermarks = Checkpoint(directory, OffsetCheckpointFile.HighWatermark);
-        Dictionary<TopicPartition, long> cleaned = Checkpoint(directory, OffsetCheckpointFile.Cleaner);
+        Dictionary<TopicPartition, long> recoveryPoints = CheckpointCheck.Open(directory, OffsetCheckpointFile.RecoveryPoint);
+        Dictionary<TopicPartition, long> starts = CheckpointCheck.Open(directory, OffsetCheckpointFile.LogStart);
+        Dictionary<TopicPartition, long> watermarks = CheckpointCheck.Open(directory, OffsetCheckpointFile.HighWatermark);
+        Dictionary<TopicPartition, long> cleaned = CheckpointCheck.Open(directory, OffsetCheckpointFile.Cleaner);
         lastRun.AddCommitted(watermarks);
         foreach (string name in store.Files.ListDirectories(directory.Path))
         {
@@ -320,20 +353,14 @@ internal sealed class StoreOpening(LogStore store, IProgress<RecoveryProgress>? 
         directory.Space.Measure();
     }
 
-    // Without a checkpoint everything is read again, which is slow but correct.
-    private Dictionary<TopicPartition, long> Checkpoint(LogDirectory directory, string name)
+    // The existence of the marker tells that the stop was clean. Without its epoch the broker may count as possibly incomplete.
+    private void TakeCleanShutdown(LogDirectory directory)
     {
-        try
-        {
-            Dictionary<TopicPartition, long> offsets = OffsetCheckpointFile.Read(store.Files, directory.Path, name);
-            directory.Checkpointed[name] = [.. offsets.Keys];
-            return offsets;
-        }
-        catch (CheckpointException damaged)
-        {
-            LogMessages.CheckpointIgnored(store.Logger, damaged.Path, damaged.Message);
-            return [];
-        }
+        string path = Path.Join(directory.Path, CleanShutdownFile.Name);
+        if (!CleanShutdownFile.TryRead(store.Files, directory.Path, out long epoch))
+            FileHealing.Run(directory, path, "it has no broker epoch", "removed, as at every start", () => store.Files.DeleteFile(path));
+        directory.PreviousBrokerEpoch = epoch;
+        CleanShutdownFile.Remove(store.Files, directory.Path);
     }
 
     private void Open(in FoundLog item)
