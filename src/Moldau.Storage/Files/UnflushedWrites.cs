@@ -1,5 +1,5 @@
 using System.Buffers.Binary;
-using Moldau.Storage.Recovery;
+using Moldau.Storage.Integrity;
 
 namespace Moldau.Storage.Files;
 
@@ -34,9 +34,6 @@ internal readonly record struct UnflushedWrites(int From, int To, long FirstOffs
         Span<byte> first = stackalloc byte[sizeof(long)];
         if (file.Length < To || file.Read(From, first) < first.Length || BinaryPrimitives.ReadInt64BigEndian(first) != FirstOffset)
             return false;
-        using var scanner = new SegmentScanner(file, From, To);
-        while (scanner.MoveNext()) { }
-
-        return scanner.Position == To;
+        return SegmentValidator.IntactEnd(file, From, To) == To;
     }
 }

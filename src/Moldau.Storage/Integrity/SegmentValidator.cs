@@ -66,6 +66,15 @@ public sealed class SegmentValidator : IDisposable
         return null;
     }
 
+    /// <summary>Returns the end of the intact batches that begin at a position, in a file whose offsets are not known.</summary>
+    public static int IntactEnd(IRegionFile file, int position, int size)
+    {
+        using var validator = new SegmentValidator(file, new SegmentBounds(0, long.MaxValue, size), position, 0);
+        while (validator.MoveToIntact(size))
+            position = validator.EndPosition;
+        return position;
+    }
+
     /// <summary>Moves to the next batch or damaged range. Returns false at the end.</summary>
     public bool MoveNext()
     {

@@ -1,7 +1,7 @@
 using Moldau.Protocol.Batches;
 using Moldau.Storage.Files;
 using Moldau.Storage.Inspection;
-using Moldau.Storage.Recovery;
+using Moldau.Storage.Integrity;
 using Moldau.Storage.Segments;
 
 namespace Moldau.Storage.Journaling;
@@ -85,8 +85,8 @@ internal sealed class LogRestore(IFileSystem files, string folder, bool rewrites
     // With the same checksum it has the same records, and damage in a field that the checksum does not cover.
     private static bool HasOtherBatch(IFile file, int position, RecordBatchHeader batch)
     {
-        using var scanner = new SegmentScanner(file, position, SizeOf(file));
-        return scanner.MoveNext() && scanner.Header.Crc != batch.Crc;
+        using var reader = new BatchReader(file, SizeOf(file), Limits.WalkWindowBytes);
+        return reader.TryRead(position, out _) && new RecordBatchHeader(reader.Window(position, RecordBatchLayout.HeaderBytes)).Crc != batch.Crc;
     }
 
     // The entries of another log need not begin where batches do. Returns the position of one that differs from intact batches.
@@ -95,10 +95,8 @@ internal sealed class LogRestore(IFileSystem files, string folder, bool rewrites
         int size = SizeOf(file);
         if (Array.TrueForAll(entries, entry => Agrees(file, entry, size)))
             return null;
-        using var scanner = new SegmentScanner(file, 0, size);
-        while (scanner.MoveNext()) { }
-
-        int index = Array.FindIndex(entries, entry => !Agrees(file, entry, scanner.Position));
+        int intact = SegmentValidator.IntactEnd(file, 0, size);
+        int index = Array.FindIndex(entries, entry => !Agrees(file, entry, intact));
         return index < 0 ? null : entries[index].Position;
     }
 
