@@ -187,13 +187,13 @@ internal sealed class LogSegment
         OpenFile file = Log.Acquire();
         try
         {
-            file.File.Write(position, batches);
+            file.Append(position, batches);
         }
         catch (IOException)
         {
             // Some of the batches may have been written. A later, shorter append would leave complete batches after it that were never
             // acknowledged.
-            file.File.SetLength(position);
+            file.SetLength(position);
             throw;
         }
         finally
@@ -330,7 +330,7 @@ internal sealed class LogSegment
         OpenFile file = Log.Acquire();
         try
         {
-            file.File.SetLength(bytes);
+            file.SetLength(bytes);
         }
         finally
         {

@@ -1,3 +1,4 @@
+using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using Moldau.Broker.Controllers;
 using Moldau.Broker.Node;
@@ -44,6 +45,9 @@ internal sealed class ClusterWorld : IDisposable
 
     /// <summary>Gets or sets what receives the failure of a start; null: it fails the test.</summary>
     public Action<IOException>? StartFailed { get; set; }
+
+    /// <summary>Gets or sets a function that returns the logger factory of each node that is started; null for none.</summary>
+    public Func<int, ILoggerFactory>? Logs { get; set; }
 
     /// <summary>
     /// Starts three nodes, which are brokers and voters, and runs a scenario. In the values of the settings <c>{id}</c> stands for the id
@@ -169,7 +173,13 @@ internal sealed class ClusterWorld : IDisposable
         }
 
         IScheduler threads = Threads?.Invoke(id, process.Scheduler) ?? process.Scheduler;
-        BrokerNode node = new(NodeOptions.Parse(given), process.Transport, process.Files, threads, NullLoggerFactory.Instance)
+        BrokerNode node = new(
+            NodeOptions.Parse(given),
+            process.Transport,
+            process.Files,
+            threads,
+            Logs?.Invoke(id) ?? NullLoggerFactory.Instance
+        )
         {
             Store = NodeWorld.StoreOf(given, process),
             ServeMonitor = MonitoringServer.Start,
