@@ -77,19 +77,24 @@ public sealed class SegmentRepairTests
         }
     }
 
-    [Fact]
-    public async Task A_transaction_whose_marker_is_lost_is_undecided_until_the_repair()
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_transaction_whose_marker_is_lost_is_undecided_until_the_repair(bool hasChecksums)
     {
         SimulatedDisk disk = await WrittenAsync(isClean: true);
         await using TestStore intact = await TestStore.Open(disk.Clone(1), "/data", Config);
         Damage(disk, "lost");
+        if (!hasChecksums)
+            disk.Damage.Lose($"/data/t-0/{TransactionChecksums.Name}");
         await using TestStore store = await TestStore.Open(disk, "/data", Config);
         PartitionLog log = store["t", 0];
 
         LogReadResult read = log.Read(Offset.Zero, 1000, log.LogEndOffset, atLeastOneBatch: true);
         log.AbortedTransactions(Offset.Zero, read, mayWait: true, out ErrorCode error);
         LogReading.Bytes(read);
-        Assert.Equal(ErrorCode.CorruptMessage, error);
+        // With the checksums of the transaction indexes, the start has found the loss already.
+        Assert.Equal(hasChecksums ? ErrorCode.None : ErrorCode.CorruptMessage, error);
         log.FinishRepairs();
         Assert.Equal((2, long.MaxValue), (log.DecidedEnd(Offset.Zero), log.DecidedEnd((Offset)8)));
         Repair(log, intact["t", 0]);
