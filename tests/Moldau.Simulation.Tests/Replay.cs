@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Globalization;
 using Moldau.Simulation.Tests.Clusters;
+using Moldau.Simulation.Tests.Corruption;
 using Moldau.Simulation.Tests.Groups;
 using Moldau.Simulation.Tests.Lies;
 using Moldau.Simulation.Tests.Nodes;
@@ -122,6 +123,7 @@ internal static class Replay
         {
             ["backup"] = Backups.BackupScenario.Play,
             ["cluster"] = ClusterScenario.Play,
+            ["corruption"] = static (seed, lines) => CorruptionScenario.Play(seed, Lie.None, lines).Hash,
             ["echo"] = EchoScenario.Play,
             ["groups"] = GroupsScenario.Play,
             ["node"] = NodeScenario.Play,
@@ -143,6 +145,8 @@ internal static class Replay
             Add("groups", lie, (seed, lines) => GroupsScenario.Play(seed, lie, lines));
         foreach (Lie lie in TierLies.All)
             Add("tier", lie, (seed, lines) => TierScenario.Play(seed, lie, lines).Hash);
+        foreach (Lie lie in CorruptionLies.All)
+            Add("corruption", lie, (seed, lines) => CorruptionScenario.Play(seed, lie, lines).Hash);
         return all;
 
         void Add(string scenario, Lie lie, Func<ulong, Action<string>?, ulong> play)

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Diagnostics;
 
 namespace Moldau.Simulation.Tests;
 
@@ -17,6 +18,20 @@ internal static class Seeds
         ConcurrentDictionary<ulong, Exception> failures = new();
         Parallel.For(0, count, OneForEachProcessor, index => Play(first + (ulong)index, play, failures));
         return new(failures);
+    }
+
+    /// <summary>Plays seeds from one on until a time has passed. Returns how many, and those that fail.</summary>
+    public static (int Count, SortedDictionary<ulong, Exception> Failures) PlayFor(ulong first, TimeSpan time, Action<ulong> play)
+    {
+        ConcurrentDictionary<ulong, Exception> failures = new();
+        var watch = Stopwatch.StartNew();
+        int count = 0;
+        Parallel.For(0, Environment.ProcessorCount, _ =>
+        {
+            while (watch.Elapsed < time)
+                Play(first + (ulong)Interlocked.Increment(ref count) - 1, play, failures);
+        });
+        return (count, new(failures));
     }
 
     /// <summary>Plays seeds until one fails, and returns it; null when none does.</summary>

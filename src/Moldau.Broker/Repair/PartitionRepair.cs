@@ -86,13 +86,14 @@ internal sealed class PartitionRepair(HostedPartition partition, RepairServices 
             Answered = Answered,
         };
         long? wholeEnd;
+        await refill.CheckHeadAsync(segment, cancellation);
         if (await OnDiskAsync(() => SegmentRepair.Begin(Log, segment)) is not { } repair)
             return;
         try
         {
-            await refill.FillAsync(repair, cancellation);
-            wholeEnd = mayMix ? null : repair.WholeSegmentsEnd;
-            if (wholeEnd is null)
+            bool isFilled = await refill.FillAsync(repair, cancellation);
+            wholeEnd = mayMix || !isFilled ? null : repair.WholeSegmentsEnd;
+            if (isFilled && wholeEnd is null)
                 await CommitAsync(repair, refill);
         }
         finally

@@ -27,7 +27,8 @@ internal sealed record AcceptedGap(long From, long To, bool IsForced);
 /// </summary>
 internal sealed class SegmentRefill(HostedPartition partition, IEnumerable<IRepairSource> candidates, IScheduler scheduler)
 {
-    private const int ReadBytes = 2 * 1024 * 1024;
+    private const int ReadBytes = 2 * 1024 * 1024,
+        HeadBytes = 16 * 1024;
 
     private readonly List<IRepairSource> sources = [.. candidates];
 
@@ -51,16 +52,49 @@ internal sealed class SegmentRefill(HostedPartition partition, IEnumerable<IRepa
 
     private PartitionLog Log => partition.Log;
 
-    /// <summary>Collects all batches that can be had.</summary>
+    /// <summary>
+    /// Collects all batches that can be had. Returns false if they must not be committed: the damaged bytes have batches that are needed
+    /// only if a source that has not answered has none.
+    /// </summary>
     /// <exception cref="LogUnavailableException">The log is closed, or the batches cannot be written.</exception>
-    public async Task FillAsync(SegmentRepair repair, CancellationToken cancellation)
+    public async Task<bool> FillAsync(SegmentRepair repair, CancellationToken cancellation)
     {
         while (repair is { Range: { } range, IsFull: false })
         {
             long offset = repair.NextOffset;
-            if (await TakeAsync(repair, cancellation) is { } refusals && !await OnDiskAsync(repair.Salvage))
+            if (await TakeAsync(repair, cancellation) is not { } refusals)
+                continue;
+            if (!HaveAllAnswered(refusals) && Accepted is not { IsForced: true } && await OnDiskAsync(repair.HasDoubtfulBatches))
+            {
+                Missing.Add(new MissingRecords(offset, range.To, IsCertain: false, ReasonOf(refusals)));
+                return false;
+            }
+
+            if (!await OnDiskAsync(repair.Salvage))
                 await PassAsync(repair, range, offset, refusals, cancellation);
         }
+
+        return true;
+    }
+
+    /// <summary>Adds the head of a segment to its damage if a source has other batches there, and none has the same.</summary>
+    /// <exception cref="LogUnavailableException">The log is closed, or cannot be read.</exception>
+    public async Task CheckHeadAsync(long segment, CancellationToken cancellation)
+    {
+        if (sources.Count == 0 || await OnDiskAsync(() => SegmentHead.Read(Log, segment)) is not { } head)
+            return;
+        bool differs = false;
+        foreach (IRepairSource source in sources)
+        {
+            RepairRead read = await source.ReadAsync(partition, Math.Max(segment, Log.LogStartOffset), HeadBytes, cancellation);
+            bool? matches = head.Matches(read.Batches.Span);
+            if (matches == true)
+                return;
+            differs |= matches == false;
+        }
+
+        if (differs)
+            await scheduler.RunBlockingOn(Log.Directory.Path, head.Reject);
     }
 
     /// <summary>Collects batches from the sources alone, up to the first that they lack. Returns null if they lack none.</summary>
@@ -129,9 +163,13 @@ internal sealed class SegmentRefill(HostedPartition partition, IEnumerable<IRepa
 
         resume = Math.Min(resume, gap?.From ?? long.MaxValue);
         await scheduler.RunBlockingOn(Log.Directory.Path, () => repair.Skip(resume));
-        string reason = string.Join("; ", refusals.Select(static each => $"{each.Source.Name}: {each.Read.Reason}"));
-        Missing.Add(new MissingRecords(offset, resume, isCertain, refusals.Count == 0 ? "there is no other replica and no store" : reason));
+        Missing.Add(new MissingRecords(offset, resume, isCertain, ReasonOf(refusals)));
     }
+
+    private static string ReasonOf(List<Refusal> refusals) =>
+        refusals.Count == 0
+            ? "there is no other replica and no store"
+            : string.Join("; ", refusals.Select(static each => $"{each.Source.Name}: {each.Read.Reason}"));
 
     // For a source that does not tell where its damage ends: finds a batch that it has, in growing steps, and then the first such one.
     private async Task<long> ProbeAsync(IRepairSource source, long absent, long end, CancellationToken cancellation)

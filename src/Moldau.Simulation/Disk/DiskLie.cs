@@ -17,6 +17,9 @@ public sealed record DiskLie
     /// <summary>Gets whether a flush that fails reports success.</summary>
     public bool HidesFailedFlush { get; init; }
 
+    /// <summary>Gets whether reads that are to come from the device are answered from the page cache.</summary>
+    public bool CachesUncachedReads { get; init; }
+
     /// <summary>
     /// Gets the action that changes what is on the disk after each power cut or kill. Its operations are neither counted nor traced, and
     /// none fails.

@@ -146,7 +146,7 @@ public sealed class SimulatedDisk : IFileSystem
     {
         Check();
         BeginOpening(path);
-        return new SimulatedFile(this, tree.File(path), path, writable: false) { IsUncached = true };
+        return new SimulatedFile(this, tree.File(path), path, writable: false) { IsUncached = !Lie.CachesUncachedReads };
     }
 
     /// <inheritdoc/>

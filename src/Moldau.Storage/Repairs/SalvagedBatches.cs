@@ -37,6 +37,9 @@ internal sealed class SalvagedBatches(LogState log, LogSegment segment, DamagedR
     /// <summary>Returns the base offset of the first intact batch after an offset, or the end of the range.</summary>
     public long NextAfter(long offset) => Find(offset + 1) is { } batch ? Math.Max(offset + 1, batch.BaseOffset) : range.To;
 
+    /// <summary>Returns whether an intact batch ends at or after an offset.</summary>
+    public bool HasIntact(long offset) => Find(offset) is not null;
+
     /// <summary>Returns whether the range is a batch with a wrong epoch and a given checksum.</summary>
     public bool HasChecksum(uint crc) =>
         range.Kind == DamageKind.Epoch
@@ -45,7 +48,7 @@ internal sealed class SalvagedBatches(LogState log, LogSegment segment, DamagedR
 
     private byte[]? Mend()
     {
-        if (Read(position, RecordBatchLayout.HeaderBytes) is not { } head)
+        if (range.Kind == DamageKind.Foreign || Read(position, RecordBatchLayout.HeaderBytes) is not { } head)
             return null;
         long stated = RecordBatchLayout.LogOverhead + (long)BinaryPrimitives.ReadInt32BigEndian(head.AsSpan(RecordBatchLayout.Length));
         long[] sizes = [stated, range.EndPosition - position, (Find(range.From + 1)?.Position ?? 0) - position];
@@ -62,8 +65,7 @@ internal sealed class SalvagedBatches(LogState log, LogSegment segment, DamagedR
             return null;
         if (range.Kind == DamageKind.Offsets)
         {
-            // In a compacted log, the place of the batch is known only if it fills the range.
-            if (new RecordBatchHeader(batch).LastOffsetDelta != range.To - range.From - 1 && OffsetGaps.MayBeCompacted(log, range.From))
+            if (!BelongsAtStart(new RecordBatchHeader(batch)))
                 return null;
             RecordBatch.SetBaseOffset(batch, (Offset)range.From);
         }
@@ -73,10 +75,20 @@ internal sealed class SalvagedBatches(LogState log, LogSegment segment, DamagedR
         return batch;
     }
 
+    // The batch may be the first one of a block that was meant for another segment. Its own successor continues the right offsets. In a
+    // compacted log, its place is known only if it fills the range.
+    private bool BelongsAtStart(in RecordBatchHeader batch)
+    {
+        (long next, int end) = (range.From + batch.LastOffsetDelta + 1, position + batch.SizeInBytes);
+        if (next != range.To && OffsetGaps.MayBeCompacted(log, range.From))
+            return false;
+        return end == range.EndPosition || (Read(end, sizeof(long)) is { } after && BinaryPrimitives.ReadInt64BigEndian(after) == next);
+    }
+
     // Returns the first intact batch that ends at or after an offset. None is trusted after one whose offsets are out of order.
     private PlacedBatch? Find(long offset)
     {
-        if (range.Kind == DamageKind.Offsets && position == range.Position)
+        if (range.Kind == DamageKind.Foreign || (range.Kind == DamageKind.Offsets && position == range.Position))
             return null;
         OpenFile file = segment.Log.Acquire();
         try

@@ -98,6 +98,11 @@ public sealed class SegmentRepair : IDisposable
             return part.NextOffset > before;
         });
 
+    /// <summary>
+    /// Returns whether the rest of the range has intact batches. They may be those of another log, so that any copy is better than they are.
+    /// </summary>
+    public bool HasDoubtfulBatches() => owner.Unlocked(() => Salvaged.HasIntact(NextOffset));
+
     /// <summary>Returns the offset of the next batch after <see cref="NextOffset"/> that can be salvaged, or the end of the range.</summary>
     public long NextSalvageable() => owner.Unlocked(() => Salvaged.NextAfter(NextOffset));
 

@@ -18,6 +18,9 @@ internal sealed class ClusterFaults(SimulatedWorld world, SimulatedCluster clust
     /// </summary>
     public bool KeepsPower { get; init; }
 
+    /// <summary>Gets whether no disk is replaced by an empty one, because it may have the only intact copy of a batch.</summary>
+    public bool KeepsDisks { get; init; }
+
     /// <summary>Gets the faults of a scenario's own, which take half of the turns.</summary>
     public Func<ClusterFaults, Task>? Own { get; init; }
 
@@ -108,6 +111,9 @@ internal sealed class ClusterFaults(SimulatedWorld world, SimulatedCluster clust
                 break;
             case 17:
                 random.Pick([node.Host, .. clients]).MoveClock(random.Between(TimeSpan.FromHours(-1), TimeSpan.FromHours(1)));
+                break;
+            case < 20 when KeepsDisks:
+                CutAll();
                 break;
             case < 20:
                 await ReplaceDiskAsync(node);

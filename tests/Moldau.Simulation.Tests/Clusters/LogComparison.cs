@@ -15,8 +15,8 @@ internal static class LogComparison
 {
     private static readonly string[] Compacted = ["__consumer_offsets-", "__transaction_state-", "__share_group_state-"];
 
-    /// <summary>Compares all logs.</summary>
-    public static void Check(SimulatedCluster cluster)
+    /// <summary>Compares all logs, of which those of the coordinators and those of one more topic are compacted.</summary>
+    public static void Check(SimulatedCluster cluster, string? compactedTopic = null)
     {
         SortedDictionary<string, SortedDictionary<long, (string Node, BatchSummary Batch)>> logs = new(StringComparer.Ordinal);
         (SimulatedNode Node, SimulatedDisk Disk)[] copies = [.. cluster.Nodes.Select(static node => (node, node.Host.Disk.Clone(0)))];
@@ -32,7 +32,9 @@ internal static class LogComparison
                 {
                     if (!logs.TryGetValue(folder, out var known))
                         logs.Add(folder, known = []);
-                    bool isCompacted = Array.Exists(Compacted, topic => folder.StartsWith(topic, StringComparison.Ordinal));
+                    bool isCompacted = Array.Exists([.. Compacted, $"{compactedTopic}-"], topic =>
+                        folder.StartsWith(topic, StringComparison.Ordinal)
+                    );
                     long start = starts.GetValueOrDefault(folder);
                     foreach (BatchSummary batch in DiskAuditor.Batches(copy, $"{directory}/{folder}", ofRecords: isCompacted))
                     {

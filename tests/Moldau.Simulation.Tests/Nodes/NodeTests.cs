@@ -55,6 +55,6 @@ public sealed class NodeTests
         Assert.Contains($"seed {seed}:", output, StringComparison.Ordinal);
     }
 
-    private static long Setting(string name, long otherwise) =>
+    internal static long Setting(string name, long otherwise) =>
         Environment.GetEnvironmentVariable(name) is { Length: > 0 } text ? long.Parse(text, CultureInfo.InvariantCulture) : otherwise;
 }

@@ -62,9 +62,6 @@ internal sealed class SimulatedNode
     /// <summary>Gets what the node logs to.</summary>
     public DamageReports Reports { get; }
 
-    /// <summary>Gets or sets what the operator does when the node refuses to start.</summary>
-    public Action<NodeStartException>? Refused { get; set; }
-
     /// <summary>Whether the disk may fail: a node that ends by itself then is right to do so.</summary>
     public bool DiskMayFail { get; set; }
 
@@ -183,7 +180,6 @@ internal sealed class SimulatedNode
         catch (NodeStartException failure) when (NeedsOthers)
         {
             world.Trace.Lines?.Invoke($"{Host.Name} gives up: {failure.Message}");
-            Refused?.Invoke(failure);
             return;
         }
 

@@ -15,6 +15,9 @@ namespace Moldau.Simulation.Tests.Tiers;
 /// <param name="Bytes">The size of the batch for its last record, otherwise 0.</param>
 internal readonly record struct FetchedRecord(long Offset, int Epoch, long TimestampMs, long Producer, string? Value, int Bytes)
 {
+    /// <summary>Gets the key; null for a marker.</summary>
+    public string? Key { get; init; }
+
     /// <summary>Returns the records of an answer from an offset on, and whether the answer lists each as aborted.</summary>
     public static List<(FetchedRecord Record, bool IsAborted)> Of(Partition partition, FetchResponse.PartitionData data, long from)
     {
@@ -48,9 +51,11 @@ internal readonly record struct FetchedRecord(long Offset, int Epoch, long Times
             {
                 string? value = batch.IsControl ? null : Encoding.UTF8.GetString(record.Value.Span);
                 int size = record.Offset.Value == last ? batch.SizeInBytes : 0;
-                records.Add(
-                    (new(record.Offset.Value, batch.LeaderEpoch.Value, record.TimestampMs, producer, value, size), aborted.Exists(HasBegun))
-                );
+                var fetched = new FetchedRecord(record.Offset.Value, batch.LeaderEpoch.Value, record.TimestampMs, producer, value, size)
+                {
+                    Key = batch.IsControl ? null : Encoding.UTF8.GetString(record.Key.Span),
+                };
+                records.Add((fetched, aborted.Exists(HasBegun)));
                 if (batch.IsControl && record.ControlType == ControlRecordType.Abort)
                     aborted.RemoveAll(HasBegun);
             }

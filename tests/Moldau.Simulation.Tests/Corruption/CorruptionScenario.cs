@@ -1,0 +1,127 @@
+using Moldau.Client;
+using Moldau.Simulation.Tests.Clients;
+using Moldau.Simulation.Tests.Clusters;
+using Moldau.Simulation.Tests.Lies;
+using Moldau.Simulation.Tests.Nodes;
+
+namespace Moldau.Simulation.Tests.Corruption;
+
+/// <summary>Contains the trace hash of a seed, the kinds of files that it has damaged, and how often nodes have reported damage.</summary>
+internal readonly record struct CorruptionOutcome(ulong Hash, IReadOnlyList<string> Struck, int Reports);
+
+/// <summary>
+/// Three nodes whose files are damaged at rest, while machines, disks, clocks and the network fail. After each round of faults the cluster
+/// has to heal by itself. In the end every replica has all that was acknowledged, and no file is damaged.
+/// </summary>
+internal sealed class CorruptionScenario
+{
+    private const string Both = SimulatedCluster.Both;
+    private static readonly TimeSpan ClientTime = TimeSpan.FromMinutes(5);
+
+    private readonly SimulatedWorld world;
+    private readonly CorruptionPlan plan;
+    private readonly SimulatedCluster cluster;
+    private readonly Workload workload;
+    private readonly Damager damager;
+    private readonly Healing healing;
+
+    private CorruptionScenario(SimulatedWorld world, Lie lie)
+    {
+        this.world = world;
+        plan = new CorruptionPlan(world.Random);
+        cluster = new SimulatedCluster(world, [Both, Both, Both], plan.DrawProperties());
+        SimulatedCluster.PreferWholeMessages(world);
+        workload = new Workload(world, cluster, plan);
+        damager = new Damager(world, cluster) { IsSecret = lie.HidesDamage };
+        healing = new Healing(world, cluster);
+        SimulatedObjectStore? store = plan.IsTiered ? new(world.Driver.Scheduler, world.Random.Next()) : null;
+        foreach (SimulatedNode node in cluster.Nodes)
+            (node.Store, node.Host.Disk.Lie) = (store, lie.Disk);
+        if (lie.Messages?.Invoke() is { } messages)
+            world.Network.Seam = transport => new LyingTransport(transport, messages);
+    }
+
+    /// <summary>Plays a seed.</summary>
+    public static CorruptionOutcome Play(ulong seed, Lie lie, Action<string>? lines = null)
+    {
+        using SimulatedWorld world = new(seed);
+        world.Trace.Lines = lines;
+        CorruptionScenario scenario = new(world, lie);
+        world.Run(scenario.RunAsync, TimeSpan.FromMinutes(20));
+        return new(world.Trace.Hash, scenario.damager.Struck, scenario.cluster.Nodes.Sum(static node => node.Reports.Count));
+    }
+
+    private async Task RunAsync()
+    {
+        world.Driver.Note($"plans: {plan}");
+        Task supervising = cluster.SuperviseAsync();
+        _ = world.Driver.Scheduler.Start("watch", new ClusterWatch(world, cluster).RunAsync);
+        await CreateTopicsAsync();
+        workload.Start(damager.Exposure);
+        string aim = world.Random.Pick(CorruptionPlan.Lasting).Topic;
+        var aimed = new AimedFaults(world, cluster, workload.Clients, aim, world.Random.Fork());
+        var faults = new ClusterFaults(world, cluster, workload.Clients, aimed) { KeepsDisks = true, Own = damager.NextAsync };
+        workload.Ledger.Acknowledged += faults.CountDown;
+        await world.Driver.Scheduler.Delay(world.Random.Between(TimeSpan.FromSeconds(2), TimeSpan.FromSeconds(8)));
+        for (int rounds = 1 + world.Random.Below(2); rounds > 0; rounds--)
+            await RunRoundAsync(faults);
+        workload.IsEnding = true;
+        await healing.UntilAsync(workload.FindUnfinished, ClientTime);
+        await healing.UntilAsync(() => healing.FindTrouble() ?? FindOpenTransaction());
+        await workload.CompareAsync();
+        await Task.WhenAll(cluster.Nodes.Select(static node => node.StopForGoodAsync()));
+        await supervising;
+        Audit();
+    }
+
+    private async Task CreateTopicsAsync()
+    {
+        await using KafkaClient client = ManagedClient.On(world.Driver, cluster.Servers);
+        await cluster.ServingAsync();
+        foreach (Partition partition in CorruptionPlan.Lasting)
+            await TopicKeeper.CreateAsync(world.Driver, client, plan.Topic(partition));
+    }
+
+    private async Task RunRoundAsync(ClusterFaults faults)
+    {
+        await healing.UntilAsync(healing.FindTrouble);
+        damager.Premise.Reset(healing.FindCommonEnds());
+        await damager.NextAsync(faults);
+        await faults.RunAsync(1 + world.Random.Below(6));
+        // Nodes that have just been stopped get their damage when they start.
+        await world.Driver.Scheduler.Delay(TimeSpan.FromSeconds(3));
+        damager.Disarm();
+        await healing.RunAsync();
+        damager.Exposure.Clear();
+    }
+
+    private string? FindOpenTransaction() =>
+        Healing.Replicas(cluster).FirstOrDefault(static each => each.Replica.LastStableOffset < each.Replica.HighWatermark)
+            is ({ } node, { } replica)
+            ? $"a transaction is open in {replica.Name} on {node.Host.Name}"
+            : null;
+
+    // The page cache may hide damage that is still on the platter.
+    private void Audit()
+    {
+        foreach (SimulatedNode node in cluster.Nodes)
+        {
+            foreach (string path in node.Host.Disk.Damage.ListFiles())
+            {
+                FileKind.Of(path);
+                node.Host.Disk.Damage.Evict(path);
+            }
+
+            try
+            {
+                DiskAuditor.CheckStopped(node.Host.Disk, node.Directories);
+            }
+            catch (BrokenPromiseException broken)
+            {
+                throw new BrokenPromiseException($"{node.Host.Name}: {broken.Message}", broken);
+            }
+        }
+
+        LogComparison.Check(cluster, CorruptionPlan.Table.Topic);
+    }
+}

@@ -1,0 +1,53 @@
+using System.Collections.Concurrent;
+using Moldau.Simulation.Tests.Lies;
+using Moldau.Simulation.Tests.Nodes;
+
+namespace Moldau.Simulation.Tests.Corruption;
+
+/// <summary>
+/// The seeds of clusters with damaged files, which every build plays. <c>MOLDAU_SEEDS</c> or <c>MOLDAU_MINUTES</c> sets how many.
+/// </summary>
+public sealed class CorruptionTests
+{
+    [Fact]
+    public void A_cluster_repairs_damaged_files_and_loses_nothing_acknowledged()
+    {
+        ConcurrentBag<string> struck = [];
+        (int count, SortedDictionary<ulong, Exception> failures) =
+            NodeTests.Setting("MOLDAU_MINUTES", 0) is > 0 and var minutes
+                ? Seeds.PlayFor(NodeTests.FirstSeed, TimeSpan.FromMinutes(minutes), Play)
+                : (NodeTests.SeedCount / 10, Seeds.PlayAll(NodeTests.FirstSeed, NodeTests.SeedCount / 10, Play));
+        string summary = $"{failures.Count} of {count} seeds from {NodeTests.FirstSeed} fail";
+        IEnumerable<string> blows = FileKind.All.Select(kind => $"{kind.Name} {struck.Count(name => name == kind.Name)}");
+        TestContext.Current.TestOutputHelper?.WriteLine($"{summary}. Damaged files: {string.Join(", ", blows)}");
+        IEnumerable<string> lines = failures
+            .Take(20)
+            .Select(static failure => $"{failure.Value.Message}{Environment.NewLine}  {Replay.Command(failure.Key, "corruption")}");
+        Assert.True(failures.Count == 0, $"{summary}:{Environment.NewLine}{string.Join(Environment.NewLine, lines)}");
+
+        void Play(ulong seed)
+        {
+            foreach (string kind in CorruptionScenario.Play(seed, Lie.None).Struck)
+                struck.Add(kind);
+        }
+    }
+
+    [Fact]
+    public void The_same_seed_damages_and_repairs_in_the_same_way()
+    {
+        CorruptionOutcome first = CorruptionScenario.Play(1, Lie.None);
+        Assert.Equal(first.Hash, CorruptionScenario.Play(1, Lie.None).Hash);
+        Assert.True(first is { Struck.Count: > 0, Reports: > 0 }, $"{first}");
+    }
+
+    /// <summary>Proves that the checks notice broken promises. Each lie has the seed that finds it.</summary>
+    [Theory]
+    [Trait("category", "full")]
+    [InlineData("refused-repairs", 1)]
+    [InlineData("emptied-repairs", 1)]
+    [InlineData("forged-repairs", 1)]
+    [InlineData("blind-scrubber", 1)]
+    [InlineData("false-alarms", 1)]
+    public void Each_injected_bug_is_detected(string name, ulong kept) =>
+        LieSearch.Find(CorruptionLies.All.Single(lie => lie.Name == name), kept, static (seed, lie) => CorruptionScenario.Play(seed, lie));
+}

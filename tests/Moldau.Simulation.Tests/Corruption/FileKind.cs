@@ -1,0 +1,78 @@
+using System.Text.RegularExpressions;
+
+namespace Moldau.Simulation.Tests.Corruption;
+
+/// <summary>Specifies which records a node may lose with a file.</summary>
+internal enum Stake
+{
+    /// <summary>None: the file describes records that are elsewhere.</summary>
+    Nothing,
+
+    /// <summary>The batches in the damaged bytes.</summary>
+    Batches,
+
+    /// <summary>The metadata below the offset in the name of the file.</summary>
+    Snapshot,
+
+    /// <summary>The records of all logs of the directory that are not flushed in place.</summary>
+    Tails,
+
+    /// <summary>The votes in the metadata quorum.</summary>
+    Votes,
+
+    /// <summary>The identity of the directory, which is in two files and on no other node.</summary>
+    Identity,
+}
+
+/// <summary>Represents a kind of file that a node keeps.</summary>
+/// <param name="Name">The name in traces.</param>
+/// <param name="Pattern">Matches the end of the paths.</param>
+/// <param name="Stake">What damage may cost.</param>
+/// <param name="Weight">How often the kind is chosen, relative to the others.</param>
+internal sealed record FileKind(string Name, string Pattern, Stake Stake = Stake.Nothing, int Weight = 1)
+{
+    private const string Metadata = "/__cluster_metadata-0/",
+        Offset = @"/\d{20}";
+
+    private readonly Regex paths = new($"({Pattern})$", RegexOptions.CultureInvariant | RegexOptions.ExplicitCapture);
+
+    /// <summary>Gets all kinds. A file is of the first one that matches.</summary>
+    public static IReadOnlyList<FileKind> All { get; } =
+    [
+        new("metadata log", Metadata + @"\d{20}\.log", Stake.Batches, 3),
+        new("metadata snapshot", Metadata + @"\d{20}-\d{10}\.checkpoint", Stake.Snapshot, 2),
+        new("metadata salvage", Metadata + @"moldau\.salvage_[^/]*", Stake.Batches),
+        new("quorum state", Metadata + "quorum-state", Stake.Votes),
+        new("promises", Metadata + @"moldau\.promises", Stake.Votes),
+        new("bootstrap records", @"/bootstrap\.checkpoint"),
+        new("segment", Offset + @"\.log(\.swap)?", Stake.Batches, 16),
+        new("offset index", Offset + @"\.index(\.swap)?", Weight: 2),
+        new("time index", Offset + @"\.timeindex(\.swap)?"),
+        new("transaction index", Offset + @"\.txnindex(\.swap)?", Weight: 2),
+        new("transaction checksums", @"/moldau\.aborted"),
+        new("producer snapshot", Offset + @"\.snapshot"),
+        new("leader epochs", "/leader-epoch-checkpoint", Weight: 2),
+        new("topic id", @"/partition\.metadata"),
+        new("topic id mark", @"/moldau\.topic-id\.[^/]*"),
+        new("recovery points", "/recovery-point-offset-checkpoint"),
+        new("high watermarks", "/replication-offset-checkpoint"),
+        new("log starts", @"/(moldau\.)?log-start-offset-checkpoint"),
+        new("cleaner offsets", "/cleaner-offset-checkpoint"),
+        new("meta.properties", @"/meta\.properties|/moldau\.meta", Stake.Identity),
+        new("broker epoch", @"/moldau\.broker-epoch"),
+        new("clean shutdown", @"/\.kafka_cleanshutdown"),
+        new("journal", @"/moldau\.journal-[01]", Stake.Tails, 3),
+        new("journal mark", @"\.moldau-journal\.cleaned|/moldau\.(replay-required|proven-ends)", Stake.Tails),
+        new("damage list", @"/moldau\.damage", Weight: 4),
+        new("scrub progress", @"/moldau\.scrub"),
+        new("tier cache", @"\.cold\.tmp", Weight: 2),
+        new("quarantine", @"/moldau\.quarantine\.[^/]*"),
+        new("marker", @"/\.lock|/move-complete|/moldau\.failed-flush"),
+        new("leftover", @"\.(deleted|cleaned|tmp|part)"),
+    ];
+
+    /// <summary>Returns the kind of a file. A node must not keep a file that is never damaged.</summary>
+    public static FileKind Of(string path) =>
+        All.FirstOrDefault(kind => kind.paths.IsMatch(path))
+        ?? throw new BrokenPromiseException($"{path} is of a kind that is never damaged: add it to {nameof(FileKind)}");
+}

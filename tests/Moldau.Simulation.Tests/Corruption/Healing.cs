@@ -1,0 +1,88 @@
+using Moldau.Broker.Node.Parts;
+using Moldau.Broker.Partitions;
+using Moldau.Simulation.Tests.Clusters;
+using Moldau.Simulation.Tests.Nodes;
+using Moldau.Storage.Repairs;
+using Moldau.Storage.Scrubbing;
+
+namespace Moldau.Simulation.Tests.Corruption;
+
+/// <summary>Waits for a cluster to heal by itself. The operator only starts a scrub pass.</summary>
+internal sealed class Healing(SimulatedWorld world, SimulatedCluster cluster)
+{
+    private static readonly TimeSpan Limit = TimeSpan.FromMinutes(2);
+
+    /// <summary>Returns the replicas on the nodes that serve.</summary>
+    public static IEnumerable<(SimulatedNode Node, HostedPartition Replica)> Replicas(SimulatedCluster cluster) =>
+        from node in cluster.Nodes
+        where node is { IsServing: true, Running: not null }
+        from replica in node.Running!.Part<StoragePart>().Partitions.All.OrderBy(static each => $"{each.Name}", StringComparer.Ordinal)
+        select (node, replica);
+
+    /// <summary>Completes when each node has finished a scrub pass, and the cluster is whole and knows of no damage.</summary>
+    public async Task RunAsync()
+    {
+        await UntilAsync(() =>
+            cluster.Nodes.FirstOrDefault(static node => !IsUp(node)) is { } down ? $"{down.Host.Name} does not serve" : null
+        );
+        world.Driver.Note("starts a scrub pass");
+        Dictionary<SimulatedNode, int> asked = [];
+        await UntilAsync(() => cluster.Nodes.Select(node => Scrub(node, asked)).ToList().Find(static trouble => trouble is not null));
+        await UntilAsync(FindTrouble);
+    }
+
+    /// <summary>Returns what is wrong, as far as the nodes know; null if nothing is.</summary>
+    public string? FindTrouble() =>
+        Replicas(cluster).FirstOrDefault(static each => each.Replica.Log.NeedsRepair()) is ({ } node, { } replica)
+            ? $"{replica.Name} on {node.Host.Name} is not repaired: {string.Join("; ", replica.Log.Damage)}"
+            : cluster.FindTrouble();
+
+    /// <summary>Returns for each log that stays on all nodes the offset below which all of them have committed records.</summary>
+    public Dictionary<string, long> FindCommonEnds()
+    {
+        Dictionary<string, long> ends = Replicas(cluster)
+            .Select(static each => each.Replica)
+            .Where(static replica =>
+                replica.Name.Topic != CorruptionPlan.Moving.Topic && replica.Name.Topic != CorruptionPlan.Passing.Topic
+            )
+            .GroupBy(static replica => replica.Name.ToString())
+            .Where(log => log.Count() == cluster.Nodes.Count)
+            .ToDictionary(
+                static log => log.Key,
+                static log => log.Min(static each => Math.Min(each.HighWatermark, each.Log.FlushedOffset.Value))
+            );
+        ends[CorruptionPlan.MetadataLog] = cluster.Nodes.Min(static node =>
+            node.Running!.Context.Metadata.Image.Provenance.LastContainedOffset
+        );
+        return ends;
+    }
+
+    /// <summary>Waits until nothing is wrong, and fails if that takes too long.</summary>
+    public async Task UntilAsync(Func<string?> findTrouble, TimeSpan? limit = null)
+    {
+        long end = world.NowTicks + (limit ?? Limit).Ticks;
+        while (findTrouble() is { } trouble)
+        {
+            if (world.NowTicks > end)
+                throw new BrokenPromiseException($"{(limit ?? Limit).TotalMinutes} minutes after the last fault, {trouble}");
+            await world.Driver.Scheduler.Delay(TimeSpan.FromMilliseconds(100));
+        }
+    }
+
+    private static bool IsUp(SimulatedNode node) => node is { IsServing: true, IsStopping: false, Running: not null };
+
+    // A node that has restarted is asked again.
+    private static string? Scrub(SimulatedNode node, Dictionary<SimulatedNode, int> askedInBoot)
+    {
+        if (!IsUp(node))
+            return $"{node.Host.Name} does not serve";
+        Scrubber scrubber = node.Running!.Part<StoragePart>().Store.Scrubber;
+        if (askedInBoot.GetValueOrDefault(node) != node.Boots)
+        {
+            askedInBoot[node] = node.Boots;
+            scrubber.StartPass();
+        }
+
+        return scrubber.Progress.Any(static each => each.IsRunning) ? $"{node.Host.Name} has not finished its scrub pass" : null;
+    }
+}
