@@ -50,13 +50,14 @@ internal static class StoreClosing
                     log.Active.FinishIndexes();
                     log.Producers.EndOffset = log.End.Offset;
                     LogRoll.Snapshot(log);
-                    log.NamesUnflushed = true;
+                    log.Flush.HasNewNames = true;
                 }
 
                 log.Active.FlushIndexes();
                 LogFlush.Run(log, FlushScope.All);
                 lock (log.Gate)
                     log.TransactionChecksums.Save();
+                log.TransactionChecksums.Flush();
             }
         }
         catch (IOException broken)
