@@ -73,6 +73,15 @@ public sealed record MetaProperties(string ClusterId, BrokerId NodeId, Uuid? Dir
         AtomicFile.Write(files, directory, FileName, Format());
     }
 
+    /// <summary>Writes the file with ids that are final, and the copy from which damage to it is repaired. Blocking: flushes.</summary>
+    public void Settle(IFileSystem files, string directory)
+    {
+        MetaProperties settled = this with { Membership = ClusterMembership.Settled };
+        settled.Write(files, directory);
+        if (DirectoryId is not null)
+            MetaPropertiesCopy.Write(files, directory, settled);
+    }
+
     /// <summary>Returns the content of the file.</summary>
     internal string Format()
     {

@@ -106,7 +106,7 @@ internal sealed record NodeIdentity(string ClusterId, Uuid MetadataDirectoryId)
     {
         foreach (string directory in options.LogDirs.Append(options.MetadataLogDir).Distinct())
             if (MetaProperties.Read(files, directory) is { Membership: not ClusterMembership.Settled } unsettled)
-                (unsettled with { Membership = ClusterMembership.Settled }).Write(files, directory);
+                unsettled.Settle(files, directory);
     }
 
     // Join was interrupted, or has just changed the metadata log directory only.

@@ -92,6 +92,8 @@ internal sealed class FetchedDataApplier(IScheduler scheduler, ILogger logger)
                 error = await AppendAsync(followed, data, FetchedRecords.InEpoch(data.Records.Memory, followed.Epoch));
             else if (end < partition.Log.LogEndOffset && !isLater)
                 error = await TruncateAsync(followed, end);
+            else if (isLater && FetchedRecords.UncommittedAfter(partition.Log, followed.Epoch, partition.HighWatermark) is { } late)
+                error = await TruncateAsync(followed, late);
             else
             {
                 (error, Offset start) = await leader.FindStartAsync(followed);

@@ -37,6 +37,15 @@ internal static class FetchedRecords
     }
 
     /// <summary>
+    /// Returns where the epochs after the leader's begin in a log, if earlier records precede them and none of theirs is known to be
+    /// committed. Damage to the epoch of the last batch leaves that, and must not cost the whole log.
+    /// </summary>
+    public static Offset? UncommittedAfter(PartitionLog log, LeaderEpoch epoch, long highWatermark) =>
+        log.EndOffsetForEpoch(epoch) is { StartOffset: var start } && start >= highWatermark && start > log.LogStartOffset
+            ? (Offset)start
+            : null;
+
+    /// <summary>
     /// Returns whether compaction has removed records from the batches that follow the end of a log, or before them. The header of a
     /// damaged batch is no evidence.
     /// </summary>

@@ -13,7 +13,10 @@ internal static class TopicIdMark
 
     /// <summary>Creates the mark. The next flush of the folder makes it durable.</summary>
     public static void Write(IFileSystem files, string folder, Uuid topicId) =>
-        files.Open(Path.Join(folder, $"{Prefix}{topicId}"), FileOpen.OpenOrCreate).Dispose();
+        files.Open(PathOf(folder, topicId), FileOpen.OpenOrCreate).Dispose();
+
+    /// <summary>Returns the path of the mark in a folder.</summary>
+    public static string PathOf(string folder, Uuid topicId) => Path.Join(folder, $"{Prefix}{topicId}");
 
     /// <summary>Returns the id among the names in a folder; null unless there is exactly one.</summary>
     public static Uuid? Find(IEnumerable<string> names) =>

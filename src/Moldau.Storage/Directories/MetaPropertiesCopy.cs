@@ -27,6 +27,10 @@ internal static class MetaPropertiesCopy
         return isOutdated ? null : copy;
     }
 
+    /// <summary>Replaces the copy durably.</summary>
+    public static void Write(IFileSystem files, string directory, MetaProperties properties) =>
+        AtomicFile.Write(files, directory, Name, TextChecksum.Seal(Name, properties.Format()));
+
     /// <summary>Removes the copy durably before the properties are changed.</summary>
     public static void Remove(IFileSystem files, string directory)
     {
@@ -63,16 +67,16 @@ internal static class MetaPropertiesCopy
         try
         {
             if (directory.Files.FileExists(path))
-                FileHealing.Run(directory, path, "the copy is damaged or outdated", "rewritten", Write);
+                FileHealing.Run(directory, path, "the copy is damaged or outdated", "rewritten", Save);
             else
-                Write();
+                Save();
         }
         catch (DiskException shortage) when (directory.StaysOnlineAfter(shortage))
         {
             // The next scrub or start tries again.
         }
 
-        void Write() => AtomicFile.Write(directory.Files, directory.Path, Name, TextChecksum.Seal(Name, stored.Format()));
+        void Save() => Write(directory.Files, directory.Path, stored);
     }
 
     private static MetaProperties? ReadOriginal(IFileSystem files, string path, out string problem)

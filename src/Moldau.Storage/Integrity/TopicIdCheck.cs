@@ -33,9 +33,11 @@ internal static class TopicIdCheck
     {
         Uuid id;
         lock (log.Gate)
-            id = log.Flush.HasNewTopicId ? Uuid.Zero : log.TopicId;
+            id = log.Flush.HasNewTopicId && log.End.Offset == 0 ? Uuid.Zero : log.TopicId;
         if (id == Uuid.Zero)
             return;
+        if (log.Partition != WellKnown.ClusterMetadata && !log.Files.FileExists(TopicIdMark.PathOf(log.Folder, id)))
+            Mark(log, id);
         string path = PathOf(log);
         try
         {

@@ -48,7 +48,7 @@ internal static class LeftoverFiles
             names = log.Files.ListFiles(log.Folder);
         }
 
-        if (LostSegments.Replace(log, names, checkpoints))
+        if (LostSegments.Replace(log, names, checkpoints, wasCleaning: swaps))
             names = log.Files.ListFiles(log.Folder);
         RemoveOrphans(log, names);
         return names;

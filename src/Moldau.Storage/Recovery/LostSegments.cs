@@ -13,7 +13,7 @@ namespace Moldau.Storage.Recovery;
 internal static class LostSegments
 {
     /// <summary>Creates the files before the segments are opened. Returns whether there were any. Blocking.</summary>
-    public static bool Replace(LogState log, IReadOnlyList<string> names, in LogCheckpoints checkpoints)
+    public static bool Replace(LogState log, IReadOnlyList<string> names, in LogCheckpoints checkpoints, bool wasCleaning)
     {
         if (log.Partition == WellKnown.ClusterMetadata)
             return false;
@@ -21,7 +21,8 @@ internal static class LostSegments
         List<long> lost = [];
         foreach (long offset in OffsetsOf(names, SegmentNames.TimeIndex).Except(logs))
         {
-            if (offset < checkpoints.ProvenEnd && IsLost(log, names, logs, offset, checkpoints))
+            // Nothing may prove that the first segments were flushed, and their loss would still move the log start.
+            if (offset < Math.Max(checkpoints.ProvenEnd, logs.FirstOrDefault()) && !WasRemoved(names, offset, wasCleaning) && IsLost(log, logs, offset, checkpoints))
                 lost.Add(offset);
         }
 
@@ -55,11 +56,14 @@ internal static class LostSegments
             ? Math.Max(first.StartOffset, checkpoints.LogStartOffset)
             : null;
 
+    // A removed log file that has a removed time index beside it is that of a predecessor, which the cleaner or a repair has replaced.
+    private static bool WasRemoved(IReadOnlyList<string> names, long offset, bool wasCleaning) =>
+        names.Contains(SegmentNames.File(offset, SegmentNames.Log + SegmentNames.Deleted))
+        && (wasCleaning || !names.Contains(SegmentNames.File(offset, SegmentNames.TimeIndex + SegmentNames.Deleted)));
+
     // The time index of a segment with records has an entry. The cleaner merges segments into the first one of their group.
-    private static bool IsLost(LogState log, IReadOnlyList<string> names, List<long> logs, long offset, in LogCheckpoints checkpoints)
+    private static bool IsLost(LogState log, List<long> logs, long offset, in LogCheckpoints checkpoints)
     {
-        if (names.Contains(SegmentNames.File(offset, SegmentNames.Log + SegmentNames.Deleted)))
-            return false;
         int after = ~logs.BinarySearch(offset);
         long next = after < logs.Count ? logs[after] : long.MaxValue;
         var segment = new LogSegment(log.Directory.Handles, log.Folder, offset, 0);

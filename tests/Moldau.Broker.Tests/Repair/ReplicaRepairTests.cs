@@ -41,6 +41,37 @@ public sealed class ReplicaRepairTests
             Assert.Equal(1, cluster.Registration.Leader);
         });
 
+    [Fact]
+    public void Batches_of_another_log_before_the_damage_are_replaced_too() =>
+        DamagedCluster.Run(async cluster =>
+        {
+            await cluster.CreateAsync(1, 2, 3);
+            (string path, _) = cluster.PlaceOf(1, 0);
+            byte[] foreign = Batches.Of(cluster.NowMs, "a record of another topic");
+            RecordBatch.SetLeaderEpoch(foreign, cluster.Log(1).LatestEpoch);
+            using (IFile file = cluster.World.Machines[0].Disk.Open(path, FileOpen.ReadWrite))
+                file.Write(0, foreign);
+
+            await cluster.InspectAsync(1, 0);
+
+            await cluster.AssertEqualAsync(1, 2, 3);
+        });
+
+    [Fact]
+    public void A_block_of_another_segment_does_not_get_the_offsets_of_its_place() =>
+        DamagedCluster.Run(async cluster =>
+        {
+            await cluster.CreateAsync(1);
+            (string path, int bytes) = cluster.PlaceOf(1, 12);
+            cluster.Disk(1).Misdirect(cluster.PlaceOf(1, 0).Path, 0, path, 0, bytes);
+            cluster.Disk(1).Evict(path);
+
+            await cluster.InspectAsync(1, 10);
+            await cluster.PassAsync(5);
+
+            Assert.Equal((short)ErrorCode.CorruptMessage, (await cluster.FetchAsync(10)).ErrorCode);
+        });
+
     [Theory]
     [InlineData(Value)]
     [InlineData(BaseOffset)]

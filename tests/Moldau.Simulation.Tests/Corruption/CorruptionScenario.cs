@@ -69,6 +69,8 @@ internal sealed class CorruptionScenario
         await healing.UntilAsync(workload.FindUnfinished, ClientTime);
         await healing.UntilAsync(() => healing.FindTrouble() ?? FindOpenTransaction());
         await workload.CompareAsync();
+        // Before the stop, during which leaders of the quorum append what is never committed.
+        LogComparison.Check(cluster, CorruptionPlan.Table.Topic);
         await Task.WhenAll(cluster.Nodes.Select(static node => node.StopForGoodAsync()));
         await supervising;
         Audit();
@@ -121,7 +123,5 @@ internal sealed class CorruptionScenario
                 throw new BrokenPromiseException($"{node.Host.Name}: {broken.Message}", broken);
             }
         }
-
-        LogComparison.Check(cluster, CorruptionPlan.Table.Topic);
     }
 }

@@ -1,3 +1,4 @@
+using Moldau.Protocol.Batches;
 using Moldau.Simulation.Disk;
 using Moldau.Simulation.Tests.Clusters;
 using Moldau.Simulation.Tests.Nodes;
@@ -107,7 +108,8 @@ internal sealed class Damager
             world.Driver.Note(
                 $"damages {node.Host.Name}{(isRunning ? " while it runs" : "")}: {blow.What}{(evicts ? "" : ", still cached")}"
             );
-            Expose(node, path, blow, isRunning && evicts, all);
+            bool isActive = path.EndsWith(".log", StringComparison.Ordinal) && NextSegment(path, all) == long.MaxValue;
+            Exposure.Struck(node, isRunning && evicts && isActive ? LogOf(path) : null);
             node.MayBeDamaged = !IsSecret;
             damaged.Add((node, path));
             Struck.Add(kind.Name);
@@ -125,17 +127,6 @@ internal sealed class Damager
         && disk.Read(path) is var content
         && StoredBatches.IsForgery(content, blow.Overwrite(content), first, NextSegment(path, all), CorruptionPlan.IsCompacted(path));
 
-    private void Expose(SimulatedNode node, string path, Blow blow, bool isEvicted, IReadOnlyList<string> all)
-    {
-        Exposure.Struck(node);
-        if (!path.EndsWith(".log", StringComparison.Ordinal))
-            return;
-        if (isEvicted && NextSegment(path, all) == long.MaxValue)
-            Exposure.Add(node, LogOf(path)!, endsWithRun: true);
-        if (StoredBatches.Of(blow.Written) is [var foreign, ..] && blow.From == 0 && foreign.BaseOffset >= StoredBatches.OffsetIn(path))
-            Exposure.Add(node, LogOf(path)!, endsWithRun: false);
-    }
-
     // First the folder, so that a log with many segments does not draw all blows.
     private string PickFile(List<string> paths)
     {
@@ -148,10 +139,15 @@ internal sealed class Damager
         string name = node.Host.Name;
         return kind.Stake switch
         {
+            Stake.Batches when ChangesEpoch(node, path, blow) =>
+            [
+                LostBatches(node, path, blow, all),
+                new(kind.Name, $"{name}{FolderOf(path)} {FileKind.Epochs}", 0, 1),
+            ],
             Stake.Batches => [LostBatches(node, path, blow, all)],
             Stake.Snapshot => [new(name, LogOf(path)!, 0, Math.Max(1, StoredBatches.OffsetIn(path)!.Value))],
             Stake.Votes => [new(name, "votes", 0, 1)],
-            Stake.Identity => [new(path, $"{name}{FolderOf(path)}", 0, 1)],
+            Stake.Pair => [new(kind.Name, $"{name}{FolderOf(path)} {kind.Pair}", 0, 1)],
             Stake.Tails =>
             [
                 .. from log in all.Where(each => DirectoryOf(each) == DirectoryOf(path)).Select(LogOf).OfType<string>().Distinct()
@@ -161,6 +157,11 @@ internal sealed class Damager
             _ => [],
         };
     }
+
+    private static bool ChangesEpoch(SimulatedNode node, string path, Blow blow) =>
+        StoredBatches
+            .Of(node.Host.Disk.Damage.Read(path))
+            .Exists(batch => blow.From - batch.Position is >= RecordBatchLayout.LeaderEpoch and < RecordBatchLayout.Magic);
 
     private Loss LostBatches(SimulatedNode node, string path, Blow blow, IReadOnlyList<string> all)
     {

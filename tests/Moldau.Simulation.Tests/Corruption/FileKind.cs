@@ -20,8 +20,8 @@ internal enum Stake
     /// <summary>The votes in the metadata quorum.</summary>
     Votes,
 
-    /// <summary>The identity of the directory, which is in two files and on no other node.</summary>
-    Identity,
+    /// <summary>What a node has in two files of a folder, so that each shows damage to the other.</summary>
+    Pair,
 }
 
 /// <summary>Represents a kind of file that a node keeps.</summary>
@@ -31,10 +31,16 @@ internal enum Stake
 /// <param name="Weight">How often the kind is chosen, relative to the others.</param>
 internal sealed record FileKind(string Name, string Pattern, Stake Stake = Stake.Nothing, int Weight = 1)
 {
+    /// <summary>The pair of the table of leader epochs and the epoch fields of batches, none of which has a checksum.</summary>
+    public const string Epochs = "epochs";
+
     private const string Metadata = "/__cluster_metadata-0/",
         Offset = @"/\d{20}";
 
     private readonly Regex paths = new($"({Pattern})$", RegexOptions.CultureInvariant | RegexOptions.ExplicitCapture);
+
+    /// <summary>Gets the name that both kinds of a <see cref="Stake.Pair"/> have.</summary>
+    public string? Pair { get; private init; }
 
     /// <summary>Gets all kinds. A file is of the first one that matches.</summary>
     public static IReadOnlyList<FileKind> All { get; } =
@@ -48,17 +54,18 @@ internal sealed record FileKind(string Name, string Pattern, Stake Stake = Stake
         new("segment", Offset + @"\.log(\.swap)?", Stake.Batches, 16),
         new("offset index", Offset + @"\.index(\.swap)?", Weight: 2),
         new("time index", Offset + @"\.timeindex(\.swap)?"),
-        new("transaction index", Offset + @"\.txnindex(\.swap)?", Weight: 2),
-        new("transaction checksums", @"/moldau\.aborted"),
+        new("transaction index", Offset + @"\.txnindex(\.swap)?", Stake.Pair, 2) { Pair = "aborted" },
+        new("transaction checksums", @"/moldau\.aborted", Stake.Pair) { Pair = "aborted" },
         new("producer snapshot", Offset + @"\.snapshot"),
-        new("leader epochs", "/leader-epoch-checkpoint", Weight: 2),
-        new("topic id", @"/partition\.metadata"),
-        new("topic id mark", @"/moldau\.topic-id\.[^/]*"),
+        new("leader epochs", "/leader-epoch-checkpoint", Stake.Pair, 2) { Pair = Epochs },
+        new("topic id", @"/partition\.metadata", Stake.Pair) { Pair = "topic" },
+        new("topic id mark", @"/moldau\.topic-id\.[^/]*", Stake.Pair) { Pair = "topic" },
         new("recovery points", "/recovery-point-offset-checkpoint"),
         new("high watermarks", "/replication-offset-checkpoint"),
         new("log starts", @"/(moldau\.)?log-start-offset-checkpoint"),
         new("cleaner offsets", "/cleaner-offset-checkpoint"),
-        new("meta.properties", @"/meta\.properties|/moldau\.meta", Stake.Identity),
+        new("meta.properties", @"/meta\.properties", Stake.Pair) { Pair = "identity" },
+        new("meta.properties copy", @"/moldau\.meta", Stake.Pair) { Pair = "identity" },
         new("broker epoch", @"/moldau\.broker-epoch"),
         new("clean shutdown", @"/\.kafka_cleanshutdown"),
         new("journal", @"/moldau\.journal-[01]", Stake.Tails, 3),

@@ -1,6 +1,6 @@
 namespace Moldau.Simulation.Tests.Corruption;
 
-/// <summary>Represents offsets that one copy of a log may have lost. The copy is named by its node, or its file if a node has both.</summary>
+/// <summary>Represents offsets that one copy of a log may have lost. The copy is named by its node, or its kind of file if a node has both.</summary>
 internal readonly record struct Loss(string Copy, string Log, long From, long To);
 
 /// <summary>

@@ -30,11 +30,13 @@ internal static class StoredBatches
 
     /// <summary>
     /// Returns whether damage has turned a log file into another one that a node could have written. Kafka's format cannot tell them apart:
-    /// a base offset that has moved within a gap of a compacted log, or a whole file of another log with the same offsets and size.
+    /// a base offset that has moved within a gap of a compacted log, or intact batches of another log at the start of the file.
     /// </summary>
     public static bool IsForgery(byte[] before, byte[] after, long first, long next, bool isCompacted)
     {
         (List<StoredBatch> original, List<StoredBatch> batches) = (Of(before), Of(after));
+        if (batches is [var head, ..] && head.Crc != original.FirstOrDefault().Crc && head.BaseOffset >= first)
+            return true;
         if (batches is not [.., var last] || last.End != after.Length || original.Count == 0 || batches.SequenceEqual(original))
             return false;
         foreach (StoredBatch batch in batches)
