@@ -45,7 +45,8 @@ public sealed partial class RandomDamageTests(MoldauCli cli, ITestOutputHelper o
             await RunRoundsAsync(cluster, new Random(seed));
             await cluster.EqualAsync([.. CheckedLoad.AllPartitions, new("__consumer_offsets", 0), new("__transaction_state", 0)]);
             Assert.All(await Task.WhenAll(cluster.Nodes.Select(static node => node.StopAsync())), static code => Assert.Equal(0, code));
-            (await cli.RunAsync(["log", "verify", .. cluster.Nodes.Select(static node => node.Setup.DataFolder)])).Succeeded();
+            foreach (NodeProcess node in cluster.Nodes)
+                (await cli.RunAsync("log", "verify", node.Setup.DataFolder)).Succeeded();
         }
 
         Directory.Delete(folder, recursive: true);
