@@ -44,12 +44,12 @@ internal static class LogLoader
         var log = new LogState(directory, partition, Uuid.Zero, folder, config)
         {
             LogStartOffset = checkpoints.LogStartOffset,
-            CheckpointedRecoveryPoint = checkpoints.RecoveryPoint,
-            ConfirmedRecoveryPoint = checkpoints.RecoveryPoint,
+            Recovery = { CheckpointedPoint = checkpoints.RecoveryPoint, ConfirmedPoint = checkpoints.RecoveryPoint },
             CleanedTo = checkpoints.CleanedTo,
         };
         OpeningDamage damage = log.Damage.BeginOpening();
         string? epochProblem = EpochCheck.Load(log);
+        bool hadEpochs = log.Epochs.Entries.Length > 0;
         IReadOnlyList<string> names = LeftoverFiles.Clear(log, checkpoints, nowMs);
         bool complete = OpenSegments(log, names, checkpoints, nowMs);
         TopicIdCheck.Open(log, names);
@@ -60,18 +60,23 @@ internal static class LogLoader
         bool isRecovered = FindEnd(log, checkpoints, complete, nowMs);
         if (log.End.Offset < log.LogStartOffset)
             StartOver(log, nowMs);
-        EpochCheck.Open(log, epochProblem);
+        EpochCheck.Open(log, epochProblem, hadEpochs);
         log.TransactionChecksums.Open(names, checkpoints.Clean);
-        // An epoch that starts at the log end has no record yet, but is valid.
-        log.Epochs.TruncateFromEnd(log.End.Offset + 1);
-        log.Epochs.TruncateFromStart(log.LogStartOffset);
-        log.SetHighWatermark(Math.Max(checkpoints.HighWatermark, log.LocalStartOffset));
-        log.Verify();
+        SettleOffsets(log, checkpoints);
         damage.Finish(log);
         if (isRecovered)
             MarkUnflushed(log, checkpoints);
         log.Active.UnloadIndexes();
         return log;
+    }
+
+    private static void SettleOffsets(LogState log, in LogCheckpoints checkpoints)
+    {
+        // An epoch that starts at the log end has no record yet, but is valid.
+        log.Epochs.TruncateFromEnd(log.End.Offset + 1);
+        log.Epochs.TruncateFromStart(log.LogStartOffset);
+        log.SetHighWatermark(Math.Max(checkpoints.HighWatermark, log.LocalStartOffset));
+        log.Verify();
     }
 
     // Returns whether the log had to be recovered.
@@ -95,21 +100,21 @@ internal static class LogLoader
         if (isMisfit)
             IndexRebuild.Quarantine(log, log.Active);
         LogRecovery.Run(log, checkpoints, log.Active.BaseOffset, nowMs);
-        if (isMisfit && !log.IsCut && log.Active.Damage.Length == 0)
+        if (isMisfit && !log.Flush.IsCut && log.Active.Damage.Length == 0)
             log.Directory.Report(new DamagedFile(log.Active.Offsets.File.Path, IndexRebuild.Misfit, true, IndexRebuild.Remedy));
     }
 
     private static void MarkUnflushed(LogState log, in LogCheckpoints checkpoints)
     {
         // First, while the flags show only what recovery has changed.
-        log.IsFlushDeferred = IdleLogs.Includes(log, checkpoints);
-        log.Active.IndexesUnflushed = log.NamesUnflushed = log.Touched = true;
+        log.Flush.IsDeferred = IdleLogs.Includes(log, checkpoints);
+        log.Active.IndexesUnflushed = log.Flush.HasNewNames = log.Touched = true;
         if (checkpoints.Clean)
             return;
         // A killed process may have left a truncation, the topic id and the removal of segments in the page cache only.
-        log.IsCut = log.TopicIdUnflushed = true;
-        if (log.IsFlushDeferred && log.Segments[0].BaseOffset > 0)
-            log.Removals++;
+        log.Flush.IsCut = log.Flush.HasNewTopicId = true;
+        if (log.Flush.IsDeferred && log.Segments[0].BaseOffset > 0)
+            log.Flush.Removed();
     }
 
     // Without epochs, the metadata log would seem to be older than its latest snapshot, and be replaced by it. They are in the batches.
@@ -129,7 +134,7 @@ internal static class LogLoader
             if (!SegmentNames.TryParse(name, out long offset, out ReadOnlySpan<char> suffix))
                 continue;
             if (suffix.SequenceEqual(SegmentNames.Snapshot))
-                log.Snapshots.Add(offset);
+                log.Recovery.AddSnapshot(offset, isFlushed: true);
             if (!suffix.SequenceEqual(SegmentNames.Log))
                 continue;
             var segment = new LogSegment(log.Directory.Handles, log.Folder, offset, nowMs);
@@ -141,7 +146,6 @@ internal static class LogLoader
         }
 
         log.Segments = [.. segments];
-        log.Snapshots.Sort();
         var transactions = new TransactionIndexRebuild(log);
         for (int i = 0; i < segments.Count; i++)
         {
@@ -152,7 +156,7 @@ internal static class LogLoader
             if (!indexed && isActive)
                 complete = false;
             // Recovery reads the active segment, but applies only batches above the newest producer snapshot.
-            bool isRecovered = isActive && (log.Snapshots.Count == 0 || log.Snapshots[^1] <= segments[i].BaseOffset);
+            bool isRecovered = isActive && (log.Recovery.Snapshots.Count == 0 || log.Recovery.Snapshots[^1] <= segments[i].BaseOffset);
             // Before the other indexes: their presence tells an interrupted start that this one is complete.
             bool hasTransactions = names.Contains(SegmentNames.File(segments[i].BaseOffset, SegmentNames.TransactionIndex));
             if (hasTransactions || (!indexed && !isRecovered))
@@ -173,7 +177,8 @@ internal static class LogLoader
         string lost = segment.Offsets.File.Current.Exists ? segment.Times.File.Path : segment.Offsets.File.Path;
         IndexRebuild.Rebuild(segment, log.Config.IndexIntervalBytes);
         segment.FinishIndexes();
-        if (segment.Size > 0 && (checkpoints.Clean || log.NextOffsetOf(segment) < checkpoints.RecoveryPoint))
+        // A crash may interrupt the renames of retention or compaction.
+        if (segment.Size > 0 && checkpoints.Clean)
             log.Directory.Report(new DamagedFile(lost, FileHealing.Missing, true, IndexRebuild.Remedy));
     }
 
@@ -181,7 +186,7 @@ internal static class LogLoader
     {
         LogSegment first = LogRoll.NewSegment(log, offset, nowMs);
         first.Create();
-        log.NamesUnflushed = true;
+        log.Flush.HasNewNames = true;
         log.Touched = true;
         log.Segments = [first];
     }

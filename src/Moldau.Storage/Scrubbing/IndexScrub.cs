@@ -68,13 +68,13 @@ internal sealed class IndexScrub
         if (segment.LoadedTransactions.IsEmpty || segment.Transactions.IsStored())
             return;
         TransactionIndex index = segment.Transactions;
-        lock (log.FlushGate)
+        lock (log.Flush.Gate)
             lock (log.Gate)
             {
                 FileHealing.Run(log, index.Path, "aborted transactions are wrong or missing", "rewritten", () =>
                 {
                     index.Replace([.. index.Entries]);
-                    log.NamesUnflushed = log.Touched = true;
+                    log.Flush.HasNewNames = log.Touched = true;
                 });
             }
     }
@@ -87,7 +87,8 @@ internal sealed class IndexScrub
         try
         {
             IndexContent<T> content = read(log.Files, path);
-            if (content.Entries.Count < view.InFile)
+            // The only entry of a time index may be all zeros, like preallocated space.
+            if (content.Entries.Count < view.InFile && (view != times || segment.Largest.TimestampMs != 0))
                 damage ??= new FileDamage(path, null, $"{content.Entries.Count} of {view.InFile} entries are left");
             else if (isClosed)
                 damage ??= content.Damage;
