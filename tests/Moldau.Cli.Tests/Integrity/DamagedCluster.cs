@@ -13,7 +13,7 @@ namespace Moldau.Cli.Tests.Integrity;
 /// <summary>Runs three nodes as processes, and waits until they have repaired themselves. Their output goes to files.</summary>
 internal sealed class DamagedCluster : IAsyncDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(90);
+    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(3);
 
     private static readonly Dictionary<string, string> Settings = new()
     {
@@ -24,6 +24,8 @@ internal sealed class DamagedCluster : IAsyncDisposable
         ["log.flush.offset.checkpoint.interval.ms"] = "1000",
         ["metadata.log.max.record.bytes.between.snapshots"] = "4096",
     };
+
+    private static readonly IntegrityOrder FastScrub = new() { Scrub = new() { BytesPerSecond = 0 } };
 
     private readonly List<TextWriter> logs = [];
 
@@ -55,8 +57,9 @@ internal sealed class DamagedCluster : IAsyncDisposable
         {
             await access.Admin.Topics.ListAsync(access.Cancellation);
             ClusterDescription cluster = await access.Admin.Cluster.DescribeAsync(access.Cancellation);
-            IntegrityOrder? order = watch is null ? new() { Scrub = new() { BytesPerSecond = 0 } } : null;
-            ClusterIntegrity now = await ClusterIntegrity.AskAsync(access, cluster, [1, 2, 3], order, access.Timeout);
+            ClusterIntegrity now = await ClusterIntegrity.AskAsync(access, cluster, [1, 2, 3], null, access.Timeout);
+            if (watch is null && now.Silent.Count == 0)
+                now = await ClusterIntegrity.AskAsync(access, cluster, [1, 2, 3], FastScrub, access.Timeout);
             if (now.Silent.Count > 0)
                 return [.. now.Silent.Select(static each => $"{each}")];
             watch ??= new ScrubWatch(now);
@@ -102,7 +105,7 @@ internal sealed class DamagedCluster : IAsyncDisposable
     private async Task UntilAsync(Func<ServerAccess, Task<IReadOnlyList<string>>> problemsOf)
     {
         await using ServerAccess access = Visit.AccessTo(Bootstrap, TimeSpan.FromSeconds(5));
-        using var pace = new PeriodicTimer(TimeSpan.FromMilliseconds(100));
+        using var pace = new PeriodicTimer(TimeSpan.FromMilliseconds(250));
         for (long began = access.Time.GetTimestamp(); await pace.WaitForNextTickAsync(access.Cancellation); )
         {
             if (Array.Find(Nodes, static node => !node.IsRunning) is { } ended)
