@@ -37,12 +37,39 @@ internal static partial class LogMessages
     [LoggerMessage(9710, LogLevel.Information, "A request for the table at {Location} has failed, and is repeated: {Reason}")]
     public static partial void Retrying(this ILogger logger, string location, string reason);
 
-    [LoggerMessage(9711, LogLevel.Warning, "Table {Table}: records have the field {Field}, which their schema has not. It gets no column")]
-    public static partial void FieldUnknown(this ILogger logger, string table, string field);
+    [LoggerMessage(
+        9711,
+        LogLevel.Warning,
+        "Table {Table}: no column holds the value at '{Field}' exactly. It is in _kafka_rescued, as others may be"
+    )]
+    public static partial void ValueRescued(this ILogger logger, string table, string field);
 
     [LoggerMessage(9712, LogLevel.Information, "The file {Path} is not merged: {Reason}")]
     public static partial void FileLeftAlone(this ILogger logger, string path, string reason);
 
     [LoggerMessage(9713, LogLevel.Debug, "The table at {Location} has removed {Count} {Things}")]
     public static partial void Removed(this ILogger logger, string location, int count, string things);
+
+    [LoggerMessage(9714, LogLevel.Warning, "The column {Column} of the table at {Location} does not become {Type}: {Reason}")]
+    public static partial void NotWidened(this ILogger logger, string location, string column, string type, string reason);
+
+    [LoggerMessage(9715, LogLevel.Warning, "Rows of {Path} are deleted by equality, which not all readers apply: {Reason}")]
+    public static partial void DeletedByEquality(this ILogger logger, string path, string reason);
+
+    [LoggerMessage(
+        9716,
+        LogLevel.Warning,
+        "{Count} rows of the table at {Location} keep Debezium's placeholder, as in {Field}: the table has no earlier row of their key"
+    )]
+    public static partial void ValuesUnavailable(this ILogger logger, string location, int count, string field);
+
+    [LoggerMessage(
+        9717,
+        LogLevel.Warning,
+        "{Count} error rows of the table at {Location} are not replayed: the topic no longer shows whether their keys were deleted since"
+    )]
+    public static partial void NotReplayed(this ILogger logger, string location, int count);
+
+    [LoggerMessage(9718, LogLevel.Information, "Table {Table} has taken {Count} records from its errors, of which {Remaining} remain")]
+    public static partial void Retried(this ILogger logger, string table, long count, long remaining);
 }

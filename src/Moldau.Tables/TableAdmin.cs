@@ -4,6 +4,7 @@ using Moldau.Client.Producing;
 using Moldau.Client.Schemas;
 using Moldau.Tables.Decoding;
 using Moldau.Tables.Definitions;
+using Moldau.Tables.Working;
 
 namespace Moldau.Tables;
 
@@ -31,6 +32,8 @@ public sealed class TableAdmin(KafkaClient client, SchemaRegistryClient? registr
 
     private readonly TableTopics topics = new(client);
 
+    private long NowMs => client.Scheduler.Time.GetUtcNow().ToUnixTimeMilliseconds();
+
     /// <summary>Returns a definition with the formats and schemas that fit the latest records of its topic, and its columns.</summary>
     /// <param name="definition">The definition.</param>
     /// <param name="keepKey">Whether its key format stays. A missing JSON Schema is still proposed.</param>
@@ -55,13 +58,13 @@ public sealed class TableAdmin(KafkaClient client, SchemaRegistryClient? registr
                 $"the latest records of '{definition.Topic}' have no keys, which a table of the latest rows needs: choose the mode append"
             );
         (ColumnFormat keyFormat, string? keySchema) = Choose(
-            sample.Propose(isKey: true),
+            await sample.ProposeAsync(definition.Mode, isKey: true, registry, cancellation),
             keepKey,
             definition.KeyFormat,
             definition.KeySchema
         );
         (ColumnFormat format, string? schema) = Choose(
-            sample.Propose(isKey: false),
+            await sample.ProposeAsync(definition.Mode, isKey: false, registry, cancellation),
             keepValue,
             definition.ValueFormat,
             definition.ValueSchema
@@ -84,7 +87,11 @@ public sealed class TableAdmin(KafkaClient client, SchemaRegistryClient? registr
     /// Defines a table. It needs Read on the topic. Whether the destination is allowed shows in the status, since only workers know. A table
     /// that was written from the same topic to the same destination before is continued.
     /// </summary>
-    public async Task<TableDescription> CreateAsync(TableDefinition definition, CancellationToken cancellation = default)
+    public Task<TableDescription> CreateAsync(TableDefinition definition, CancellationToken cancellation = default) =>
+        CreateAsync(definition, takesOver: false, cancellation);
+
+    /// <summary>Defines a table, and optionally takes its destination from another cluster, whose worker then fails.</summary>
+    public async Task<TableDescription> CreateAsync(TableDefinition definition, bool takesOver, CancellationToken cancellation = default)
     {
         definition = DefinitionCheck.Normalize(definition);
         TopicMetadata topic = await TopicOfAsync(definition, cancellation);
@@ -94,7 +101,7 @@ public sealed class TableAdmin(KafkaClient client, SchemaRegistryClient? registr
         byte[] id = new byte[6];
         client.Scheduler.FillRandom(id);
         int slot = Enumerable.Range(0, TableTopics.Slots).MinBy(each => others.Values.Count(other => other.Slot == each));
-        var table = new StoredTable(definition, Convert.ToHexStringLower(id), 0, slot);
+        var table = new StoredTable(definition, Convert.ToHexStringLower(id), 0, slot) { AskedMs = NowMs, TakesOver = takesOver };
         await new ReadGrant(client, table, topic.Id).GiveAsync(cancellation);
         await WriteAsync(TableTopics.DefinitionRecord(table.Name, table.ToBytes()), cancellation);
         return Describe(table, null);
@@ -127,11 +134,38 @@ public sealed class TableAdmin(KafkaClient client, SchemaRegistryClient? registr
         await ReviseAsync(await FindAsync(name, cancellation), isPaused: true, cancellation);
 
     /// <summary>Continues a paused table, or one whose topic was created again. It needs Read on the topic.</summary>
-    public async Task ResumeAsync(string name, CancellationToken cancellation = default)
+    public Task ResumeAsync(string name, CancellationToken cancellation = default) => ResumeAsync(name, takesOver: false, cancellation);
+
+    /// <summary>Continues a table, and optionally takes its destination from another cluster, whose worker then fails.</summary>
+    public async Task ResumeAsync(string name, bool takesOver, CancellationToken cancellation = default)
     {
         StoredTable table = await FindAsync(name, cancellation);
         await new ReadGrant(client, table, (await TopicOfAsync(table.Definition, cancellation)).Id).GiveAsync(cancellation);
-        await ReviseAsync(table, isPaused: false, cancellation);
+        await ReviseAsync(
+            table with
+            {
+                AskedMs = Math.Max(NowMs, table.AskedMs + 1),
+                TakesOver = takesOver,
+            },
+            isPaused: false,
+            cancellation
+        );
+    }
+
+    /// <summary>
+    /// Asks the worker to replay the error rows: each that fits by now gets its row once, unless a later record has replaced or deleted that. It
+    /// needs Read on the topic. The retry is done when <see cref="TableStatus.LastRetry"/> has reached the result.
+    /// </summary>
+    public async Task<DateTimeOffset> RetryAsync(string name, CancellationToken cancellation = default)
+    {
+        StoredTable table = await FindAsync(name, cancellation);
+        var grant = new ReadGrant(client, table, (await TopicOfAsync(table.Definition, cancellation)).Id);
+        if (table.Definition.IsPaused || !await grant.IsGivenAsync(cancellation))
+            throw new TableException(TableFailure.Table, $"the table '{name}' is paused, or its topic was created again: resume it first");
+        await grant.GiveAsync(cancellation);
+        long retryMs = Math.Max(NowMs, table.RetryMs + 1);
+        await ReviseAsync(table with { RetryMs = retryMs }, isPaused: false, cancellation);
+        return DateTimeOffset.FromUnixTimeMilliseconds(retryMs);
     }
 
     /// <summary>Deletes the definition of a table. Its files stay in the lake, and readers keep reading them.</summary>
@@ -173,12 +207,21 @@ public sealed class TableAdmin(KafkaClient client, SchemaRegistryClient? registr
     {
         TableStatus status = stored?.Status ?? new TableStatus();
         bool isCurrent = stored?.Revision == table.Revision;
+        TimeSpan? silence = client.Scheduler.Time.GetUtcNow() - status.Reported;
         TableState state =
             table.Definition.IsPaused ? TableState.Paused
             : !isCurrent ? TableState.Pending
-            : client.Scheduler.Time.GetUtcNow() - status.Reported > SilenceMax ? TableState.Unattended
+            : silence > SilenceMax ? TableState.Unattended
+            : silence > TableProgress.StallTime && status.State == TableState.Running ? TableState.Stalled
             : status.State;
-        return new TableDescription(table.Definition, status with { State = state, Problem = isCurrent ? status.Problem : null });
+        TableProblem? problem = isCurrent ? status.Problem : null;
+        if (state == TableState.Stalled)
+            problem ??= new TableProblem(
+                TableFailure.Topic,
+                "the worker has stopped reporting: the lag may be higher",
+                status.Reported ?? default
+            );
+        return new TableDescription(table.Definition, status with { State = state, Problem = problem });
     }
 
     private async Task<TopicMetadata> TopicOfAsync(TableDefinition definition, CancellationToken cancellation) =>

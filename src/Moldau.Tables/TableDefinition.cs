@@ -21,6 +21,12 @@ public sealed record TableDefinition(string Name, string Topic, string Destinati
     /// <summary>Gets the JSON Schema of values, for <see cref="ColumnFormat.Json"/> only.</summary>
     public string? ValueSchema { get; init; }
 
+    /// <summary>
+    /// Gets numbers in JSON values that are timestamps, each as <c>FIELD=UNIT</c> with <c>seconds</c>, <c>millis</c>, <c>micros</c> or
+    /// <c>nanos</c>. A proposed or stored definition has them in its <see cref="ValueSchema"/> instead.
+    /// </summary>
+    public IReadOnlyList<string>? EpochFields { get; init; }
+
     /// <summary>Gets which records have a row.</summary>
     public TableMode Mode { get; init; }
 
@@ -50,11 +56,14 @@ public enum ColumnFormat
     /// <summary>One column of UTF-8 text.</summary>
     Text,
 
-    /// <summary>JSON without a registry, with the JSON Schema of the definition.</summary>
+    /// <summary>JSON without a registry. The JSON Schema of the definition gives the first columns, and records add others.</summary>
     Json,
 
     /// <summary>Avro, Protobuf or JSON with the id of a schema in a registry, before the data or in a header.</summary>
     Registry,
+
+    /// <summary>For keys only: the first of registry, JSON, text and bytes that can read a key.</summary>
+    Auto,
 }
 
 /// <summary>Specifies which records of a topic have a row.</summary>
@@ -66,6 +75,6 @@ public enum TableMode
     /// <summary>The latest record of each key. A tombstone deletes the row.</summary>
     Latest,
 
-    /// <summary>As <see cref="Latest"/>, with the fields of <c>after</c> in Debezium's events. An event without it deletes the row.</summary>
+    /// <summary>As <see cref="Latest"/>, for Debezium's events, in their envelope or flattened.</summary>
     Debezium,
 }

@@ -1,3 +1,5 @@
+using Moldau.Protocol;
+
 namespace Moldau.Tables;
 
 /// <summary>The exception for a table that cannot be defined or written. Its message says what to do, and holds no secret.</summary>
@@ -5,6 +7,9 @@ public sealed class TableException(TableFailure failure, string message) : Excep
 {
     /// <summary>Gets the kind of failure.</summary>
     public TableFailure Failure { get; } = failure;
+
+    /// <summary>Gets the error of the cluster that has caused the failure, if there is one.</summary>
+    public ErrorCode Code { get; init; }
 }
 
 /// <summary>Specifies the cause of a <see cref="TableException"/> or a <see cref="TableProblem"/>.</summary>

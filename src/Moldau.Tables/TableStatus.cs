@@ -21,8 +21,17 @@ public sealed record TableStatus
     /// <summary>Gets the number of records that were committed to the table, including those that replaced or deleted a row.</summary>
     public long Rows { get; init; }
 
-    /// <summary>Gets the number of records that went to the table of errors.</summary>
+    /// <summary>Gets the number of records that are in the table of errors.</summary>
     public long ErrorRows { get; init; }
+
+    /// <summary>Gets the number of committed records with a value in the column <c>_kafka_rescued</c>.</summary>
+    public long RescuedRows { get; init; }
+
+    /// <summary>Gets the number of records that retries have taken out of the table of errors. They count as <see cref="Rows"/>.</summary>
+    public long RetriedRows { get; init; }
+
+    /// <summary>Gets what <see cref="TableAdmin.RetryAsync"/> has returned for the latest retry that is done; null if there was none.</summary>
+    public DateTimeOffset? LastRetry { get; init; }
 
     /// <summary>Gets the number of offsets between the table and the last stable offsets of the topic.</summary>
     public long LagRecords { get; init; }
@@ -63,6 +72,9 @@ public enum TableState
 
     /// <summary>No worker has reported for two minutes.</summary>
     Unattended,
+
+    /// <summary>The worker has not looked at the topic, or has not reported, for a minute. The lag is that of before.</summary>
+    Stalled,
 }
 
 /// <summary>Describes what hinders a table.</summary>

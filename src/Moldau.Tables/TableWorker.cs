@@ -33,9 +33,16 @@ public sealed class TableWorker : IDisposable
         Meter meter = options.MeterFactory?.Create(MeterName) ?? (ownMeter = new Meter(MeterName));
         meter.CreateObservableGauge("moldau.table.lag", () => Measure(static status => status.Lag.TotalSeconds), "s");
         meter.CreateObservableGauge("moldau.table.lag.records", () => Measure(static status => status.LagRecords), "{record}");
-        meter.CreateObservableGauge("moldau.table.failing", () => Measure(static status => status.State == TableState.Failing ? 1 : 0));
+        meter.CreateObservableGauge("moldau.table.failing", () =>
+            Measure(static status => status.State is TableState.Failing or TableState.Stalled ? 1 : 0)
+        );
         meter.CreateObservableCounter("moldau.table.rows", () => Measure(static status => status.Rows), "{row}");
-        meter.CreateObservableCounter("moldau.table.error_rows", () => Measure(static status => status.ErrorRows), "{row}");
+        meter.CreateObservableCounter(
+            "moldau.table.error_rows",
+            () => Measure(static status => status.ErrorRows + status.RetriedRows),
+            "{row}"
+        );
+        meter.CreateObservableCounter("moldau.table.rescued_rows", () => Measure(static status => status.RescuedRows), "{row}");
         meter.CreateObservableCounter("moldau.table.gaps", () => Measure(static status => status.GapCount), "{gap}");
     }
 

@@ -19,7 +19,7 @@ public sealed class AdminTests
                 (other with { Topic = "missing" }, TableFailure.Topic),
                 (other with { ValueSchema = "{" }, TableFailure.Invalid),
                 (other with { Partitioning = new(PartitionKind.Day, "g") }, TableFailure.Invalid),
-                (other with { Mode = TableMode.Debezium }, TableFailure.Invalid),
+                (other with { Mode = TableMode.Debezium, ValueFormat = ColumnFormat.Text, ValueSchema = null }, TableFailure.Invalid),
             ];
             foreach ((TableDefinition table, TableFailure failure) in refused)
                 Assert.Equal(failure, (await Assert.ThrowsAsync<TableException>(() => scene.Admin.CreateAsync(table))).Failure);

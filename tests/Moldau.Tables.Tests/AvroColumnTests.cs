@@ -46,7 +46,7 @@ public sealed class AvroColumnTests
     public void A_field_becomes_a_column(string type, string hex, string column, string value)
     {
         MemoryTable table = new MemoryTable().Add(
-            Avro(Record($"{{'name':'f','type':{type}}}")),
+            AvroOf(Record($"{{'name':'f','type':{type}}}")),
             Convert.FromHexString(hex.Replace(" ", ""))
         );
         Assert.Equal($"f: {column}", table.Columns);
@@ -60,7 +60,6 @@ public sealed class AvroColumnTests
     [InlineData("{'type':'enum','name':'E','symbols':['A']}", "01")]
     [InlineData("{'type':'bytes','logicalType':'decimal','precision':2}", "0264")]
     [InlineData("{'type':'bytes','logicalType':'decimal','precision':38}", "220100000000000000000000000000000000")]
-    [InlineData("{'type':'long','logicalType':'timestamp-millis'}", "FEFFFFFFFFFFFFFFFF01")]
     [InlineData("{'type':'array','items':'null'}", "FEFFFFFFFFFFFFFF7F00")]
     public void A_value_that_does_not_fit_leaves_nothing_in_the_columns(string type, string hex)
     {
@@ -69,14 +68,25 @@ public sealed class AvroColumnTests
         );
         MemoryTable table = new MemoryTable().AddAvro(schema, "{'a':['x'],'f':null}");
         byte[] damaged = Convert.FromHexString("02026200" + (type[0] == '[' ? "" : "02") + hex);
-        Assert.Throws<SchemaDataException>(() => table.Add(Avro(schema), damaged));
+        Assert.Throws<SchemaDataException>(() => table.Add(AvroOf(schema), damaged));
         Assert.Equal(["{'a':['x']}", "{'a':['y']}"], table.AddAvro(schema, "{'a':['y'],'f':null}").Rows());
+    }
+
+    [Theory]
+    [InlineData("timestamp-millis", long.MaxValue, "{}")]
+    [InlineData("timestamp-nanos", 1999, "{'f':1}")]
+    public void A_time_that_microseconds_cannot_hold_is_rescued(string type, long value, string row)
+    {
+        string schema = Record($"{{'name':'f','type':{{'type':'long','logicalType':'{type}'}}}}");
+        MemoryTable table = new MemoryTable().AddAvro(schema, $"{{'f':{value}}}");
+        Assert.Equal([row], table.Rows());
+        Assert.Equal($"{{'/f':{value}}}", table.Rescued());
     }
 
     [Fact]
     public void A_linked_list_of_any_length_has_a_bounded_depth() =>
         Assert.Throws<SchemaDataException>(() =>
-            new MemoryTable().Add(Avro(Record("{'name':'next','type':['null','R']}")), [.. Enumerable.Repeat((byte)2, 100_000), 0])
+            new MemoryTable().Add(AvroOf(Record("{'name':'next','type':['null','R']}")), [.. Enumerable.Repeat((byte)2, 100_000), 0])
         );
 
     [Fact]
@@ -85,10 +95,10 @@ public sealed class AvroColumnTests
         string schema = Record("{'name':'a','type':'int'}", "T0");
         for (int i = 1; i < 22; i++)
             schema = Record($"{{'name':'a','type':{schema}}},{{'name':'b','type':'T{i - 1}'}}", $"T{i}");
-        Assert.Throws<SchemaDataException>(() => Avro(schema));
+        Assert.Throws<SchemaDataException>(() => AvroOf(schema));
     }
 
     [Fact]
     public void A_value_that_is_no_record_is_one_column() =>
-        Assert.Equal(["{'value':'0102'}"], new MemoryTable().Add(Avro("'bytes'"), [1, 2]).Rows());
+        Assert.Equal(["{'value':'0102'}"], new MemoryTable().Add(AvroOf("'bytes'"), [1, 2]).Rows());
 }

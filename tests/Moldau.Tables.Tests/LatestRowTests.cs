@@ -38,13 +38,11 @@ public sealed class LatestRowTests
             await scene.AssertNumbersAsync(1, 2);
         });
 
-    [Theory]
-    [InlineData(1)]
-    [InlineData(1000)]
-    public Task A_row_moves_between_partitions_and_a_merge_removes_the_deletes(int keysAtOnce) =>
+    [Fact]
+    public Task A_row_moves_between_partitions_and_a_merge_removes_the_deletes() =>
         RunAsync(async scene =>
         {
-            scene.Pacing = scene.Pacing with { Merge = TimeSpan.FromSeconds(20), MergeKeysMax = keysAtOnce };
+            scene.Pacing = scene.Pacing with { Merge = TimeSpan.FromSeconds(20) };
             await scene.CreateAsync(Latest);
             scene.StartWorker();
             await scene.ProduceAsync(
@@ -66,7 +64,7 @@ public sealed class LatestRowTests
             await scene.ProduceAsync(RecordOf("b", "{'n':7}"), RecordOf("a", "{'n':8,'g':'y'}"), RecordOf("c", "bad"));
             await scene.UntilRowsAsync(10, 2);
             await scene.AssertNumbersAsync(3, 7, 8);
-            Assert.Equal(2, (await scene.FilesAsync()).Count(static file => file.Content == FileContent.EqualityDeletes));
+            Assert.Contains(await scene.FilesAsync(), static file => file.Content == FileContent.PositionDeletes);
             await scene.UntilAsync(async () =>
             {
                 await scene.AssertNumbersAsync(3, 7, 8);
@@ -75,7 +73,7 @@ public sealed class LatestRowTests
         });
 
     [Fact]
-    public Task A_delete_that_is_committed_during_a_merge_applies_to_its_result() =>
+    public Task A_delete_that_arrives_during_a_merge_applies_to_its_result() =>
         RunAsync(async scene =>
         {
             scene.Pacing = scene.Pacing with { Merge = TimeSpan.FromSeconds(15) };
@@ -90,9 +88,10 @@ public sealed class LatestRowTests
                 request.Kind == ObjectStores.StoreRequestKind.Read && (isHeld = true) ? released.Task : Task.CompletedTask;
             await scene.UntilAsync(() => Task.FromResult(isHeld));
             await scene.ProduceAsync(RecordOf("k1", null));
-            await scene.UntilRowsAsync(5);
+            await scene.PassAsync(3);
             released.SetResult();
-            await scene.UntilAsync(async () => (await scene.OpenAsync()).Metadata.Current!.Summary["operation"] == "replace");
+            await scene.UntilRowsAsync(5);
+            Assert.Contains((await scene.OpenAsync()).Metadata.Snapshots.Values, static each => each.Summary["operation"] == "replace");
             await scene.AssertNumbersAsync(2);
         });
 

@@ -27,7 +27,8 @@ internal sealed class MemoryTable
     {
         var columns = new SchemaEvolution(IcebergType.StructOf([]), 0, []);
         layout.AddTo(columns, null, null);
-        table = new TableMetadata(MetadataFile.Create(Guid.Empty, "/t", columns.Schema, new Dictionary<string, string>(), 0));
+        Dictionary<string, string> properties = new() { [ColumnOrigin.Key] = ColumnOrigin.ToProperty(columns.Schema) };
+        table = new TableMetadata(MetadataFile.Create(Guid.Empty, "/t", columns.Schema, properties, 0));
         batch = new RowBatch(table, layout, 0);
     }
 
@@ -54,7 +55,7 @@ internal sealed class MemoryTable
         return bytes.WrittenSpan.ToArray();
     }
 
-    public static RecordDecoder Avro(string schema) => RecordDecoder.Of(ParsedSchema.Parse(SchemaType.Avro, Quote(schema)), null);
+    public static RecordDecoder AvroOf(string schema) => RecordDecoder.Of(ParsedSchema.Parse(SchemaType.Avro, Quote(schema)), null);
 
     public static RecordDecoder Proto(string schema)
     {
@@ -63,7 +64,7 @@ internal sealed class MemoryTable
     }
 
     public MemoryTable AddAvro(string schema, params string[] values) =>
-        Add(Avro(schema), [.. values.Select(value => EncodeAvro(schema, value))]);
+        Add(AvroOf(schema), [.. values.Select(value => EncodeAvro(schema, value))]);
 
     public MemoryTable AddJson(string schema, params string[] values) =>
         Add(RecordDecoder.Of(ColumnFormat.Json, Quote(schema))!, [.. values.Select(static value => Encoding.UTF8.GetBytes(Quote(value)))]);
@@ -76,9 +77,7 @@ internal sealed class MemoryTable
         if (RowBatch.Evolve(table, layout, null, decoder) is { IsChanged: true } evolution)
         {
             Flush();
-            table = new TableMetadata(
-                MetadataFile.Apply(table, new MetadataChange { Schema = (evolution.Schema, evolution.LastId) }, "", 0)
-            );
+            table = new TableMetadata(MetadataFile.Apply(table, MetadataChange.Of(table, evolution.Schema, evolution.LastId)!, "", 0));
             batch = new RowBatch(table, layout, 0);
         }
         bound = bound?.Decoder == decoder && bound.Batch == batch ? bound : batch.TryBind(decoder, isKey: false);
@@ -92,7 +91,7 @@ internal sealed class MemoryTable
     {
         foreach ((_, ReadOnlyMemory<int> rows) in batch.Split())
         {
-            var parquet = new ParquetWriter(Schema);
+            var parquet = new ParquetWriter(Schema, MetricsMode.AllOf(table, Schema));
             parquet.AddRowGroup(rows.Length, (leaf, values) => values.Shred(batch.Root, leaf, rows.Span));
             Summary = parquet.Finish();
             files.Add(parquet.Take().ToArray());
@@ -103,6 +102,10 @@ internal sealed class MemoryTable
 
     /// <summary>Returns the rows of all files, read with the latest schema.</summary>
     public string[] Rows() => [.. Flush().SelectMany(file => ParquetRows.Read(file, Schema)).Select(ParquetRows.ValueOf)];
+
+    /// <summary>Returns the rescue column of the only row, with single quotes.</summary>
+    public string? Rescued() =>
+        ((string?)Flush().SelectMany(file => ParquetRows.Read(file, Schema)).Single()["_kafka_rescued"])?.Replace('"', '\'');
 
     public LeafBounds BoundsOf(string column)
     {

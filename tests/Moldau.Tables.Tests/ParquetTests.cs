@@ -45,23 +45,34 @@ public sealed class ParquetTests
     }
 
     [Fact]
-    public void Bounds_leave_out_NaN_and_include_both_zeros()
+    public void Bounds_leave_out_NaN_and_only_those_of_Parquet_include_both_zeros()
     {
-        RecordDecoder decoder = Avro("'double'");
+        RecordDecoder decoder = AvroOf("'double'");
         LeafBounds bounds = new MemoryTable()
             .Add(decoder, [.. new[] { double.NaN, 0.0, 2.5 }.Select(BitConverter.GetBytes)])
             .BoundsOf("value");
         Assert.Equal(1, bounds.NaNs);
-        Assert.Equal(BitConverter.GetBytes(-0.0), bounds.ForIceberg(isUpper: false));
+        Assert.Equal(BitConverter.GetBytes(-0.0), bounds.ForParquet(isUpper: false));
+        Assert.Equal(BitConverter.GetBytes(0.0), bounds.ForIceberg(isUpper: false));
         Assert.Equal(BitConverter.GetBytes(2.5), bounds.ForIceberg(isUpper: true));
         Assert.Null(new MemoryTable().Add(decoder, BitConverter.GetBytes(double.NaN)).BoundsOf("value").ForIceberg(isUpper: true));
         LeafBounds floats = new MemoryTable()
-            .Add(Avro("'float'"), [.. new[] { -1f, -3f, -0f }.Select(BitConverter.GetBytes)])
+            .Add(AvroOf("'float'"), [.. new[] { -1f, -3f, -0f }.Select(BitConverter.GetBytes)])
             .BoundsOf("value");
         Assert.Equal(
-            [.. BitConverter.GetBytes(-3f), .. BitConverter.GetBytes(0f)],
+            [.. BitConverter.GetBytes(-3f), .. BitConverter.GetBytes(-0f)],
             floats.ForIceberg(false)!.Concat(floats.ForIceberg(true)!)
         );
+    }
+
+    [Fact]
+    public void A_damaged_page_fails_its_checksum()
+    {
+        MemoryTable table = new MemoryTable().AddAvro("\"string\"", "'some text'");
+        byte[] file = table.Flush()[0];
+        StoredChunk chunk = ParquetRows.GroupsOf(file)[0].Chunks[0];
+        file[chunk.Start + chunk.SizeBytes - 1] ^= 1;
+        Assert.Contains("checksum", Assert.Throws<InvalidDataException>(table.Rows).Message);
     }
 
     [Theory]

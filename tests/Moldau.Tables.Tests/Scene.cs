@@ -20,6 +20,7 @@ internal sealed class Scene
 
     private readonly WorkerContext reading;
     private int workers;
+    private int produced;
 
     private Scene(SimulatedKafka kafka)
     {
@@ -44,6 +45,9 @@ internal sealed class Scene
 
     public TableAdmin Admin { get; }
 
+    /// <summary>Gets an admin that has the registry.</summary>
+    public TableAdmin Proposer => new(Kafka.Client, reading.Options.Registry);
+
     public SimulatedObjectStore Store { get; }
 
     public ScriptedRegistry Registry { get; } = new();
@@ -65,6 +69,62 @@ internal sealed class Scene
             await Kafka.CreateTopicAsync("t", partitions);
         await Admin.CreateAsync(Table = table ?? Definition);
     }
+
+    /// <summary>Creates the table that the records of the topic suggest.</summary>
+    public async Task ProposeAndCreateAsync(TableMode mode = TableMode.Append, Func<TableDefinition, TableDefinition>? change = null)
+    {
+        var wanted = new TableDefinition("t", "t", Folder) { Mode = mode, CommitInterval = TimeSpan.FromSeconds(1) };
+        await CreateAsync((await Proposer.ProposeAsync(change?.Invoke(wanted) ?? wanted)).Definition, partitions: 0);
+    }
+
+    /// <summary>Creates the topic with some records and the table that they suggest, and waits for their rows.</summary>
+    public async Task<SimulatedService> BeginAsync(TableMode mode, params ProducerRecord[] records)
+    {
+        await Kafka.CreateTopicAsync("t", 1 + records.Max(static record => record.Partition ?? 0));
+        await ProduceAsync(records);
+        await ProposeAndCreateAsync(mode);
+        SimulatedService worker = StartWorker();
+        await UntilTakenAsync();
+        return worker;
+    }
+
+    public Task<SimulatedService> BeginAsync(params string[] values) =>
+        BeginAsync(TableMode.Append, [.. values.Select(static each => RecordOf("k", each))]);
+
+    public Task<TableStatus> WriteAsync(params string[] values) => WriteAsync(values.Select(static each => RecordOf("k", each)));
+
+    /// <summary>Writes records, and waits until the table or its errors have all.</summary>
+    public async Task<TableStatus> WriteAsync(params IEnumerable<ProducerRecord> records)
+    {
+        await ProduceAsync(records);
+        return await UntilTakenAsync();
+    }
+
+    public Task<TableStatus> UntilTakenAsync() => UntilAsync(status => status.Rows + status.ErrorRows == produced);
+
+    public async Task<TableStatus> RetryAsync()
+    {
+        DateTimeOffset asked = await Admin.RetryAsync("t");
+        return await UntilAsync(status => status.LastRetry == asked);
+    }
+
+    /// <summary>Deletes the definition, and stores another one.</summary>
+    public async Task RedefineAsync(TableDefinition table)
+    {
+        await Admin.DeleteAsync("t");
+        await CreateAsync(table, partitions: 0);
+    }
+
+    public async Task<ForeignReader> ForeignAsync(bool errors = false) =>
+        new(JsonNode.Parse((await OpenAsync(errors)).Metadata.CopyJson().ToUtf8(), null, new() { MaxDepth = 256 })!, path =>
+            Store.Memory.Find(KeyOf(path))!
+        );
+
+    /// <summary>Returns the columns of values with their types.</summary>
+    public async Task<string> ColumnsAsync() =>
+        string.Join(", ", (await OpenAsync()).Metadata.Schema.Fields.Where(static f => !f.IsOwn).Select(static f => $"{f.Name}: {f.Type}"));
+
+    public async Task<string[]> ColumnAsync(string name) => [.. (await RowsAsync()).Select(row => ParquetRows.Show(row[name]))];
 
     public SimulatedService StartWorker(CancellationToken stopping = default)
     {
@@ -92,6 +152,7 @@ internal sealed class Scene
             sent.Add(await producer.EnqueueAsync(record));
         foreach (Delivery delivery in sent)
             await delivery;
+        produced += sent.Count;
     }
 
     public Task PassAsync(double seconds) => Kafka.AdvanceAsync(TimeSpan.FromSeconds(seconds));
@@ -134,27 +195,34 @@ internal sealed class Scene
         return files;
     }
 
-    /// <summary>Returns the rows that no equality delete removes.</summary>
+    /// <summary>Returns the rows that no delete removes.</summary>
     public async Task<List<JsonObject>> RowsAsync(bool errors = false)
     {
         List<ManifestEntry> files = await FilesAsync(errors);
         IcebergType schema = (await OpenAsync(errors)).Metadata.Schema;
-        string key = schema.Find("_kafka_key_bytes")?.Name ?? "_kafka_key";
-        ILookup<string, long?> deletes = files
-            .Where(static file => file.Content == FileContent.EqualityDeletes)
-            .SelectMany(Read, (file, row) => (Key: (string)row[key]!, file.Sequence))
-            .ToLookup(static each => each.Key, static each => each.Sequence);
+        IcebergType positions = IcebergType.StructOf([
+            new(2147483546, "path", new(TypeKind.String, []), true),
+            new(2147483545, "pos", new(TypeKind.Long, []), true),
+        ]);
+        HashSet<(string, long)> deleted =
+        [
+            .. files
+                .Where(static file => file.Content == FileContent.PositionDeletes)
+                .SelectMany(file => Read(file, positions))
+                .Select(static row => ((string)row["path"]!, (long)row["pos"]!)),
+        ];
+        Assert.DoesNotContain(files, static file => file.Content == FileContent.EqualityDeletes);
         return
         [
             .. files
                 .Where(static file => file.Content == FileContent.Data)
-                .SelectMany(file =>
-                    Read(file).Where(row => deletes.Count == 0 || !deletes[(string)row[key]!].Any(at => at > file.Sequence))
-                )
+                .SelectMany(file => Read(file, schema).Where((_, position) => !deleted.Contains((file.Path, position))))
                 .OrderBy(static row => ((long)row["_kafka_partition"]!, (long)row["_kafka_offset"]!)),
         ];
 
-        List<JsonObject> Read(ManifestEntry file) => ParquetRows.Read(Store.Memory.Find(KeyOf(file.Path))!, schema);
+        // Other readers know nothing of replaced columns.
+        List<JsonObject> Read(ManifestEntry file, IcebergType type) =>
+            ParquetRows.Read(Store.Memory.Find(KeyOf(file.Path))!, type.Select(static field => field with { Origin = new(field.Name) }));
     }
 
     public async Task<string[]> ValuesAsync() => [.. (await RowsAsync()).Select(ParquetRows.ValueOf)];

@@ -83,7 +83,11 @@ internal sealed class ScriptedCatalog : HttpMessageHandler
             case ["config"]:
                 return Answer(200, "{'overrides':{'prefix':'p','uri':'http://elsewhere.test'}}");
             case ["p", "namespaces"]:
-                return Answer(namespaces.Add(string.Join("%1F", body!["namespace"]!.AsArray())) ? 200 : 409);
+                // As in Polaris and Nessie, the parent must exist.
+                JsonArray levels = body!["namespace"]!.AsArray();
+                if (levels.Count > 1 && !namespaces.Contains(string.Join("%1F", levels.SkipLast(1))))
+                    return Answer(404);
+                return Answer(namespaces.Add(string.Join("%1F", levels)) ? 200 : 409);
             case ["p", "namespaces", var space]:
                 return Answer(namespaces.Contains(space) ? 200 : 404);
             // As in SeaweedFS, the namespace must exist before the first request for a table in it.

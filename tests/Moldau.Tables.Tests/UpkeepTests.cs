@@ -14,7 +14,7 @@ public sealed class UpkeepTests
         Scene.RunAsync(async scene =>
         {
             LakeTable lake = await FillAsync(scene, 9);
-            Assert.True(await new FileMerge(lake, null).RunAsync(default));
+            Assert.True(await new FileMerge(lake).RunAsync(default));
             await scene.EditAsync(static (json, _) => json["properties"]!["history.expire.max-snapshot-age-ms"] = "0");
             await SnapshotExpiry.RunAsync(lake, default);
             await scene.AssertNumbersAsync(Enumerable.Range(0, 9));
@@ -57,7 +57,7 @@ public sealed class UpkeepTests
         {
             LakeTable lake = await FillAsync(scene, 8);
             long second = lake.Metadata.Snapshots.Values.Single(static each => each.Summary["total-records"] == "2").Id;
-            await new FileMerge(lake, null).RunAsync(default);
+            await new FileMerge(lake).RunAsync(default);
             await scene.EditAsync(
                 (json, _) =>
                 {
@@ -75,6 +75,57 @@ public sealed class UpkeepTests
         });
 
     [Fact]
+    public Task Expiring_the_snapshots_after_a_rollback_keeps_the_files_before_it() =>
+        Scene.RunAsync(async scene =>
+        {
+            LakeTable lake = await FillAsync(scene, 4);
+            long third = lake.Metadata.Snapshots.Values.Single(static each => each.Summary["total-records"] == "3").Id;
+            await scene.RollBackAsync(third);
+            await scene.EditAsync(
+                static (json, _) =>
+                {
+                    json["properties"]!["history.expire.max-snapshot-age-ms"] = "0";
+                    json["properties"]!["history.expire.min-snapshots-to-keep"] = "10";
+                }
+            );
+            await SnapshotExpiry.RunAsync(lake, default);
+            Assert.Equal(3, Count(scene, ".parquet"));
+            await scene.AssertNumbersAsync(0, 1, 2);
+        });
+
+    [Fact]
+    public Task Only_their_age_expires_snapshots_and_tags() =>
+        Scene.RunAsync(async scene =>
+        {
+            LakeTable lake = await FillAsync(scene, 1);
+            await scene.EditAsync(
+                static (json, table) =>
+                {
+                    JsonObject head = json.Objects("snapshots").Last();
+                    for (long id = 1, parent = table.Current!.Id; id <= 1100; parent = id++)
+                    {
+                        JsonNode copy = head.DeepClone();
+                        (copy["snapshot-id"], copy["parent-snapshot-id"]) = (id, parent);
+                        json["snapshots"]!.AsArray().Add(copy);
+                    }
+                    (json["current-snapshot-id"], json["refs"]!["main"]!["snapshot-id"]) = (1100L, 1100L);
+                    json["refs"]!["kept"] = new JsonObject { ["type"] = "tag", ["snapshot-id"] = 1L };
+                    json["refs"]!["old"] = new JsonObject
+                    {
+                        ["type"] = "tag",
+                        ["snapshot-id"] = 1L,
+                        ["max-ref-age-ms"] = 1000L,
+                    };
+                }
+            );
+            int snapshots = (await scene.OpenAsync()).Metadata.Snapshots.Count;
+            await scene.PassAsync(2);
+            await SnapshotExpiry.RunAsync(lake, default);
+            Assert.Equal(snapshots, lake.Metadata.Snapshots.Count);
+            Assert.Equal(["kept", "main"], lake.Metadata.References.Select(static each => each.Name).Order());
+        });
+
+    [Fact]
     public Task A_file_that_cannot_be_read_is_left_alone() =>
         Scene.RunAsync(async scene =>
         {
@@ -83,34 +134,27 @@ public sealed class UpkeepTests
             byte[] content = scene.Store.Memory.Find(Scene.KeyOf(odd.Path))!;
             // The type of the first page, as that of version 2.
             await scene.Store.Inner.PutAsync(Scene.KeyOf(odd.Path), (byte[])[.. content[..5], 6, .. content[6..]], default);
-            await new FileMerge(lake, null).RunAsync(default);
+            await new FileMerge(lake).RunAsync(default);
             Assert.Equal([1, 8], (await scene.FilesAsync()).Select(static file => file.Rows).Order());
             await scene.Store.Inner.PutAsync(Scene.KeyOf(odd.Path), content, default);
             await scene.AssertNumbersAsync(Enumerable.Range(0, 9));
         });
 
     [Fact]
-    public Task Files_with_deletes_of_another_writer_are_left_alone() =>
+    public Task Files_with_equality_deletes_of_another_writer_are_left_alone() =>
         Scene.RunAsync(async scene =>
         {
             LakeTable lake = await FillAsync(scene, 8);
-            ManifestEntry deletes = (await scene.FilesAsync())[0] with { Sequence = null, FileSequence = null };
-            (deletes.File["content"], deletes.File["file_path"]) = (
-                (int)FileContent.PositionDeletes,
-                Scene.Folder + "/data/deletes.parquet"
-            );
-            var draft = new SnapshotDraft(lake);
-            draft.Add(lake.Metadata.Specs[^1], deletes);
-            await draft.CommitAsync("delete", Checkpoint.Of, default);
-            await new FileMerge(lake, null).RunAsync(default);
+            await CommitForeignDeletesAsync(scene);
+            await new FileMerge(lake).RunAsync(default);
             Assert.Equal(9, (await scene.FilesAsync()).Count);
             Assert.Equal(2, (await lake.ReadManifestsAsync(lake.Metadata.Current, default)).Count);
         });
 
     [Theory]
-    [InlineData("append", 1)]
-    [InlineData("delete", 8)]
-    public Task A_merge_is_dropped_if_another_writer_has_done_more_than_append(string operation, int files) =>
+    [InlineData(false, 1)]
+    [InlineData(true, 9)]
+    public Task A_merge_needs_no_history_and_is_dropped_if_another_writer_has_added_deletes(bool deletes, int files) =>
         Scene.RunAsync(async scene =>
         {
             scene.Pacing = scene.Pacing with { Merge = TimeSpan.FromSeconds(60) };
@@ -119,11 +163,15 @@ public sealed class UpkeepTests
             scene.Store.BeforeRequest = request =>
                 request.Kind == StoreRequestKind.Read && (isHeld = true) ? released.Task : Task.CompletedTask;
             await scene.UntilAsync(() => Task.FromResult(isHeld));
-            await scene.CommitForeignAsync(operation);
+            // Nessie shows only the current snapshot.
+            await (deletes ? CommitForeignDeletesAsync(scene) : scene.CommitForeignAsync("append", expiresOthers: true));
             released.SetResult();
             await scene.PassAsync(5);
-            Assert.Equal(files, (await scene.FilesAsync()).Count);
-            await scene.AssertNumbersAsync(Enumerable.Range(0, 8));
+            List<ManifestEntry> after = await scene.FilesAsync();
+            Assert.Equal(
+                (files, 8),
+                (after.Count, after.Where(static file => file.Content == FileContent.Data).Sum(static file => file.Rows))
+            );
         });
 
     [Fact]
@@ -219,6 +267,16 @@ public sealed class UpkeepTests
     }
 
     private static int Count(Scene scene, string end) => scene.Store.Memory.Keys.Count(key => key.EndsWith(end, StringComparison.Ordinal));
+
+    private static async Task CommitForeignDeletesAsync(Scene scene)
+    {
+        LakeTable lake = await scene.OpenAsync();
+        ManifestEntry deletes = (await scene.FilesAsync())[0] with { Sequence = null, FileSequence = null };
+        (deletes.File["content"], deletes.File["file_path"]) = ((int)FileContent.EqualityDeletes, Scene.Folder + "/data/deletes.parquet");
+        var draft = new SnapshotDraft(lake);
+        draft.Add(lake.Metadata.Specs[^1], deletes);
+        await draft.CommitAsync("delete", Checkpoint.Of, default);
+    }
 
     // Commits one file for each record.
     private static async Task<LakeTable> FillAsync(Scene scene, int files, bool stops = true)

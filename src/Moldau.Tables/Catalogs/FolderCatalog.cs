@@ -78,6 +78,13 @@ internal sealed class FolderCatalog(WorkerContext context, TableFolder folder) :
             );
             return (new TableMetadata(json, version), json.ToUtf8());
         });
+        // A larger file could not be read again, not even to expire its snapshots.
+        if (file.Length > TableFolder.FileBytesMax)
+            throw new TableException(
+                TableFailure.Table,
+                $"the metadata of {folder.Location} would exceed {TableFolder.FileBytesMax} bytes with {next.Snapshots.Count} snapshots: "
+                    + "lower history.expire.max-snapshot-age-ms, or raise the commit interval"
+            );
         if (!await folder.PutIfAbsentAsync(KeyOf(version), file, cancellation))
             return null;
         // The number is free again if it is so old that it was deleted.

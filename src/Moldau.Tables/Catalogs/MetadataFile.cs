@@ -56,7 +56,9 @@ internal static class MetadataFile
         if (change.Spec is { Field: { } field })
             (json["default-spec-id"], json["last-partition-id"]) = (change.Spec.Id, field.Id);
         if (change.Snapshot is { } snapshot)
-            AddSnapshot(json, snapshot, planned.SchemaId, nowMs);
+            AddSnapshot(json, snapshot, change.SchemaIdAfter(planned), nowMs);
+        foreach (SnapshotReference reference in change.ExpiredReferences)
+            Object(json, "refs").Remove(reference.Name);
         if (change.Expired.Count > 0)
             Expire(json, [.. change.Expired]);
         foreach ((string name, string value) in change.Properties)
@@ -77,6 +79,16 @@ internal static class MetadataFile
     {
         foreach (string name in (string[])["snapshots", "statistics", "partition-statistics"])
             (json[name] as JsonArray)?.RemoveAll(item => expired.Contains(item.FindNumber("snapshot-id")));
+        // JSON that gets one field after the other leaves many schemas.
+        HashSet<long?> used =
+        [
+            json.Number("current-schema-id"),
+            .. json.Objects("snapshots").Select(static each => each.FindNumber("schema-id")),
+        ];
+        if (json["properties"].FindText(ColumnOrigin.Key) is not null && !used.Contains(null))
+            (json["schemas"] as JsonArray)?.RemoveAll(schema =>
+                !used.Contains(schema.FindNumber("schema-id")) && schema.FindNumber("schema-id") < json.Number("current-schema-id")
+            );
         // A log with a hole would give a query for a time the wrong snapshot.
         if (json["snapshot-log"] is JsonArray log)
             log.RemoveRange(0, log.ToList().FindLastIndex(item => expired.Contains(item.FindNumber("snapshot-id"))) + 1);

@@ -24,7 +24,7 @@ internal sealed class RestCatalog : ICatalog
                 $"{address} is not in a namespace where the operator allows tables. Allowed: {string.Join(", ", allowed)}"
             );
         (this.context, this.client, this.address) = (context, client, address);
-        space = "namespaces/" + address.Namespace.Replace(".", "%1F", StringComparison.Ordinal);
+        space = PathOf(address.Namespace.Split('.'));
     }
 
     public async Task<TableMetadata?> LoadAsync(CancellationToken cancellation)
@@ -54,11 +54,7 @@ internal sealed class RestCatalog : ICatalog
             table["location"] = location.ToString();
         }
         // The namespace comes first: after a request for a table in a missing one, SeaweedFS can no longer create it.
-        if ((await client.SendAsync(space, null, cancellation)).Status == 404)
-        {
-            JsonArray levels = address.Namespace.Split('.').Select(static level => (JsonNode)level).ToJsonArray();
-            await CreateAsync("namespaces", new() { ["namespace"] = levels, ["properties"] = new JsonObject() }, cancellation);
-        }
+        await CreateNamespaceAsync(address.Namespace.Split('.'), cancellation);
         await CreateAsync($"{space}/tables", table, cancellation);
     }
 
@@ -75,6 +71,8 @@ internal sealed class RestCatalog : ICatalog
         return answer.IsUncertain || answer.Status == 409 ? null : await ParseAsync(answer);
     }
 
+    private static string PathOf(string[] levels) => "namespaces/" + string.Join("%1F", levels);
+
     private static IEnumerable<JsonObject> RequirementsOf(TableMetadata planned, MetadataChange change)
     {
         yield return new() { ["type"] = "assert-table-uuid", ["uuid"] = planned.Uuid };
@@ -84,7 +82,14 @@ internal sealed class RestCatalog : ICatalog
             ["ref"] = "main",
             ["snapshot-id"] = planned.Current?.Id,
         };
-        if (change.Schema is not null)
+        foreach (SnapshotReference reference in change.ExpiredReferences)
+            yield return new()
+            {
+                ["type"] = "assert-ref-snapshot-id",
+                ["ref"] = reference.Name,
+                ["snapshot-id"] = reference.Head,
+            };
+        if (change.Schema is not null || change.Properties.ContainsKey(ColumnOrigin.Key))
         {
             yield return new() { ["type"] = "assert-current-schema-id", ["current-schema-id"] = planned.SchemaId };
             yield return new() { ["type"] = "assert-last-assigned-field-id", ["last-assigned-field-id"] = planned.LastColumnId };
@@ -113,17 +118,32 @@ internal sealed class RestCatalog : ICatalog
             yield return new() { ["action"] = "set-default-spec", ["spec-id"] = -1 };
         if (change.Snapshot is { } snapshot)
         {
-            yield return new() { ["action"] = "add-snapshot", ["snapshot"] = MetadataChange.SnapshotToJson(snapshot, planned.SchemaId) };
+            yield return new()
+            {
+                ["action"] = "add-snapshot",
+                ["snapshot"] = MetadataChange.SnapshotToJson(snapshot, change.SchemaIdAfter(planned)),
+            };
             // The update replaces the whole branch, with its retention.
             JsonObject main = planned.CopyMainBranch();
             (main["action"], main["ref-name"], main["type"], main["snapshot-id"]) = ("set-snapshot-ref", "main", "branch", snapshot.Id);
             yield return main;
         }
+        foreach (SnapshotReference reference in change.ExpiredReferences)
+            yield return new() { ["action"] = "remove-snapshot-ref", ["ref-name"] = reference.Name };
         // Catalogs on older versions of Iceberg take one snapshot in an update.
         foreach (long expired in change.Expired)
             yield return new() { ["action"] = "remove-snapshots", ["snapshot-ids"] = new JsonArray(JsonValue.Create(expired)) };
         if (change.Properties.Count > 0)
             yield return new() { ["action"] = "set-properties", ["updates"] = MetadataChange.TextsToJson(change.Properties) };
+    }
+
+    private async Task CreateNamespaceAsync(string[] levels, CancellationToken cancellation)
+    {
+        if (levels.Length == 0 || (await client.SendAsync(PathOf(levels), null, cancellation)).Status != 404)
+            return;
+        await CreateNamespaceAsync(levels[..^1], cancellation);
+        JsonArray name = levels.Select(static level => (JsonNode)level).ToJsonArray();
+        await CreateAsync("namespaces", new() { ["namespace"] = name, ["properties"] = new JsonObject() }, cancellation);
     }
 
     // A conflict means that another worker was first.

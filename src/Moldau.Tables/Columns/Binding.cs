@@ -1,29 +1,65 @@
+using System.Globalization;
 using System.Text;
 using System.Text.Unicode;
 using Moldau.Schemas;
+using Moldau.Tables.Decoding;
 using Moldau.Tables.Iceberg;
 
 namespace Moldau.Tables.Columns;
 
 /// <summary>
 /// Connects a shape with its column, whose type may be wider. Without a column it drops values, and passes the slot of a struct on to its
-/// fields. Methods throw a <see cref="SchemaDataException"/> for a value that the column cannot hold.
+/// fields. A valid value that the column cannot hold exactly is rescued; for an invalid one methods throw a <see cref="SchemaDataException"/>.
 /// </summary>
-internal sealed class Binding(Column? column, Binding[] children)
+internal sealed class Binding
 {
+    private readonly Column? column;
+    private readonly Shape shape;
+    private Binding? parent;
+    private string rootPointer = "";
+    private List<RescuedValue>? rescued;
+
+    public Binding(Column? column, Shape shape, Binding[] children) => (this.column, this.shape, Children) = (column, shape, children);
+
     /// <summary>Gets a binding for each child of the shape.</summary>
-    public Binding[] Children => children;
+    public Binding[] Children { get; }
+
+    public Column? Column => column;
+
+    /// <summary>Gets whether the table keeps the values, unlike those of an event's envelope.</summary>
+    public bool IsKept => rescued is not null;
 
     /// <summary>Gets or sets whether a struct without a column has had a value.</summary>
     public bool WasOpened { get; set; }
+
+    /// <summary>Makes this the key or the row of a table, whose rescued values go to a list.</summary>
+    public void Keep(List<RescuedValue> values, string pointer)
+    {
+        (rescued, rootPointer) = (values, pointer);
+        foreach (Binding child in Children)
+        {
+            child.parent = this;
+            child.Keep(values, pointer);
+        }
+    }
+
+    /// <summary>Returns the binding of a struct's field; null if there is none.</summary>
+    public Binding? Find(string name) => shape.IsRecord ? Array.Find(Children, child => child.shape.Name == name) : null;
 
     public bool Has(int slot) => column?.Has(slot) ?? true;
 
     public void SetNull(int slot) => column?.Truncate(slot);
 
     /// <summary>Sets a boolean, an integer, days or microseconds.</summary>
-    public void SetInteger(int slot, long value) =>
-        column?.Set(slot, column.Kind == TypeKind.Double ? BitConverter.DoubleToInt64Bits(value) : value);
+    public void SetInteger(int slot, long value)
+    {
+        if (column?.Kind != TypeKind.Double)
+            column?.Set(slot, value);
+        else if (value is >= -JsonNumber.ExactInDoubleMax and <= JsonNumber.ExactInDoubleMax)
+            column.Set(slot, BitConverter.DoubleToInt64Bits(value));
+        else
+            Rescue(value);
+    }
 
     public void SetReal(int slot, double value) =>
         column?.Set(
@@ -31,17 +67,33 @@ internal sealed class Binding(Column? column, Binding[] children)
             column.Kind == TypeKind.Float ? BitConverter.SingleToInt32Bits((float)value) : BitConverter.DoubleToInt64Bits(value)
         );
 
-    /// <summary>Sets a timestamp from larger units.</summary>
-    public void SetMicros(int slot, long units, long microsPerUnit, long micros = 0)
+    /// <summary>Sets a time as microseconds, rounded down.</summary>
+    public void SetTime(int slot, long units, TimeUnit unit)
     {
-        Int128 total = Math.BigMul(units, microsPerUnit) + micros;
-        SetInteger(slot, total == (long)total ? (long)total : throw Refuse("the time is out of range"));
+        (Int128 micros, long rest) = unit switch
+        {
+            TimeUnit.Nanos => ((Int128)(units / 1000) - (units % 1000 < 0 ? 1 : 0), units % 1000),
+            TimeUnit.Micros => (units, 0),
+            _ => (Math.BigMul(units, unit == TimeUnit.Millis ? 1000L : 1_000_000L), 0),
+        };
+        if (micros == (long)micros)
+            SetInteger(slot, (long)micros);
+        if (micros != (long)micros || rest != 0)
+            Rescue(units);
+    }
+
+    /// <summary>Sets a time as microseconds, rounded down.</summary>
+    public void SetTime(int slot, long seconds, int nanos)
+    {
+        Int128 micros = Math.BigMul(seconds, 1_000_000L) + (nanos / 1000);
+        SetInteger(slot, micros == (long)micros ? (long)micros : throw Refuse("the time is out of range"));
+        if (nanos % 1000 != 0)
+            Rescue(Math.BigMul(seconds, 1_000_000_000L) + nanos);
     }
 
     public void SetBytes(int slot, ReadOnlySpan<byte> bytes) => column?.Set(slot, bytes);
 
-    public void SetText(int slot, ReadOnlySpan<byte> text) =>
-        column?.Set(slot, Utf8.IsValid(text) ? text : throw Refuse("the text is not valid UTF-8"));
+    public void SetText(int slot, ReadOnlySpan<byte> text) => column?.Set(slot, Checked(text));
 
     public void SetText(int slot, string text) => column?.Set(slot, Encoding.UTF8.GetBytes(text));
 
@@ -67,6 +119,34 @@ internal sealed class Binding(Column? column, Binding[] children)
 
     /// <inheritdoc cref="Column.AddElement"/>
     public int AddElement() => column?.AddElement() ?? 0;
+
+    /// <summary>Keeps the current value, as JSON, in the rescue column.</summary>
+    public void Rescue(ReadOnlySpan<byte> json) => rescued?.Add(new RescuedValue(Pointer(), Checked(json).ToArray()));
+
+    public void RescueText(ReadOnlySpan<byte> text) => Rescue(RescuedValue.Quote(Checked(text)));
+
+    /// <summary>Keeps a field of the current struct that has no column, as JSON, in the rescue column.</summary>
+    public void RescueField(string name, ReadOnlySpan<byte> json) =>
+        rescued?.Add(new RescuedValue(RescuedValue.Append(Pointer(), name), Checked(json).ToArray()));
+
+    private void Rescue(Int128 number) => Rescue(Encoding.ASCII.GetBytes(number.ToString(CultureInfo.InvariantCulture)));
+
+    // The open lists and maps know the current element, so that decoders need not track a path.
+    private string Pointer()
+    {
+        if (parent is null)
+            return rootPointer;
+        if (parent.shape.IsUnion || parent.column is not { Kind: not TypeKind.Struct } around)
+            return parent.shape.IsUnion ? parent.Pointer() : RescuedValue.Append(parent.Pointer(), shape.Name);
+        int element = (int)around[around.Count - 1] - 1;
+        string name =
+            around.Children is [{ Kind: TypeKind.String } keys, _] && keys.Has(element)
+                ? Encoding.UTF8.GetString(keys.BytesAt(element))
+                : $"{element - around.StartOf(around.Count - 1)}";
+        return RescuedValue.Append(parent.Pointer(), name);
+    }
+
+    private ReadOnlySpan<byte> Checked(ReadOnlySpan<byte> text) => Utf8.IsValid(text) ? text : throw Refuse("the text is not valid UTF-8");
 
     private SchemaDataException Refuse(string reason) => new($"{column?.Field.Name ?? "a field"}: {reason}");
 }

@@ -1,4 +1,5 @@
 using Moldau.Tables.Iceberg;
+using Moldau.Tables.Parquet;
 
 namespace Moldau.Tables.Columns;
 
@@ -21,6 +22,9 @@ internal sealed class Column(IcebergField declared, ColumnBudget budget)
     public IcebergField Field => declared;
 
     public TypeKind Kind { get; } = declared.Type.Kind;
+
+    /// <summary>Gets whether the values are ranges of <see cref="Data"/>.</summary>
+    public bool HasBytes { get; } = TableLeaf.PhysicalOf(declared.Type).Type >= PhysicalType.Bytes;
 
     public Column[] Children { get; } = [.. declared.Type.Fields.Select(child => new Column(child, budget))];
 
@@ -51,6 +55,32 @@ internal sealed class Column(IcebergField declared, ColumnBudget budget)
         int found = slots.AsSpan(0, Count).BinarySearch(slot);
         cursor = found < 0 ? ~found : found + 1;
         return found;
+    }
+
+    public Column? FindSource(string source) => Array.Find(Children, child => child.Field.Source == source);
+
+    public long? NumberAt(int slot) => IndexOf(slot) is >= 0 and var index ? values[index] : null;
+
+    /// <summary>Returns the bytes of a slot; none for null.</summary>
+    public ReadOnlySpan<byte> BytesAt(int slot) => NumberAt(slot) is { } range ? Slice(data, range) : default;
+
+    /// <summary>Sets a slot after the latest one to a value of a column of the same type.</summary>
+    public void Copy(Column source, int from, int slot)
+    {
+        if (source.IndexOf(from) is not (>= 0 and var index))
+            return;
+        if (HasBytes)
+            Set(slot, Slice(source.data, source[index]));
+        else if (Kind < TypeKind.Struct)
+            Set(slot, source[index]);
+        else if (Kind == TypeKind.Struct)
+            CopyChildren(source, index, Open(slot));
+        else
+        {
+            Open(slot);
+            for (int element = source.StartOf(index); element < source[index]; element++)
+                CopyChildren(source, element, AddElement());
+        }
     }
 
     /// <summary>Returns the first slot of the elements of a list or map.</summary>
@@ -125,5 +155,11 @@ internal sealed class Column(IcebergField declared, ColumnBudget budget)
         (Count, dataLength, cursor) = (0, 0, 0);
         foreach (Column child in Children)
             child.Clear();
+    }
+
+    private void CopyChildren(Column source, int from, int slot)
+    {
+        for (int i = 0; i < Children.Length; i++)
+            Children[i].Copy(source.Children[i], from, slot);
     }
 }

@@ -16,6 +16,8 @@ internal static class Decimals
         .. Enumerable.Range(0, IcebergType.PrecisionMax + 1).Select(static digits => (Int128)BigInteger.Pow(10, digits)),
     ];
 
+    public static Int128 PowerOf(int digits) => Powers[digits];
+
     public static bool Fits(Int128 unscaled, int precision) => unscaled < Powers[precision] && unscaled > -Powers[precision];
 
     /// <summary>Returns the fewest bytes that hold a number of digits.</summary>
@@ -24,6 +26,8 @@ internal static class Decimals
     /// <exception cref="SchemaDataException">The number has more than 128 bits.</exception>
     public static Int128 Read(ReadOnlySpan<byte> bytes)
     {
+        if (bytes.Length == 16)
+            return BinaryPrimitives.ReadInt128BigEndian(bytes);
         Int128 value = bytes is [>= 0x80, ..] ? -1 : 0;
         foreach (byte part in bytes)
             value = (value << 8) >> 8 == value ? (value << 8) | part : throw new SchemaDataException("a decimal has too many digits");

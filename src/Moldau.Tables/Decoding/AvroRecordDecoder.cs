@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using Moldau.Schemas;
 using Moldau.Schemas.Avro;
 using Moldau.Tables.Columns;
 using static Moldau.Tables.Decoding.AvroShape;
@@ -6,23 +7,38 @@ using static Moldau.Tables.Decoding.AvroShape;
 namespace Moldau.Tables.Decoding;
 
 /// <summary>Reads Avro's binary encoding into columns. Bytes after the value are ignored, as in Java.</summary>
-internal sealed class AvroRecordDecoder(AvroSchema schema) : RecordDecoder
+internal sealed class AvroRecordDecoder(AvroSchema schema, bool mapsConnectTypes) : RecordDecoder
 {
-    private readonly AvroShape root = AvroShape.Of(schema);
+    private readonly AvroShape root = AvroShape.Of(schema, mapsConnectTypes);
     private readonly Dictionary<AvroSchema, AvroDecoder> printers = [];
+    private AvroReadStep? generic;
 
     public override Shape Shape => root;
 
+    // Confluent's serializers write a value of the schema "bytes" without its length.
+    private bool IsUnframed => root is { How: Reading.Bytes, Size: < 0, Branches: null };
+
     public override void Read(ReadOnlySpan<byte> data, Binding target, int slot)
     {
-        // Confluent's serializers write a value of the schema "bytes" without its length.
-        if (root is { How: Reading.Bytes, Size: < 0, Branches: null })
+        if (IsUnframed)
         {
             target.SetBytes(slot, data);
             return;
         }
         var input = new AvroInput(data);
         Read(ref input, data, root, target, slot);
+    }
+
+    public override void Identify(ReadOnlySpan<byte> key, KeyIdentity identity)
+    {
+        var input = new AvroInput(key, SchemaLimits.ValuesMax(key.Length));
+        identity.AddTypeName((schema as AvroRecordSchema)?.FullName);
+        identity.AddAvro(
+            IsUnframed ? input.Take(key.Length).ToArray() : (generic ??= new AvroResolver().Resolve(schema, schema)).Read(ref input)
+        );
+        // Bytes that only look like the id of a schema must not make two keys equal.
+        if (input.Remaining > 0)
+            throw input.Error("expected the end of the key");
     }
 
     private static int ReadIndex(ref AvroInput input, int count) =>
@@ -55,8 +71,8 @@ internal sealed class AvroRecordDecoder(AvroSchema schema) : RecordDecoder
             case Reading.Enum:
                 target.SetBytes(slot, shape.Symbols[ReadIndex(ref input, shape.Symbols.Length)]);
                 break;
-            case Reading.Millis:
-                target.SetMicros(slot, input.ReadLong(), 1000);
+            case Reading.Time:
+                target.SetTime(slot, input.ReadLong(), shape.Unit);
                 break;
             case Reading.Decimal:
                 target.SetDecimal(slot, Decimals.Read(ReadBytes(ref input, shape)));
@@ -71,9 +87,17 @@ internal sealed class AvroRecordDecoder(AvroSchema schema) : RecordDecoder
     {
         switch (shape.How)
         {
-            case Reading.Nanos:
-                (long micros, long rest) = Math.DivRem(input.ReadLong(), 1000);
-                target.SetInteger(slot, rest < 0 ? micros - 1 : micros);
+            case Reading.TimeText:
+                ReadOnlySpan<byte> text = input.ReadBytes();
+                bool isTime = TimeText.TryReadTime(text, out long micros, out bool isExact);
+                if (isTime)
+                    target.SetInteger(slot, micros);
+                if (!isTime || !isExact)
+                    target.RescueText(text);
+                break;
+            case Reading.VariableDecimal:
+                int scale = input.ReadInt();
+                target.SetText(slot, Decimals.ToText(input.ReadBytes(), scale));
                 break;
             case Reading.DecimalText:
                 target.SetText(slot, Decimals.ToText(ReadBytes(ref input, shape), shape.TextScale));

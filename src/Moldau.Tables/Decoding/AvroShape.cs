@@ -1,4 +1,5 @@
 using System.Text;
+using System.Text.Json;
 using Moldau.Schemas.Avro;
 using Moldau.Tables.Iceberg;
 
@@ -19,11 +20,12 @@ internal sealed class AvroShape(AvroShape.Reading how, TypeKind kind, params Avr
         Bytes,
         Text,
         Enum,
-        Millis,
-        Nanos,
+        Time,
+        TimeText,
         Decimal,
         DecimalText,
         BigDecimal,
+        VariableDecimal,
         Uuid,
         Duration,
         Record,
@@ -43,6 +45,8 @@ internal sealed class AvroShape(AvroShape.Reading how, TypeKind kind, params Avr
     /// <summary>Gets the scale of a decimal that is kept as text.</summary>
     public int TextScale { get; private init; }
 
+    public TimeUnit Unit { get; private init; }
+
     public byte[][] Symbols { get; private init; } = [];
 
     /// <summary>Gets the schema and the reader of a value that is kept as JSON.</summary>
@@ -51,7 +55,25 @@ internal sealed class AvroShape(AvroShape.Reading how, TypeKind kind, params Avr
     /// <summary>Gets for each branch of the union that the value is in its part, 0 without parts, or -1 for null. Null without a union.</summary>
     public int[]? Branches { get; private set; }
 
-    public static AvroShape Of(AvroSchema schema) => new Builder().Build(schema, 0);
+    public static AvroShape Of(AvroSchema schema, bool mapsConnectTypes) => new Builder(mapsConnectTypes).Build(schema, 0);
+
+    private static AvroShape TimeOf(TypeKind kind, TimeUnit unit) => new(Reading.Time, kind) { Unit = unit };
+
+    // Converters write the name of a logical type that Avro lacks into a property.
+    private static AvroShape? ConnectOf(AvroSchema schema)
+    {
+        string? name =
+            schema.LogicalType is null && schema.Properties.TryGetValue("connect.name", out JsonElement text) ? text.ToString() : null;
+        if (schema is AvroRecordSchema { Fields: [{ Schema.Type: AvroType.Int }, { Schema.Type: AvroType.Bytes }] })
+            return (name ?? schema.FullName) == ConnectType.VariableScaleDecimal ? new(Reading.VariableDecimal, TypeKind.String) : null;
+        return (ConnectType.Find(name), schema.Type) switch
+        {
+            ({ IsText: true } type, AvroType.String) => new(Reading.TimeText, type.Kind),
+            ({ Unit: { } unit } type, AvroType.Int or AvroType.Long) => TimeOf(type.Kind, unit),
+            ({ Kind: TypeKind.Date }, AvroType.Int) => new(Reading.Int, TypeKind.Date),
+            _ => null,
+        };
+    }
 
     private static AvroShape LeafOf(AvroSchema schema)
     {
@@ -70,13 +92,13 @@ internal sealed class AvroShape(AvroShape.Reading how, TypeKind kind, params Avr
             { Kind: AvroLogicalKind.Duration } => new(Reading.Duration, TypeKind.Struct, Part("months"), Part("days"), Part("millis")),
             { Kind: AvroLogicalKind.Date } => new(Reading.Int, TypeKind.Date),
             // Not Iceberg's time: Spark refuses a whole table that has such a column.
-            { Kind: AvroLogicalKind.TimeMillis } => new(Reading.Millis, TypeKind.Long),
-            { Kind: AvroLogicalKind.TimestampMillis } => new(Reading.Millis, TypeKind.TimestampTz),
+            { Kind: AvroLogicalKind.TimeMillis } => TimeOf(TypeKind.Long, TimeUnit.Millis),
+            { Kind: AvroLogicalKind.TimestampMillis } => TimeOf(TypeKind.TimestampTz, TimeUnit.Millis),
             { Kind: AvroLogicalKind.TimestampMicros } => new(Reading.Long, TypeKind.TimestampTz),
-            { Kind: AvroLogicalKind.TimestampNanos } => new(Reading.Nanos, TypeKind.TimestampTz),
-            { Kind: AvroLogicalKind.LocalTimestampMillis } => new(Reading.Millis, TypeKind.Timestamp),
+            { Kind: AvroLogicalKind.TimestampNanos } => TimeOf(TypeKind.TimestampTz, TimeUnit.Nanos),
+            { Kind: AvroLogicalKind.LocalTimestampMillis } => TimeOf(TypeKind.Timestamp, TimeUnit.Millis),
             { Kind: AvroLogicalKind.LocalTimestampMicros } => new(Reading.Long, TypeKind.Timestamp),
-            { Kind: AvroLogicalKind.LocalTimestampNanos } => new(Reading.Nanos, TypeKind.Timestamp),
+            { Kind: AvroLogicalKind.LocalTimestampNanos } => TimeOf(TypeKind.Timestamp, TimeUnit.Nanos),
             _ => PlainOf(schema, size),
         };
 
@@ -96,7 +118,7 @@ internal sealed class AvroShape(AvroShape.Reading how, TypeKind kind, params Avr
             _ => new(Reading.Bytes, TypeKind.Binary) { Size = size },
         };
 
-    private sealed class Builder
+    private sealed class Builder(bool mapsConnectTypes)
     {
         private readonly HashSet<AvroSchema> open = [];
         private readonly Dictionary<AvroSchema, byte[][]> symbols = [];
@@ -107,9 +129,10 @@ internal sealed class AvroShape(AvroShape.Reading how, TypeKind kind, params Avr
         {
             Count(ref count);
             if (open.Contains(schema) || (depth >= DepthMax && schema.Type is AvroType.Record or AvroType.Array or AvroType.Map))
-                return new(Reading.Json, TypeKind.String) { Generic = (schema, resolver.Resolve(schema, schema)) };
+                return new(Reading.Json, TypeKind.String) { IsJson = true, Generic = (schema, resolver.Resolve(schema, schema)) };
             return schema switch
             {
+                _ when mapsConnectTypes && ConnectOf(schema) is { } logical => logical,
                 AvroRecordSchema record => RecordOf(record, depth),
                 AvroUnionSchema union => UnionOf(union, depth),
                 AvroArraySchema array => new(Reading.Array, TypeKind.List, Build(array.Items, depth + 1)),

@@ -1,122 +1,174 @@
 using System.Text.Json;
-using System.Text.Json.Nodes;
+using Moldau.Tables.Iceberg;
 
 namespace Moldau.Tables.Decoding;
 
-/// <summary>Finds a JSON Schema that fits a sample of JSON objects.</summary>
+/// <summary>Finds the columns that fit some JSON objects. The first string, number or boolean in a field decides its JSON type.</summary>
 internal sealed class JsonInference
 {
-    // An object with more properties is taken for a map.
-    private const int PropertiesMax = 300,
-        NodesMax = 2000,
+    /// <summary>The number of fields, at any depth, up to which a table gets new ones.</summary>
+    public const int FieldsMax = 1000;
+
+    /// <summary>The most fields of a nested struct. A new object with more is taken for a map.</summary>
+    public const int PropertiesMax = 300;
+
+    public const int NameLettersMax = 255;
+
+    private const int NodesMax = 50_000,
         DepthMax = 12;
 
     private readonly Node root = new();
     private int nodes;
+    private int room;
 
     /// <summary>Adds a value. Returns false if it is no JSON object.</summary>
-    public bool TryAdd(ReadOnlyMemory<byte> json)
+    public bool TryAdd(ReadOnlySpan<byte> json)
     {
-        ReadOnlySpan<byte> data = JsonRecordDecoder.WithoutByteOrderMark(json.Span);
+        if (!JsonParts.IsObject(json))
+            return false;
         try
         {
-            var check = new Utf8JsonReader(data);
-            if (!check.Read() || check.TokenType != JsonTokenType.StartObject || !check.TrySkip() || check.Read())
-                return false;
-            var reader = new Utf8JsonReader(data);
+            Utf8JsonReader reader = JsonParts.ReaderOf(JsonParts.Trim(json));
             reader.Read();
             Add(ref reader, root);
             return true;
         }
-        catch (Exception e) when (e is JsonException or InvalidOperationException)
+        catch (InvalidOperationException)
         {
+            // A string is no Unicode.
             return false;
         }
     }
 
-    public string ToSchema() => SchemaOf(root).ToJsonString();
-
-    private static JsonObject SchemaOf(Node node)
+    /// <summary>Returns a struct with the fields of another one, and those of the objects that it lacks, as far as there is room.</summary>
+    public JsonShape Extend(JsonShape known)
     {
-        if (node.Types.Contains("number"))
-            node.Types.Remove("integer");
-        // Values of several types, and those that were always null, are kept as JSON text.
-        if (node.Types.Count != 1 || node.IsTooLarge)
-            return [];
-        var schema = new JsonObject { ["type"] = node.Types.First() };
-        if (node.Formats.Count == 1 && node.Formats.First() is { Length: > 0 } format)
-            schema["format"] = format;
-        if (node.Items is not null)
-            schema["items"] = SchemaOf(node.Items);
-        if (node.Properties.Count > PropertiesMax)
-            schema["additionalProperties"] = new JsonObject();
-        else if (node.Properties.Count > 0)
-            schema["properties"] = new JsonObject(
-                node.Properties.Select(static p => KeyValuePair.Create(p.Key, (JsonNode?)SchemaOf(p.Value)))
-            );
-        return schema;
+        room = FieldsMax - known.Size;
+        return Extend(known, root, 0);
     }
 
-    private static string FormatOf(ref Utf8JsonReader reader) =>
-        JsonRecordDecoder.TryGetDate(ref reader, out _) ? "date"
-        : JsonRecordDecoder.TryGetTime(ref reader, out _) ? "date-time"
-        : "";
-
-    private void Add(ref Utf8JsonReader reader, Node node)
+    private JsonShape Extend(JsonShape known, Node? node, int depth)
     {
-        node.IsTooLarge |= reader.CurrentDepth > DepthMax;
-        if (node.IsTooLarge)
+        if (node is null || known.Kind < TypeKind.Struct || known.IsUnion)
+            return known;
+        if (known.Kind == TypeKind.List)
+            return known.With([Extend(known.Parts[0], node.Items, depth + 1)]);
+        if (known.Kind == TypeKind.Map)
+            return known.With([
+                known.Parts[0],
+                node.Properties.Values.Aggregate(known.Parts[1], (value, each) => Extend(value, each, depth + 1)),
+            ]);
+        List<JsonShape> parts = [.. known.Parts.Select(part => Extend(part, node.Properties.GetValueOrDefault(part.Name), depth + 1))];
+        foreach ((string name, Node child) in node.Properties)
         {
-            reader.Skip();
-            return;
+            // A new struct needs a field, even beyond the limit.
+            bool hasRoom = (room > 0 || parts.Count == 0) && (depth == 0 || parts.Count < PropertiesMax) && !known.IsClosed;
+            if (hasRoom && child.Type != JsonTokenType.None && known.Find(name) is null)
+                parts.Add(Create(child, depth + 1).Named(name));
         }
-        switch (reader.TokenType)
-        {
-            case JsonTokenType.StartObject:
-                node.Types.Add("object");
-                AddProperties(ref reader, node);
-                break;
-            case JsonTokenType.StartArray:
-                node.Types.Add("array");
-                while (reader.Read() && reader.TokenType != JsonTokenType.EndArray)
-                    Add(ref reader, node.Items ??= NewNode());
-                break;
-            case JsonTokenType.String:
-                node.Types.Add("string");
-                node.Formats.Add(FormatOf(ref reader));
-                break;
-            case JsonTokenType.Number:
-                node.Types.Add(reader.TryGetInt64(out _) ? "integer" : "number");
-                break;
-            case JsonTokenType.True or JsonTokenType.False:
-                node.Types.Add("boolean");
-                break;
-        }
+        return known.With(parts);
     }
 
-    private void AddProperties(ref Utf8JsonReader reader, Node node)
+    private JsonShape Create(Node node, int depth)
     {
+        room--;
+        return node.Type switch
+        {
+            JsonTokenType.True => new(TypeKind.Boolean),
+            JsonTokenType.String => new(node.TextKind!.Value),
+            JsonTokenType.Number when JsonNumber.Types[int.TrailingZeroCount(node.NumberTypes)] is var type => new(type.Kind)
+            {
+                Precision = type.Precision,
+                Scale = type.Scale,
+            },
+            _ when depth > DepthMax => JsonShape.Any(),
+            JsonTokenType.StartArray => new(TypeKind.List, Create(node.Items!, depth + 1)),
+            _ when node.Properties.Count > PropertiesMax => new(TypeKind.Map, new(TypeKind.String), CreateValue(node, depth + 1)),
+            _ => Extend(new JsonShape(TypeKind.Struct), node, depth),
+        };
+    }
+
+    private JsonShape CreateValue(Node map, int depth)
+    {
+        var all = new Node();
+        foreach (Node value in map.Properties.Values)
+            all.Include(value);
+        return Create(all, depth);
+    }
+
+    // Returns whether the value has a string, number or boolean.
+    private bool Add(ref Utf8JsonReader reader, Node node)
+    {
+        JsonTokenType type = reader.TokenType == JsonTokenType.False ? JsonTokenType.True : reader.TokenType;
+        bool isReal = type is not (JsonTokenType.Null or JsonTokenType.StartArray or JsonTokenType.StartObject);
+        if (type == JsonTokenType.String)
+            node.IncludeText(KindOf(JsonParts.TextOf(ref reader)));
+        else if (type == JsonTokenType.Number)
+            node.IncludeNumber(TypesOf(JsonNumber.Parse(reader.ValueSpan)));
+        else if (type == JsonTokenType.StartObject)
+            isReal = AddProperties(ref reader, node);
+        while (type == JsonTokenType.StartArray && reader.Read() && reader.TokenType != JsonTokenType.EndArray)
+            isReal |= Add(ref reader, node.Items ??= new Node());
+        if (isReal && node.Type == JsonTokenType.None)
+            node.Type = type;
+        return isReal;
+    }
+
+    private bool AddProperties(ref Utf8JsonReader reader, Node node)
+    {
+        bool isReal = false;
         while (reader.Read() && reader.TokenType != JsonTokenType.EndObject)
         {
             string name = reader.GetString()!;
             reader.Read();
-            if (!node.Properties.TryGetValue(name, out Node? child) && node.Properties.Count <= PropertiesMax)
-                node.Properties[name] = child = NewNode();
+            if (!node.Properties.TryGetValue(name, out Node? child) && name.Length <= NameLettersMax && ++nodes <= NodesMax)
+                node.Properties[name] = child = new Node();
             if (child is null)
                 reader.Skip();
             else
-                Add(ref reader, child);
+                isReal |= Add(ref reader, child);
         }
+        return isReal;
     }
 
-    private Node NewNode() => new() { IsTooLarge = ++nodes > NodesMax };
+    private static TypeKind KindOf(ReadOnlySpan<byte> text) =>
+        TimeText.TryReadDate(text, out _) ? TypeKind.Date
+        : TimeText.TryReadTime(text, out _, out _) ? TypeKind.TimestampTz
+        : TypeKind.String;
+
+    // Returns a bit for each of the types of numbers. One that is written as 1.0 announces fractions.
+    private static int TypesOf(JsonNumber number) =>
+        JsonNumber
+            .Types.Index()
+            .Sum(each =>
+                number.Suits(each.Item) && (number.IsInteger || each.Item.Kind == TypeKind.Double || each.Item.Scale > 0)
+                    ? 1 << each.Index
+                    : 0
+            );
 
     private sealed class Node
     {
-        public HashSet<string> Types { get; } = [];
-        public HashSet<string> Formats { get; } = [];
+        public JsonTokenType Type { get; set; }
+        public TypeKind? TextKind { get; private set; }
+        public int NumberTypes { get; private set; } = (1 << JsonNumber.Types.Length) - 1;
         public OrderedDictionary<string, Node> Properties { get; } = [];
         public Node? Items { get; set; }
-        public bool IsTooLarge { get; set; }
+
+        public void IncludeText(TypeKind? kind) =>
+            TextKind = TextKind is null || kind is null || TextKind == kind ? TextKind ?? kind : TypeKind.String;
+
+        // A number that shares no type with the earlier ones is left to the rescue column.
+        public void IncludeNumber(int types) => NumberTypes = (NumberTypes & types) == 0 ? NumberTypes : NumberTypes & types;
+
+        public void Include(Node other)
+        {
+            Type = Type == JsonTokenType.None ? other.Type : Type;
+            IncludeText(other.TextKind);
+            IncludeNumber(other.NumberTypes);
+            if (other.Items is not null)
+                (Items ??= new Node()).Include(other.Items);
+            foreach ((string name, Node child) in other.Properties)
+                (Properties.GetValueOrDefault(name) ?? (Properties[name] = new Node())).Include(child);
+        }
     }
 }

@@ -5,7 +5,8 @@ using Moldau.Tables.Iceberg;
 namespace Moldau.Tables.Decoding;
 
 /// <summary>Finds the shape that holds the values of some parts of a JSON schema, following references and combinations.</summary>
-internal sealed class JsonShapeBuilder(JsonDocuments documents)
+/// <param name="isDefinition">Whether the additions of <see cref="DefinitionSchema"/> apply.</param>
+internal sealed class JsonShapeBuilder(JsonDocuments documents, bool isDefinition)
 {
     private const int StepsMax = 100 * Shape.CountMax;
 
@@ -13,10 +14,18 @@ internal sealed class JsonShapeBuilder(JsonDocuments documents)
 
     // The references that lead to the current part.
     private readonly HashSet<string> open = ["mem://input/#"];
+    private readonly bool isInferred = isDefinition && Keyword(documents.Root, DefinitionSchema.Inferred).ValueKind == JsonValueKind.True;
     private int count;
     private int steps;
 
     public JsonShape Build(IEnumerable<JsonPlace> places, int depth)
+    {
+        JsonShape shape = Combine(places, depth);
+        shape.IsStrict = !isInferred;
+        return shape;
+    }
+
+    private JsonShape Combine(IEnumerable<JsonPlace> places, int depth)
     {
         Shape.Count(ref count);
         List<(string Type, JsonPlace Place)> found = [];
@@ -33,17 +42,17 @@ internal sealed class JsonShapeBuilder(JsonDocuments documents)
         JsonShape[] members = [.. types.Select(type => TypeShape(type, [.. byType[type]], types.Length > 1 ? depth + 1 : depth))];
         open.ExceptWith(entered);
         foreach (JsonShape member in members)
-            member.Name = member.TypeName;
+            (member.Name, member.IsStrict) = (member.TypeName, !isInferred);
         return members switch
         {
-            [] => new(TypeKind.String) { IsAny = true, IsNull = found.Count > 0 },
+            [] => new(TypeKind.String) { IsJson = true, IsNull = found.Count > 0 },
             [var only] => only,
-            _ when members.Any(static member => member.IsAny) => Any(),
+            _ when members.Any(static member => member.IsJson) => Any(),
             _ => new(TypeKind.Struct, members) { IsUnion = true },
         };
     }
 
-    private static JsonShape Any() => new(TypeKind.String) { IsAny = true };
+    private static JsonShape Any() => JsonShape.Any();
 
     private static JsonElement Keyword(JsonPlace place, string name) =>
         place.Schema.ValueKind == JsonValueKind.Object && place.Schema.TryGetProperty(name, out JsonElement value) ? value : default;
@@ -105,8 +114,7 @@ internal sealed class JsonShapeBuilder(JsonDocuments documents)
         type switch
         {
             "boolean" => new(TypeKind.Boolean),
-            "integer" => new(TypeKind.Long),
-            "number" => new(TypeKind.Double),
+            "integer" or "number" => NumberOf(places) ?? new(type == "integer" ? TypeKind.Long : TypeKind.Double),
             "string" when places.All(static place => Keyword(place, "format").ToString() == "date-time") => new(TypeKind.TimestampTz),
             "string" when places.All(static place => Keyword(place, "format").ToString() == "date") => new(TypeKind.Date),
             "string" => new(TypeKind.String),
@@ -114,6 +122,21 @@ internal sealed class JsonShapeBuilder(JsonDocuments documents)
             "array" => new(TypeKind.List, places.Any(static place => Has(place, "prefixItems")) ? Any() : PartOf(places, "items", depth)),
             _ => ObjectOf(places, depth),
         };
+
+    private JsonShape? NumberOf(JsonPlace[] places)
+    {
+        if (!isDefinition || places is not [var place])
+            return null;
+        string format = Keyword(place, "format").ToString();
+        if (DefinitionSchema.UnitOf(format) is { } unit)
+            return new(TypeKind.TimestampTz) { How = JsonShape.Reading.Epoch, Unit = unit };
+        return
+            format == DefinitionSchema.Decimal
+            && byte.TryParse(Keyword(place, "scale").ToString(), out byte scale)
+            && scale <= IcebergType.PrecisionMax
+            ? new(TypeKind.Decimal) { Precision = IcebergType.PrecisionMax, Scale = scale }
+            : null;
+    }
 
     private JsonShape PartOf(JsonPlace[] places, string keyword, int depth) =>
         Build(places.Where(place => Has(place, keyword)).Select(place => documents.Enter(place, Keyword(place, keyword))), depth + 1);
@@ -137,7 +160,7 @@ internal sealed class JsonShapeBuilder(JsonDocuments documents)
         ];
         bool hasPatterns = places.Any(static place => Has(place, "patternProperties"));
         bool isClosed = !hasPatterns && places.All(static place => Keyword(place, "additionalProperties").ValueKind == JsonValueKind.False);
-        if (fields.Length > 0 || isClosed)
+        if (fields.Length > 0 || isClosed || (isInferred && depth == 0))
             return new(TypeKind.Struct, fields) { IsClosed = isClosed };
         return !hasPatterns && places.Any(static place => Keyword(place, "additionalProperties").ValueKind == JsonValueKind.Object)
             ? new(TypeKind.Map, new(TypeKind.String), PartOf(places, "additionalProperties", depth))

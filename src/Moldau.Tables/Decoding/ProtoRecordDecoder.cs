@@ -19,6 +19,13 @@ internal sealed class ProtoRecordDecoder(ParsedProtoSchema schema, string messag
 
     public override void Read(ReadOnlySpan<byte> data, Binding target, int slot) => SetBytes(data, root, target, slot);
 
+    // A wider integer has the same encoding.
+    public override void Identify(ReadOnlySpan<byte> key, KeyIdentity identity)
+    {
+        identity.AddTypeName(message);
+        identity.AddBytes(key);
+    }
+
     private static void SetNumber(ulong bits, ProtoShape shape, Binding target, int slot)
     {
         if (shape.How is Reading.Float or Reading.Double)
@@ -63,9 +70,9 @@ internal sealed class ProtoRecordDecoder(ParsedProtoSchema schema, string messag
                 input.Skip(number, wire);
         }
         if (shape.How == Reading.Timestamp)
-            target.SetMicros(slot, field[1], 1_000_000, (int)field[2] / 1000);
+            target.SetTime(slot, field[1], (int)field[2]);
         else if (shape.How == Reading.TimeOfDay)
-            target.SetMicros(slot, ((int)field[1] * 3600L) + ((int)field[2] * 60L) + (int)field[3], 1_000_000, (int)field[4] / 1000);
+            target.SetTime(slot, ((int)field[1] * 3600L) + ((int)field[2] * 60L) + (int)field[3], (int)field[4]);
         else if (shape.How == Reading.Date)
             SetDate((int)field[1], (int)field[2], (int)field[3], target, slot);
         else if (shape.Kind == TypeKind.String)
@@ -126,13 +133,15 @@ internal sealed class ProtoRecordDecoder(ParsedProtoSchema schema, string messag
 
     private void ReadMessage(ReadOnlySpan<byte> data, ProtoShape shape, Binding target, int slot)
     {
+        List<byte>? unknown = null;
         for (var input = new ProtoInput(data); !input.IsEnd; )
         {
+            int start = input.Position;
             (int number, ProtoWireType wire) = input.ReadTag();
             if (!shape.Positions.TryGetValue(number, out int position))
             {
-                UnknownField ??= $"number {number}";
                 input.Skip(number, wire);
+                (unknown ??= []).AddRange(data[start..input.Position]);
                 continue;
             }
             foreach (int other in shape.Parts[position].OneOf)
@@ -147,6 +156,8 @@ internal sealed class ProtoRecordDecoder(ParsedProtoSchema schema, string messag
             if (shape.Parts[i].HasDefault && !target.Children[i].Has(slot))
                 SetDefault(shape.Parts[i], target.Children[i], slot);
         }
+        if (unknown is not null)
+            target.RescueField("#unknown", RescuedValue.Base64([.. unknown]));
     }
 
     // Reads one field of a wrapper or of the entry of a map.

@@ -134,7 +134,7 @@ internal sealed class ProtoShape(ProtoShape.Reading how, TypeKind kind, params P
             _ => null,
         };
 
-    private static ProtoShape JsonOf(ProtoType type) => new(Reading.Json, TypeKind.String) { MessageName = type.FullName };
+    private static ProtoShape JsonOf(ProtoType type) => new(Reading.Json, TypeKind.String) { MessageName = type.FullName, IsJson = true };
 
     // As in [(confluent.field_meta) = { params: [{ key: "scale", value: "2" }] }].
     private static int? Parameter(ProtoField? field, string name)

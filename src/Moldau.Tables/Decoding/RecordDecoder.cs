@@ -15,8 +15,8 @@ internal abstract class RecordDecoder
 
     public abstract Shape Shape { get; }
 
-    /// <summary>Gets the first field that a record had and the schema has not; null if there was none.</summary>
-    public string? UnknownField { get; protected set; }
+    /// <summary>Gets whether the latest key or value should be read again, after the table has got other columns for it.</summary>
+    public virtual bool HasWish => false;
 
     /// <summary>Returns the decoder of a format; null if the records name their schemas.</summary>
     /// <exception cref="FormatException">The schema is invalid or too large.</exception>
@@ -25,24 +25,29 @@ internal abstract class RecordDecoder
         {
             ColumnFormat.Bytes => new RawDecoder(TypeKind.Binary),
             ColumnFormat.Text => new RawDecoder(TypeKind.String),
-            ColumnFormat.Json => Of(ParsedSchema.Parse(SchemaType.Json, schema!.TrimStart('\uFEFF')), null),
+            ColumnFormat.Json => new JsonRecordDecoder(DefinitionSchema.Parse(schema!)),
             _ => null,
         };
 
     /// <summary>Returns the decoder of a schema.</summary>
     /// <param name="message">The full name of the message, for Protobuf.</param>
+    /// <param name="mapsConnectTypes">Whether the logical types of Kafka Connect and Debezium get their column types.</param>
     /// <exception cref="FormatException">The schema is invalid or too large.</exception>
-    public static RecordDecoder Of(ParsedSchema schema, string? message) =>
+    public static RecordDecoder Of(ParsedSchema schema, string? message, bool mapsConnectTypes = true) =>
         schema switch
         {
-            ParsedAvroSchema avro => new AvroRecordDecoder(avro.Schema),
+            ParsedAvroSchema avro => new AvroRecordDecoder(avro.Schema, mapsConnectTypes),
             ParsedProtoSchema proto => new ProtoRecordDecoder(proto, message!),
-            _ => new JsonRecordDecoder((ParsedJsonSchema)schema),
+            _ => new JsonRecordDecoder(JsonShape.Of((ParsedJsonSchema)schema, isDefinition: false)),
         };
 
     /// <summary>Reads a key or value into a slot. After an exception the columns hold a part of it.</summary>
     /// <exception cref="SchemaDataException">The data does not fit.</exception>
     public abstract void Read(ReadOnlySpan<byte> data, Binding target, int slot);
+
+    /// <summary>Adds the values of a key to its identity.</summary>
+    /// <exception cref="SchemaDataException">The data is no such key.</exception>
+    public virtual void Identify(ReadOnlySpan<byte> key, KeyIdentity identity) => identity.AddBytes(key);
 
     private sealed class RawDecoder(TypeKind kind) : RecordDecoder
     {

@@ -7,38 +7,10 @@ using Moldau.Schemas.Protobuf;
 
 namespace Moldau.Tables.Decoding;
 
-/// <summary>Represents the id that Confluent's serializers write before the data or into a header: a number, or a global id.</summary>
-internal readonly record struct SchemaId(int Number, Guid Global)
+/// <summary>Represents a key or value, with the header that names its schema if it has one.</summary>
+internal readonly record struct Payload(ReadOnlyMemory<byte> Bytes, NullableBytes Header = default)
 {
-    /// <summary>Returns the id of a key or value; null if it has none.</summary>
-    /// <param name="data">The data without the id.</param>
-    public static SchemaId? Find(scoped in ConsumedRecord record, bool isKey, out ReadOnlySpan<byte> data)
-    {
-        data = isKey ? record.Key.Span : record.Value.Span;
-        NullableBytes header = HeaderOf(record, isKey);
-        if (!header.HasValue)
-            return Read(ref data);
-        ReadOnlySpan<byte> text = header.Span;
-        return Read(ref text);
-    }
-
-    /// <summary>Returns the name of the Protobuf message of a key or value with an id; null for other languages.</summary>
-    /// <param name="data">The data without the id and the position of the message.</param>
-    /// <exception cref="SchemaDataException">The schema has no such message.</exception>
-    public static string? MessageOf(ParsedSchema schema, scoped in ConsumedRecord record, bool isKey, out ReadOnlySpan<byte> data)
-    {
-        Find(record, isKey, out data);
-        if (schema is not ParsedProtoSchema proto)
-            return null;
-        if (HeaderOf(record, isKey) is not { HasValue: true } header)
-            return proto.FindMessage(ProtoDecoder.ReadIndexes(ref data));
-        ReadOnlySpan<byte> rest = header.Span;
-        Read(ref rest);
-        return proto.FindMessage(rest.IsEmpty ? [0] : ProtoDecoder.ReadIndexes(ref rest));
-    }
-
-    /// <summary>Returns the header with the id of a key or value.</summary>
-    public static NullableBytes HeaderOf(in ConsumedRecord record, bool isKey)
+    public static Payload Of(in ConsumedRecord record, bool isKey)
     {
         NullableBytes found = default;
         foreach (RecordHeader header in record.Headers)
@@ -46,7 +18,37 @@ internal readonly record struct SchemaId(int Number, Guid Global)
             if (header.Key.Span.SequenceEqual(isKey ? "__key_schema_id"u8 : "__value_schema_id"u8))
                 found = header.Value;
         }
-        return found;
+        return new Payload((isKey ? record.Key : record.Value).Memory, found);
+    }
+}
+
+/// <summary>Represents the id that Confluent's serializers write before the data or into a header: a number, or a global id.</summary>
+internal readonly record struct SchemaId(int Number, Guid Global)
+{
+    /// <summary>Returns the id of a key or value; null if it has none.</summary>
+    /// <param name="data">The data without the id.</param>
+    public static SchemaId? Find(scoped in Payload payload, out ReadOnlySpan<byte> data)
+    {
+        data = payload.Bytes.Span;
+        if (!payload.Header.HasValue)
+            return Read(ref data);
+        ReadOnlySpan<byte> text = payload.Header.Span;
+        return Read(ref text);
+    }
+
+    /// <summary>Returns the name of the Protobuf message of a key or value with an id; null for other languages.</summary>
+    /// <param name="data">The data without the id and the position of the message.</param>
+    /// <exception cref="SchemaDataException">The schema has no such message.</exception>
+    public static string? MessageOf(ParsedSchema schema, scoped in Payload payload, out ReadOnlySpan<byte> data)
+    {
+        Find(payload, out data);
+        if (schema is not ParsedProtoSchema proto)
+            return null;
+        if (!payload.Header.HasValue)
+            return proto.FindMessage(ProtoDecoder.ReadIndexes(ref data));
+        ReadOnlySpan<byte> rest = payload.Header.Span;
+        Read(ref rest);
+        return proto.FindMessage(rest.IsEmpty ? [0] : ProtoDecoder.ReadIndexes(ref rest));
     }
 
     public Task<RegisteredSchema> FetchAsync(SchemaRegistryClient registry, CancellationToken cancellation) =>

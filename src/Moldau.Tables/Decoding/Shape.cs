@@ -36,6 +36,9 @@ internal class Shape(TypeKind kind, params Shape[] children)
     /// <summary>Gets whether the only value is null, so that a field needs no column.</summary>
     public bool IsNull { get; init; }
 
+    /// <summary>Gets whether a string holds any value as its JSON text.</summary>
+    public bool IsJson { get; init; }
+
     public bool IsRecord => kind == TypeKind.Struct && !IsUnion;
 
     public string TypeName => IsUnion ? "union" : IcebergType.NameOf(kind);

@@ -30,15 +30,31 @@ internal static class DefinitionCheck
             throw Invalid("partitioning by value needs a column, and none takes no column");
         if (table is { Mode: TableMode.Debezium, ValueFormat: ColumnFormat.Bytes or ColumnFormat.Text })
             throw Invalid("Debezium's events need the value format json or registry");
+        if (table.ValueFormat == ColumnFormat.Auto)
+            throw Invalid("only keys have the format auto");
         CheckFormat("key", table.KeyFormat, table.KeySchema);
         CheckFormat("value", table.ValueFormat, table.ValueSchema);
-        if (table.KeyFormat != ColumnFormat.Registry && table.ValueFormat != ColumnFormat.Registry)
-            ColumnsOf(table, RecordDecoder.Of(table.KeyFormat, table.KeySchema), RecordDecoder.Of(table.ValueFormat, table.ValueSchema));
+        table = DeclareEpochs(table);
+        ColumnsOf(table, GivenOf(table, isKey: true), GivenOf(table, isKey: false));
         string destination = table.Destination.Trim();
         return table with
         {
             Destination = CatalogAddress.Find(destination)?.ToString() ?? Location.ParseDestination(destination).ToString(),
         };
+    }
+
+    /// <summary>Returns the decoder of a valid definition's keys or values; null if only records tell their fields.</summary>
+    /// <exception cref="TableException">The schema describes no row.</exception>
+    public static RecordDecoder? GivenOf(TableDefinition table, bool isKey)
+    {
+        try
+        {
+            return new DecoderCache(new RowLayout(table), isKey, null).Given(IcebergType.StructOf([]));
+        }
+        catch (SchemaDataException e)
+        {
+            throw Invalid($"the schema gives no columns: {e.Message}");
+        }
     }
 
     /// <summary>Returns the columns that a new table gets from some keys and values.</summary>
@@ -50,8 +66,11 @@ internal static class DefinitionCheck
             var evolution = new SchemaEvolution(IcebergType.StructOf([]), 0, []);
             new RowLayout(table).AddTo(evolution, key, value);
             if (
-                key is not null
-                && value is not null
+                value is not null
+                && (
+                    key is not null
+                    || table.Partitioning.Column?.StartsWith(RowLayout.KeyColumn, StringComparison.OrdinalIgnoreCase) != true
+                )
                 && PartitionPlan.FindSource(evolution.Schema, table.Partitioning, out _) is { } problem
             )
                 throw Invalid(
@@ -62,6 +81,28 @@ internal static class DefinitionCheck
         catch (SchemaDataException e)
         {
             throw Invalid($"the schema gives no columns: {e.Message}");
+        }
+    }
+
+    private static TableDefinition DeclareEpochs(TableDefinition table)
+    {
+        if (table.EpochFields is not { Count: > 0 } fields)
+            return table with { EpochFields = null };
+        try
+        {
+            return table.ValueSchema is { } schema
+                ? table with
+                {
+                    ValueSchema = DefinitionSchema.WithEpochs(schema, fields),
+                    EpochFields = null,
+                }
+                : throw Invalid(
+                    "only numbers in JSON without a registry can be declared as timestamps; a schema has logical types for that"
+                );
+        }
+        catch (Exception e) when (e is FormatException or InvalidDataException)
+        {
+            throw Invalid(e.Message);
         }
     }
 

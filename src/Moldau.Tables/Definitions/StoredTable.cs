@@ -4,13 +4,22 @@ namespace Moldau.Tables.Definitions;
 
 /// <summary>Represents a record of the topic of definitions.</summary>
 /// <param name="Id">Distinguishes the table from earlier ones with its name.</param>
-/// <param name="Revision">Rises with each pause and resume.</param>
+/// <param name="Revision">Rises with each pause, resume and retry.</param>
 /// <param name="Slot">The partition of the status topic whose owner runs the table.</param>
 internal sealed record StoredTable(TableDefinition Definition, string Id, long Revision, int Slot)
 {
     private const int Version = 1;
 
     public string Name => Definition.Name;
+
+    /// <summary>Gets when the table was created or last resumed; 0 if the first release did that.</summary>
+    public long AskedMs { get; init; }
+
+    /// <summary>Gets whether that request takes the destination from another cluster.</summary>
+    public bool TakesOver { get; init; }
+
+    /// <summary>Gets when the error rows were last asked to be replayed; 0 if never.</summary>
+    public long RetryMs { get; init; }
 
     /// <exception cref="InvalidDataException">The record is damaged, or of a later version.</exception>
     public static StoredTable Parse(string name, ReadOnlySpan<byte> value)
@@ -29,7 +38,12 @@ internal sealed record StoredTable(TableDefinition Definition, string Id, long R
             CommitInterval = TimeSpan.FromMilliseconds(Math.Clamp(json.Number("commitIntervalMs"), 0, int.MaxValue)),
             IsPaused = json.Flag("paused"),
         };
-        return new StoredTable(definition, json.Text("id"), json.Number("revision"), (int)((ulong)json.Number("slot") % TableTopics.Slots));
+        return new StoredTable(definition, json.Text("id"), json.Number("revision"), (int)((ulong)json.Number("slot") % TableTopics.Slots))
+        {
+            AskedMs = json.FindTime("asked")?.ToUnixTimeMilliseconds() ?? 0,
+            TakesOver = json.Flag("takesOver"),
+            RetryMs = json.FindTime("retry")?.ToUnixTimeMilliseconds() ?? 0,
+        };
     }
 
     public byte[] ToBytes() =>
@@ -50,5 +64,8 @@ internal sealed record StoredTable(TableDefinition Definition, string Id, long R
             ["partitionColumn"] = Definition.Partitioning.Column,
             ["commitIntervalMs"] = (long)Definition.CommitInterval.TotalMilliseconds,
             ["paused"] = Definition.IsPaused,
+            ["asked"] = AskedMs,
+            ["takesOver"] = TakesOver,
+            ["retry"] = RetryMs,
         }.ToUtf8();
 }

@@ -5,9 +5,9 @@ using Moldau.Client.Clusters;
 using Moldau.Client.Consuming;
 using Moldau.Client.Schemas;
 using Moldau.Protocol;
-using Moldau.Protocol.Batches;
-using Moldau.Schemas;
 using Moldau.Tables.Decoding;
+using Moldau.Tables.Iceberg;
+using Moldau.Tables.Writing;
 
 namespace Moldau.Tables.Definitions;
 
@@ -15,6 +15,7 @@ namespace Moldau.Tables.Definitions;
 internal sealed class TopicSample(List<ConsumedRecord> records)
 {
     private const int RecordsMax = 1000,
+        NumberIdsMax = 4,
         BytesMax = 16 * 1024 * 1024;
 
     private static readonly TimeSpan TimeMax = TimeSpan.FromSeconds(10);
@@ -60,27 +61,34 @@ internal sealed class TopicSample(List<ConsumedRecord> records)
 
     /// <summary>
     /// Returns the format that nine of ten keys or values have, or all but one, so that a few bad records do not decide it. The schema is
-    /// that of the JSON objects among them, whatever the format; null if there are none.
+    /// that of the JSON objects among them, whatever the format; null if there are records, and none is one.
     /// </summary>
-    public (ColumnFormat Format, string? Schema) Propose(bool isKey)
+    public async Task<(ColumnFormat Format, string? Schema)> ProposeAsync(
+        TableMode mode,
+        bool isKey,
+        SchemaRegistryClient? registry,
+        CancellationToken cancellation
+    )
     {
-        List<ConsumedRecord> present = records.FindAll(record => DataOf(record, isKey).HasValue);
+        List<Payload> present = PayloadsOf(isKey);
         int most = present.Count - Math.Max(present.Count / 10, present.Count > 2 ? 1 : 0);
         if (present.Count == 0)
-            return (isKey ? ColumnFormat.Text : ColumnFormat.Bytes, null);
-        // Numbers of eight bytes begin with a zero too.
-        bool areNumbers = present.TrueForAll(record => DataOf(record, isKey).Span is [0, _, _, _, _, _, _, _]);
-        List<SchemaId> ids = [.. present.Select(record => SchemaId.Find(record, isKey, out _)).OfType<SchemaId>()];
-        if (ids.Count >= most && !(areNumbers && ids.Distinct().Count() > 3))
-            return (ColumnFormat.Registry, null);
+            return (
+                !isKey ? ColumnFormat.Bytes
+                : records.Count == 0 ? ColumnFormat.Auto
+                : ColumnFormat.Text,
+                DefinitionSchema.Empty
+            );
+        if (present.Count(static payload => SchemaId.Find(payload, out _) is not null) >= most)
+            return (await CheckIdsAsync(present, most, isKey, registry, cancellation), null);
         var inference = new JsonInference();
-        int objects = present.Count(record => inference.TryAdd(DataOf(record, isKey).Memory));
-        string? schema = objects > 0 ? inference.ToSchema() : null;
+        int objects = present.Count(static payload => JsonParts.IsObject(payload.Bytes.Span));
+        foreach (Payload payload in present)
+            inference.TryAdd(JsonDecoders.RowOf(payload.Bytes.Span, mode == TableMode.Debezium && !isKey));
+        string? schema = objects > 0 ? DefinitionSchema.Of(inference.Extend(new JsonShape(TypeKind.Struct))) : null;
         if (objects >= most)
             return (ColumnFormat.Json, schema);
-        bool isText = present.TrueForAll(record =>
-            Utf8.IsValid(DataOf(record, isKey).Span) && !DataOf(record, isKey).Span.Contains((byte)0)
-        );
+        bool isText = present.TrueForAll(static payload => Utf8.IsValid(payload.Bytes.Span) && !payload.Bytes.Span.Contains((byte)0));
         return (isText ? ColumnFormat.Text : ColumnFormat.Bytes, schema);
     }
 
@@ -92,21 +100,62 @@ internal sealed class TopicSample(List<ConsumedRecord> records)
         CancellationToken cancellation
     )
     {
-        if (RecordDecoder.Of(isKey ? table.KeyFormat : table.ValueFormat, isKey ? table.KeySchema : table.ValueSchema) is { } given)
+        if (DefinitionCheck.GivenOf(table, isKey) is { } given)
             return given;
-        int last = records.FindLastIndex(record => SchemaId.Find(record, isKey, out _) is not null);
-        if (registry is null || last < 0)
-            return null;
-        try
+        var decoders = new DecoderCache(new RowLayout(table), isKey, registry);
+        IcebergType none = IcebergType.StructOf([]);
+        foreach (
+            Payload payload in PayloadsOf(isKey)
+                .Where(each => decoders.Json is not null || SchemaId.Find(each, out _) is not null)
+                .TakeLast(1)
+        )
         {
-            RegisteredSchema found = await SchemaId.Find(records[last], isKey, out _)!.Value.FetchAsync(registry, cancellation);
-            return RecordDecoder.Of(found.Schema, SchemaId.MessageOf(found.Schema, records[last], isKey, out _));
+            try
+            {
+                if (decoders.Find(payload, none) is null)
+                    await decoders.LoadAsync(payload, cancellation);
+                return decoders.Find(payload, none)!.Decoder;
+            }
+            catch (SchemaRegistryException e) when (e.Status == 404)
+            {
+                // The registry has no such path, which the worker reports.
+            }
         }
-        catch (Exception e) when (e is SchemaException or SchemaDataException or SchemaRegistryException { Status: 404 })
-        {
-            return null;
-        }
+        return null;
     }
 
-    private static NullableBytes DataOf(ConsumedRecord record, bool isKey) => isKey ? record.Key : record.Value;
+    // Java's LongSerializer writes eight bytes that begin with a zero too. They have a schema only if the registry has one that reads them.
+    private static async Task<ColumnFormat> CheckIdsAsync(
+        List<Payload> present,
+        int most,
+        bool isKey,
+        SchemaRegistryClient? registry,
+        CancellationToken cancellation
+    )
+    {
+        if (!present.TrueForAll(static payload => payload is { Bytes.Length: sizeof(long), Header.HasValue: false }))
+            return ColumnFormat.Registry;
+        if (present.Select(static payload => SchemaId.Find(payload, out _)).Distinct().Count() > NumberIdsMax)
+            return ColumnFormat.Bytes;
+        if (registry is null)
+            return isKey ? ColumnFormat.Auto : ColumnFormat.Registry;
+        (var decoders, var identity, int read) = (
+            new RegisteredDecoders(registry, mapsConnectTypes: true, isGuess: true),
+            new KeyIdentity(false),
+            0
+        );
+        foreach (Payload payload in present)
+        {
+            if (decoders.Find(payload, out _) is null)
+                await decoders.LoadAsync(payload, cancellation);
+            read += decoders.Find(payload, out ReadOnlySpan<byte> data)!.Decoder is { } decoder && identity.TrySet(decoder, data) ? 1 : 0;
+        }
+        // The workers may have another registry.
+        return read >= most ? ColumnFormat.Registry
+            : isKey ? ColumnFormat.Auto
+            : ColumnFormat.Bytes;
+    }
+
+    private List<Payload> PayloadsOf(bool isKey) =>
+        [.. records.Where(record => (isKey ? record.Key : record.Value).HasValue).Select(record => Payload.Of(record, isKey))];
 }

@@ -25,7 +25,20 @@ internal enum TypeKind
 }
 
 /// <summary>Represents a field of a struct, the element of a list, or the key or value of a map.</summary>
-internal sealed record IcebergField(int Id, string Name, IcebergType Type, bool IsRequired = false, string? Doc = null);
+internal sealed record IcebergField(int Id, string Name, IcebergType Type, bool IsRequired = false, string? Doc = null)
+{
+    public ColumnOrigin Origin
+    {
+        get => field ?? new ColumnOrigin(Name);
+        init;
+    }
+
+    /// <summary>Gets the name of the field in records, or the first name of a column of the worker's own.</summary>
+    public string Source => Origin.Source;
+
+    /// <summary>Gets whether a top-level column is the worker's own.</summary>
+    public bool IsOwn => Source.StartsWith(SchemaEvolution.OwnPrefix, StringComparison.Ordinal);
+}
 
 /// <summary>Represents a type, or as a struct the schema of a table. Immutable.</summary>
 /// <param name="Fields">The fields of a struct, the element of a list, or the key and value of a map.</param>
@@ -53,6 +66,12 @@ internal sealed record IcebergType(TypeKind Kind, IReadOnlyList<IcebergField> Fi
             };
 
     public IcebergField? Find(string name) => Fields.FirstOrDefault(field => field.Name == name);
+
+    public IcebergField? FindSource(string source) => Fields.FirstOrDefault(field => field.Source == source);
+
+    /// <summary>Returns the type with each field, at any depth, replaced.</summary>
+    public IcebergType Select(Func<IcebergField, IcebergField> replace) =>
+        IsNested ? this with { Fields = [.. Fields.Select(field => replace(field with { Type = field.Type.Select(replace) }))] } : this;
 
     /// <summary>Returns the fields at any depth.</summary>
     public IEnumerable<IcebergField> Descendants() => Fields.SelectMany(static field => field.Type.Descendants().Prepend(field));

@@ -31,9 +31,6 @@ internal sealed record ManifestEntry(
     PartitionValue Partition
 )
 {
-    // As in Iceberg's default. The worker's own columns come last, and have bounds too.
-    private const int BoundedLeavesMax = 100;
-
     public bool IsLive => Status != EntryStatus.Removed;
 
     public string Path => File.Find("file_path") as string ?? throw ManifestSchemas.Missing("file_path");
@@ -44,24 +41,25 @@ internal sealed record ManifestEntry(
 
     public long SizeBytes => File.Integer("file_size_in_bytes");
 
+    /// <summary>Gets the only field by which the file deletes rows; null for other files.</summary>
+    public int? EqualityId => Content == FileContent.EqualityDeletes && File.Find("equality_ids") is List<object?> and [int id] ? id : null;
+
     public bool IsParquet => "parquet".Equals(File.Find("file_format") as string, StringComparison.OrdinalIgnoreCase);
 
     /// <summary>Returns the entry of a new file.</summary>
-    /// <param name="keyId">The field by which the file deletes rows; null for a file of data.</param>
-    public static ManifestEntry Of(string path, ParquetSummary file, PartitionValue partition, int? keyId = null)
+    /// <param name="keyId">The field by which a file of equality deletes finds rows.</param>
+    public static ManifestEntry Of(
+        string path,
+        ParquetSummary file,
+        PartitionValue partition,
+        FileContent content = FileContent.Data,
+        int? keyId = null
+    )
     {
-        LeafBounds[] flat =
-        [
-            .. file
-                .Bounds.Where(static each => each.Leaf.RepetitionMax == 0)
-                .Where(
-                    static (each, index) =>
-                        index < BoundedLeavesMax || each.Leaf.Path[^1].Name.StartsWith(SchemaEvolution.OwnPrefix, StringComparison.Ordinal)
-                ),
-        ];
+        LeafBounds[] flat = [.. file.Bounds.Where(static each => each.Mode.HasCounts)];
         var record = new AvroRecord(ManifestSchemas.File)
         {
-            ["content"] = (int)(keyId is null ? FileContent.Data : FileContent.EqualityDeletes),
+            ["content"] = (int)content,
             ["file_path"] = path,
             ["file_format"] = "PARQUET",
             ["record_count"] = file.Rows,
@@ -92,9 +90,16 @@ internal sealed record ManifestEntry(
         );
     }
 
-    /// <summary>Returns whether the file deletes rows by one field.</summary>
-    public bool DeletesBy(int? keyId) =>
-        Content == FileContent.EqualityDeletes && File.Find("equality_ids") is List<object?> and [int id] && id == keyId;
+    /// <summary>Returns the bounds of a column that has no null in the file; null if they are unknown.</summary>
+    public (byte[] Lower, byte[] Upper)? BoundsWithoutNulls(int id) =>
+        FindMetric("null_value_counts", id) is 0L
+        && FindMetric("lower_bounds", id) is byte[] lower
+        && FindMetric("upper_bounds", id) is byte[] upper
+            ? (lower, upper)
+            : null;
+
+    private object? FindMetric(string name, int id) =>
+        (File.Find(name) as List<object?>)?.OfType<AvroRecord>().FirstOrDefault(pair => pair.FindInteger("key") == id)?.Find("value");
 
     private static void SetMap(AvroRecord file, string name, LeafBounds[] leaves, Func<LeafBounds, object?> valueOf)
     {

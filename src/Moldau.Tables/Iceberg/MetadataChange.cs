@@ -16,7 +16,25 @@ internal sealed record MetadataChange
 
     public IReadOnlyCollection<long> Expired { get; init; } = [];
 
+    public IReadOnlyCollection<SnapshotReference> ExpiredReferences { get; init; } = [];
+
     public IReadOnlyDictionary<string, string> Properties { get; init; } = new Dictionary<string, string>();
+
+    /// <summary>Returns the change that gives a table a schema and the origins of its columns; null if it has both.</summary>
+    public static MetadataChange? Of(TableMetadata table, IcebergType schema, int lastColumnId)
+    {
+        (string origins, bool isSame) = (ColumnOrigin.ToProperty(schema), JsonNode.DeepEquals(schema.ToJson(), table.Schema.ToJson()));
+        return isSame && origins == table.Property(ColumnOrigin.Key)
+            ? null
+            : new MetadataChange
+            {
+                Schema = isSame ? null : (schema, lastColumnId),
+                Properties = new Dictionary<string, string> { [ColumnOrigin.Key] = origins },
+            };
+    }
+
+    /// <summary>Returns the id of the current schema after the change.</summary>
+    public int SchemaIdAfter(TableMetadata planned) => Schema is null ? planned.SchemaId : planned.LastSchemaId + 1;
 
     public static JsonObject SchemaToJson(IcebergType schema, int id)
     {

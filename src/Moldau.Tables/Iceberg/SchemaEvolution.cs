@@ -14,8 +14,8 @@ internal sealed class SchemaEvolution(IcebergType schema, int lastId, IReadOnlyC
 {
     public const string OwnPrefix = "_kafka_";
 
-    // The doc of a column whose name is not that of its field. It keeps the pair together across schemas and workers.
-    private const string SourceDoc = "From the field ";
+    // What precedes the name of a field that has the name of a column of the worker or of an engine.
+    private const string ValuePrefix = "value.";
 
     // Engines add these to every Iceberg table.
     private static readonly string[] EngineColumns =
@@ -46,6 +46,18 @@ internal sealed class SchemaEvolution(IcebergType schema, int lastId, IReadOnlyC
 
     public bool IsChanged { get; private set; }
 
+    /// <summary>Gets whether a field gets another column for each change of its type, as a database allows any.</summary>
+    public bool AllowsAnyChange { get; init; }
+
+    /// <summary>Returns the source of the top-level column for a field of values.</summary>
+    public static string SourceOf(string field) => IsReserved(field) ? ValuePrefix + field : field;
+
+    /// <summary>Returns the field of values for the source of a top-level column.</summary>
+    public static string FieldOf(string source) =>
+        source.StartsWith(ValuePrefix, StringComparison.Ordinal) && IsReserved(source[ValuePrefix.Length..])
+            ? source[ValuePrefix.Length..]
+            : source;
+
     /// <summary>Returns the id of a shape's column; null if it has none.</summary>
     public int? IdOf(Shape shape) => ids.TryGetValue(shape, out int id) ? id : null;
 
@@ -63,33 +75,42 @@ internal sealed class SchemaEvolution(IcebergType schema, int lastId, IReadOnlyC
         List<IcebergField> fields = [.. Schema.Fields];
         Wanted[] all =
         [
-            .. shapes.Select(static each =>
-                each.Name.StartsWith(OwnPrefix, StringComparison.OrdinalIgnoreCase)
-                || EngineColumns.Contains(each.Name, StringComparer.OrdinalIgnoreCase)
-                    ? new Wanted("value" + each.Name, "value." + each.Name, each.Shape)
-                    : new Wanted(each.Name, each.Name, each.Shape)
-            ),
+            .. shapes.Select(static each => new Wanted(
+                IsReserved(each.Name) ? "value" + each.Name : each.Name,
+                SourceOf(each.Name),
+                each.Shape
+            )),
         ];
-        HashSet<string> taken = [.. all.Select(static each => each.Source), .. fields.Select(SourceOf).Where(IsOwn)];
+        HashSet<string> taken =
+        [
+            .. all.Select(static each => each.Source),
+            .. fields.Where(static f => f.IsOwn).Select(static f => f.Source),
+        ];
         foreach (Wanted wanted in all)
         {
-            int end = fields.FindLastIndex(static field => !IsOwn(field.Name)) + 1;
+            int end = fields.FindLastIndex(static field => !field.IsOwn) + 1;
             Place(fields, end, wanted, taken, partitionNames);
         }
         Set(fields);
     }
 
-    private static bool IsOwn(string name) => name.StartsWith(OwnPrefix, StringComparison.Ordinal);
+    private static bool IsReserved(string name) =>
+        name.StartsWith(OwnPrefix, StringComparison.OrdinalIgnoreCase) || EngineColumns.Contains(name, StringComparer.OrdinalIgnoreCase);
 
-    private static string SourceOf(IcebergField field) =>
-        field.Doc?.StartsWith(SourceDoc, StringComparison.Ordinal) == true ? field.Doc[SourceDoc.Length..] : field.Name;
+    private static Fit FitOf(IcebergField column, Shape shape) =>
+        (column.Type.Kind, shape.Kind) switch
+        {
+            (TypeKind.List, TypeKind.List) => FitOf(column.Type.Fields[0], shape.Children[0]),
+            (TypeKind.Map, TypeKind.Map) when column.Type.Fields[0].Type.Kind != shape.Children[0].Kind => Fit.Beside,
+            (TypeKind.Map, TypeKind.Map) => FitOf(column.Type.Fields[1], shape.Children[1]),
+            // A filter would find the text of some rows with quotes, and that of others without.
+            (TypeKind.String, TypeKind.String) when column.Origin.IsJson == !shape.IsJson => Fit.Beside,
+            _ => FitOf(column.Type, shape),
+        };
 
     private static Fit FitOf(IcebergType type, Shape shape) =>
         (type.Kind, shape.Kind) switch
         {
-            (TypeKind.List, TypeKind.List) => FitOf(type.Fields[0].Type, shape.Children[0]),
-            (TypeKind.Map, TypeKind.Map) when type.Fields[0].Type.Kind != shape.Children[0].Kind => Fit.Beside,
-            (TypeKind.Map, TypeKind.Map) => FitOf(type.Fields[1].Type, shape.Children[1]),
             (TypeKind.Decimal, TypeKind.Decimal) => type.Scale == shape.Scale ? Fit.Yes : Fit.Beside,
             var (have, want) when have == want => Fit.Yes,
             (TypeKind.Int, TypeKind.Long) or (TypeKind.Long, TypeKind.Int) or (TypeKind.Float, TypeKind.Double) => Fit.Yes,
@@ -116,25 +137,29 @@ internal sealed class SchemaEvolution(IcebergType schema, int lastId, IReadOnlyC
         (string name, string source, Shape shape) = wanted;
         if (shape.IsNull)
             return;
-        List<IcebergField> known = fields.FindAll(field => SourceOf(field) == source);
-        if (
-            known.Count == 0
-            && shape.Aliases.FirstOrDefault(alias => fields.Exists(f => SourceOf(f) == alias) && taken.Add(alias)) is { } old
-        )
-            known = fields.FindAll(field => SourceOf(field) == old);
-        if (known.Find(field => FitOf(field.Type, shape) == Fit.Yes) is { } fitting)
+        List<IcebergField> known = fields.FindAll(field => field.Source == source);
+        if (known.Count == 0 && shape.Aliases.FirstOrDefault(alias => fields.Exists(f => f.Source == alias) && taken.Add(alias)) is { } old)
+            known = fields.FindAll(field => field.Source == old);
+        // Earlier versions added a column again after it was renamed, and went on writing to that one.
+        if (known.OrderBy(field => field.Name != source).FirstOrDefault(field => FitOf(field, shape) == Fit.Yes) is { } fitting)
         {
             fields[fields.FindIndex(field => field.Id == fitting.Id)] = Merge(fitting, shape);
             return;
         }
-        if (known.Count > 0 && known.TrueForAll(field => FitOf(field.Type, shape) == Fit.No))
+        if (!AllowsAnyChange && known.Count > 0 && known.TrueForAll(field => FitOf(field, shape) == Fit.No))
             throw new SchemaDataException($"the field '{source}' is {shape.TypeName}, but its column is {known[0].Type}");
         // Iceberg joins the names of nested fields with dots, and Spark ignores case.
-        string stem = (name.Length == 0 ? "_" : name.Replace('.', '_')) + (known.Count > 0 ? "_" + shape.TypeName : "");
+        string stem =
+            (name.Length == 0 ? "_" : name.Replace('.', '_'))
+            + (
+                known.Count > 0
+                    ? "_" + (shape.IsJson && known.Exists(static f => f.Type.Kind == TypeKind.String) ? "json" : shape.TypeName)
+                    : ""
+            );
         name = stem;
         for (int number = 2; !IsFree(name); number++)
             name = $"{stem}_{number}";
-        fields.Insert(end, Create(name, shape) with { Doc = name == source ? null : SourceDoc + source });
+        fields.Insert(end, Create(name, shape, source) with { Doc = name == source ? null : ColumnOrigin.SourceDoc + source });
 
         bool IsFree(string candidate) =>
             (candidate == source || !taken.Contains(candidate))
@@ -142,7 +167,7 @@ internal sealed class SchemaEvolution(IcebergType schema, int lastId, IReadOnlyC
             && !fields.Exists(field => field.Name.Equals(candidate, StringComparison.OrdinalIgnoreCase));
     }
 
-    private IcebergField Create(string name, Shape shape)
+    private IcebergField Create(string name, Shape shape, string? source = null)
     {
         IsChanged = true;
         int id = ids[shape] = ++LastId;
@@ -153,13 +178,21 @@ internal sealed class SchemaEvolution(IcebergType schema, int lastId, IReadOnlyC
             TypeKind.Map => [Create("key", shape.Children[0]) with { IsRequired = true }, Create("value", shape.Children[1])],
             _ => [],
         };
-        return new IcebergField(id, name, new IcebergType(shape.Kind, parts, shape.Precision, shape.Scale));
+        return new IcebergField(id, name, new IcebergType(shape.Kind, parts, shape.Precision, shape.Scale))
+        {
+            Origin = new ColumnOrigin(source ?? name, shape.IsJson),
+        };
     }
 
     private IcebergField Merge(IcebergField field, Shape shape)
     {
         ids[shape] = field.Id;
         IcebergType type = field.Type;
+        if (field.Origin.IsJson is null)
+        {
+            IsChanged = true;
+            return field with { Origin = field.Origin with { IsJson = shape.IsJson } };
+        }
         if (type.Kind == TypeKind.Struct)
             return field with { Type = IcebergType.StructOf(MergeFields([.. type.Fields], shape)) };
         if (type.IsNested)

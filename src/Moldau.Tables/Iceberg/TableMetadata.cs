@@ -12,6 +12,9 @@ internal sealed record Snapshot(
     Dictionary<string, string> Summary
 );
 
+/// <summary>Represents a branch or a tag, with the retention that it has of its own.</summary>
+internal sealed record SnapshotReference(string Name, long Head, bool IsBranch, long? AgeMs, long? SnapshotAgeMs, long? SnapshotsMin);
+
 /// <summary>Represents a version of a table's metadata. Immutable. Members throw an <see cref="InvalidDataException"/> if it is damaged.</summary>
 internal sealed class TableMetadata
 {
@@ -30,7 +33,11 @@ internal sealed class TableMetadata
         (this.json, Version, properties) = (json, version, TextsOf(json["properties"]));
         (Uuid, Location, LastSequence) = (json.Text("table-uuid"), json.Text("location"), json.FindNumber("last-sequence-number") ?? 0);
         (SchemaId, LastColumnId) = ((int)json.Number("current-schema-id"), (int)json.Number("last-column-id"));
-        Schema = IcebergType.Parse(json.Objects("schemas").FirstOrDefault(schema => schema.FindNumber("schema-id") == SchemaId));
+        Schema = ColumnOrigin.AddTo(
+            IcebergType.Parse(json.Objects("schemas").FirstOrDefault(schema => schema.FindNumber("schema-id") == SchemaId)),
+            Property(ColumnOrigin.Key),
+            json.Objects("schemas").OrderBy(static schema => schema.Number("schema-id")).Select(IcebergType.Parse)
+        );
         LastSchemaId = (int)json.Objects("schemas").Max(static schema => schema.Number("schema-id"));
         JsonObject[] specs = [.. json.Objects("partition-specs")];
         Specs = [.. specs.Select(spec => PartitionSpec.Find(spec, Schema)).OfType<PartitionSpec>()];
@@ -38,7 +45,7 @@ internal sealed class TableMetadata
         LastSpecId = (int)specs.Select(static spec => spec.Number("spec-id")).DefaultIfEmpty(-1).Max();
         LastPartitionId = (int)(json.FindNumber("last-partition-id") ?? 999);
         Snapshots = json.Objects("snapshots").Select(ParseSnapshot).DistinctBy(static each => each.Id).ToDictionary(static each => each.Id);
-        Heads = [.. (json["refs"] as JsonObject ?? []).Select(static head => head.Value.Number("snapshot-id"))];
+        References = [.. (json["refs"] as JsonObject ?? []).Select(static head => ParseReference(head.Key, head.Value))];
         if (json.FindNumber("current-snapshot-id") is not (null or -1) and long current)
             Current = Snapshots.GetValueOrDefault(current) ?? throw new InvalidDataException("the current snapshot is missing");
     }
@@ -71,8 +78,7 @@ internal sealed class TableMetadata
 
     public IReadOnlyDictionary<long, Snapshot> Snapshots { get; }
 
-    /// <summary>Gets the snapshots of all branches and tags.</summary>
-    public IReadOnlyList<long> Heads { get; }
+    public IReadOnlyList<SnapshotReference> References { get; }
 
     public Snapshot? Current { get; }
 
@@ -84,14 +90,13 @@ internal sealed class TableMetadata
     /// <summary>Returns the reference of the main branch; an empty one without a snapshot.</summary>
     public JsonObject CopyMainBranch() => json["refs"].Member("main")?.DeepClone() as JsonObject ?? [];
 
-    /// <summary>Returns how long a branch keeps its snapshots and how many at least, if it says so.</summary>
-    public IEnumerable<(long Head, long? AgeMs, long? Count)> Branches() =>
-        (json["refs"] as JsonObject ?? [])
-            .Select(static head => head.Value)
-            .Where(static head => head.FindText("type") == "branch")
-            .Select(static head =>
-                (head.Number("snapshot-id"), head.FindNumber("max-snapshot-age-ms"), head.FindNumber("min-snapshots-to-keep"))
-            );
+    /// <summary>Returns whether a partitioning, a sort order or the identifier of rows refers to a column.</summary>
+    public bool DependsOn(int id) =>
+        json.Objects("partition-specs")
+            .Concat(json.Objects("sort-orders"))
+            .SelectMany(static each => each.Objects("fields"))
+            .Any(field => field.FindNumber("source-id") == id)
+        || json.Objects("schemas").Any(schema => schema["identifier-field-ids"] is JsonArray ids && ids.Any(each => each.AsNumber() == id));
 
     public string? Property(string name) => properties.GetValueOrDefault(name);
 
@@ -106,6 +111,16 @@ internal sealed class TableMetadata
             id = snapshot.ParentId;
         }
     }
+
+    private static SnapshotReference ParseReference(string name, JsonNode? json) =>
+        new(
+            name,
+            json.Number("snapshot-id"),
+            json.FindText("type") == "branch",
+            json.FindNumber("max-ref-age-ms"),
+            json.FindNumber("max-snapshot-age-ms"),
+            json.FindNumber("min-snapshots-to-keep")
+        );
 
     private static Snapshot ParseSnapshot(JsonObject json) =>
         new(

@@ -1,6 +1,7 @@
 using System.Text.Json.Nodes;
 using Moldau.Tables.Definitions;
 using Moldau.Tables.Iceberg;
+using Moldau.Tables.Upserts;
 
 namespace Moldau.Tables.Lake;
 
@@ -28,6 +29,24 @@ internal sealed record Checkpoint(string Topic, TableMode Mode)
 
     public string? TopicId { get; init; }
 
+    /// <summary>Gets the cluster that writes the table; null until a worker has recorded it.</summary>
+    public string? ClusterId { get; init; }
+
+    /// <summary>Gets the latest <see cref="StoredTable.AskedMs"/> that the table has followed.</summary>
+    public long AskedMs { get; init; }
+
+    /// <summary>Gets the latest <see cref="StoredTable.RetryMs"/> that is done.</summary>
+    public long RetryMs { get; init; }
+
+    /// <summary>Gets, in a table of errors, the <see cref="Time"/> at which the other one had the rows that were last removed from this one.</summary>
+    public DateTimeOffset? Replayed { get; init; }
+
+    /// <summary>Gets how many replacements of a column the files have been rewritten for.</summary>
+    public long Widenings { get; init; }
+
+    /// <summary>Gets the latest truncation of the database table.</summary>
+    public ChangeOrder? Truncation { get; init; }
+
     /// <summary>Gets how often offsets were used again, after a truncation or in a new topic.</summary>
     public long Generation { get; init; }
 
@@ -46,6 +65,11 @@ internal sealed record Checkpoint(string Topic, TableMode Mode)
     public long Rows { get; init; }
 
     public long ErrorRows { get; init; }
+
+    public long RescuedRows { get; init; }
+
+    /// <summary>Gets the error rows that retries have removed. The table of errors counts them, and the other one follows it.</summary>
+    public long RetriedRows { get; init; }
 
     public DateTimeOffset? Time { get; init; }
 
@@ -73,13 +97,18 @@ internal sealed record Checkpoint(string Topic, TableMode Mode)
             );
     }
 
-    public Checkpoint With(IReadOnlyList<TableGap> gaps) =>
-        this with
+    public Checkpoint With(IReadOnlyList<TableGap> gaps)
+    {
+        int restarts = gaps.Count(static gap => gap.Kind is GapKind.Truncated or GapKind.TopicRecreated);
+        return this with
         {
             Gaps = [.. Gaps.Concat(gaps).TakeLast(GapsMax)],
             GapCount = GapCount + gaps.Count,
-            Generation = Generation + gaps.Count(static gap => gap.Kind is GapKind.Truncated or GapKind.TopicRecreated),
+            Generation = Generation + restarts,
+            // Its offset would hide the records that use the offsets before it again.
+            Truncation = restarts > 0 ? null : Truncation,
         };
+    }
 
     public string ToText() =>
         new JsonObject
@@ -98,6 +127,14 @@ internal sealed record Checkpoint(string Topic, TableMode Mode)
             ["time"] = Time?.ToUnixTimeMilliseconds(),
             ["gaps"] = Gaps.Select(StoredStatus.ToJson).ToJsonArray(),
             ["gapCount"] = GapCount,
+            ["cluster"] = ClusterId,
+            ["asked"] = AskedMs,
+            ["retry"] = RetryMs,
+            ["replayed"] = Replayed?.ToUnixTimeMilliseconds(),
+            ["widenings"] = Widenings,
+            ["truncation"] = Truncation?.ToJson(),
+            ["rescuedRows"] = RescuedRows,
+            ["retriedRows"] = RetriedRows,
         }.ToJsonString();
 
     private static JsonArray ToJson(IEnumerable<long> numbers) => numbers.Select(static number => (JsonNode)number).ToJsonArray();
@@ -122,6 +159,14 @@ internal sealed record Checkpoint(string Topic, TableMode Mode)
             Time = json.FindTime("time"),
             Gaps = [.. json.Objects("gaps").Select(StoredStatus.ParseGap)],
             GapCount = json.Number("gapCount"),
+            ClusterId = json.FindText("cluster"),
+            AskedMs = json.FindNumber("asked") ?? 0,
+            RetryMs = json.FindNumber("retry") ?? 0,
+            Replayed = json.FindTime("replayed"),
+            Widenings = json.FindNumber("widenings") ?? 0,
+            Truncation = json["truncation"] is { } truncation ? ChangeOrder.Parse(truncation) : null,
+            RescuedRows = json.FindNumber("rescuedRows") ?? 0,
+            RetriedRows = json.FindNumber("retriedRows") ?? 0,
         };
 
         long[] Numbers(string name) =>

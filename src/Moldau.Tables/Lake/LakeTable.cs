@@ -24,11 +24,21 @@ internal sealed class LakeTable
             Location.Find(metadata.Location)
                 ?? throw new TableException(TableFailure.NotAllowed, "the table has a location that is no allowed folder")
         );
+        Deleted = new PositionDeletes(this);
     }
 
     public WorkerContext Context { get; }
 
     public TableFolder Folder { get; }
+
+    /// <summary>Gets the turns of all that refers to rows by their files, or moves them: merges, upserts and rewrites of a column.</summary>
+    public Turnstile Rewrites { get; } = new();
+
+    /// <summary>Gets the deleted rows, as of the last inventory.</summary>
+    public PositionDeletes Deleted { get; }
+
+    /// <summary>Gets or sets the time until which merges leave files with deleted rows alone.</summary>
+    public DateTimeOffset KeepsDeletedRowsUntil { get; set; }
 
     /// <summary>Gets the metadata that was last read or written.</summary>
     public TableMetadata Metadata => metadata;

@@ -8,11 +8,14 @@ internal sealed class SnapshotDraft(LakeTable lake)
     /// <summary>The property with the time before which files may have been removed as orphans, and can no longer be committed.</summary>
     public const string FenceKey = "moldau.fence-ms";
 
+    private static readonly string[] Totals = ["files-size", "position-deletes", "equality-deletes"];
+
     private readonly long timeMs = Math.Max(lake.Context.Now.ToUnixTimeMilliseconds(), lake.Metadata.Property(FenceKey, 0));
     private readonly Dictionary<(PartitionSpec Spec, bool HasDeletes), ManifestWriter> open = [];
     private readonly List<ManifestWriter> full = [];
     private readonly List<ManifestFile> written = [];
     private readonly SortedDictionary<string, long> counts = new(StringComparer.Ordinal);
+    private (HashSet<string> Paths, Func<ManifestFile, bool> Matters)? expected;
 
     public long Id { get; } = lake.Context.NextId();
 
@@ -24,6 +27,16 @@ internal sealed class SnapshotDraft(LakeTable lake)
 
     /// <summary>Gets the properties that the commit sets.</summary>
     public Dictionary<string, string> Properties { get; } = [];
+
+    /// <summary>Gets whether the snapshot adds delete files.</summary>
+    public bool HasDeletes => counts.ContainsKey("added-delete-files");
+
+    /// <summary>Gets or sets a change of the schema that is part of the commit, with the id of the schema that it follows.</summary>
+    public (int SchemaId, MetadataChange Change)? Evolution { get; set; }
+
+    /// <summary>Makes the commit conditional on the table having the same manifests of a kind as when it was planned.</summary>
+    public void Expect(List<ManifestFile> manifests, Func<ManifestFile, bool> matters) =>
+        expected = ([.. PathsOf(manifests, matters)], matters);
 
     public string NewDataKey() => new OwnFile(timeMs, lake.Context.NextId()).DataKey(lake.Metadata);
 
@@ -40,7 +53,9 @@ internal sealed class SnapshotDraft(LakeTable lake)
         AddedFiles += entry.IsLive ? 1 : 0;
         (string verb, string dataVerb) = entry.IsLive ? ("added", "added") : ("removed", "deleted");
         Count(hasDeletes ? $"{verb}-delete-files" : $"{dataVerb}-data-files", 1);
-        Count(hasDeletes ? $"{verb}-equality-deletes" : $"{dataVerb}-records", entry.Rows);
+        Count(hasDeletes ? $"{verb}-{KindOf(entry.Content)}-deletes" : $"{dataVerb}-records", entry.Rows);
+        if (hasDeletes)
+            Count($"{verb}-{KindOf(entry.Content)}-delete-files", 1);
         Count($"{verb}-files-size", entry.SizeBytes);
     }
 
@@ -74,6 +89,11 @@ internal sealed class SnapshotDraft(LakeTable lake)
         );
     }
 
+    private static IEnumerable<string> PathsOf(List<ManifestFile> manifests, Func<ManifestFile, bool> matters) =>
+        manifests.Where(manifest => manifest.LiveFiles > 0 && matters(manifest)).Select(static manifest => manifest.Path);
+
+    private static string KindOf(FileContent deletes) => deletes == FileContent.PositionDeletes ? "position" : "equality";
+
     private async Task<MetadataChange> PlanAsync(
         TableMetadata table,
         string operation,
@@ -86,11 +106,17 @@ internal sealed class SnapshotDraft(LakeTable lake)
         if (written.Exists(manifest => !table.Specs.Any(spec => spec.Id == manifest.SpecId)))
             throw new SupersededException("its partitioning was removed");
         List<ManifestFile> manifests = await lake.ReadManifestsAsync(table.Current, cancellation);
+        if (
+            (expected is var (paths, matters) && !paths.SetEquals(PathsOf(manifests, matters)))
+            || (Evolution?.SchemaId ?? table.SchemaId) != table.SchemaId
+        )
+            throw new SupersededException("another writer has changed the table meanwhile");
         if (manifests.RemoveAll(manifest => Replaced.Contains(manifest.Path)) != Replaced.Count)
             throw new SupersededException("another writer has replaced the same manifests");
         // Only a merge drops empty manifests. Spark's rewrite_manifests fails if one disappears while it runs.
         manifests = [.. written, .. manifests.Where(manifest => manifest.LiveFiles > 0 || Replaced.Count == 0)];
         Dictionary<string, string> summary = Summarize(operation, manifests);
+        await AddTotalsAsync(summary, table.Current, manifests, cancellation);
         summary[Checkpoint.Key] = (checkpoint with { Ranges = [] }).ToText();
         Properties[Checkpoint.Key] = checkpoint.ToText();
         Properties[Checkpoint.SequenceKey] = (table.LastSequence + 1).ToString();
@@ -98,7 +124,8 @@ internal sealed class SnapshotDraft(LakeTable lake)
         long now = Math.Max(lake.Context.Now.ToUnixTimeMilliseconds(), table.Current?.TimeMs ?? 0);
         var snapshot = new Snapshot(Id, table.Current?.Id, table.LastSequence + 1, now, lake.Folder.PathOf(key), summary);
         await lake.Folder.PutAsync(key, await lake.Context.ComputeAsync(() => ManifestFile.WriteList(manifests, snapshot)), cancellation);
-        return new MetadataChange { Snapshot = snapshot, Properties = Properties };
+        MetadataChange change = Evolution?.Change ?? new MetadataChange();
+        return change with { Snapshot = snapshot, Properties = Properties.Concat(change.Properties).ToDictionary() };
     }
 
     private Dictionary<string, string> Summarize(string operation, List<ManifestFile> manifests)
@@ -111,6 +138,37 @@ internal sealed class SnapshotDraft(LakeTable lake)
             ["total-records"] = data.Sum(static manifest => manifest.Added.Rows + manifest.Existing.Rows).ToString(),
             ["total-delete-files"] = manifests.Sum(static manifest => manifest.HasDeletes ? manifest.LiveFiles : 0).ToString(),
         };
+    }
+
+    // The list of manifests lacks these. They continue those of the parent, and are counted once if that has none.
+    private async Task AddTotalsAsync(
+        Dictionary<string, string> summary,
+        Snapshot? parent,
+        List<ManifestFile> manifests,
+        CancellationToken cancellation
+    )
+    {
+        Dictionary<string, long> totals = [];
+        foreach (string name in Totals)
+        {
+            if (long.TryParse(parent?.Summary.GetValueOrDefault($"total-{name}") ?? (parent is null ? "0" : null), out long before))
+                totals[name] = before + counts.GetValueOrDefault($"added-{name}") - counts.GetValueOrDefault($"removed-{name}");
+        }
+        if (totals.Count < Totals.Length)
+        {
+            totals = Totals.ToDictionary(static name => name, static _ => 0L);
+            foreach (ManifestFile manifest in manifests)
+                await lake.ScanAsync(manifest, Add, cancellation);
+        }
+        foreach ((string name, long total) in totals)
+            summary[$"total-{name}"] = total.ToString();
+
+        void Add(ManifestEntry entry)
+        {
+            totals["files-size"] += entry.SizeBytes;
+            if (entry.Content != FileContent.Data)
+                totals[$"{KindOf(entry.Content)}-deletes"] += entry.Rows;
+        }
     }
 
     private string NewManifestKey() => new OwnFile(timeMs, lake.Context.NextId()).ManifestKey(lake.Metadata);

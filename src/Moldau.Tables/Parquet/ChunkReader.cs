@@ -1,8 +1,10 @@
 using System.Buffers.Binary;
+using System.IO.Hashing;
 using System.Runtime.InteropServices;
 using Moldau.Protocol.Batches;
 using Moldau.Protocol.Compression;
 using Moldau.Tables.Columns;
+using static Moldau.Tables.Parquet.ThriftFields;
 
 namespace Moldau.Tables.Parquet;
 
@@ -20,12 +22,15 @@ internal sealed class ChunkReader
         for ((long entries, long plainBytes) = (chunk.Entries, chunk.PlainBytes); entries > 0; plainBytes -= page.Length)
         {
             ThriftStruct header = ThriftStruct.Read(ref input);
-            var kind = (PageKind)header.Number(1);
+            var kind = (PageKind)header.Number(PageHeader.Type);
             ThriftStruct details = Enum.IsDefined(kind)
-                ? header.Struct(kind == PageKind.Data ? 5 : 7)
+                ? header.Struct(kind == PageKind.Data ? PageHeader.DataPageHeader : PageHeader.DictionaryPageHeader)
                 : throw Unsupported("pages of version 2");
-            Decompress(chunk.Codec, input.Take(header.Number(3)), (int)plainBytes, page);
-            long count = details.Number(1);
+            ReadOnlySpan<byte> stored = input.Take(header.Number(PageHeader.CompressedPageSize));
+            if (header.FindNumber(PageHeader.Crc) is { } crc && (uint)crc != Crc32.HashToUInt32(stored))
+                throw Unsupported("a page with a wrong checksum");
+            Decompress(chunk.Codec, stored, (int)plainBytes, page);
+            long count = details.Number(DataPageHeader.NumValues);
             if (count < 0 || count > (kind == PageKind.Data ? entries : page.Length))
                 throw Unsupported("a page with too many values");
             if (kind == PageKind.Dictionary)
@@ -88,11 +93,16 @@ internal sealed class ChunkReader
     private void ReadData(Leaf leaf, ThriftStruct header, ReadOnlySpan<byte> page, int count, LeafValues target)
     {
         var input = new ByteInput(page);
-        ReadLevels(ref input, header.Number(4), leaf.RepetitionMax, LeafValues.Extend(target.Repetitions, count));
+        ReadLevels(
+            ref input,
+            header.Number(DataPageHeader.RepetitionLevelEncoding),
+            leaf.RepetitionMax,
+            LeafValues.Extend(target.Repetitions, count)
+        );
         Span<byte> definitions = LeafValues.Extend(target.Definitions, count);
-        ReadLevels(ref input, header.Number(3), leaf.DefinitionMax, definitions);
+        ReadLevels(ref input, header.Number(DataPageHeader.DefinitionLevelEncoding), leaf.DefinitionMax, definitions);
         Span<long> values = LeafValues.Extend(target.Values, definitions.Count((byte)leaf.DefinitionMax));
-        var encoding = (PageEncoding)header.Number(2);
+        var encoding = (PageEncoding)header.Number(DataPageHeader.Encoding);
         if (encoding == PageEncoding.Plain || values.IsEmpty)
         {
             ReadPlain(leaf, input.Rest, values, target);

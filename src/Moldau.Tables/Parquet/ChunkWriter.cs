@@ -1,7 +1,9 @@
 using System.Buffers;
 using System.Buffers.Binary;
+using System.IO.Hashing;
 using System.Runtime.InteropServices;
 using Moldau.Protocol.Compression;
+using static Moldau.Tables.Parquet.ThriftFields;
 
 namespace Moldau.Tables.Parquet;
 
@@ -37,11 +39,11 @@ internal sealed class ChunkWriter
         };
 
     /// <summary>Appends a leaf to an output whose first byte is at a position of the file.</summary>
-    public Chunk Write(TableLeaf leaf, LeafValues source, ArrayBufferWriter<byte> output, long position)
+    public Chunk Write(LeafBounds bounds, LeafValues source, ArrayBufferWriter<byte> output, long position)
     {
+        TableLeaf leaf = bounds.Leaf;
         long start = position + output.WrittenCount;
         bool hasDictionary = dictionary.TryBuild(leaf, source);
-        var bounds = new LeafBounds(leaf);
         bounds.Add(source, CollectionsMarshal.AsSpan(hasDictionary ? dictionary.Entries : source.Values));
         savedBytes = 0;
         if (hasDictionary)
@@ -125,10 +127,16 @@ internal sealed class ChunkWriter
     {
         using var compressed = new PooledBuffer();
         RecordCompression.Compress(CompressionType.Zstd, ZstdLevel, page.WrittenSpan, compressed);
-        ThriftWriter header = new ThriftWriter(output).Int(1, (int)kind).Int(2, page.WrittenCount).Int(3, compressed.Length);
-        header.Begin(kind == PageKind.Data ? 5 : 7).Int(1, count).Int(2, (int)encoding);
+        ThriftWriter header = new ThriftWriter(output)
+            .Int(PageHeader.Type, (int)kind)
+            .Int(PageHeader.UncompressedPageSize, page.WrittenCount);
+        header.Int(PageHeader.CompressedPageSize, compressed.Length).Int(PageHeader.Crc, (int)Crc32.HashToUInt32(compressed.Span));
+        header.Begin(kind == PageKind.Data ? PageHeader.DataPageHeader : PageHeader.DictionaryPageHeader);
+        header.Int(DataPageHeader.NumValues, count).Int(DataPageHeader.Encoding, (int)encoding);
         if (kind == PageKind.Data)
-            header.Int(3, (int)PageEncoding.Rle).Int(4, (int)PageEncoding.Rle);
+            header
+                .Int(DataPageHeader.DefinitionLevelEncoding, (int)PageEncoding.Rle)
+                .Int(DataPageHeader.RepetitionLevelEncoding, (int)PageEncoding.Rle);
         header.End().End();
         output.Write(compressed.Span);
         savedBytes += page.WrittenCount - compressed.Length;

@@ -7,18 +7,22 @@ using Moldau.Tables.Iceberg;
 namespace Moldau.Tables.Parquet;
 
 /// <summary>Collects the counts and the smallest and largest value of a leaf, by which readers skip files and row groups.</summary>
-internal sealed class LeafBounds(TableLeaf leaf)
+internal sealed class LeafBounds(TableLeaf leaf, MetricsMode mode)
 {
     private const int BytesMax = 32;
+
+    private readonly int keptBytes = Math.Max(BytesMax, 4 * (mode.Letters ?? 0)) + 1;
 
     private Int128 lowest = Int128.MaxValue,
         highest = Int128.MinValue;
 
-    // At most one byte more than a bound has, which shows that the value is longer.
+    // At least one byte more than a bound has, which shows that the value is longer.
     private byte[]? first,
         last;
 
     public TableLeaf Leaf => leaf;
+
+    public MetricsMode Mode => mode;
 
     public long Count { get; private set; }
 
@@ -70,27 +74,30 @@ internal sealed class LeafBounds(TableLeaf leaf)
     public byte[]? ForParquet(bool isUpper)
     {
         if (!IsNumber)
-            return isUpper ? UpperBytes() : LowerBytes();
-        if (lowest > highest)
-            return null;
+            return BytesBound(isUpper, null);
         Int128 value = isUpper ? highest : lowest;
-        if (leaf.HasBytes)
-            return Decimals.Write(value, leaf.Length, stackalloc byte[16]).ToArray();
-        // Some readers order -0.0 before 0.0, and some do not.
-        long bits =
-            !IsReal ? (long)value
-            : value == 0 || value == -1 ? Ordered(isUpper ? 0 : -1)
-            : Ordered((long)value);
-        byte[] bytes = new byte[sizeof(long)];
-        BinaryPrimitives.WriteInt64LittleEndian(bytes, bits);
-        return bytes[..ChunkWriter.SizeOf(leaf, 0)];
+        // Parquet demands -0.0 as the lower and 0.0 as the upper bound for any zero.
+        return NumberBound(IsReal && (value == 0 || value == -1) ? (isUpper ? 0 : -1) : value);
     }
 
-    /// <summary>Returns a bound as manifests have it; null if there is none.</summary>
+    /// <summary>Returns a bound as manifests have it; null if there is none. Engines answer min and max from those of numbers.</summary>
     public byte[]? ForIceberg(bool isUpper) =>
-        leaf.Type.Kind == TypeKind.Decimal && lowest <= highest
+        mode.Letters == 0 ? null
+        : !IsNumber ? BytesBound(isUpper, mode.Letters)
+        : leaf.Type.Kind == TypeKind.Decimal && lowest <= highest
             ? ((BigInteger)(isUpper ? highest : lowest)).ToByteArray(isUnsigned: false, isBigEndian: true)
-            : ForParquet(isUpper);
+        : NumberBound(isUpper ? highest : lowest);
+
+    private byte[]? NumberBound(Int128 value)
+    {
+        if (lowest > highest)
+            return null;
+        if (leaf.HasBytes)
+            return Decimals.Write(value, leaf.Length, stackalloc byte[16]).ToArray();
+        byte[] bytes = new byte[sizeof(long)];
+        BinaryPrimitives.WriteInt64LittleEndian(bytes, IsReal ? Ordered((long)value) : (long)value);
+        return bytes[..ChunkWriter.SizeOf(leaf, 0)];
+    }
 
     // Turns the bits of a floating-point number into an integer with the same order, and back.
     private long Ordered(long bits) => bits >= 0 ? bits : bits ^ (leaf.Physical == PhysicalType.Float ? int.MaxValue : long.MaxValue);
@@ -122,21 +129,28 @@ internal sealed class LeafBounds(TableLeaf leaf)
 
     private void Include(ReadOnlySpan<byte> value)
     {
-        value = value[..Math.Min(value.Length, BytesMax + 1)];
+        value = value[..Math.Min(value.Length, keptBytes)];
         if (first is null || value.SequenceCompareTo(first) < 0)
             first = value.ToArray();
         if (last is null || value.SequenceCompareTo(last) > 0)
             last = value.ToArray();
     }
 
-    private byte[]? LowerBytes() => first?.Length > BytesMax ? (leaf.Physical == PhysicalType.Bytes ? Cut(first) : null) : first;
+    private byte[]? BytesBound(bool isUpper, int? letters)
+    {
+        if ((isUpper ? last : first) is not { } value)
+            return null;
+        byte[] prefix = Cut(value, letters);
+        return prefix.Length == value.Length ? value
+            : leaf.Physical != PhysicalType.Bytes ? null
+            : isUpper ? Raise(prefix)
+            : prefix;
+    }
 
     // A prefix is smaller than the value, so its last character or byte that can rise does.
-    private byte[]? UpperBytes()
+    private byte[]? Raise(byte[] prefix)
     {
-        if (last is null || last.Length <= BytesMax)
-            return last;
-        for (byte[] prefix = Cut(last); prefix.Length > 0 && leaf.Physical == PhysicalType.Bytes; )
+        while (prefix.Length > 0)
         {
             int length = 1;
             if (leaf.Type.Kind == TypeKind.String)
@@ -152,11 +166,18 @@ internal sealed class LeafBounds(TableLeaf leaf)
         return null;
     }
 
-    private byte[] Cut(byte[] value)
+    private byte[] Cut(byte[] value, int? letters)
     {
-        int length = BytesMax;
-        while (leaf.Type.Kind == TypeKind.String && length > 0 && (value[length] & 0xC0) == 0x80)
-            length--;
+        int length = 0;
+        for (int count = 0; length < value.Length && !(count >= letters); count++)
+        {
+            int size = 1;
+            if (leaf.Type.Kind == TypeKind.String)
+                Rune.DecodeFromUtf8(value.AsSpan(length), out _, out size);
+            if (letters is null && length + size > BytesMax)
+                break;
+            length += size;
+        }
         return value[..length];
     }
 }

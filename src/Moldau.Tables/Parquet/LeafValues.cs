@@ -25,6 +25,15 @@ internal sealed class LeafValues
         return CollectionsMarshal.AsSpan(list)[^count..];
     }
 
+    /// <summary>Returns the columns from the top level to a leaf.</summary>
+    public static Column[] PathOf(Column root, TableLeaf leaf)
+    {
+        var path = new Column[leaf.Path.Length];
+        for (int i = 0; i < path.Length; i++)
+            path[i] = Array.Find((i == 0 ? root : path[i - 1]).Children, child => child.Field.Id == leaf.Steps[i].Id)!;
+        return path;
+    }
+
     public ReadOnlySpan<byte> BytesOf(long value) => Column.Slice(Heap, value);
 
     /// <summary>Copies bytes to a heap that is no column's, and returns their start.</summary>
@@ -51,12 +60,29 @@ internal sealed class LeafValues
     public void Shred(Column root, TableLeaf leaf, ReadOnlySpan<int> rows)
     {
         Clear();
-        var path = new Column[leaf.Path.Length];
-        for (int i = 0; i < path.Length; i++)
-            path[i] = Array.Find((i == 0 ? root : path[i - 1]).Children, child => child.Field.Id == leaf.Steps[i].Id)!;
+        Column[] path = PathOf(root, leaf);
         Heap = path[^1].Data;
-        foreach (int row in rows)
-            Shred(path, leaf.Steps, 0, row, 0);
+        if (path is [{ Field.IsRequired: false } flat])
+            ShredFlat(flat, rows);
+        else
+        {
+            foreach (int row in rows)
+                Shred(path, leaf.Steps, 0, row, 0);
+        }
+    }
+
+    private void ShredFlat(Column column, ReadOnlySpan<int> rows)
+    {
+        Extend(Repetitions, rows.Length).Clear();
+        Span<byte> definitions = Extend(Definitions, rows.Length);
+        definitions.Clear();
+        for (int i = 0; i < rows.Length && column.Count > 0; i++)
+        {
+            if (column.IndexOf(rows[i]) is not (>= 0 and var index))
+                continue;
+            definitions[i] = 1;
+            Values.Add(column[index]);
+        }
     }
 
     private void Shred(Column[] path, PathStep[] steps, int depth, int slot, int repetition)

@@ -21,6 +21,15 @@ internal sealed class LoadedRowGroup(StoredRowGroup stored, ReadOnlyMemory<byte>
     /// <summary>Appends the entries of a leaf.</summary>
     public void Append(TableLeaf leaf, ChunkReader reader, LeafValues target)
     {
+        int first = target.Values.Count;
+        TableLeaf? former = FormerLeaf.Find(stored, leaf);
+        Read(former ?? leaf, reader, target);
+        if (former is not null)
+            FormerLeaf.Convert(former.Type, leaf.Type, target, first);
+    }
+
+    private void Read(TableLeaf leaf, ChunkReader reader, LeafValues target)
+    {
         // The levels of a missing leaf are those of its nearest relative, as far as their paths are the same.
         StoredChunk chunk = Array.Find(stored.Chunks, each => each.Leaf.Id == leaf.Id)
             ?? stored.Chunks.MaxBy(each => Shared(each.Leaf, leaf))!;

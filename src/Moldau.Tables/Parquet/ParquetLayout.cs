@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using Moldau.Protocol.Compression;
+using static Moldau.Tables.Parquet.ThriftFields;
 
 namespace Moldau.Tables.Parquet;
 
@@ -37,10 +38,15 @@ internal static class ParquetLayout
     {
         var input = new ByteInput(footer);
         ThriftStruct file = ThriftStruct.Read(ref input);
-        var elements = new Queue<ThriftStruct>(file.Structs(2));
+        var elements = new Queue<ThriftStruct>(file.Structs(FileMetaData.Schema));
         List<Leaf> leaves = [];
         ReadChildren(Next(elements), elements, [], 0, 0, 0, leaves);
-        return [.. file.Structs(4).Where(static group => group.Number(3) != 0).Select(group => ReadRowGroup(group, leaves))];
+        return
+        [
+            .. file.Structs(FileMetaData.RowGroups)
+                .Where(static group => group.Number(RowGroupField.NumRows) != 0)
+                .Select(group => ReadRowGroup(group, leaves)),
+        ];
     }
 
     private static ThriftStruct Next(Queue<ThriftStruct> elements) =>
@@ -56,42 +62,68 @@ internal static class ParquetLayout
         List<Leaf> leaves
     )
     {
-        for (long left = group.Number(5); left > 0; left--)
+        for (long left = group.Number(SchemaElement.NumChildren); left > 0; left--)
         {
             ThriftStruct element = Next(elements);
             (bool isRequired, bool isRepeated, bool isLeaf) = (
-                element.Number(3) == 0,
-                element.Number(3) == 2,
-                element.FindNumber(5) is null or 0
+                element.Number(SchemaElement.RepetitionType) == Repetition.Required,
+                element.Number(SchemaElement.RepetitionType) == Repetition.Repeated,
+                element.FindNumber(SchemaElement.NumChildren) is null or 0
             );
             (int ownDefinition, int ownRepetition) = (definition + (isRequired ? 0 : 1), repetition + (isRepeated ? 1 : 0));
-            if (depth > DepthMax || (isRepeated ? isLeaf : element.FindNumber(9) is null))
+            if (depth > DepthMax || (isRepeated ? isLeaf : element.FindNumber(SchemaElement.FieldId) is null))
                 throw new InvalidDataException("its schema has fields without ids, or lists of an old form");
-            PathStep[] own = isRepeated ? steps : [.. steps, new PathStep((int)element.Number(9), ownDefinition, ownRepetition)];
+            PathStep[] own = isRepeated
+                ? steps
+                : [.. steps, new PathStep((int)element.Number(SchemaElement.FieldId), ownDefinition, ownRepetition)];
             if (isLeaf)
-                leaves.Add(new Leaf(own, (PhysicalType)element.Number(1), (int)(element.FindNumber(2) ?? 0)));
+                leaves.Add(
+                    new Leaf(
+                        own,
+                        (PhysicalType)element.Number(SchemaElement.Type),
+                        (int)(element.FindNumber(SchemaElement.TypeLength) ?? 0)
+                    )
+                );
             else
                 ReadChildren(element, elements, own, ownDefinition, ownRepetition, depth + 1, leaves);
         }
     }
 
     private static StoredRowGroup ReadRowGroup(ThriftStruct group, List<Leaf> leaves) =>
-        group.Structs(1).Count == leaves.Count && leaves.Count > 0 && group.Number(3) is > 0 and <= int.MaxValue and var rows
-            ? new StoredRowGroup((int)rows, [.. group.Structs(1).Zip(leaves, (chunk, leaf) => ReadChunk(chunk.Struct(3), leaf, rows))])
+        group.Structs(RowGroupField.Columns).Count == leaves.Count
+        && leaves.Count > 0
+        && group.Number(RowGroupField.NumRows) is > 0 and <= int.MaxValue and var rows
+            ? new StoredRowGroup(
+                (int)rows,
+                [
+                    .. group
+                        .Structs(RowGroupField.Columns)
+                        .Zip(leaves, (chunk, leaf) => ReadChunk(chunk.Struct(ColumnChunk.MetaData), leaf, rows)),
+                ]
+            )
             : throw new InvalidDataException("a row group does not fit its schema");
 
     private static StoredChunk ReadChunk(ThriftStruct chunk, Leaf leaf, long rows)
     {
-        CompressionType codec = chunk.Number(4) switch
+        CompressionType codec = chunk.Number(ColumnMetaData.Codec) switch
         {
-            0 => CompressionType.None,
-            1 => CompressionType.Snappy,
-            2 => CompressionType.Gzip,
-            6 => CompressionType.Zstd,
+            Codec.Uncompressed => CompressionType.None,
+            Codec.Snappy => CompressionType.Snappy,
+            Codec.Gzip => CompressionType.Gzip,
+            Codec.Zstd => CompressionType.Zstd,
             var other => throw new InvalidDataException($"its compression has the number {other}"),
         };
-        long start = chunk.FindNumber(11) is > 0 and long dictionary ? Math.Min(dictionary, chunk.Number(9)) : chunk.Number(9);
-        var stored = new StoredChunk(leaf, codec, start, chunk.Number(7), chunk.Number(6), chunk.Number(5));
+        long start = chunk.FindNumber(ColumnMetaData.DictionaryPageOffset) is > 0 and long dictionary
+            ? Math.Min(dictionary, chunk.Number(ColumnMetaData.DataPageOffset))
+            : chunk.Number(ColumnMetaData.DataPageOffset);
+        var stored = new StoredChunk(
+            leaf,
+            codec,
+            start,
+            chunk.Number(ColumnMetaData.TotalCompressedSize),
+            chunk.Number(ColumnMetaData.TotalUncompressedSize),
+            chunk.Number(ColumnMetaData.NumValues)
+        );
         return
             stored is { Start: > 0 and < 1L << 48, SizeBytes: > 0 and < 1L << 31, PlainBytes: > 0 and < 1L << 31, Entries: < 1L << 31 }
             && stored.Entries >= rows

@@ -9,7 +9,8 @@ namespace Moldau.Tables.Parquet;
 internal sealed record ParquetSummary(long Rows, long SizeBytes, IReadOnlyList<LeafBounds> Bounds, IReadOnlyList<long> Splits);
 
 /// <summary>Writes Parquet files of one schema into memory, one after the other. The caller takes the bytes when it likes.</summary>
-internal sealed class ParquetWriter(IcebergType schema)
+/// <param name="metrics">The statistics that manifests get of each field; null for none.</param>
+internal sealed class ParquetWriter(IcebergType schema, Dictionary<int, MetricsMode>? metrics = null)
 {
     private readonly ChunkWriter chunks = new();
     private readonly LeafValues values = new();
@@ -37,7 +38,7 @@ internal sealed class ParquetWriter(IcebergType schema)
         foreach (TableLeaf leaf in Leaves)
         {
             fill(leaf, values);
-            written.Add(chunks.Write(leaf, values, output, taken));
+            written.Add(chunks.Write(BoundsOf(leaf), values, output, taken));
         }
         groups.Add(new RowGroup(rows, written));
     }
@@ -50,7 +51,7 @@ internal sealed class ParquetWriter(IcebergType schema)
         BinaryPrimitives.WriteInt32LittleEndian(output.GetSpan(sizeof(int)), output.WrittenCount - start);
         output.Advance(sizeof(int));
         output.Write(Magic);
-        LeafBounds[] bounds = [.. Leaves.Select(static leaf => new LeafBounds(leaf))];
+        LeafBounds[] bounds = [.. Leaves.Select(BoundsOf)];
         foreach (RowGroup group in groups)
         {
             for (int i = 0; i < bounds.Length; i++)
@@ -73,4 +74,6 @@ internal sealed class ParquetWriter(IcebergType schema)
         (taken, output) = (Position, new ArrayBufferWriter<byte>());
         return bytes;
     }
+
+    private LeafBounds BoundsOf(TableLeaf leaf) => new(leaf, metrics?.GetValueOrDefault(leaf.Id) ?? default);
 }

@@ -10,8 +10,10 @@ namespace Moldau.Tables.Places;
 /// </summary>
 internal sealed class TableFolder
 {
-    private const int AttemptsMax = 4,
-        FileBytesMax = 256 * 1024 * 1024;
+    /// <summary>The size of the largest file that is read whole.</summary>
+    public const int FileBytesMax = 256 * 1024 * 1024;
+
+    private const int AttemptsMax = 4;
 
     private readonly WorkerContext context;
     private readonly Place place;

@@ -11,20 +11,22 @@ namespace Moldau.Tables.Upkeep;
 /// </summary>
 internal sealed class FileRewriter(LakeTable lake, SnapshotDraft draft, IcebergType schema, PartitionValue partition) : IAsyncDisposable
 {
-    private readonly ParquetWriter parquet = new(schema);
+    private readonly ParquetWriter parquet = new(schema, MetricsMode.AllOf(lake.Metadata, schema));
     private readonly ChunkReader reader = new();
     private readonly List<(SourceFile Source, LoadedRowGroup Group)> loaded = [];
     private readonly List<ManifestEntry> written = [];
     private long loadedBytes;
     private (string Key, IObjectUpload Upload)? open;
 
-    /// <summary>Returns the entries of the new files.</summary>
-    /// <param name="deleted">The keys whose rows are left out.</param>
+    /// <summary>Returns the entries of the new files, which lack the deleted rows.</summary>
     /// <exception cref="UnmergeableException">A file cannot be read.</exception>
-    public async Task<List<ManifestEntry>> RewriteAsync(IEnumerable<LiveFile> files, DeletedKeys? deleted, CancellationToken cancellation)
+    public async Task<List<ManifestEntry>> RewriteAsync(IEnumerable<LiveFile> files, CancellationToken cancellation)
     {
         foreach (LiveFile file in files)
         {
+            (RowSet? deleted, long first) = (lake.Deleted.Of(file), 0);
+            if (deleted?.Count == file.Rows)
+                continue;
             SourceFile source = await SourceFile.OpenAsync(lake, file, cancellation);
             foreach (StoredRowGroup stored in source.RowGroups)
             {
@@ -33,7 +35,8 @@ internal sealed class FileRewriter(LakeTable lake, SnapshotDraft draft, IcebergT
                 if (loadedBytes + bytes > lake.Context.Options.MemoryBytesMax / 4)
                     await WriteRowGroupAsync(cancellation);
                 LoadedRowGroup group = await source.LoadAsync(stored, cancellation);
-                group.Deleted = deleted is null ? null : await deleted.FindAsync(source, stored, cancellation);
+                group.Deleted = deleted?.Slice(first, stored.Rows);
+                first += stored.Rows;
                 if (group.Rows == 0)
                     continue;
                 loaded.Add((source, group));

@@ -3,12 +3,10 @@ using Moldau.Tables.Lake;
 
 namespace Moldau.Tables.Upkeep;
 
-/// <summary>Removes old snapshots from a table, and then the files that only they had. Tags and the heads of branches stay.</summary>
+/// <summary>Removes old snapshots from a table, and then the files that only they had. Tags and branches stay until their own age.</summary>
 internal static class SnapshotExpiry
 {
-    // Each commit writes all snapshots, so that their number is bounded also at short intervals.
-    private const int KeptMax = 1000,
-        ExpiredMax = 10_000;
+    private const int ExpiredMax = 10_000;
 
     private const long DefaultAgeMs = 5 * 24 * 3_600_000;
 
@@ -17,18 +15,21 @@ internal static class SnapshotExpiry
         TableMetadata before = await lake.RefreshAsync(cancellation);
         long now = lake.Context.Now.ToUnixTimeMilliseconds();
         Snapshot[] old = Choose(before, now);
-        if (old.Length == 0 || !before.OwnsFiles)
+        if ((old.Length == 0 && ChooseReferences(before, now).Length == 0) || !before.OwnsFiles)
             return;
         TableMetadata after = await lake.CommitAsync(
             table =>
             {
                 long[] ids = [.. Choose(table, now).Select(static snapshot => snapshot.Id).Where(before.Snapshots.ContainsKey)];
-                return Task.FromResult(ids.Length == 0 ? null : new MetadataChange { Expired = ids });
+                SnapshotReference[] references = ChooseReferences(table, now);
+                return Task.FromResult(
+                    ids.Length + references.Length == 0 ? null : new MetadataChange { Expired = ids, ExpiredReferences = references }
+                );
             },
             cancellation
         );
         Snapshot[] gone = [.. old.Where(snapshot => !after.Snapshots.ContainsKey(snapshot.Id))];
-        Dictionary<string, ManifestFile> kept = await lake.CollectManifestsAsync(after.Snapshots.Values, cancellation);
+        Dictionary<string, ManifestFile> kept = await lake.CollectManifestsAsync(ChooseWitnesses(after, gone), cancellation);
         ManifestFile[] dropped =
         [
             .. (await lake.CollectManifestsAsync(gone, cancellation)).Values.Where(each => !kept.ContainsKey(each.Path)),
@@ -43,18 +44,38 @@ internal static class SnapshotExpiry
         lake.Context.Logger.Removed(after.Location, gone.Length, "snapshots");
     }
 
+    // Returns the snapshots that together have every file that the table still shares with the expired ones. A worker's snapshot has only
+    // its parent's files and new ones, which no earlier snapshot has. Skipping those keeps a long history from costing a request each.
+    private static IEnumerable<Snapshot> ChooseWitnesses(TableMetadata table, Snapshot[] expired)
+    {
+        long latest = expired.Select(static each => each.Sequence).DefaultIfEmpty().Max();
+        return table.Snapshots.Values.Where(each =>
+            each.Sequence <= latest || !each.Summary.ContainsKey(Checkpoint.Key) || !table.Snapshots.ContainsKey(each.ParentId ?? 0)
+        );
+    }
+
+    private static SnapshotReference[] ChooseReferences(TableMetadata table, long nowMs) =>
+        [
+            .. table.References.Where(each =>
+                each.Name != "main"
+                && nowMs - table.Snapshots.GetValueOrDefault(each.Head)?.TimeMs
+                    > (each.AgeMs ?? table.Property("history.expire.max-ref-age-ms", long.MaxValue))
+            ),
+        ];
+
     private static Snapshot[] Choose(TableMetadata table, long nowMs)
     {
         long ageMs = table.Property("history.expire.max-snapshot-age-ms", DefaultAgeMs);
         long least = table.Property("history.expire.min-snapshots-to-keep", 1);
-        HashSet<long> kept = [.. table.Heads, table.Current?.Id ?? 0];
+        SnapshotReference[] references = [.. table.References.Except(ChooseReferences(table, nowMs))];
+        HashSet<long> kept = [.. references.Select(static each => each.Head), table.Current?.Id ?? 0];
         HashSet<long> inBranches = [];
-        foreach ((long head, long? ownAgeMs, long? count) in table.Branches())
+        foreach (SnapshotReference branch in references.Where(static each => each.IsBranch))
         {
-            foreach ((int index, Snapshot snapshot) in table.Ancestry(head).Index())
+            foreach ((int index, Snapshot snapshot) in table.Ancestry(branch.Head).Index())
             {
                 inBranches.Add(snapshot.Id);
-                if (index < (count ?? least) || (index < KeptMax && nowMs - snapshot.TimeMs < (ownAgeMs ?? ageMs)))
+                if (index < (branch.SnapshotsMin ?? least) || nowMs - snapshot.TimeMs < (branch.SnapshotAgeMs ?? ageMs))
                     kept.Add(snapshot.Id);
             }
         }

@@ -7,6 +7,10 @@ namespace Moldau.Tables.Upkeep;
 internal sealed class UnmergeableException(LiveFile file, string reason) : Exception(reason)
 {
     public LiveFile File => file;
+
+    /// <summary>Gets the reason with the file and the remedy.</summary>
+    public string Advice =>
+        $"The worker cannot use {file.Path}: {Message}. Rewrite the file with Spark's default settings and the table's partitioning";
 }
 
 /// <summary>Reads a Parquet file of a table for a merge, a small one with one request. Throws an <see cref="UnmergeableException"/>.</summary>
@@ -23,6 +27,9 @@ internal sealed class SourceFile
     public LiveFile File { get; }
 
     public StoredRowGroup[] RowGroups { get; private set; } = [];
+
+    /// <summary>Gets about the memory of the open file.</summary>
+    public long MemoryBytes => tail.Length + RowGroups.Sum(static group => 256L * group.Chunks.Length);
 
     public static async Task<SourceFile> OpenAsync(LakeTable lake, LiveFile file, CancellationToken cancellation)
     {

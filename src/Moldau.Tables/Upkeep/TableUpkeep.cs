@@ -1,14 +1,12 @@
 using Moldau.Protocol.Transport;
-using Moldau.Tables.Iceberg;
 using Moldau.Tables.Lake;
 using Moldau.Tables.Working;
 
 namespace Moldau.Tables.Upkeep;
 
 /// <summary>Merges files, expires snapshots and removes orphans of a table and its errors, beside their writer. A failure only delays a chore.</summary>
-/// <param name="key">The column by which a latest-row table deletes rows.</param>
 /// <param name="errors">Returns the table of errors, if it exists.</param>
-internal sealed class TableUpkeep(string name, TableProgress progress, LakeTable rows, IcebergField? key, Func<LakeTable?> errors)
+internal sealed class TableUpkeep(string name, TableProgress progress, LakeTable rows, Func<LakeTable?> errors)
 {
     private readonly WorkerContext context = rows.Context;
     private readonly Dictionary<LakeTable, FileMerge> merges = [];
@@ -37,8 +35,7 @@ internal sealed class TableUpkeep(string name, TableProgress progress, LakeTable
         }
     }
 
-    private FileMerge MergeOf(LakeTable lake) =>
-        merges.GetValueOrDefault(lake) ?? (merges[lake] = new FileMerge(lake, lake == rows ? key : null));
+    private FileMerge MergeOf(LakeTable lake) => merges.GetValueOrDefault(lake) ?? (merges[lake] = new FileMerge(lake));
 
     private async Task TryAsync(string task, Func<Task> work, TimeSpan interval, CancellationToken cancellation)
     {

@@ -27,11 +27,14 @@ internal sealed record Pacing
     /// <summary>Gets the time without new files after which all small files of a partition are merged.</summary>
     public TimeSpan ColdAge { get; init; } = TimeSpan.FromHours(1);
 
-    /// <summary>Gets how many deleted keys a merge holds at once, in about 50 bytes each.</summary>
+    /// <summary>Gets how many keys of equality deletes a merge holds at once, in about 50 bytes each.</summary>
     public int MergeKeysMax { get; init; } = 400_000;
 
-    /// <summary>Gets the size up to which the files of a latest-row table are all merged at each turn.</summary>
+    /// <summary>Gets the size up to which a table loses all deleted rows at each merge.</summary>
     public long MergeFloorBytes { get; init; } = 4 * 1024 * 1024;
+
+    /// <summary>Gets the size up to which a table is rewritten for a wider column. It takes no new rows meanwhile.</summary>
+    public long RewriteBytesMax { get; init; } = 10L * 1024 * 1024 * 1024;
 
     /// <summary>Returns the pause after a number of failures in a row.</summary>
     public TimeSpan PauseAfter(int failures) => Backoff * (1 << Math.Clamp(failures - 1, 0, 5));

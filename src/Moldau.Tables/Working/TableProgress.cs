@@ -3,12 +3,16 @@ using Moldau.Client.Schemas;
 using Moldau.ObjectStores;
 using Moldau.Tables.Iceberg;
 using Moldau.Tables.Lake;
+using Moldau.Tables.Upkeep;
 
 namespace Moldau.Tables.Working;
 
 /// <summary>Collects the status of a table across its runs. Thread-safe.</summary>
 internal sealed class TableProgress(WorkerContext context, TableDefinition definition, TableStatus? earlier)
 {
+    /// <summary>The time without a check of the topic, or without a report, after which a running table is stalled.</summary>
+    public static readonly TimeSpan StallTime = TimeSpan.FromSeconds(60);
+
     private const int MarksMax = 1024;
 
     private readonly Lock gate = new();
@@ -24,6 +28,7 @@ internal sealed class TableProgress(WorkerContext context, TableDefinition defin
         Problem = null,
     };
 
+    private DateTimeOffset confirmed;
     private DateTimeOffset? inherited = earlier is { LagRecords: > 0 } ? earlier.Reported - earlier.Lag : null;
 
     /// <summary>Gets a number that rises with each change that is published at once.</summary>
@@ -39,11 +44,20 @@ internal sealed class TableProgress(WorkerContext context, TableDefinition defin
             lock (gate)
             {
                 DateTimeOffset now = context.Now;
+                bool isStalled = status.State == TableState.Running && now - confirmed > StallTime;
+                TableProblem? stall = isStalled
+                    ? new(
+                        TableFailure.Topic,
+                        "the worker is busy with one step or waits for the cluster, and has not looked at the topic: the lag may be higher",
+                        confirmed
+                    )
+                    : null;
                 return status with
                 {
+                    State = isStalled ? TableState.Stalled : status.State,
                     Reported = now,
                     Lag = marks.Count > 0 && now > marks[0].Time ? now - marks[0].Time : TimeSpan.Zero,
-                    Problem = status.Problem ?? warnings.Values.FirstOrDefault(warning => warning.Until > now).Problem,
+                    Problem = status.Problem ?? warnings.Values.FirstOrDefault(warning => warning.Until > now).Problem ?? stall,
                 };
             }
         }
@@ -57,7 +71,7 @@ internal sealed class TableProgress(WorkerContext context, TableDefinition defin
             SchemaRegistryException => TableFailure.Registry,
             KafkaException => TableFailure.Topic,
             ObjectStoreException => TableFailure.Store,
-            InvalidDataException => TableFailure.Table,
+            InvalidDataException or UnmergeableException => TableFailure.Table,
             _ => TableFailure.Internal,
         };
 
@@ -71,6 +85,9 @@ internal sealed class TableProgress(WorkerContext context, TableDefinition defin
                 Location = metadata.Location,
                 Rows = checkpoint.Rows,
                 ErrorRows = checkpoint.ErrorRows,
+                RescuedRows = checkpoint.RescuedRows,
+                RetriedRows = checkpoint.RetriedRows,
+                LastRetry = checkpoint.RetryMs == 0 ? null : DateTimeOffset.FromUnixTimeMilliseconds(checkpoint.RetryMs),
                 LastCommit = checkpoint.Time,
                 Gaps = checkpoint.Gaps,
                 GapCount = checkpoint.GapCount,
@@ -87,8 +104,18 @@ internal sealed class TableProgress(WorkerContext context, TableDefinition defin
         {
             if (status.State == TableState.Running || (status.State == TableState.Failing && !isProven))
                 return;
-            status = status with { State = TableState.Running, Problem = null };
+            (status, confirmed) = (status with { State = TableState.Running, Problem = null }, context.Now);
             Version++;
+        }
+    }
+
+    /// <summary>Records that the run has asked the leaders of the topic for their end offsets.</summary>
+    public void Confirm()
+    {
+        lock (gate)
+        {
+            Version += context.Now - confirmed > StallTime ? 1 : 0;
+            confirmed = context.Now;
         }
     }
 
@@ -143,7 +170,7 @@ internal sealed class TableProgress(WorkerContext context, TableDefinition defin
         {
             TableFailure.Internal => $"the worker has a defect ({failure.GetType().Name}); see its log",
             _ when failure is InvalidDataException => $"a file of {definition.Destination} cannot be read: {failure.Message}",
-            _ => failure.Message,
+            _ => (failure as UnmergeableException)?.Advice ?? failure.Message,
         };
         if (message != before?.Message)
             context.Logger.TableHindered(cause == TableFailure.Internal ? failure : null, definition.Name, message);

@@ -1,162 +1,120 @@
-using Moldau.Client.Consuming;
+using System.Text.Unicode;
 using Moldau.Client.Schemas;
-using Moldau.Protocol.Batches;
 using Moldau.Schemas;
 using Moldau.Tables.Decoding;
+using Moldau.Tables.Iceberg;
 
 namespace Moldau.Tables.Writing;
 
-/// <summary>Holds the decoders of a table's keys, or of its values. Finding one never waits; <see cref="LoadAsync"/> does.</summary>
-internal sealed class DecoderCache(TableDefinition definition, bool isKey, SchemaRegistryClient? registry)
+/// <summary>Chooses the decoder for each key, or each value, of a table. Finding one never waits; <see cref="LoadAsync"/> does.</summary>
+internal sealed class DecoderCache
 {
-    private const int EntriesMax = 256;
+    private readonly ColumnFormat format;
+    private readonly RegisteredDecoders registered;
+    private readonly KeyIdentity identity,
+        trial = new(isDatabaseKey: false);
+    private readonly DecoderEntry text = DecoderEntry.Of(static () => RecordDecoder.Of(ColumnFormat.Text, null)!),
+        bytes = DecoderEntry.Of(static () => RecordDecoder.Of(ColumnFormat.Bytes, null)!);
 
-    private readonly Dictionary<(SchemaId Id, string? Message), Entry> entries = [];
-    private readonly Dictionary<SchemaId, (ParsedSchema? Schema, string? Problem)> schemas = [];
-    private readonly Entry? given = RecordDecoder.Of(
-        isKey ? definition.KeyFormat : definition.ValueFormat,
-        isKey ? definition.KeySchema : definition.ValueSchema
-    )
-        is { } decoder
-        ? new Entry { Decoder = decoder }
-        : null;
+    public DecoderCache(RowLayout layout, bool isKey, SchemaRegistryClient? registry)
+    {
+        TableDefinition table = layout.Definition;
+        (IsKey, format, identity) = (isKey, isKey ? table.KeyFormat : table.ValueFormat, new KeyIdentity(layout.IsDebezium));
+        registered = new RegisteredDecoders(
+            registry,
+            !layout.IsLegacy,
+            format == ColumnFormat.Auto && table.ValueFormat != ColumnFormat.Registry
+        );
+        if (format is ColumnFormat.Json or ColumnFormat.Auto)
+            Json = new JsonDecoders(layout, isKey, (isKey ? table.KeySchema : table.ValueSchema) ?? DefinitionSchema.Empty);
+    }
 
-    // The bytes before the data of the latest record. The next one mostly has the same.
-    private (byte[] Prefix, Entry Entry)? latest;
+    public bool IsKey { get; }
 
-    public bool IsKey => isKey;
+    public JsonDecoders? Json { get; }
 
-    /// <summary>Gets the decoder of all records; null if they name their schemas.</summary>
-    public RecordDecoder? Given => given?.Decoder;
+    /// <summary>Returns the decoder that is known before the first record; null if there is none.</summary>
+    public RecordDecoder? Given(IcebergType columns) => format == ColumnFormat.Json ? Json!.Of(columns) : RecordDecoder.Of(format, null);
 
-    /// <summary>Returns the key or value of a record. False means that its schema must be loaded, or bound to the batch.</summary>
-    /// <exception cref="SchemaDataException">The record has no schema that fits.</exception>
-    public bool TryFind(scoped in ConsumedRecord record, RowBatch batch, out RecordPart part)
+    /// <summary>Returns a key or value. False means that its schema must be loaded, or bound to the batch.</summary>
+    /// <param name="part">The part, which has no decoder for a tombstone, and for a key that none can read.</param>
+    /// <exception cref="SchemaDataException">The value has no schema that fits.</exception>
+    public bool TryFind(scoped in Payload payload, RowBatch batch, out RecordPart part)
     {
         part = default;
-        if (!(isKey ? record.Key : record.Value).HasValue)
-            return true;
-        if (Find(record, out ReadOnlySpan<byte> data) is not { } entry)
+        if (Find(payload, batch.Table.Schema, out ReadOnlySpan<byte> data, out bool isNull) is not { } entry)
             return false;
+        if (isNull)
+            return true;
         if (entry.Problem is null && entry.Bound?.Batch != batch)
-            entry.Bind(batch, isKey);
-        part = entry.Problem is null ? new RecordPart(entry.Bound, data) : throw new SchemaDataException(entry.Problem);
+            entry.Bind(batch, IsKey);
+        if (entry.Problem is not null)
+            return IsKey ? true : throw new SchemaDataException(entry.Problem);
+        part = new RecordPart(entry.Bound, data);
         return entry.Bound is not null;
     }
 
-    /// <summary>Does the next step for a record that <see cref="TryFind"/> has refused: fetches its schema, or evolves the table.</summary>
-    /// <exception cref="SchemaRegistryException">The registry does not answer, or refuses the worker.</exception>
-    public async Task LoadAsync(ConsumedRecord record, Func<RecordDecoder, Task> evolve, CancellationToken cancellation)
+    /// <summary>Returns the decoder of a key or value; null if its schema must be loaded.</summary>
+    public DecoderEntry? Find(in Payload payload, IcebergType columns) => Find(payload, columns, out _, out _);
+
+    /// <summary>Returns the bytes by which a key is compared, which last until the next call. False means that its schema must be loaded.</summary>
+    public bool TryIdentify(scoped in Payload key, out ReadOnlySpan<byte> id)
     {
-        if (Find(record, out _) is { } entry)
+        id = key.Bytes.Span;
+        if (format is ColumnFormat.Bytes or ColumnFormat.Text)
+            return true;
+        RecordDecoder? decoder = null;
+        ReadOnlySpan<byte> data = id;
+        if (format != ColumnFormat.Json && SchemaId.Find(key, out _) is not null)
         {
-            try
-            {
-                await evolve(entry.Decoder!);
-            }
-            catch (SchemaDataException e)
-            {
-                entry.Problem = e.Message;
-            }
-            return;
+            if (registered.Find(key, out data) is not { } entry)
+                return false;
+            decoder = entry.Decoder;
         }
-        if (schemas.Count >= EntriesMax)
-            schemas.Clear();
-        SchemaId id = SchemaId.Find(record, isKey, out _)!.Value;
-        // Any bytes after a 1 look like a global id, for which older registries have no path. Serializers write such ids into headers.
-        bool isDoubtful = id.Number < 0 && !SchemaId.HeaderOf(record, isKey).HasValue;
-        try
-        {
-            schemas[id] = ((await id.FetchAsync(registry!, cancellation)).Schema, null);
-        }
-        catch (Exception e)
-            when (e is SchemaException or SchemaRegistryException { IsServiceFailure: false }
-                || (isDoubtful && e is SchemaRegistryException { Status: 404 })
-            )
-        {
-            schemas[id] = (null, $"the schema {id} cannot be had: {e.Message}");
-        }
+        // A converter that is replaced turns the keys of a database table from JSON into Avro, or back.
+        bool isJson = decoder is null && (format == ColumnFormat.Json || JsonParts.Trim(id) is [(byte)'{', ..]);
+        if (!(isJson ? identity.TrySetJson(id) : decoder is not null && identity.TrySet(decoder, data)))
+            identity.SetBytes(id);
+        id = identity.Bytes;
+        return true;
     }
 
-    /// <summary>Forgets why schemas did not fit: the registry or the table may have changed.</summary>
+    /// <inheritdoc cref="RegisteredDecoders.LoadAsync"/>
+    public Task LoadAsync(Payload payload, CancellationToken cancellation) => registered.LoadAsync(payload, cancellation);
+
+    /// <summary>Forgets why records did not fit: the registry or the table may have changed.</summary>
     public void ForgetProblems()
     {
-        foreach (SchemaId id in schemas.Where(static each => each.Value.Schema is null).Select(static each => each.Key).ToArray())
-            schemas.Remove(id);
-        foreach (Entry entry in All().Where(static each => each.Decoder is not null))
-            entry.Problem = null;
+        registered.ForgetProblems();
+        Json?.ForgetProblems();
+        text.ForgetProblem();
+        bytes.ForgetProblem();
     }
 
-    /// <summary>Returns fields that records had and their schemas have not, each once.</summary>
-    public IEnumerable<string> TakeUnknownFields()
+    private DecoderEntry? Find(scoped in Payload payload, IcebergType columns, out ReadOnlySpan<byte> data, out bool isNull)
     {
-        foreach (Entry entry in All().Where(static each => each is { IsReported: false, Decoder.UnknownField: not null }))
+        data = payload.Bytes.Span;
+        isNull = false;
+        return format switch
         {
-            entry.IsReported = true;
-            yield return entry.Decoder!.UnknownField!;
-        }
+            ColumnFormat.Registry => registered.Find(payload, out data),
+            ColumnFormat.Json => Json!.Find(columns, ref data, out isNull),
+            ColumnFormat.Auto => Guess(payload, columns, ref data),
+            _ => format == ColumnFormat.Text ? text : bytes,
+        };
     }
 
-    private IEnumerable<Entry> All() => given is null ? entries.Values : [given];
-
-    private Entry? Find(scoped in ConsumedRecord record, out ReadOnlySpan<byte> data)
+    // A key has a schema only if the registry knows the id, and the schema reads all of it.
+    private DecoderEntry? Guess(scoped in Payload key, IcebergType columns, ref ReadOnlySpan<byte> data)
     {
-        ReadOnlySpan<byte> all = data = (isKey ? record.Key : record.Value).Span;
-        if (given is not null)
-            return given;
-        NullableBytes header = SchemaId.HeaderOf(record, isKey);
-        if (!header.HasValue && latest is var (prefix, known) && all.StartsWith(prefix))
+        DecoderEntry? entry = registered.Find(key, out ReadOnlySpan<byte> body);
+        if (entry is null || (entry.Decoder is { } decoder && trial.TrySet(decoder, body)))
         {
-            data = all[prefix.Length..];
-            return known;
-        }
-        SchemaId id = SchemaId.Find(record, isKey, out _)
-            ?? throw new SchemaDataException($"the {(isKey ? "key" : "value")} has no id of a schema");
-        if (!schemas.TryGetValue(id, out (ParsedSchema? Schema, string? Problem) loaded))
-            return null;
-        ParsedSchema schema = loaded.Schema ?? throw new SchemaDataException(loaded.Problem!);
-        Entry entry = EntryOf(id, schema, SchemaId.MessageOf(schema, record, isKey, out data));
-        if (!header.HasValue)
-            latest = (all[..^data.Length].ToArray(), entry);
-        return entry;
-    }
-
-    private Entry EntryOf(SchemaId id, ParsedSchema schema, string? message)
-    {
-        if (entries.TryGetValue((id, message), out Entry? entry))
+            data = body;
             return entry;
-        if (entries.Count >= EntriesMax)
-            entries.Clear();
-        return entries[(id, message)] = Create(schema, message);
-
-        static Entry Create(ParsedSchema schema, string? message)
-        {
-            var created = new Entry();
-            created.Try(() => created.Decoder = RecordDecoder.Of(schema, message));
-            return created;
         }
-    }
-
-    private sealed class Entry
-    {
-        public RecordDecoder? Decoder { get; set; }
-        public BoundDecoder? Bound { get; set; }
-        public string? Problem { get; set; }
-        public bool IsReported { get; set; }
-
-        public void Try(Action work)
-        {
-            try
-            {
-                work();
-            }
-            catch (FormatException e)
-            {
-                Problem = $"the schema does not fit the table: {e.Message}";
-            }
-        }
-
-        // A method of its own, so that finding a bound decoder allocates no closure.
-        public void Bind(RowBatch batch, bool isKey) => Try(() => Bound = batch.TryBind(Decoder!, isKey));
+        if (JsonParts.Trim(data) is [(byte)'{', ..] && trial.TrySetJson(data))
+            return Json!.Find(columns, ref data, out _);
+        return Utf8.IsValid(data) && !data.Contains((byte)0) ? text : bytes;
     }
 }

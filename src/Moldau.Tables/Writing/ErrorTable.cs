@@ -1,6 +1,7 @@
 using Moldau.Client.Consuming;
 using Moldau.Tables.Decoding;
 using Moldau.Tables.Lake;
+using Moldau.Tables.Upkeep;
 using Moldau.Tables.Working;
 
 namespace Moldau.Tables.Writing;
@@ -37,6 +38,8 @@ internal sealed class ErrorTable
 
     public LakeTable? Lake => writer?.Lake;
 
+    public long RetriedRows => writer?.Committed.RetriedRows ?? 0;
+
     public bool IsFull => added.Count >= RangesMax || writer?.Batch.IsFull(context.BatchBytesMax / 4) == true;
 
     /// <summary>Reads the table, if it exists. This must precede reading the other one, or another worker could move both in between.</summary>
@@ -54,8 +57,18 @@ internal sealed class ErrorTable
 
     /// <summary>Takes over what the table has, unless its offsets are those of a log or of a table that is gone.</summary>
     /// <param name="rows">The writer of the other table.</param>
+    /// <exception cref="TableException">That was rolled back to before it got rows from this one.</exception>
     public void Align(TableWriter rows)
     {
+        if (
+            writer?.Committed is { Replayed: { } replayed } errors
+            && errors.RowTable == rows.Lake.Metadata.Uuid
+            && !(rows.Committed.Time >= replayed)
+        )
+            throw new TableException(
+                TableFailure.Table,
+                $"the table was rolled back to before a retry, whose records are now in neither table: roll {layout.Definition.Destination} back to before {replayed:u} too, or undo the rollback"
+            );
         Checkpoint? own = writer?.Committed is { } last && Adopt(last, rows) == last ? last : null;
         offsets = own?.Offsets ?? [];
         ahead = (own?.Ranges ?? [])
@@ -81,7 +94,7 @@ internal sealed class ErrorTable
         if (partition < offsets.Length && offset < offsets[partition])
             return true;
         var value = new RecordPart(record.Value.HasValue ? bound : null, record.Value.Span);
-        writer.Batch.Add(record, default, value, reason[..Math.Min(reason.Length, ReasonLettersMax)]);
+        writer.Batch.Add(record, default, value, reason: reason[..Math.Min(reason.Length, ReasonLettersMax)]);
         pending++;
         if (added is [.., var last] && (last.Partition, last.To) == (partition, offset))
             added[^1] = last with { To = offset + 1 };
@@ -127,11 +140,28 @@ internal sealed class ErrorTable
         Align(rows);
     }
 
+    /// <summary>Deletes rows that the other table has now.</summary>
+    public async Task RemoveAsync(
+        FileInventory files,
+        Dictionary<LiveFile, RowSet> replayed,
+        TableWriter rows,
+        CancellationToken cancellation
+    )
+    {
+        var draft = new SnapshotDraft(writer!.Lake);
+        draft.Expect(files.Manifests, static manifest => !manifest.HasDeletes);
+        await PositionDeletes.WriteAsync(writer.Lake, draft, replayed, cancellation);
+        long retried = Math.Max(RetriedRows, rows.Committed.RetriedRows) + replayed.Values.Sum(static each => each.Count);
+        Checkpoint next = writer.Committed with { Replayed = rows.Committed.Time, RetriedRows = retried };
+        await writer.CommitAsync(draft, "delete", next, cancellation);
+    }
+
     private Checkpoint Adopt(Checkpoint own, TableWriter rows) =>
         own with
         {
             TopicId = topicId,
             RowTable = rows.Lake.Metadata.Uuid,
+            Replayed = own.RowTable == rows.Lake.Metadata.Uuid ? own.Replayed : null,
             Generation = rows.Committed.Generation,
         };
 

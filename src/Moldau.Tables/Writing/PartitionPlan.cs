@@ -24,8 +24,19 @@ internal sealed record PartitionPlan(PartitionSpec Spec, IcebergField[] Source, 
         foreach (string name in column.Split('.'))
         {
             IcebergType around = found.Count == 0 ? schema : found[^1].Type;
-            // As in Spark's SQL. No two columns of a worker differ only in case.
-            IcebergField? field = around.Fields.FirstOrDefault(each => each.Name.Equals(name, StringComparison.OrdinalIgnoreCase));
+            // A column may have been renamed, or have got another one beside it. Case is ignored, as in Spark's SQL.
+            IcebergField? field = around
+                .Fields.Where(each =>
+                    each.Source.Equals(name, StringComparison.OrdinalIgnoreCase)
+                    || each.Name.Equals(name, StringComparison.OrdinalIgnoreCase)
+                )
+                .MinBy(each =>
+                    (
+                        each.Type.Kind != TypeKind.Struct && PartitionSpec.TypeOf(partitioning.Kind, each.Type.Kind) is null,
+                        each.Source != name,
+                        each.Id
+                    )
+                );
             if (around.Kind != TypeKind.Struct || field is null)
                 return $"the table has no column '{column}' outside of lists and maps, which the partitioning {partitioning} needs";
             found.Add(field);

@@ -1,5 +1,7 @@
 using Moldau.Client.Consuming;
 using Moldau.Schemas;
+using Moldau.Tables.Decoding;
+using Moldau.Tables.Upserts;
 using Moldau.Tables.Working;
 
 namespace Moldau.Tables.Writing;
@@ -10,20 +12,31 @@ internal enum Obstacle
     None,
     KeySchema,
     ValueSchema,
+
+    /// <summary>The schema that a key without its header seems to name.</summary>
+    BareKeySchema,
+    KeyColumns,
+    ValueColumns,
     NoErrorTable,
     RowsFull,
     ErrorsFull,
 }
 
+/// <summary>Counts the records that were taken since the last commit.</summary>
+/// <param name="Rescued">The rows with a value in the rescue column.</param>
+internal readonly record struct PendingCount(long Rows, long Errors, long Rescued);
+
 /// <summary>Turns each record into a row of the table or of its errors. It never waits, and runs on a thread for computing.</summary>
 internal sealed class RecordRouter(WorkerContext context, RowLayout layout, TableWriter writer, ErrorTable errors)
 {
-    public DecoderCache Keys { get; } = new(layout.Definition, isKey: true, context.Options.Registry);
+    public DecoderCache Keys { get; } = new(layout, isKey: true, context.Options.Registry);
 
-    public DecoderCache Values { get; } = new(layout.Definition, isKey: false, context.Options.Registry);
+    public DecoderCache Values { get; } = new(layout, isKey: false, context.Options.Registry);
 
-    /// <summary>Gets or sets the records that were taken since the last commit.</summary>
-    public (long Rows, long Errors) Pending { get; set; }
+    public PendingCount Pending { get; set; }
+
+    /// <summary>Gets the place of the first value that was rescued; null if there was none.</summary>
+    public string? FirstRescued { get; private set; }
 
     /// <summary>Takes records from a position on, up to the first obstacle.</summary>
     public (int Next, Obstacle Obstacle) Take(IReadOnlyList<ConsumedRecord> records, int next, TopicReader reader)
@@ -42,33 +55,80 @@ internal sealed class RecordRouter(WorkerContext context, RowLayout layout, Tabl
         return (next, Obstacle.None);
     }
 
+    /// <summary>Adds a record to the batch, unless something must happen first.</summary>
+    /// <exception cref="SchemaDataException">The record does not fit.</exception>
+    public Obstacle AddRow(in ConsumedRecord record)
+    {
+        ReadOnlySpan<byte> identity = default;
+        bool hasIdentity = layout.IsUpsert && record.Key.HasValue;
+        if (
+            hasIdentity
+            && Identify(Payload.Of(record, isKey: true), writer.Batch.Changes!, out identity) is not Obstacle.None and var missing
+        )
+            return missing;
+        try
+        {
+            return AddRow(record, identity);
+        }
+        catch (SchemaDataException) when (hasIdentity && layout.IsDebezium)
+        {
+            writer.Upserts!.Failed.Add(identity);
+            throw;
+        }
+    }
+
+    /// <summary>Returns the bytes by which a key is compared, which last until the next call, unless a schema must be loaded first.</summary>
+    public Obstacle Identify(scoped in Payload key, KeyChanges changes, out ReadOnlySpan<byte> identity)
+    {
+        // Rows of the first release have only the bytes of their key, and not the header that names its schema.
+        byte[]? alias = null;
+        if (layout is { IsLegacy: true, DecodesKeys: true } && key.Header.HasValue)
+        {
+            if (!Keys.TryIdentify(new Payload(key.Bytes), out identity))
+                return Obstacle.BareKeySchema;
+            alias = identity.ToArray();
+        }
+        if (!Keys.TryIdentify(key, out identity))
+            return Obstacle.KeySchema;
+        if (alias is not null)
+            changes.AddAlias(alias, identity);
+        return Obstacle.None;
+    }
+
+    private Obstacle AddRow(in ConsumedRecord record, ReadOnlySpan<byte> identity)
+    {
+        RowBatch batch = writer.Batch;
+        RecordPart key = default,
+            value = default;
+        if (record.Value.HasValue && !Values.TryFind(Payload.Of(record, isKey: false), batch, out value))
+            return Obstacle.ValueSchema;
+        // A tombstone needs only the identity of its key.
+        bool needsKey = layout.DecodesKeys && record.Key.HasValue && (record.Value.HasValue || !layout.IsUpsert);
+        if (needsKey && !Keys.TryFind(Payload.Of(record, isKey: true), batch, out key))
+            return Obstacle.KeySchema;
+        Obstacle obstacle = batch.Add(record, key, value, identity);
+        if (batch.Rescued is [var first, ..])
+            (Pending, FirstRescued) = (Pending with { Rescued = Pending.Rescued + 1 }, FirstRescued ?? first.Pointer);
+        return obstacle;
+    }
+
     private Obstacle Take(in ConsumedRecord record)
     {
         try
         {
             if (!errors.Has(record))
-                return AddRow(record);
+            {
+                Obstacle obstacle = AddRow(record);
+                Pending = Pending with { Rows = Pending.Rows + (obstacle == Obstacle.None ? 1 : 0) };
+                return obstacle;
+            }
         }
         catch (SchemaDataException e)
         {
             if (!errors.TryAdd(record, e.Message))
                 return Obstacle.NoErrorTable;
         }
-        Pending = (Pending.Rows, Pending.Errors + 1);
-        return Obstacle.None;
-    }
-
-    private Obstacle AddRow(in ConsumedRecord record)
-    {
-        RecordPart key = default;
-        // A tombstone deletes by the bytes of its key.
-        bool needsKey = layout.DecodesKeys && (record.Value.HasValue || writer.Batch.Keys is null);
-        if (needsKey && !Keys.TryFind(record, writer.Batch, out key))
-            return Obstacle.KeySchema;
-        if (!Values.TryFind(record, writer.Batch, out RecordPart value))
-            return Obstacle.ValueSchema;
-        writer.Batch.Add(record, key, value);
-        Pending = (Pending.Rows + 1, Pending.Errors);
+        Pending = Pending with { Errors = Pending.Errors + 1 };
         return Obstacle.None;
     }
 }

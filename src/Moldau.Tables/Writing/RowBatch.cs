@@ -1,5 +1,3 @@
-using System.IO.Hashing;
-using System.Runtime.InteropServices;
 using System.Text;
 using System.Text.Unicode;
 using Moldau.Client.Consuming;
@@ -8,44 +6,40 @@ using Moldau.Schemas;
 using Moldau.Tables.Columns;
 using Moldau.Tables.Decoding;
 using Moldau.Tables.Iceberg;
+using Moldau.Tables.Upserts;
 
 namespace Moldau.Tables.Writing;
 
 /// <summary>
-/// Holds rows in the columns of one schema until they are written. All partitions share the columns, so that their number costs no memory. In a
-/// latest-row table it keeps one row for each key, and the keys whose earlier rows are to be deleted.
+/// Holds rows in the columns of one schema until they are written. All partitions share the columns, so that their number costs no memory. In an
+/// upsert table it writes one row for each key.
 /// </summary>
 internal sealed class RowBatch
 {
-    private const int PartitionsMax = 4096,
-        KeyBytes = 48,
-        Replaced = -1;
-
     private readonly RowLayout layout;
     private readonly ColumnBudget budget = new();
     private readonly Dictionary<int, Column> columns;
-    private readonly Column[] partitionPath;
-    private readonly Dictionary<PartitionValue, int> partitions = [];
-    private readonly List<int> partitionOfRow = [];
-    private readonly Dictionary<UInt128, int> rowOfKey = [];
-    private readonly long seed;
-    private readonly (Binding Partition, Binding Offset, Binding Time, Binding Key, Binding Headers, Binding Reason) own;
-    private (PartitionValue Value, int Number)? latest;
+    private readonly RowPartitions partitions;
+    private readonly List<RescuedValue> rescued = [];
+    private readonly (Binding Partition, Binding Offset, Binding Time, Binding Headers, Binding Reason, Binding Rescued) own;
+    private readonly (Binding Raw, Binding Id) keys;
+    private readonly (Binding Time, Binding Position) source;
 
     /// <param name="table">The table, which has the worker's columns and the partitioning.</param>
     /// <param name="seed">A random number for the hashes of keys.</param>
     public RowBatch(TableMetadata table, RowLayout layout, long seed)
     {
-        (Table, this.layout, this.seed, Plan) = (table, layout, seed, PartitionPlan.Of(table, layout.Definition.Partitioning));
+        (Table, this.layout, Plan) = (table, layout, PartitionPlan.Of(table, layout.Definition.Partitioning));
         Root = new Column(new IcebergField(0, "", table.Schema), budget);
         columns = Root.Descendants().ToDictionary(static column => column.Field.Id);
-        partitionPath = [.. Plan.Source.Select(field => columns[field.Id])];
+        partitions = new RowPartitions(Plan, [.. Plan.Source.Select(field => columns[field.Id])]);
         SchemaEvolution ids = Evolve(table, layout, null, null);
-        own = (Of(layout.Partition), Of(layout.Offset), Of(layout.Time), Of(layout.RawKey), Of(layout.Headers), Of(layout.Reason));
-        if (layout.Definition.Mode != TableMode.Append)
-            Keys = new Column(new IcebergField(0, "", IcebergType.StructOf([columns[ids.IdOf(layout.RawKey)!.Value].Field])), budget);
+        own = (Of(layout.Partition), Of(layout.Offset), Of(layout.Time), Of(layout.Headers), Of(layout.Reason), Of(layout.Rescued));
+        (keys, source) = ((Of(layout.RawKey), Of(layout.KeyId)), (Of(layout.SourceTime), Of(layout.SourcePosition)));
+        if (layout.IsUpsert)
+            Changes = new KeyChanges(IcebergType.StructOf([keys.Id.Column!.Field, keys.Raw.Column!.Field]), budget, seed);
 
-        Binding Of(Shape shape) => Bind(shape, ids);
+        Binding Of(Shape shape) => Bind(shape, ids, []);
     }
 
     public TableMetadata Table { get; }
@@ -54,19 +48,28 @@ internal sealed class RowBatch
 
     public Column Root { get; }
 
-    /// <summary>Gets a row with the key column for each distinct key; null in a table that appends.</summary>
-    public Column? Keys { get; }
+    /// <summary>Gets the keys of the batch; null in a table that appends.</summary>
+    public KeyChanges? Changes { get; }
+
+    /// <summary>Gets the values of the latest record that are in the rescue column.</summary>
+    public List<RescuedValue> Rescued => rescued;
+
+    /// <summary>Gets or sets the latest truncation of the table. Earlier changes that other partitions of the topic still bring have no row.</summary>
+    public ChangeOrder? LastTruncation { get; set; }
+
+    /// <summary>Gets the keys whose rows in the table are out of date; null if nobody tracks them.</summary>
+    public FailedKeys? Failed { get; init; }
 
     /// <summary>Returns the changes of a table's schema that a key and a value need.</summary>
     /// <exception cref="SchemaDataException">They do not fit.</exception>
     public static SchemaEvolution Evolve(TableMetadata table, RowLayout layout, RecordDecoder? key, RecordDecoder? value)
     {
-        var evolution = new SchemaEvolution(table.Schema, table.LastColumnId, table.PartitionNames);
+        var evolution = new SchemaEvolution(table.Schema, table.LastColumnId, table.PartitionNames) { AllowsAnyChange = layout.IsDebezium };
         layout.AddTo(evolution, key, value);
         return evolution;
     }
 
-    public bool IsFull(int bytesMax) => budget.Bytes >= bytesMax || partitions.Count >= PartitionsMax;
+    public bool IsFull(int bytesMax) => budget.Bytes >= bytesMax || partitions.IsFull || Changes?.Truncation is not null;
 
     /// <summary>Connects a decoder with the columns. Returns null if the table needs other columns first.</summary>
     /// <exception cref="SchemaDataException">The schema does not fit the table.</exception>
@@ -75,103 +78,196 @@ internal sealed class RowBatch
         SchemaEvolution evolution = Evolve(Table, layout, isKey ? decoder : null, isKey ? null : decoder);
         if (evolution.IsChanged)
             return null;
-        Binding target = Bind(decoder.Shape, evolution);
         int[] path = isKey ? [] : layout.PathToRow(decoder.Shape);
-        return new BoundDecoder(decoder, this, target, path.Aggregate(target, static (part, position) => part.Children[position]));
+        Shape envelope = path.SkipLast(1).Aggregate(decoder.Shape, static (part, position) => part.Children[position]);
+        Binding target = Bind(decoder.Shape, evolution, path.Length > 0 ? [.. ChangeEvent.ReadPartsOf(envelope)] : []);
+        Binding around = path.SkipLast(1).Aggregate(target, static (part, position) => part.Children[position]);
+        Binding row = path is [.., var last] ? around.Children[last] : target;
+        row.Keep(rescued, isKey ? "key" : "");
+        return new BoundDecoder(
+            decoder,
+            this,
+            target,
+            layout.IsDebezium && !isKey ? new ChangeEvent(row == target ? null : around, row) : null
+        );
     }
 
-    /// <summary>Adds a record, or nothing of it.</summary>
+    /// <summary>Adds a record, or nothing of it if something else must happen first.</summary>
+    /// <param name="identity">The bytes by which an upsert table compares the key.</param>
     /// <param name="reason">Why the record is in the table of errors.</param>
     /// <exception cref="SchemaDataException">The record does not fit.</exception>
-    public void Add(in ConsumedRecord record, RecordPart key, RecordPart value, string? reason = null)
+    public Obstacle Add(
+        in ConsumedRecord record,
+        RecordPart key,
+        RecordPart value,
+        ReadOnlySpan<byte> identity = default,
+        string? reason = null
+    )
     {
-        budget.BeginRow((long)record.Key.Length + record.Value.Length);
-        int row = Root.Open(Root.Count);
+        // The table of errors takes every record.
+        int row = Begin(reason is null ? record : null);
         try
         {
-            SetKey(record.Key, row);
-            bool hasValue = value.Read(row);
-            if (hasValue || Keys is null)
-                Complete(record, key, reason, row);
-            else
-                Root.Truncate(row);
-            budget.EndRow();
-            if (Keys is not null)
-                Replace(record.Key.Span, hasValue ? row : Replaced);
+            ChangeKind kind = value.Read(row);
+            ChangeOrder order = ChangeOrder.Of(record);
+            if (value.Bound?.Event is { } change && change.SourceAt(row) is var (time, position))
+                order = order with { SourceTime = time, SourcePosition = position };
+            if (Changes is not null && (kind != ChangeKind.Upsert || (LastTruncation is { } cut && order.Precedes(cut))))
+                return Remove(record, identity, kind == ChangeKind.Truncate ? order : null);
+            if (value.HasWish)
+                return Obstacle.ValueColumns;
+            if (!ReadKey(record, key, row))
+                return Obstacle.KeyColumns;
+            if (reason is not null)
+                own.Reason.SetText(row, reason);
+            Complete(record, order, identity, row);
+            return Obstacle.None;
         }
-        catch (FormatException e)
+        catch (FormatException e) when (e is not SchemaDataException)
         {
-            Root.Truncate(row);
-            budget.EndRow();
-            throw e as SchemaDataException ?? new SchemaDataException(e.Message);
+            throw new SchemaDataException(e.Message);
+        }
+        finally
+        {
+            End();
         }
     }
 
-    /// <summary>Returns the rows of each partition, in their order.</summary>
-    public List<(PartitionValue Partition, ReadOnlyMemory<int> Rows)> Split()
+    /// <summary>Returns whether a value deletes its row, and adds nothing.</summary>
+    /// <exception cref="FormatException">The value does not fit.</exception>
+    public bool IsDelete(in ConsumedRecord record, RecordPart value)
     {
-        int[] ends = new int[partitions.Count];
-        foreach (int partition in partitionOfRow.Where(static number => number != Replaced))
-            ends[partition]++;
-        int[] rows = new int[ends.Sum()];
-        List<(PartitionValue, ReadOnlyMemory<int>)> groups = [];
-        int start = 0;
-        foreach ((PartitionValue value, int number) in partitions)
+        try
         {
-            if (ends[number] > 0)
-                groups.Add((value, rows.AsMemory(start, ends[number])));
-            (ends[number], start) = (start, start + ends[number]);
+            return value.Read(Begin(record)) == ChangeKind.Delete;
         }
-        for (int row = 0; row < partitionOfRow.Count; row++)
+        finally
         {
-            if (partitionOfRow[row] != Replaced)
-                rows[ends[partitionOfRow[row]]++] = row;
+            End();
         }
-        return groups;
     }
+
+    /// <summary>Adds a row whose columns a function sets, with the rescued values that it returns.</summary>
+    public void AddCopy(Func<int, List<RescuedValue>> fill)
+    {
+        int row = Begin(null);
+        if (fill(row) is { Count: > 0 } values)
+            own.Rescued.SetBytes(row, RescuedValue.ToColumn(values));
+        partitions.Add(row);
+    }
+
+    public bool IsWritten(int row) => partitions.Has(row);
+
+    public void LeaveOut(int row) => partitions.Remove(row);
+
+    /// <inheritdoc cref="RowPartitions.Split"/>
+    public List<(PartitionValue Partition, ReadOnlyMemory<int> Rows)> Split() => partitions.Split();
 
     public void Clear()
     {
         Root.Clear();
-        Keys?.Clear();
+        Changes?.Clear();
         partitions.Clear();
-        partitionOfRow.Clear();
-        rowOfKey.Clear();
-        (budget.Bytes, latest) = (0, null);
+        budget.Bytes = 0;
     }
 
-    private Binding Bind(Shape shape, SchemaEvolution ids) =>
-        new(ids.IdOf(shape) is { } id ? columns[id] : null, [.. shape.Children.Select(child => Bind(child, ids))]);
-
-    private void SetKey(NullableBytes key, int row)
+    private Binding Bind(Shape shape, SchemaEvolution ids, HashSet<Shape> scratch)
     {
-        if (!key.HasValue && Keys is not null)
-            throw new SchemaDataException("the record has no key, which a table with the latest row of each key needs");
-        if (key.HasValue && layout.RawKey.Kind == TypeKind.String)
-            own.Key.SetText(row, key.Span);
-        else if (key.HasValue)
-            own.Key.SetBytes(row, key.Span);
+        Column? column =
+            ids.IdOf(shape) is { } id ? columns[id]
+            : scratch.Contains(shape) ? new Column(new IcebergField(0, shape.Name, new IcebergType(shape.Kind, [])), new ColumnBudget())
+            : null;
+        return new Binding(column, shape, [.. shape.Children.Select(child => Bind(child, ids, scratch))]);
     }
 
-    private void Complete(in ConsumedRecord record, RecordPart key, string? reason, int row)
+    private int Begin(in ConsumedRecord? bounded)
     {
-        key.Read(row);
-        own.Partition.SetInteger(row, record.Partition.Partition);
-        own.Offset.SetInteger(row, record.Offset);
-        // The limit is beyond the year 200,000, and keeps the hour within 32 bits.
-        if (record.TimestampMs is >= 0 and < int.MaxValue * 3_600_000L)
-            own.Time.SetInteger(row, record.TimestampMs * 1000);
-        if (reason is not null)
+        if (bounded is { } record)
+            budget.BeginRow((long)record.Key.Length + record.Value.Length);
+        rescued.Clear();
+        return Root.Open(Root.Count);
+    }
+
+    // Removes a row that has not got its partition.
+    private void End()
+    {
+        if (Root.Count > partitions.Count)
         {
-            // The table of errors takes every record.
-            budget.EndRow();
-            own.Reason.SetText(row, reason);
+            Root.Truncate(partitions.Count);
+            rescued.Clear();
         }
+        budget.EndRow();
+    }
+
+    private Obstacle Remove(in ConsumedRecord record, ReadOnlySpan<byte> identity, ChangeOrder? truncation)
+    {
+        budget.EndRow();
+        if (truncation is null)
+        {
+            Change(RequireKey(record), identity, KeyChanges.NoRow);
+            Changes!.OpenKeyChanges += HeaderOf(record, "__debezium.newkey"u8).HasValue ? 1 : 0;
+        }
+        else if (Changes!.IsEmpty)
+            Changes.Truncation = truncation;
+        else
+            return Obstacle.RowsFull;
+        return Obstacle.None;
+    }
+
+    // A key never rejects its record: one that does not fit its format is kept as bytes. Returns false if it needs other columns.
+    private bool ReadKey(in ConsumedRecord record, RecordPart key, int row)
+    {
+        if (!record.Key.HasValue)
+            return true;
+        bool isRaw = keys.Raw.Column is not null && FitsRawColumn(record.Key.Span);
+        if (isRaw)
+            keys.Raw.SetBytes(row, record.Key.Span);
+        int before = rescued.Count;
+        try
+        {
+            if (key.Read(row) == ChangeKind.Upsert)
+                return !key.HasWish;
+        }
+        catch (FormatException)
+        {
+            key.Bound!.Target.SetNull(row);
+            rescued.RemoveRange(before, rescued.Count - before);
+        }
+        if (!isRaw)
+            rescued.Add(new RescuedValue("key:base64", RescuedValue.Base64(record.Key.Span)));
+        return true;
+    }
+
+    private bool FitsRawColumn(ReadOnlySpan<byte> key) => layout.RawKey.Kind != TypeKind.String || Utf8.IsValid(key);
+
+    private void Complete(in ConsumedRecord record, ChangeOrder order, ReadOnlySpan<byte> identity, int row)
+    {
+        own.Partition.SetInteger(row, order.Partition);
+        own.Offset.SetInteger(row, order.Offset);
+        Set(own.Time, order.Time);
+        Set(source.Time, order.SourceTime);
+        Set(source.Position, order.SourcePosition);
         SetHeaders(record.Headers, row);
-        PartitionValue value = Plan.ValueOf(partitionPath, row);
-        if (latest?.Value != value)
-            latest = (value, partitions.TryGetValue(value, out int number) ? number : partitions[value] = partitions.Count);
-        partitionOfRow.Add(latest!.Value.Number);
+        if (rescued.Count > 0)
+            own.Rescued.SetBytes(row, RescuedValue.ToColumn(rescued));
+        if (Changes is not null && NeedsId(RequireKey(record)))
+            keys.Id.SetBytes(row, identity);
+        IncompleteRow? incomplete = layout.IsDebezium ? FindUnavailable(record, identity, row) : null;
+        partitions.Add(row);
+        budget.EndRow();
+        if (Changes is null)
+            return;
+        UInt128 key = Change(record.Key.Span, identity, row);
+        if (incomplete is null)
+            Failed?.Remove(key);
+        else
+            Changes.Incomplete[row] = incomplete;
+
+        void Set(Binding column, long? number)
+        {
+            if (number is not null)
+                column.SetInteger(row, number.Value);
+        }
     }
 
     private void SetHeaders(RecordHeaders headers, int row)
@@ -187,16 +283,51 @@ internal sealed class RowBatch
         }
     }
 
-    private void Replace(ReadOnlySpan<byte> key, int row)
+    private static ReadOnlySpan<byte> RequireKey(scoped in ConsumedRecord record) =>
+        record.Key.HasValue
+            ? record.Key.Span
+            : throw new SchemaDataException("the record has no key, which a table with the latest row of each key needs");
+
+    private bool NeedsId(ReadOnlySpan<byte> key) => layout.DecodesKeys || !FitsRawColumn(key);
+
+    private UInt128 Change(ReadOnlySpan<byte> raw, ReadOnlySpan<byte> identity, int row)
     {
-        ref int known = ref CollectionsMarshal.GetValueRefOrAddDefault(rowOfKey, XxHash128.HashToUInt128(key, seed), out bool exists);
-        if (!exists)
+        UInt128 key = Changes!.Include(identity);
+        if (Changes.Add(key, row, out bool isNew) is not KeyChanges.NoRow and var previous)
+            partitions.Remove(previous);
+        if (!isNew)
+            return key;
+        int slot = Changes.Keys.Open(Changes.Keys.Count);
+        if (NeedsId(raw))
+            Changes.Keys.Children[0].Set(slot, identity);
+        if (FitsRawColumn(raw))
+            Changes.Keys.Children[1].Set(slot, raw);
+        return key;
+    }
+
+    private IncompleteRow? FindUnavailable(in ConsumedRecord record, ReadOnlySpan<byte> identity, int row)
+    {
+        // Debezium writes a change of the primary key as a delete and a create, whose header has the old key as JSON.
+        NullableBytes header = HeaderOf(record, "__debezium.oldkey"u8);
+        Changes!.OpenKeyChanges -= header.HasValue ? 1 : 0;
+        if (Placeholder.Find(Root, row, rescued) is not { } sources)
+            return null;
+        UInt128 key = Changes.Include(identity);
+        UInt128? old = header.HasValue ? Changes.Include(layout.DecodesKeys ? KeyIdentity.OfDatabaseKey(header.Span) : header.Span) : null;
+        return Failed?.Contains(old ?? key) == true
+            ? throw new SchemaDataException(
+                $"the event leaves '{sources[0]}' unchanged, and an earlier event of its key is in the table of errors"
+            )
+            : new IncompleteRow(key, old, sources);
+    }
+
+    private static NullableBytes HeaderOf(in ConsumedRecord record, ReadOnlySpan<byte> name)
+    {
+        foreach (RecordHeader header in record.Headers)
         {
-            budget.Spend(KeyBytes);
-            Keys!.Children[0].Set(Keys.Open(Keys.Count), key);
+            if (header.Key.Span.SequenceEqual(name))
+                return header.Value;
         }
-        else if (known != Replaced)
-            partitionOfRow[known] = Replaced;
-        known = row;
+        return default;
     }
 }

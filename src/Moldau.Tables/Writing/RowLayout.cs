@@ -1,6 +1,6 @@
-using Moldau.Schemas;
 using Moldau.Tables.Decoding;
 using Moldau.Tables.Iceberg;
+using Moldau.Tables.Upserts;
 
 namespace Moldau.Tables.Writing;
 
@@ -8,11 +8,24 @@ namespace Moldau.Tables.Writing;
 /// <param name="holdsErrors">Whether each row has a reason.</param>
 internal sealed class RowLayout(TableDefinition definition, bool holdsErrors = false)
 {
-    public const string TimeColumn = SchemaEvolution.OwnPrefix + "timestamp";
+    public const string PartitionColumn = SchemaEvolution.OwnPrefix + "partition",
+        OffsetColumn = SchemaEvolution.OwnPrefix + "offset",
+        TimeColumn = SchemaEvolution.OwnPrefix + "timestamp",
+        KeyColumn = SchemaEvolution.OwnPrefix + "key",
+        KeyBytesColumn = KeyColumn + "_bytes",
+        KeyIdColumn = KeyColumn + "_id",
+        HeadersColumn = SchemaEvolution.OwnPrefix + "headers",
+        RescueColumn = SchemaEvolution.OwnPrefix + "rescued",
+        SourceTimeColumn = SchemaEvolution.OwnPrefix + "source_timestamp",
+        SourcePositionColumn = SchemaEvolution.OwnPrefix + "source_position";
 
-    private const string KeyColumn = SchemaEvolution.OwnPrefix + "key";
+    /// <summary>The property of each table whose columns follow the types of Kafka Connect, and widen. Tables of the first release lack it.</summary>
+    public const string VersionKey = "moldau.column-version";
 
     public TableDefinition Definition => definition;
+
+    /// <summary>Gets whether the first release has created the table, whose columns keep their types and encodings.</summary>
+    public bool IsLegacy { get; private init; }
 
     public Shape Partition { get; } = new(TypeKind.Int);
 
@@ -26,46 +39,78 @@ internal sealed class RowLayout(TableDefinition definition, bool holdsErrors = f
             new Shape(TypeKind.Struct, new Shape(TypeKind.String) { Name = "key" }, new Shape(TypeKind.Binary) { Name = "value" })
         );
 
-    /// <summary>Gets the column with the key as it is, by which a latest-row table deletes rows.</summary>
+    /// <summary>Gets the column with the key as it is.</summary>
     public Shape RawKey { get; } = new(definition.KeyFormat == ColumnFormat.Text ? TypeKind.String : TypeKind.Binary);
+
+    /// <summary>Gets the column by which an upsert finds a row. Where it is null, the identity follows from <see cref="RawKey"/>.</summary>
+    public Shape KeyId { get; } = new(TypeKind.Binary);
+
+    public Shape Rescued { get; } = new(TypeKind.String) { IsJson = true };
+
+    public Shape SourceTime { get; } = new(TypeKind.TimestampTz);
+
+    public Shape SourcePosition { get; } = new(TypeKind.Long);
 
     public Shape Reason { get; } = new(TypeKind.String);
 
-    public bool DecodesKeys => definition.KeyFormat is ColumnFormat.Json or ColumnFormat.Registry;
+    public bool DecodesKeys => definition.KeyFormat is not (ColumnFormat.Bytes or ColumnFormat.Text);
+
+    public bool IsUpsert => definition.Mode != TableMode.Append;
+
+    public bool IsDebezium => definition.Mode == TableMode.Debezium;
+
+    public string RawKeyColumn => DecodesKeys ? KeyBytesColumn : KeyColumn;
+
+    /// <summary>Returns the layout for a table; for a new one if that is null.</summary>
+    public static RowLayout For(TableDefinition definition, TableMetadata? table)
+    {
+        // An existing table has decided how its keys are compared.
+        if (
+            definition is { KeyFormat: ColumnFormat.Auto, Mode: not TableMode.Append }
+            && table?.Schema.FindSource(KeyColumn) is { } key
+            && table.Schema.FindSource(KeyBytesColumn) is null
+        )
+            definition = definition with { KeyFormat = key.Type.Kind == TypeKind.String ? ColumnFormat.Text : ColumnFormat.Bytes };
+        return new RowLayout(definition) { IsLegacy = table is not null && table.Property(VersionKey) is null };
+    }
 
     /// <summary>Returns the positions that lead from a value to the part with the fields of the row.</summary>
-    /// <exception cref="SchemaDataException">The value is no event of Debezium.</exception>
-    public int[] PathToRow(Shape value)
-    {
-        if (definition.Mode != TableMode.Debezium)
-            return [];
-        if (Find(value, "after") is >= 0 and var after)
-            return [after];
-        // Kafka Connect's JSON with schemas.enable=true.
-        return Find(value, "payload") is >= 0 and var payload && Find(value.Children[payload], "after") is >= 0 and var inner
-            ? [payload, inner]
-            : throw new SchemaDataException("an event of Debezium needs the field 'after' with the fields of the row");
+    /// <exception cref="Schemas.SchemaDataException">The value is no event of Debezium.</exception>
+    public int[] PathToRow(Shape value) => IsDebezium ? ChangeEvent.PathToRow(value) : [];
 
-        static int Find(Shape shape, string name) => Array.FindIndex(shape.Children, child => child.Name == name && child.IsRecord);
+    public Shape RowOf(Shape value) => PathToRow(value).Aggregate(value, static (shape, position) => shape.Children[position]);
+
+    /// <summary>Adds the columns that a table must have kept since its creation.</summary>
+    /// <exception cref="Schemas.SchemaDataException">They do not fit the table.</exception>
+    public void AddRequired(SchemaEvolution evolution)
+    {
+        evolution.AddOwn(PartitionColumn, Partition);
+        evolution.AddOwn(OffsetColumn, Offset);
+        evolution.AddOwn(TimeColumn, Time);
+        if (!DecodesKeys || IsUpsert)
+            evolution.AddOwn(RawKeyColumn, RawKey);
+        evolution.AddOwn(HeadersColumn, Headers);
+        if (holdsErrors)
+            evolution.AddOwn(SchemaEvolution.OwnPrefix + "error", Reason);
     }
 
     /// <summary>Adds the worker's columns, and those of keys and values that are given.</summary>
-    /// <exception cref="SchemaDataException">They do not fit the table.</exception>
+    /// <exception cref="Schemas.SchemaDataException">They do not fit the table.</exception>
     public void AddTo(SchemaEvolution evolution, RecordDecoder? key, RecordDecoder? value)
     {
-        evolution.AddOwn(SchemaEvolution.OwnPrefix + "partition", Partition);
-        evolution.AddOwn(SchemaEvolution.OwnPrefix + "offset", Offset);
-        evolution.AddOwn(TimeColumn, Time);
-        if (!DecodesKeys || definition.Mode != TableMode.Append)
-            evolution.AddOwn(DecodesKeys ? KeyColumn + "_bytes" : KeyColumn, RawKey);
-        evolution.AddOwn(SchemaEvolution.OwnPrefix + "headers", Headers);
-        if (holdsErrors)
-            evolution.AddOwn(SchemaEvolution.OwnPrefix + "error", Reason);
+        AddRequired(evolution);
+        if (definition is not { KeyFormat: ColumnFormat.Bytes, ValueFormat: ColumnFormat.Bytes or ColumnFormat.Text })
+            evolution.AddOwn(RescueColumn, Rescued);
+        if (IsUpsert)
+            evolution.AddOwn(KeyIdColumn, KeyId);
+        if (IsDebezium)
+        {
+            evolution.AddOwn(SourceTimeColumn, SourceTime);
+            evolution.AddOwn(SourcePositionColumn, SourcePosition);
+        }
         if (key is not null && DecodesKeys)
             evolution.AddOwn(KeyColumn, key.Shape);
-        if (value is null)
-            return;
-        Shape row = PathToRow(value.Shape).Aggregate(value.Shape, static (shape, position) => shape.Children[position]);
-        evolution.AddFields(row.IsRecord ? row.Children.Select(static field => (field.Name, field)) : [("value", row)]);
+        if (value is not null && RowOf(value.Shape) is var row)
+            evolution.AddFields(row.IsRecord ? row.Children.Select(static field => (field.Name, field)) : [("value", row)]);
     }
 }

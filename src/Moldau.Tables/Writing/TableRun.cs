@@ -3,9 +3,10 @@ using Moldau.Client.Clusters;
 using Moldau.Client.Consuming;
 using Moldau.Protocol.Transport;
 using Moldau.Schemas;
-using Moldau.Tables.Decoding;
 using Moldau.Tables.Definitions;
+using Moldau.Tables.Iceberg;
 using Moldau.Tables.Lake;
+using Moldau.Tables.Replay;
 using Moldau.Tables.Upkeep;
 using Moldau.Tables.Working;
 
@@ -20,27 +21,27 @@ internal sealed class TableRun
     private const int PendingFilesMax = 20_000;
 
     private readonly WorkerContext context;
-    private readonly TableDefinition definition;
+    private readonly RowLayout layout;
+    private readonly TableClaim claim;
     private readonly TableProgress progress;
     private readonly TopicGuard topic;
     private readonly TableWriter writer;
     private readonly ErrorTable errors;
     private readonly TopicReader reader;
     private readonly RecordRouter router;
+    private readonly ColumnSteps columns;
     private DateTimeOffset? commitDue;
+    private bool isRescueLogged;
 
-    private TableRun(RowLayout layout, TableProgress progress, TopicGuard topic, TableWriter writer, ErrorTable errors)
+    private TableRun(RowLayout layout, TableClaim claim, TableProgress progress, TopicGuard topic, TableWriter writer, ErrorTable errors)
     {
-        (context, definition, this.progress, this.topic, this.writer, this.errors) = (
-            writer.Lake.Context,
-            layout.Definition,
-            progress,
-            topic,
-            writer,
-            errors
-        );
+        (context, this.layout, this.claim, this.progress) = (writer.Lake.Context, layout, claim, progress);
+        (this.topic, this.writer, this.errors) = (topic, writer, errors);
         (reader, router) = (new TopicReader(context, writer.Committed), new RecordRouter(context, layout, writer, errors));
+        columns = new ColumnSteps(router, writer, FlushAsync);
     }
+
+    private TableDefinition Definition => layout.Definition;
 
     /// <summary>Runs until it is cancelled or fails, and throws in both cases.</summary>
     public static async Task RunAsync(
@@ -62,47 +63,117 @@ internal sealed class TableRun
                 "the table needs a schema registry, and the worker has none: give it the address of one"
             );
         TopicGuard topic = await TopicGuard.OpenAsync(context, table, cancellation);
-        var layout = new RowLayout(definition);
-        // So that a failure names the destination, and not that of the errors.
-        await context.OpenCatalog(definition.Destination).LoadAsync(cancellation);
+        var claim = new TableClaim(
+            table,
+            (await context.Client.Admin.Cluster.DescribeAsync(cancellation: cancellation)).ClusterId,
+            topic.Id
+        );
+        // First, so that a failure names the destination and not that of the errors, and that another cluster's table is not changed.
+        TableMetadata? existing = await context.OpenCatalog(definition.Destination).LoadAsync(cancellation);
+        if (existing is not null && Checkpoint.Of(existing) is var found && found.Topic == definition.Topic)
+            claim.Check(found);
+        RowLayout layout = RowLayout.For(definition, existing);
         ErrorTable errors = await ErrorTable.OpenAsync(context, definition, topic.Id, cancellation);
         TableWriter writer = (await TableWriter.OpenAsync(context, layout, creates: true, cancellation))!;
-        var run = new TableRun(layout, progress, topic, writer, errors);
+        claim.Check(writer.Committed);
+        await new TableRun(layout, claim, progress, topic, writer, errors).RunAsync(choresDue, cancellation);
+    }
+
+    private async Task RunAsync(Dictionary<string, DateTimeOffset> choresDue, CancellationToken cancellation)
+    {
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        var upkeep = new TableUpkeep(definition.Name, progress, writer.Lake, writer.Batch.Keys?.Children[0].Field, () => errors.Lake);
-        Task chores = context.Scheduler.Start("table upkeep", () => upkeep.RunAsync(choresDue, ending.Token));
+        Task chores = Task.CompletedTask;
         try
         {
-            await run.StartAsync(cancellation);
-            await run.WorkAsync(cancellation);
+            await StartAsync(cancellation);
+            var upkeep = new TableUpkeep(Definition.Name, progress, writer.Lake, () => errors.Lake);
+            chores = context.Scheduler.Start("table upkeep", () => upkeep.RunAsync(choresDue, ending.Token));
+            await WorkAsync(cancellation);
         }
         finally
         {
             ending.Cancel();
             await chores;
-            await run.reader.DisposeAsync();
+            await reader.DisposeAsync();
         }
     }
 
     private async Task StartAsync(CancellationToken cancellation)
     {
+        errors.Align(writer);
+        await AdoptColumnsAsync(cancellation);
+        progress.Show(writer.Committed, writer.Lake.Metadata);
+        List<TableGap> gaps = await TombstoneCheck.FindAsync(
+            context,
+            await topic.DescribeAsync(cancellation),
+            writer.Committed,
+            cancellation
+        );
+        await CommitAsync(
+            gaps,
+            cancellation,
+            isForced: writer.Committed.TopicId is not null && writer.Committed.ClusterId != claim.ClusterId
+        );
+        if (layout.IsUpsert)
+            await ConvertDeletesAsync(cancellation);
+        await new ColumnRewrite(writer).RepairAsync(cancellation);
+        await CheckAsync(cancellation);
+        context.Logger.TableOpened(Definition.Name, writer.Lake.Metadata.Location);
+        progress.Succeed(isProven: false);
+        if (claim.Table.RetryMs != 0 && claim.Table.RetryMs != writer.Committed.RetryMs)
+            await RetryAsync(cancellation);
+        if (layout.IsDebezium && writer.Committed.ErrorRows > 0)
+            await NewReplay(cancellation).FindFailedKeysAsync(cancellation);
+    }
+
+    private async Task AdoptColumnsAsync(CancellationToken cancellation)
+    {
+        if (layout.IsLegacy && (router.Values.Json?.IsInferred == true || router.Keys.Json?.IsInferred == true))
+            await LegacyText.RecordAsync(
+                writer.Lake,
+                router.Keys.Json?.IsInferred == true,
+                router.Values.Json?.IsInferred == true,
+                cancellation
+            );
         try
         {
-            await writer.EvolveAsync(router.Keys.Given, router.Values.Given, cancellation);
+            IcebergType schema = writer.Lake.Metadata.Schema;
+            await writer.EvolveAsync(router.Keys.Given(schema), router.Values.Given(schema), cancellation);
         }
         catch (SchemaDataException e)
         {
-            throw new TableException(TableFailure.Table, $"the schema does not fit the table at {definition.Destination}: {e.Message}");
+            throw new TableException(TableFailure.Table, $"the schema does not fit the table at {Definition.Destination}: {e.Message}");
         }
-        errors.Align(writer);
-        progress.Show(writer.Committed, writer.Lake.Metadata);
-        await CommitAsync(
-            await TombstoneCheck.FindAsync(context, await topic.DescribeAsync(cancellation), writer.Committed, cancellation),
+    }
+
+    // If this is not possible, each merge reports why.
+    private async Task ConvertDeletesAsync(CancellationToken cancellation)
+    {
+        FileInventory files = await FileInventory.TakeSmallAsync(writer.Lake, writer.Lake.Metadata, cancellation);
+        if (files.EqualityDeletes.Count > 0)
+            await EqualityConversion.TryRunAsync(writer.Lake, files, cancellation);
+    }
+
+    private ErrorReplay NewReplay(CancellationToken cancellation) =>
+        new(writer, errors, router, columns, () => CommitAsync([], cancellation, isForced: true));
+
+    private async Task RetryAsync(CancellationToken cancellation)
+    {
+        (long remaining, Checkpoint before) = (await NewReplay(cancellation).RunAsync(cancellation), writer.Committed);
+        // Includes the steps of a run that has failed since.
+        long moved = Math.Max(0, errors.RetriedRows - before.RetriedRows);
+        await writer.CommitAsync(
+            before with
+            {
+                RetryMs = claim.Table.RetryMs,
+                Rows = before.Rows + moved,
+                ErrorRows = Math.Max(0, before.ErrorRows - moved),
+                RetriedRows = before.RetriedRows + moved,
+            },
             cancellation
         );
-        await CheckAsync(cancellation);
-        context.Logger.TableOpened(definition.Name, writer.Lake.Metadata.Location);
-        progress.Succeed(isProven: false);
+        context.Logger.Retried(Definition.Name, moved, remaining);
+        progress.Show(writer.Committed, writer.Lake.Metadata);
     }
 
     private async Task WorkAsync(CancellationToken cancellation)
@@ -139,7 +210,7 @@ internal sealed class TableRun
         );
         progress.Measure(committed, end);
         if (!reader.IsAt(writer.Committed))
-            commitDue ??= context.Now + definition.CommitInterval;
+            commitDue ??= context.Now + Definition.CommitInterval;
         else if (end == committed)
             progress.Succeed(isProven: true);
     }
@@ -158,10 +229,10 @@ internal sealed class TableRun
                 return false;
             for (int next = 0; next < records.Count; )
             {
-                commitDue ??= context.Now + definition.CommitInterval;
+                commitDue ??= context.Now + Definition.CommitInterval;
                 (next, Obstacle obstacle) = await context.ComputeAsync(() => router.Take(records, next, reader));
                 if (obstacle != Obstacle.None)
-                    await ClearAsync(obstacle, records[next], cancellation);
+                    await ClearAsync(obstacle, records.Skip(next), cancellation);
             }
             return true;
         }
@@ -173,44 +244,41 @@ internal sealed class TableRun
         }
     }
 
-    private Task ClearAsync(Obstacle obstacle, ConsumedRecord record, CancellationToken cancellation) =>
-        obstacle switch
-        {
-            Obstacle.KeySchema => router.Keys.LoadAsync(record, key => EvolveAsync(key, null, cancellation), cancellation),
-            Obstacle.ValueSchema => router.Values.LoadAsync(record, value => EvolveAsync(null, value, cancellation), cancellation),
-            Obstacle.NoErrorTable => errors.CreateAsync(cancellation),
-            Obstacle.RowsFull => FlushAsync(cancellation),
-            _ => CommitAsync([], cancellation),
-        };
-
-    private async Task EvolveAsync(RecordDecoder? key, RecordDecoder? value, CancellationToken cancellation)
+    private async Task ClearAsync(Obstacle obstacle, IEnumerable<ConsumedRecord> upcoming, CancellationToken cancellation)
     {
-        await FlushAsync(cancellation);
-        await writer.EvolveAsync(key, value, cancellation);
-        progress.Show(writer.Committed, writer.Lake.Metadata);
+        int schemaId = writer.Batch.Table.SchemaId;
+        await (
+            obstacle switch
+            {
+                Obstacle.NoErrorTable => errors.CreateAsync(cancellation),
+                Obstacle.ErrorsFull => CommitAsync([], cancellation),
+                _ => columns.ClearAsync(obstacle, upcoming, cancellation),
+            }
+        );
+        if (writer.Batch.Table.SchemaId != schemaId)
+            progress.Show(writer.Committed, writer.Lake.Metadata);
     }
 
-    // Deletes do not apply to rows of their own commit, so a latest-row table has one batch in each.
-    private async Task FlushAsync(CancellationToken cancellation)
-    {
-        if (writer.Batch.Keys is not null || writer.PendingFiles >= PendingFilesMax)
-            await CommitAsync([], cancellation);
-        await writer.FlushAsync(cancellation);
-    }
+    // The deletes of a batch name committed rows, so an upsert table has one batch in each commit.
+    private Task FlushAsync(bool commits, CancellationToken cancellation) =>
+        commits || layout.IsUpsert || writer.PendingFiles >= PendingFilesMax
+            ? CommitAsync([], cancellation)
+            : writer.FlushAsync(cancellation);
 
-    private async Task CommitAsync(List<TableGap> gaps, CancellationToken cancellation)
+    private async Task CommitAsync(List<TableGap> gaps, CancellationToken cancellation, bool isForced = false)
     {
         commitDue = null;
-        if (reader.IsAt(writer.Committed) && gaps.Count == 0)
+        if (reader.IsAt(writer.Committed) && gaps.Count == 0 && !writer.HasPending && !isForced)
             return;
         await topic.DescribeAsync(cancellation);
-        (Checkpoint before, (long rows, long errorRows)) = (writer.Committed, router.Pending);
+        (Checkpoint before, PendingCount pending) = (writer.Committed, router.Pending);
         await errors.CommitAsync(writer, cancellation);
         await writer.CommitAsync(
-            reader.Mark(before).With(gaps) with
+            claim.Mark(reader.Mark(before)).With(gaps) with
             {
-                Rows = before.Rows + rows,
-                ErrorRows = before.ErrorRows + errorRows,
+                Rows = before.Rows + pending.Rows,
+                ErrorRows = before.ErrorRows + pending.Errors,
+                RescuedRows = before.RescuedRows + pending.Rescued,
             },
             cancellation
         );
@@ -218,9 +286,9 @@ internal sealed class TableRun
         errors.Align(writer);
         progress.Show(writer.Committed, writer.Lake.Metadata);
         foreach (TableGap gap in gaps)
-            context.Logger.GapFound(definition.Name, gap);
-        foreach (string field in router.Keys.TakeUnknownFields().Concat(router.Values.TakeUnknownFields()))
-            context.Logger.FieldUnknown(definition.Name, field);
+            context.Logger.GapFound(Definition.Name, gap);
+        if (!isRescueLogged && (isRescueLogged = router.FirstRescued is not null))
+            context.Logger.ValueRescued(Definition.Name, router.FirstRescued![..Math.Min(router.FirstRescued!.Length, 200)]);
         router.Keys.ForgetProblems();
         router.Values.ForgetProblems();
         WarnOfPartitioning();
@@ -233,7 +301,11 @@ internal sealed class TableRun
         TopicMetadata metadata = await topic.DescribeAsync(cancellation);
         await writer.RefreshAsync(cancellation);
         if (writer.Lake.Metadata.SchemaId != writer.Batch.Table.SchemaId)
-            await EvolveAsync(null, null, cancellation);
+        {
+            await FlushAsync(commits: false, cancellation);
+            await writer.EvolveAsync(null, null, cancellation);
+            progress.Show(writer.Committed, writer.Lake.Metadata);
+        }
         if (reader.Lacks(metadata))
         {
             if (router.Pending != default)
@@ -248,7 +320,21 @@ internal sealed class TableRun
                 $"partition {offline.Number} of '{metadata.Name}' has no leader; its rows follow when it has one"
             );
         WarnOfPartitioning();
+        await ConfirmAsync(metadata, cancellation);
         await topic.RenewAsync(writer.Committed, cancellation);
+    }
+
+    private async Task ConfirmAsync(TopicMetadata metadata, CancellationToken cancellation)
+    {
+        try
+        {
+            await reader.RefreshEndsAsync(metadata, cancellation);
+            progress.Confirm();
+        }
+        catch (KafkaException e)
+        {
+            context.Logger.ChoreFailed(Definition.Name, "measure its lag", e.Message);
+        }
     }
 
     private void WarnOfPartitioning()

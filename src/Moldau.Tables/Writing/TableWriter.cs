@@ -1,10 +1,10 @@
 using Moldau.Schemas;
 using Moldau.Tables.Catalogs;
-using Moldau.Tables.Columns;
 using Moldau.Tables.Decoding;
 using Moldau.Tables.Iceberg;
 using Moldau.Tables.Lake;
 using Moldau.Tables.Parquet;
+using Moldau.Tables.Upserts;
 using Moldau.Tables.Working;
 
 namespace Moldau.Tables.Writing;
@@ -17,10 +17,17 @@ internal sealed class TableWriter
 
     private readonly WorkerContext context;
     private readonly RowLayout layout;
+    private readonly long seed;
     private SnapshotDraft? draft;
 
-    private TableWriter(LakeTable lake, RowLayout layout, Checkpoint committed) =>
-        (context, Lake, this.layout, Committed) = (lake.Context, lake, layout, committed);
+    private TableWriter(LakeTable lake, RowLayout layout, Checkpoint committed)
+    {
+        (context, Lake, this.layout, Committed, seed) = (lake.Context, lake, layout, committed, lake.Context.NextId());
+        Upserts = layout.IsUpsert ? new UpsertWriter(lake, layout, seed) : null;
+    }
+
+    /// <summary>Gets what finds the rows of keys; null in a table that appends.</summary>
+    public UpsertWriter? Upserts { get; }
 
     public LakeTable Lake { get; }
 
@@ -31,6 +38,9 @@ internal sealed class TableWriter
 
     /// <summary>Gets the number of files without a commit.</summary>
     public int PendingFiles => draft?.AddedFiles ?? 0;
+
+    /// <summary>Gets whether there are rows or deletes without a commit.</summary>
+    public bool HasPending => draft is not null || Batch.Root.Count > 0 || Batch.Changes is { IsEmpty: false };
 
     /// <summary>Opens a table; null if it does not exist and is not to be created.</summary>
     /// <exception cref="TableException">The destination is not allowed, or holds another table.</exception>
@@ -78,51 +88,32 @@ internal sealed class TableWriter
         }
         if (Batch is not null && table.SchemaId != Batch.Table.SchemaId)
             context.Logger.SchemaChanged(table.Location, table.SchemaId);
-        Batch = new RowBatch(table, layout, context.NextId());
+        Batch = new RowBatch(table, layout, seed) { LastTruncation = Committed.Truncation, Failed = Upserts?.Failed };
     }
 
-    /// <summary>Writes the batch: a file for each partition, and one with the keys that it replaces.</summary>
-    public async Task FlushAsync(CancellationToken cancellation)
-    {
-        var puts = new Queue<Task>();
-        try
-        {
-            var parquet = new ParquetWriter(Batch.Table.Schema);
-            foreach ((PartitionValue partition, ReadOnlyMemory<int> rows) in await context.ComputeAsync(Batch.Split))
-            {
-                if (puts.Count == PutsMax)
-                    await puts.Dequeue();
-                puts.Enqueue(await BeginPutAsync(parquet, Batch.Root, rows, partition, cancellation));
-            }
-            if (Batch.Keys is { Count: > 0 } keys && Committed.Rows > 0)
-                puts.Enqueue(
-                    await BeginPutAsync(
-                        new ParquetWriter(keys.Field.Type),
-                        keys,
-                        Enumerable.Range(0, keys.Count).ToArray(),
-                        default,
-                        cancellation
-                    )
-                );
-        }
-        finally
-        {
-            await Task.WhenAll(puts);
-        }
-        Batch.Clear();
-    }
+    /// <summary>Writes the batch of a table that appends.</summary>
+    public Task FlushAsync(CancellationToken cancellation) => WriteAsync(Batch, cancellation);
 
     /// <summary>Writes the batch, and commits all files with a checkpoint.</summary>
     /// <exception cref="SupersededException">The table is no longer where the files begin.</exception>
-    public async Task CommitAsync(Checkpoint next, CancellationToken cancellation)
+    public Task CommitAsync(Checkpoint next, CancellationToken cancellation) =>
+        Batch.Changes is { IsEmpty: false }
+            ? Lake.Rewrites.RunAsync(() => UpsertAsync(next, cancellation), cancellation)
+            : CompleteAsync(next, cancellation);
+
+    /// <summary>Commits a snapshot with a checkpoint, which stops every other writer of the table.</summary>
+    /// <exception cref="SupersededException">The table is no longer where the files begin.</exception>
+    public async Task CommitAsync(SnapshotDraft snapshot, string operation, Checkpoint next, CancellationToken cancellation)
     {
-        string operation = Batch.Keys is { Count: > 0 } && Committed.Rows > 0 ? "overwrite" : "append";
-        await FlushAsync(cancellation);
-        draft ??= new SnapshotDraft(Lake);
-        next = next with { Id = draft.Id, Time = context.Now };
-        await draft.CommitAsync(operation, table => Check(table, next), cancellation);
-        context.Logger.Committed(layout.Definition.Name, next.Rows - Committed.Rows, draft.AddedFiles);
-        (Committed, draft) = (next, null);
+        // The time tells a rollback, so it must not go back with the clock of another worker.
+        next = next with
+        {
+            Id = snapshot.Id,
+            Time = Committed.Time >= context.Now.AddMilliseconds(-1) ? Committed.Time.Value.AddMilliseconds(1) : context.Now,
+        };
+        await snapshot.CommitAsync(operation, table => Check(table, next), cancellation);
+        context.Logger.Committed(layout.Definition.Name, next.Rows - Committed.Rows, snapshot.AddedFiles);
+        (Committed, Batch.LastTruncation) = (next, next.Truncation);
     }
 
     /// <summary>Reads the table again.</summary>
@@ -133,6 +124,7 @@ internal sealed class TableWriter
         new()
         {
             [Checkpoint.Key] = new Checkpoint(definition.Topic, definition.Mode).ToText(),
+            [RowLayout.VersionKey] = "2",
             ["history.expire.max-snapshot-age-ms"] = "3600000",
             ["write.metadata.delete-after-commit.enabled"] = "true",
             ["write.metadata.previous-versions-max"] = "20",
@@ -140,6 +132,46 @@ internal sealed class TableWriter
             ["write.parquet.compression-codec"] = "zstd",
             ["write.parquet.row-group-size-bytes"] = "16777216",
         };
+
+    private async Task<bool> UpsertAsync(Checkpoint next, CancellationToken cancellation)
+    {
+        await RefreshAsync(cancellation);
+        if (Batch.Changes!.Truncation is { } truncation && !(next.Truncation is { } last && truncation.Precedes(last)))
+            next = next with { Truncation = truncation };
+        draft ??= new SnapshotDraft(Lake);
+        await Upserts!.PrepareAsync(Batch, next.Generation > 0, draft, rows => WriteAsync(rows, cancellation), cancellation);
+        await CompleteAsync(next, cancellation);
+        return true;
+    }
+
+    private async Task CompleteAsync(Checkpoint next, CancellationToken cancellation)
+    {
+        await WriteAsync(Batch, cancellation);
+        draft ??= new SnapshotDraft(Lake);
+        await CommitAsync(draft, draft.HasDeletes ? "overwrite" : "append", next, cancellation);
+        draft = null;
+    }
+
+    // Writes a file for each partition.
+    private async Task WriteAsync(RowBatch batch, CancellationToken cancellation)
+    {
+        var puts = new Queue<Task>();
+        try
+        {
+            var parquet = new ParquetWriter(batch.Table.Schema, MetricsMode.AllOf(Lake.Metadata, batch.Table.Schema));
+            foreach ((PartitionValue partition, ReadOnlyMemory<int> rows) in await context.ComputeAsync(batch.Split))
+            {
+                if (puts.Count == PutsMax)
+                    await puts.Dequeue();
+                puts.Enqueue(await BeginPutAsync(parquet, batch, rows, partition, cancellation));
+            }
+        }
+        finally
+        {
+            await Task.WhenAll(puts);
+        }
+        batch.Clear();
+    }
 
     private Checkpoint Check(TableMetadata table, Checkpoint next) =>
         Checkpoint.Of(table).Id == Committed.Id
@@ -151,10 +183,11 @@ internal sealed class TableWriter
         if (!HasOwnColumns(table))
             throw new TableException(
                 TableFailure.Table,
-                $"the {SchemaEvolution.OwnPrefix} columns of {table.Location} were renamed or dropped, or are of another key format: restore them, or choose another destination"
+                $"the {SchemaEvolution.OwnPrefix} columns of {table.Location} were dropped, or are of another key format: restore them, or choose another destination"
             );
-        if (RowBatch.Evolve(table, layout, key, value) is { IsChanged: true } evolution)
-            return new MetadataChange { Schema = (evolution.Schema, evolution.LastId) };
+        SchemaEvolution evolution = RowBatch.Evolve(table, layout, key, value);
+        if (MetadataChange.Of(table, evolution.Schema, evolution.LastId) is { } change)
+            return change;
         PartitionSpec[] needed = [PartitionPlan.Of(table, layout.Definition.Partitioning).Spec, PartitionPlan.Unpartitioned(table)];
         return
             needed.Take(layout.Definition.Mode == TableMode.Append ? 1 : 2).FirstOrDefault(spec => spec.Id > table.LastSpecId)
@@ -167,7 +200,9 @@ internal sealed class TableWriter
     {
         try
         {
-            return !RowBatch.Evolve(table, layout, null, null).IsChanged;
+            var evolution = new SchemaEvolution(table.Schema, table.LastColumnId, table.PartitionNames);
+            layout.AddRequired(evolution);
+            return evolution.LastId == table.LastColumnId;
         }
         catch (SchemaDataException)
         {
@@ -177,7 +212,7 @@ internal sealed class TableWriter
 
     private async Task<Task> BeginPutAsync(
         ParquetWriter parquet,
-        Column root,
+        RowBatch batch,
         ReadOnlyMemory<int> rows,
         PartitionValue partition,
         CancellationToken cancellation
@@ -185,12 +220,10 @@ internal sealed class TableWriter
     {
         SnapshotDraft files = draft ??= new SnapshotDraft(Lake);
         string key = files.NewDataKey();
-        int? keyId = root == Batch.Keys ? root.Children[0].Field.Id : null;
         await context.ComputeAsync(() =>
         {
-            parquet.AddRowGroup(rows.Length, (leaf, values) => values.Shred(root, leaf, rows.Span));
-            PartitionSpec spec = keyId is null ? Batch.Plan.Spec : PartitionPlan.Unpartitioned(Batch.Table);
-            files.Add(spec, ManifestEntry.Of(Lake.Folder.PathOf(key), parquet.Finish(), partition, keyId));
+            parquet.AddRowGroup(rows.Length, (leaf, values) => values.Shred(batch.Root, leaf, rows.Span));
+            files.Add(batch.Plan.Spec, ManifestEntry.Of(Lake.Folder.PathOf(key), parquet.Finish(), partition));
         });
         await files.SpillAsync(cancellation);
         return Lake.Folder.PutAsync(key, parquet.Take(), cancellation);

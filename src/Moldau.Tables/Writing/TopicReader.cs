@@ -107,6 +107,27 @@ internal sealed class TopicReader(WorkerContext context, Checkpoint start) : IAs
         }
     }
 
+    /// <summary>Asks the leaders where the partitions end, which a fetch that hangs would never tell.</summary>
+    public async Task RefreshEndsAsync(TopicMetadata topic, CancellationToken cancellation)
+    {
+        TopicPartition[] led =
+        [
+            .. topic
+                .Partitions.Where(static each => each.LeaderId >= 0)
+                .Select(each => new TopicPartition(topic.Name, each.Number))
+                .Where(ends.ContainsKey),
+        ];
+        foreach (
+            (TopicPartition partition, long end) in await context.Topics.ListOffsetsAsync(
+                led,
+                OffsetSpec.Latest,
+                IsolationLevel.ReadCommitted,
+                cancellation
+            )
+        )
+            ends[partition] = end;
+    }
+
     /// <summary>Notes that the caller has a record.</summary>
     public void Pass(in ConsumedRecord record) =>
         (offsets[record.Partition.Partition], epochs[record.Partition.Partition]) = (record.Offset + 1, record.LeaderEpoch);

@@ -1,0 +1,122 @@
+using Moldau.Client.Producing;
+using static Moldau.Tables.Tests.Scene;
+
+namespace Moldau.Tables.Tests;
+
+/// <summary>Tests the records of Debezium and Kafka Connect.</summary>
+public sealed class ChangeCaptureTests
+{
+    private const string Unavailable = "'__debezium_unavailable_value'";
+
+    [Fact]
+    public Task A_flattened_record_is_a_row_unless_it_is_marked_as_deleted() =>
+        RunAsync(async scene =>
+        {
+            await scene.BeginAsync(TableMode.Debezium, Insert(1, "{'n':1}"), Insert(2, "{'n':2}"));
+            await scene.WriteAsync(Change(1, "{'n':3}"), Change(2, "{'n':2,'__deleted':'true'}"), Change(3, "{'n':4,'__op':'c'}"));
+            await scene.AssertNumbersAsync(3, 4);
+        });
+
+    [Fact]
+    public Task Rows_continue_when_the_converter_begins_to_write_schemas() =>
+        RunAsync(async scene =>
+        {
+            // Columns with the names of the converter's own fields.
+            await scene.BeginAsync(TableMode.Debezium, Insert(1, "{'n':1,'schema':'s','payload':'p'}"));
+            await scene.WriteAsync(Described(1, 2), Described(2, 3));
+            await scene.AssertNumbersAsync(2, 3);
+
+            static ProducerRecord Described(int id, int n) =>
+                RecordOf(
+                    MemoryTable.Quote(
+                        $"{{'schema':{{'type':'struct','fields':[{{'field':'id','type':'int32'}}]}},'payload':{{'id':{id}}}}}"
+                    ),
+                    "{'schema':{'type':'struct','fields':[{'field':'after','type':'struct','fields':[{'field':'n','type':'int32'}]},"
+                        + $"{{'field':'op','type':'string'}}]}},'payload':{{'after':{{'n':{n}}},'op':'c'}}}}"
+                );
+        });
+
+    [Fact]
+    public Task A_truncation_deletes_the_earlier_rows_of_all_partitions() =>
+        RunAsync(async scene =>
+        {
+            await scene.BeginAsync(TableMode.Debezium, Row(1, lsn: 1), Row(2, lsn: 2), Row(3, lsn: 5));
+            await scene.WriteAsync(RecordOf(null, "{'source':{'ts_ms':1,'lsn':4},'op':'t'}") with { Partition = 0 });
+            await scene.AssertNumbersAsync(3);
+            await scene.WriteAsync(Row(5, lsn: 3), Row(4, lsn: 6));
+            await scene.AssertNumbersAsync(3, 4);
+
+            static ProducerRecord Row(int id, int lsn) =>
+                Change(id, $"{{'after':{{'n':{id}}},'source':{{'ts_ms':1,'lsn':{lsn}}},'op':'c'}}") with
+                {
+                    Partition = id % 2,
+                };
+        });
+
+    [Fact]
+    public Task An_unchanged_TOAST_column_keeps_its_value() =>
+        RunAsync(async scene =>
+        {
+            await scene.BeginAsync(TableMode.Debezium, Insert(1, "{'n':1,'body':'stored'}"));
+            await scene.WriteAsync(
+                Insert(1, $"{{'n':2,'body':{Unavailable}}}"),
+                Insert(2, "{'n':3,'body':'new'}"),
+                Insert(2, $"{{'n':4,'body':{Unavailable}}}")
+            );
+            Assert.Equal(["{'n':2,'body':'stored'}", "{'n':4,'body':'new'}"], await scene.ValuesAsync());
+        });
+
+    [Fact]
+    public Task An_unchanged_TOAST_column_does_not_take_the_value_before_an_error_row() =>
+        RunAsync(async scene =>
+        {
+            await scene.BeginAsync(TableMode.Debezium, Insert(1, "{'n':1,'body':'old'}"));
+            TableStatus status = await scene.WriteAsync(
+                Change(1, "{'after':{'n':2,'body':'new"),
+                Insert(1, $"{{'n':3,'body':{Unavailable}}}")
+            );
+            Assert.Equal(2, status.ErrorRows);
+            Assert.Equal(2, (await scene.RetryAsync()).ErrorRows);
+            Assert.Equal(["{'n':1,'body':'old'}"], await scene.ValuesAsync());
+        });
+
+    [Theory]
+    [InlineData(TableMode.Latest)]
+    [InlineData(TableMode.Debezium)]
+    public Task A_key_that_widens_from_int_to_long_stays_the_same_key(TableMode mode) =>
+        RunAsync(async scene =>
+        {
+            byte[] narrow = scene.Registry.Register(MemoryTable.Record("{'name':'id','type':'int'}"));
+            byte[] wide = scene.Registry.Register(MemoryTable.Record("{'name':'id','type':'long'}"));
+            await scene.BeginAsync(mode, Row(narrow, 1, "{'n':1}"), Row(narrow, 2, "{'n':2}"));
+            await scene.WriteAsync(Row(wide, 1, "{'n':3}"), Row(wide, 2, null));
+            await scene.AssertNumbersAsync(3);
+
+            static ProducerRecord Row(byte[] schema, int id, string? value) =>
+                RecordOf(null, value) with
+                {
+                    Key = (byte[])[.. schema, (byte)(2 * id)],
+                };
+        });
+
+    [Fact]
+    public Task The_schema_in_the_JSON_of_Connect_gives_the_types_of_columns() =>
+        RunAsync(async scene =>
+        {
+            await scene.BeginAsync(
+                "{'schema':{'type':'struct','fields':["
+                    + "{'field':'price','type':'bytes','name':'org.apache.kafka.connect.data.Decimal','parameters':{'scale':'2'}},"
+                    + "{'field':'born','type':'int32','name':'io.debezium.time.Date'},"
+                    + "{'field':'seen','type':'int64','name':'io.debezium.time.Timestamp'},"
+                    + "{'field':'at','type':'string','name':'io.debezium.time.ZonedTimestamp'},"
+                    + "{'field':'rate','type':'struct','name':'io.debezium.data.VariableScaleDecimal'}]},"
+                    + "'payload':{'price':'B88=','born':2,'seen':3,'at':'1970-01-01T00:00:04Z','rate':{'scale':3,'value':'B88='}}}"
+            );
+            Assert.Equal("price: decimal(38, 2), born: date, seen: timestamp, at: timestamptz, rate: string", await scene.ColumnsAsync());
+            Assert.Equal(["{'price':'19.99','born':2,'seen':3000,'at':4000000,'rate':'1.999'}"], await scene.ValuesAsync());
+        });
+
+    private static ProducerRecord Change(int id, string value) => RecordOf($"{{\"id\":{id}}}", value);
+
+    private static ProducerRecord Insert(int id, string row) => Change(id, $"{{'before':null,'after':{row},'op':'c'}}");
+}
