@@ -38,6 +38,8 @@ internal static class TableFacts
         yield return ("Rows", Numbers.Of(status.Rows));
         if (status.ErrorRows > 0)
             yield return ("Error rows", $"{Numbers.Of(status.ErrorRows)}, in {table.Definition.ErrorDestination}");
+        if (status.RescuedRows > 0)
+            yield return ("Rescued rows", $"{Numbers.Of(status.RescuedRows)}, with values in the column _kafka_rescued");
         yield return ("Lag", $"{Numbers.Of(status.LagRecords, "record")}, {Numbers.Duration((long)status.Lag.TotalSeconds)}");
         yield return ("Last commit", status.LastCommit is { } commit ? Time(commit) : "none");
         if (status.GapCount > status.Gaps.Count)

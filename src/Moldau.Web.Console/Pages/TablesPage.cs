@@ -86,7 +86,7 @@ internal static class TablesPage
         status.State switch
         {
             TableState.Running when status.Problem is null => Tone.Good,
-            TableState.Failing or TableState.Unattended => Tone.Bad,
+            TableState.Failing or TableState.Stalled or TableState.Unattended => Tone.Bad,
             _ => Tone.Warning,
         };
 }

@@ -146,6 +146,10 @@ public sealed class RuleTests
             "Warning table-failing",
             With(running with { State = TableState.Failing, Problem = new(TableFailure.Store, "no", now) })
         );
+        Assert.Equal(
+            "Warning table-failing",
+            With(running with { State = TableState.Stalled, Problem = new(TableFailure.Topic, "no", now) })
+        );
         Assert.Equal("", With(new TableStatus()));
         Assert.Equal("Warning table-unattended", With(new TableStatus(), workers: 0));
         Assert.Equal("Critical table-unattended", With(running with { State = TableState.Unattended, Reported = now.AddHours(-1) }));

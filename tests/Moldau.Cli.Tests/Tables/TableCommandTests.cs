@@ -29,6 +29,8 @@ public sealed class TableCommandTests(TablesNode node) : IClassFixture<TablesNod
     [Theory]
     [InlineData("is no partitioning", "--partition-by", "week")]
     [InlineData("between 100 milliseconds and 1 hour", "--commit-interval", "7200")]
+    [InlineData("is not FIELD=seconds", "--epoch", "total=days")]
+    [InlineData("no field 'missing'", "--epoch", "missing=millis")]
     [InlineData("no such file", "--value-schema", "/there/is/no/such/file")]
     [InlineData("a folder, and no file", "--value-schema", ".")]
     [InlineData("come from a registry", "--value-format", "text", "--value-schema", "any.json")]
@@ -121,6 +123,24 @@ public sealed class TableCommandTests(TablesNode node) : IClassFixture<TablesNod
         Assert.Equal([$"deleted {topic}"], (await node.RunAsync("table", "delete", topic)).Succeeded().Lines);
         Assert.Equal(1, (await node.RunAsync("table", "pause", topic)).ExitCode);
         (await node.RunAsync("table", "delete", topic, "--if-exists")).Succeeded();
+    }
+
+    [Fact]
+    public async Task A_retry_replays_the_error_rows_that_fit_a_corrected_definition()
+    {
+        string topic = await node.TopicWithAsync("""{"at":1,"n":1}""", """{"at":2,"n":1.5}""", """{"at":3,"n":2}""", "no JSON"),
+            file = node.PathOf($"{topic}.json");
+        await File.WriteAllTextAsync(file, """{"properties":{"at":{},"n":{"type":"integer"}}}""", Cancellation);
+        Assert.Contains(
+            "at\ttimestamptz",
+            (await node.CreateAsync(topic, "--value-schema", file, "--epoch", "at=millis")).Succeeded().Lines
+        );
+        await TablesNode.UntilRowsAsync(node.RunAsync, topic, 2);
+
+        (await node.RunAsync("table", "delete", topic)).Succeeded();
+        (await node.CreateAsync(topic, "--epoch", "at=millis", "--take-over")).Succeeded();
+        Assert.Equal([$"retried {topic}: 1 error row resolved, 1 left"], (await node.RunAsync("table", "retry", topic)).Succeeded().Lines);
+        Assert.Contains($"moldau_table_error_rows_total{{table=\"{topic}\"}} 2", await TablesNode.ScrapeAsync(node.MetricsPort));
     }
 
     [Theory]

@@ -63,7 +63,7 @@ internal static class TableRules
             evidence,
             table,
             RuleNames.TableFailing,
-            $"has been {(table.Status.State == TableState.Failing ? "failing" : "hindered")} on {table.Status.Owner} for "
+            $"has been {(table.Status.State is TableState.Failing or TableState.Stalled ? TableFacts.Word(table.Status.State) : "hindered")} on {table.Status.Owner} for "
                 + $"{Phrases.Time(evidence.NowMs - problem.Since.ToUnixTimeMilliseconds())}: {problem.Message.TrimEnd('.')}.",
             new Remedy(
                 problem.Cause switch
@@ -126,7 +126,8 @@ internal static class TableRules
                 RuleNames.TableErrorRows,
                 table.Status.ErrorRows > table.Status.Rows ? Severity.Warning : Severity.Notice,
                 $"lacks {Numbers.Of(table.Status.ErrorRows, "record")} that did not fit its columns, and has {Numbers.Of(table.Status.Rows, "row")}.",
-                new Remedy($"Query the table {table.Definition.ErrorDestination}, which has their bytes and the reasons.", Describe(table))
+                new Remedy($"Query the table {table.Definition.ErrorDestination}, which has their bytes and the reasons.", Describe(table)),
+                new Remedy("Replay them when the cause is fixed.", ShellCommand.Of("table retry", table.Definition.Name))
             )
             : null;
 

@@ -24,10 +24,16 @@ internal static class TableArguments
         HelpName = "NAME",
     };
 
-    private static readonly Option<string?> KeyFormat = FormatOption("key"),
+    private static readonly Option<string?> KeyFormat = FormatOption("key", "auto"),
         ValueFormat = FormatOption("value"),
         KeySchema = SchemaOption("key"),
         ValueSchema = SchemaOption("value");
+
+    private static readonly Option<string[]> Epoch = new("--epoch")
+    {
+        Description = "A number in JSON values that is a timestamp, with its unit: seconds, millis, micros or nanos. Can be repeated.",
+        HelpName = "FIELD=UNIT",
+    };
 
     private static readonly Option<string> Mode = new Option<string>("--mode")
     {
@@ -51,11 +57,20 @@ internal static class TableArguments
         DefaultValueFactory = static _ => 15,
     };
 
+    /// <summary>Gets the option with which a cluster becomes the writer of another cluster's table.</summary>
+    public static Option<bool> TakeOver { get; } =
+        new("--take-over")
+        {
+            Description = "Write the destination even if another cluster has written it so far. That cluster's table then fails.",
+        };
+
     /// <summary>Adds the arguments to a command.</summary>
     public static Command AddTo(Command command)
     {
         command.Add(Topic);
-        foreach (Option option in (Option[])[To, Name, ValueFormat, ValueSchema, KeyFormat, KeySchema, Mode, PartitionBy, CommitInterval])
+        foreach (
+            Option option in (Option[])[To, Name, ValueFormat, ValueSchema, Epoch, KeyFormat, KeySchema, Mode, PartitionBy, CommitInterval]
+        )
             command.Add(option);
         return command;
     }
@@ -74,6 +89,7 @@ internal static class TableArguments
             KeySchema = keySchema,
             ValueFormat = valueFormat ?? ColumnFormat.Bytes,
             ValueSchema = valueSchema,
+            EpochFields = parsed.GetValue(Epoch),
             Mode = Enum.Parse<TableMode>(parsed.GetValue(Mode)!, ignoreCase: true),
             CommitInterval = TimeArgument.Wait(CommitInterval.Name, parsed.GetValue(CommitInterval)),
         };
@@ -98,13 +114,13 @@ internal static class TableArguments
             : throw new UsageException($"{schema.Name} is a JSON Schema for {format.Name} json. Other schemas come from a registry");
     }
 
-    private static Option<string?> FormatOption(string part) =>
+    private static Option<string?> FormatOption(string part, params string[] others) =>
         new Option<string?>($"--{part}-format")
         {
             Description =
-                $"The format of {part}s: registry (Avro, Protobuf or JSON with a schema's id), json, text or bytes. Default: that of the latest records.",
+                $"The format of {part}s: registry (Avro, Protobuf or JSON with a schema's id), {string.Join(", ", ["json", "text", .. others])} or bytes. Default: that of the latest records.",
             HelpName = "FORMAT",
-        }.AcceptOnlyFromAmong("registry", "json", "text", "bytes");
+        }.AcceptOnlyFromAmong(["registry", "json", "text", "bytes", .. others]);
 
     private static Option<string?> SchemaOption(string part) =>
         new($"--{part}-schema")

@@ -21,10 +21,17 @@ internal static class TableChangeCommand
     public static Command Resume() =>
         TableCommand
             .SetAction(
-                new Command("resume", "Continue tables that are paused, or whose topic was created again.") { Names },
-                static session => RunAsync(session, "resumed", (admin, name) => admin.ResumeAsync(name, session.Cancellation))
+                new Command("resume", "Continue tables that are paused, or whose topic was created again.")
+                {
+                    Names,
+                    TableArguments.TakeOver,
+                },
+                static session =>
+                    RunAsync(session, "resumed", (admin, name) =>
+                        admin.ResumeAsync(name, session.Parsed.GetValue(TableArguments.TakeOver), session.Cancellation)
+                    )
             )
-            .WithExamples("moldau table resume orders");
+            .WithExamples("moldau table resume orders", "moldau table resume orders --take-over");
 
     public static Command Delete() =>
         TableCommand

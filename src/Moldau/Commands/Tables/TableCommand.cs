@@ -20,6 +20,7 @@ internal static class TableCommand
                     TableDescribeCommand.Create(),
                     TableChangeCommand.Pause(),
                     TableChangeCommand.Resume(),
+                    TableRetryCommand.Create(),
                     TableChangeCommand.Delete(),
                     TableWorkerCommand.Create(),
                 }

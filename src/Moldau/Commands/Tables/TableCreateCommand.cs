@@ -31,6 +31,7 @@ internal static class TableCreateCommand
     public static Command Create()
     {
         Command command = TableArguments.AddTo(new Command("create", "Make each committed record of a topic a row of an Iceberg table."));
+        command.Add(TableArguments.TakeOver);
         command.Add(Wait);
         command.Add(DryRun.Option);
         return TableCommand
@@ -60,7 +61,11 @@ internal static class TableCreateCommand
             return Conclude(session, json, $"would create {given.Name}", await FindConflictAsync(session, admin, proposal.Definition));
         }
 
-        TableDescription table = await admin.CreateAsync(proposal.Definition, session.Cancellation);
+        TableDescription table = await admin.CreateAsync(
+            proposal.Definition,
+            session.Parsed.GetValue(TableArguments.TakeOver),
+            session.Cancellation
+        );
         string? objection = null;
         if (wait > TimeSpan.Zero)
             (table, objection) = await AwaitWorkerAsync(session, admin, given.Name, wait);
@@ -137,7 +142,7 @@ internal static class TableCreateCommand
 
     private static void ShowSchema(string part, string? proposed, int sampled)
     {
-        if (TableOutput.SchemaOf(proposed) is not { } schema)
+        if (TableOutput.SchemaOf(proposed) is not { } schema || schema["properties"] is JsonObject { Count: 0 })
             return;
         Console.Out.WriteLine();
         Console.Out.WriteLine(

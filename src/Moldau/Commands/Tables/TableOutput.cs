@@ -54,6 +54,8 @@ internal static class TableOutput
         json["location"] = status.Location;
         json["rows"] = status.Rows;
         json["errorRows"] = status.ErrorRows;
+        json["rescuedRows"] = status.RescuedRows;
+        json["retriedRows"] = status.RetriedRows;
         json["lag"] = status.LagRecords;
         json["lagSeconds"] = (long)status.Lag.TotalSeconds;
         json["lastCommitTimestamp"] = status.LastCommit?.ToUnixTimeMilliseconds();

@@ -35,7 +35,7 @@ internal sealed class ClusterSchemas : DelegatingHandler
                 e.Code == ErrorCode.UnknownTopicOrPartition
                     ? $". For another registry, set {TableKeys.RegistryUrl.Name} on the workers"
                     : "";
-            throw new TableException(TableFailure.Registry, e.Message + advice);
+            throw new TableException(TableFailure.Registry, e.Message + advice) { Code = e.Code };
         }
     }
 }

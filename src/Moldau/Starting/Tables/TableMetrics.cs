@@ -16,11 +16,16 @@ internal sealed class TableMetrics(Func<IReadOnlyList<TableDescription>> tables)
             Of("lag_records", MetricKind.Gauge, "{record}", "Offsets between the table and the end of its topic.", static status =>
                 status.LagRecords
             ),
-            Of("failing", MetricKind.Gauge, "1", "1 while the worker cannot write the table.", static status =>
-                status.State == TableState.Failing ? 1 : 0
+            Of("failing", MetricKind.Gauge, "1", "1 while the worker cannot write the table, or is stalled.", static status =>
+                status.State is TableState.Failing or TableState.Stalled ? 1 : 0
             ),
             Of("rows", MetricKind.Counter, "{row}", "Records that were committed to the table.", static status => status.Rows),
-            Of("error_rows", MetricKind.Counter, "{row}", "Records that went to the table of errors.", static status => status.ErrorRows),
+            Of("error_rows", MetricKind.Counter, "{row}", "Records that went to the table of errors.", static status =>
+                status.ErrorRows + status.RetriedRows
+            ),
+            Of("rescued_rows", MetricKind.Counter, "{row}", "Records with a value that no column holds exactly.", static status =>
+                status.RescuedRows
+            ),
             Of("gaps", MetricKind.Counter, "{gap}", "Places where the table differs from its topic.", static status => status.GapCount),
         ];
 
