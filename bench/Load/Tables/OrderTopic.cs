@@ -26,6 +26,9 @@ internal sealed record OrderTopic(string Name, int? SchemaId, int Records, int P
     private static readonly string[] Statuses = ["new", "paid", "shipped", "returned"];
     private static readonly DateTimeOffset First = new(2023, 1, 1, 0, 0, 0, TimeSpan.Zero);
 
+    /// <summary>Gets the number of keys, after which each record updates a random one; null for a table that appends.</summary>
+    public int? Keys { get; init; }
+
     public async Task WriteAsync(KafkaClient client)
     {
         var topic = new NewTopic(Name, Partitions) { Configs = new Dictionary<string, string> { ["retention.ms"] = "-1" } };
@@ -47,7 +50,8 @@ internal sealed record OrderTopic(string Name, int? SchemaId, int Records, int P
         for (int i = 0; i < items.Length; i++)
             items[i] = ($"sku-{random.Next(5000)}", random.Next(1, 10));
         byte[] value = SchemaId is { } schema ? SchemaWire.Frame(schema, Avro()) : Encoding.UTF8.GetBytes(Json());
-        return new ProducerRecord(Name, Encoding.UTF8.GetBytes($"order-{id}"), value) { Timestamp = at };
+        int key = id >= Keys ? random.Next(Keys.Value) : id;
+        return new ProducerRecord(Name, Encoding.UTF8.GetBytes($"order-{key}"), value) { Timestamp = at };
 
         byte[] Avro() =>
             SchemaWire.Avro([

@@ -81,6 +81,17 @@ internal sealed class TablesBench(TablesOptions options, MoldauProgram program, 
         Compare("JSON", ours[3], spark?[3]);
         Row("Peak resident memory (MB)", ours[3].PeakBytes / 1e6, spark?[3].PeakBytes / 1e6, atMost: 0.2);
         await MeasureWideAsync(schemaId);
+        await MeasureUpsertsAsync(schemaId);
+    }
+
+    private async Task MeasureUpsertsAsync(int schemaId)
+    {
+        var topic = new OrderTopic("upserts", schemaId, 2 * options.Keys) { Keys = options.Keys };
+        await topic.WriteAsync(client);
+        Ingest upserts = (await RunWorkerAsync([topic]))[0];
+        Row($"Upserts: {options.Keys:N0} keys, then as many random updates: records a second", upserts.RowsPerSecond, null);
+        Row("… peak resident memory when all keys have a row (MB)", upserts.HalfwayPeakBytes / 1e6, null);
+        Row("… peak resident memory (MB)", upserts.PeakBytes / 1e6, null);
     }
 
     private async Task MeasureWideAsync(int schemaId)
@@ -152,6 +163,7 @@ internal sealed class TablesBench(TablesOptions options, MoldauProgram program, 
         var admin = new TableAdmin(client);
         var wanted = new TableDefinition(topic.Name, topic.Name, Path.Join(Lake, "moldau", topic.Name))
         {
+            Mode = topic.Keys is null ? TableMode.Append : TableMode.Latest,
             CommitInterval = TimeSpan.FromSeconds(1),
         };
         TableDefinition definition = (await admin.ProposeAsync(wanted)).Definition;

@@ -12,6 +12,9 @@ internal sealed record TablesOptions
     /// <summary>Gets the number of partitions of the wide topic, and of the days over which its records are spread.</summary>
     public int Width { get; init; } = 1000;
 
+    /// <summary>Gets the number of keys of the upsert table.</summary>
+    public int Keys { get; init; } = 10_000_000;
+
     /// <summary>Gets whether Spark is measured too, if it is installed.</summary>
     public bool HasSpark { get; init; } = true;
 
@@ -31,7 +34,7 @@ internal sealed record TablesOptions
             string Value() => i + 1 < args.Length ? args[++i] : throw new LoadUsageException($"{option} needs a value");
             options = option switch
             {
-                "--quick" => options with { Records = 20_000, Width = 10, HasSpark = false },
+                "--quick" => options with { Records = 20_000, Keys = 20_000, Width = 10, HasSpark = false },
                 "--millions" => options with { Records = Millions(Value()) },
                 "--node" => options with { Executable = Value() },
                 "--results" => options with { Results = Value() },
