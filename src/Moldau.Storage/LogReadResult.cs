@@ -54,6 +54,9 @@ public readonly struct LogReadResult
 
     internal int SegmentIndex { get; init; }
 
+    /// <summary>Gets the offset before which the read had to end.</summary>
+    internal long UpperBound { get; init; }
+
     internal int Position { get; init; }
 
     internal static LogReadResult Fail(ErrorCode error, LogState log) => new(error, RecordBytes.Empty, log);

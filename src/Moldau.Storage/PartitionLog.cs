@@ -647,8 +647,8 @@ public sealed class PartitionLog
         }
         catch (IOException broken) when (broken is not LogUnavailableException)
         {
-            // A damaged batch or index concerns this log only.
-            if (broken is not (RecordFormatException or IndexException or DamagedRangeException))
+            // Damage concerns this log only, and so does a segment that retention has removed meanwhile.
+            if (!Cleaning.LogCleaner.IsDamage(broken))
                 HandleFailure(broken);
             throw new LogUnavailableException(log.Partition, broken);
         }

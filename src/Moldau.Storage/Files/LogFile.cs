@@ -128,14 +128,23 @@ internal sealed class LogFile(FileHandleCache cache, string path)
         }
     }
 
+    /// <summary>Closes the file with its last reference. Its next use opens it again, so it must have no unflushed writes.</summary>
+    public void Close()
+    {
+        lock (gate)
+        {
+            open?.CloseWhenFree();
+            open = null;
+        }
+    }
+
     /// <summary>Closes the file with its last reference. It is not opened again.</summary>
     public void Retire()
     {
         lock (gate)
         {
             retired = true;
-            open?.CloseWhenFree();
-            open = null;
+            Close();
         }
     }
 

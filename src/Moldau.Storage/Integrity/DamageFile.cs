@@ -50,16 +50,18 @@ internal static class DamageFile
                 log.Damage.StopsCleaning
                 && TextChecksum.Unseal(log.Partition.ToString(), FileHealing.ReadStoredText(log.Files, path)) is null
             )
-                FileHealing.Run(log, path, "the file is missing or has a wrong checksum", "rewritten", log.Damage.Save);
+                FileHealing.Run(log, path, "the file is missing or has a wrong checksum", "rewritten", log.Damage.Rewrite);
         }
     }
 
+    /// <summary>Returns the lines of the file, without its checksum.</summary>
+    public static string Format(IReadOnlyList<DamagedRange> damaged, OffsetRange? unapplied) =>
+        string.Concat(damaged.Select(static range => Line(Damaged, range.From, range.To)))
+        + (unapplied is null ? "" : Line(Unapplied, unapplied.From, unapplied.To));
+
     /// <summary>Replaces the file, or deletes it if there is nothing to tell. Returns false if resources are missing. Blocking.</summary>
-    public static bool TryWrite(LogState log, IReadOnlyList<DamagedRange> damaged, OffsetRange? unapplied)
+    public static bool TryWrite(LogState log, string lines)
     {
-        string lines = string.Concat(damaged.Select(static range => Line(Damaged, range.From, range.To)));
-        if (unapplied is not null)
-            lines += Line(Unapplied, unapplied.From, unapplied.To);
         try
         {
             if (lines.Length > 0)

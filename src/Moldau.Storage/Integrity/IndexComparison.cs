@@ -21,6 +21,9 @@ internal sealed class IndexComparison(
         nextTime;
     private long largestMs = -1;
 
+    // Whether a batch has started at the position of the next offset entry.
+    private bool isPlaced;
+
     /// <summary>Gets the first wrong entry of the offset index, or null.</summary>
     public FileDamage? OffsetDamage { get; private set; }
 
@@ -31,15 +34,7 @@ internal sealed class IndexComparison(
     public void Add(in RecordBatchHeader batch, int position)
     {
         long last = batch.LastOffset;
-        for (; nextOffset < offsets.Entries.Count && offsets.Entries[nextOffset].Position <= position; nextOffset++)
-        {
-            OffsetIndexEntry entry = offsets.Entries[nextOffset];
-            if (entry.Position < position)
-                WrongOffset($"points to byte {entry.Position}, where no batch starts");
-            else if (baseOffset + entry.RelativeOffset != last)
-                WrongOffset($"says offset {baseOffset + entry.RelativeOffset}, the batch at byte {position} ends at {last}");
-        }
-
+        CompareOffsets(last, position);
         for (; nextTime < times.Entries.Count && baseOffset + times.Entries[nextTime].RelativeOffset <= last; nextTime++)
         {
             (long timestampMs, int relative) = times.Entries[nextTime];
@@ -55,6 +50,7 @@ internal sealed class IndexComparison(
     /// <summary>Passes over the entries of damaged batches.</summary>
     public void Skip(DamagedRange damage)
     {
+        isPlaced = false;
         while (nextOffset < offsets.Entries.Count && offsets.Entries[nextOffset].Position < damage.EndPosition)
             nextOffset++;
         while (nextTime < times.Entries.Count && baseOffset + times.Entries[nextTime].RelativeOffset < damage.To)
@@ -64,12 +60,35 @@ internal sealed class IndexComparison(
     /// <summary>Checks the entries after the last batch. A closed segment also has one for its largest timestamp.</summary>
     public void Finish(bool isClosed)
     {
-        if (nextOffset < offsets.Entries.Count)
+        if (isPlaced)
+            WrongOffset($"says offset {baseOffset + offsets.Entries[nextOffset].RelativeOffset}, after the last batch");
+        else if (nextOffset < offsets.Entries.Count)
             WrongOffset($"points to byte {offsets.Entries[nextOffset].Position}, after the last batch");
         if (nextTime < times.Entries.Count)
             WrongTime($"is of offset {baseOffset + times.Entries[nextTime].RelativeOffset}, after the last batch");
         else if (isClosed && largestMs > 0 && (times.Entries is not [.., var last] || last.TimestampMs < largestMs))
             WrongTime($"for the largest timestamp {largestMs} is missing");
+    }
+
+    // Before KAFKA-806, followers and the cleaner of Apache Kafka wrote one entry for several batches: the position of the first one, and the
+    // offset of the last one.
+    private void CompareOffsets(long last, int position)
+    {
+        for (; nextOffset < offsets.Entries.Count && offsets.Entries[nextOffset].Position <= position; nextOffset++, isPlaced = false)
+        {
+            OffsetIndexEntry entry = offsets.Entries[nextOffset];
+            long offset = baseOffset + entry.RelativeOffset;
+            bool isSuperseded = nextOffset + 1 < offsets.Entries.Count && offsets.Entries[nextOffset + 1].Position <= position;
+            isPlaced |= entry.Position == position;
+            if (!isPlaced)
+                WrongOffset($"points to byte {entry.Position}, where no batch starts");
+            else if (isSuperseded && entry.Position < position)
+                WrongOffset($"says offset {offset}, which is not before the next entry");
+            else if (offset > last)
+                return;
+            else if (offset < last)
+                WrongOffset($"says offset {offset}, the batch at byte {position} ends at {last}");
+        }
     }
 
     private void WrongOffset(string problem) =>

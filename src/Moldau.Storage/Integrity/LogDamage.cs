@@ -20,7 +20,9 @@ internal sealed class LogDamage(LogState log)
     private volatile bool mayExist;
     private volatile OffsetRange? unapplied,
         undecided;
-    private bool hasFile;
+
+    // The lines that the file has: empty without a file, and null if they are not known.
+    private string? saved = "";
 
     /// <summary>Gets the damaged ranges in the order of their offsets.</summary>
     public IReadOnlyList<DamagedRange> Ranges => mayExist ? [.. log.Segments.SelectMany(static segment => segment.Damage)] : [];
@@ -55,7 +57,8 @@ internal sealed class LogDamage(LogState log)
     /// <summary>Reads what the last run knew, before the segments are opened.</summary>
     public OpeningDamage BeginOpening()
     {
-        (IReadOnlyList<OffsetRange> ranges, OffsetRange? missed) = DamageFile.Read(log, out hasFile);
+        (IReadOnlyList<OffsetRange> ranges, OffsetRange? missed) = DamageFile.Read(log, out bool hasFile);
+        saved = hasFile ? null : "";
         if (missed is not null)
             Miss(missed);
         return Opening = new OpeningDamage(ranges);
@@ -85,10 +88,11 @@ internal sealed class LogDamage(LogState log)
         }
     }
 
-    /// <summary>Records that the state of the producers is complete again. Called with the lock held.</summary>
-    public void Applied()
+    /// <summary>Records that the state of the producers is complete again, unless more was missed meanwhile. Called with the lock held.</summary>
+    public void Applied(OffsetRange missed)
     {
-        unapplied = undecided = null;
+        if (unapplied == missed)
+            unapplied = undecided = null;
         Save();
     }
 
@@ -139,16 +143,24 @@ internal sealed class LogDamage(LogState log)
         segment.Log.Damage = ranges;
     }
 
-    /// <summary>Writes or deletes the file, if there is or was damage. Blocking. Called with the lock held.</summary>
+    /// <summary>Writes or deletes the file if the damage has changed. Blocking. Called with the lock held.</summary>
     public void Save()
     {
         log.AssertHeld();
-        IReadOnlyList<DamagedRange> ranges = Ranges;
-        bool isNeeded = ranges.Count > 0 || unapplied is not null;
-        if (log.Closed || !(isNeeded || hasFile))
+        string lines = DamageFile.Format(Ranges, unapplied);
+        if (log.Closed || lines == saved)
             return;
-        // A file that could not be written or deleted is tried again with the next change.
-        hasFile = !DamageFile.TryWrite(log, ranges, unapplied) || isNeeded;
+        // A file that could not be written or deleted is tried again with the next call.
+        saved = null;
+        if (DamageFile.TryWrite(log, lines))
+            saved = lines;
+    }
+
+    /// <summary>Writes the file even if nothing has changed. Blocking. Called with the lock held.</summary>
+    public void Rewrite()
+    {
+        saved = null;
+        Save();
     }
 
     // Ranges that touch become one, and so do all from the last one that the limit allows.

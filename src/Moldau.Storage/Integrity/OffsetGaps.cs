@@ -34,9 +34,8 @@ internal static class OffsetGaps
     /// Checks, once, that no segment is missing after one that a <c>read_committed</c> reader has read. With all its files gone, nothing else
     /// would show that before the reader gets there, and has taken the transactions that were aborted in it for committed.
     /// </summary>
-    /// <exception cref="DamagedRangeException">A segment is missing.</exception>
     /// <exception cref="ColdReadException">The caller may not wait.</exception>
-    public static void RequireNoneAfter(LogState log, LogSegment[] segments, int first, bool mayWait)
+    public static void InspectEnds(LogState log, LogSegment[] segments, int first, bool mayWait)
     {
         for (int i = first; i < segments.Length - 1 && log.Damage.HasTransactions && !log.Config.Compact; i++)
         {
@@ -46,10 +45,9 @@ internal static class OffsetGaps
             if (!mayWait)
                 throw new ColdReadException();
             long last = segments[i + 1].BaseOffset - 1;
-            bool isFound = !Has(segment, last) && !MayBeCompacted(log, last) && SegmentInspection.Run(log, segment);
+            if (!Has(segment, last) && !MayBeCompacted(log, last))
+                SegmentInspection.Run(log, segment);
             segment.Verified.IsEndSeen = true;
-            if (isFound && segment.Damage is [.., var range])
-                throw new DamagedRangeException(range);
         }
     }
 

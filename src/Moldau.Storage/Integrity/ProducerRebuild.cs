@@ -24,7 +24,7 @@ internal static class ProducerRebuild
             long from = Math.Clamp(missed.From, log.Segments[0].BaseOffset, log.End.Offset);
             long first = log.Segments[LogState.Floor(log.Segments, from)].BaseOffset;
             if (!log.Damage.Ranges.Any(range => range.To > Math.Max(first, range.From)))
-                Run(log, first);
+                Run(log, first, missed);
             else if (log.Damage.Undecided is { From: 0 })
                 log.Damage.Decide(missed, StateAt(log, from).FirstInTransaction?.TransactionStart ?? from);
         }
@@ -40,7 +40,7 @@ internal static class ProducerRebuild
         return producers;
     }
 
-    private static void Run(LogState log, long first)
+    private static void Run(LogState log, long first, OffsetRange missed)
     {
         ProducerStateTable producers = StateAt(log, first);
         bool isWhole = true;
@@ -64,7 +64,7 @@ internal static class ProducerRebuild
 
         LogFlush.Run(log, FlushScope.All);
         lock (log.Gate)
-            log.Damage.Applied();
+            log.Damage.Applied(missed);
     }
 
     // Called with the lock held, when the producers are those at the end of the segment.

@@ -33,14 +33,10 @@ internal sealed class SegmentInspection : IDisposable
         lock (log.Gate)
         {
             (bounds, truncations, repairs) = (BoundsOf(log, segment), log.Truncations, segment.Repairs);
-            // The rest of the code expects every segment to have a file. An empty one is known to be short.
-            IsFileMissing = IsCurrent && !log.Files.FileExists(segment.Log.Path);
-            if (IsFileMissing)
-                log.Files.Open(segment.Log.Path, FileOpen.OpenOrCreate).Dispose();
+            if (IsCurrent && !log.Files.FileExists(segment.Log.Path))
+                ReplaceLostFile();
         }
 
-        if (IsFileMissing)
-            found.Add(new DamagedRange(bounds.BaseOffset, bounds.NextOffset, DamageKind.Missing, bounds.BaseOffset, 0, bounds.Size));
         validator = new SegmentValidator(content ?? (opened = segment.Log.Acquire()), bounds);
     }
 
@@ -59,8 +55,6 @@ internal sealed class SegmentInspection : IDisposable
 
     /// <summary>Gets whether the inspection has found damage that was not known. Valid after the last step.</summary>
     public bool HasNews { get; private set; }
-
-    private bool IsFileMissing { get; }
 
     /// <summary>Inspects a whole segment. Returns whether it has damage that was not known.</summary>
     public static bool Run(LogState log, LogSegment segment)
@@ -118,6 +112,22 @@ internal sealed class SegmentInspection : IDisposable
             // The index is damaged too, and confirms nothing.
             return -1;
         }
+    }
+
+    // The rest of the code expects every segment to have a file. An empty one is known to be short.
+    private void ReplaceLostFile()
+    {
+        log.Files.Open(segment.Log.Path, FileOpen.OpenOrCreate).Dispose();
+        if (bounds.Size > 0)
+        {
+            found.Add(new DamagedRange(bounds.BaseOffset, bounds.NextOffset, DamageKind.Missing, bounds.BaseOffset, 0, bounds.Size));
+            return;
+        }
+
+        // Nothing is lost, unless appends go to the descriptor of the old file.
+        segment.Log.Close();
+        log.Flush.HasNewNames = log.Touched = true;
+        log.Directory.Report(new DamagedFile(segment.Log.Path, FileHealing.Missing, true, "created again, as empty as it was"));
     }
 
     private bool Finish()

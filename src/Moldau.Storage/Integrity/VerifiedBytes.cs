@@ -15,7 +15,7 @@ internal sealed class VerifiedBytes
     /// <summary>Gets whether a gap between the last batch and the next segment was found to be compaction.</summary>
     public bool HasEnd { get; private set; }
 
-    /// <summary>Gets or sets whether <see cref="OffsetGaps.RequireNoneAfter"/> has looked at the end of the segment.</summary>
+    /// <summary>Gets or sets whether <see cref="OffsetGaps.InspectEnds"/> has looked at the end of the segment.</summary>
     public bool IsEndSeen { get; set; }
 
     /// <summary>Returns whether the bytes between two positions need no validation.</summary>

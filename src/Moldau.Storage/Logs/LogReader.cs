@@ -25,6 +25,7 @@ internal static class LogReader
         for (int attempt = 0; ; attempt++)
         {
             LogSegment? segment = null;
+            int truncations = log.Truncations;
             try
             {
                 return ReadOnce(log, read, ref segment);
@@ -40,6 +41,13 @@ internal static class LogReader
                     continue;
                 if (!read.MayWait)
                     return LogReadResult.Cold(log);
+                // A truncation holds the lock, and is counted when it has ended.
+                lock (log.Gate)
+                {
+                    if (log.Truncations != truncations)
+                        continue;
+                }
+
                 IndexRebuild.Examine(log, segment!, misfit);
             }
         }
@@ -91,7 +99,12 @@ internal static class LogReader
         LogSegment segment = segments[read.SegmentIndex];
         try
         {
-            OffsetGaps.RequireNoneAfter(log, segments, read.SegmentIndex, mayWait);
+            OffsetGaps.InspectEnds(log, segments, read.SegmentIndex, mayWait);
+            // The reader has chosen its upper bound before this call, or the read itself, could find that markers are missing.
+            if (log.Damage.Undecided is { } undecided && from < undecided.To && undecided.From < Math.Min(before, read.UpperBound))
+                throw new DamagedRangeException(
+                    new DamagedRange(undecided.From, undecided.To, DamageKind.Missing, segment.BaseOffset, segment.Size, segment.Size)
+                );
             long upperBound =
                 segment.Offsets.AtOrAfter((long)read.Position + read.SizeInBytes, mayWait) is { } entry ? entry.Offset
                 : read.SegmentIndex + 1 < segments.Length ? segments[read.SegmentIndex + 1].BaseOffset
@@ -158,6 +171,7 @@ internal static class LogReader
                 {
                     Segments = segments,
                     SegmentIndex = i,
+                    UpperBound = read.UpperBound,
                     Position = (int)region.Position,
                 };
         }

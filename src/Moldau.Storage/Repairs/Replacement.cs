@@ -123,12 +123,15 @@ internal sealed class ReplacementPart(DamagedRange range)
     /// <summary>Gets or sets whether a cleaner has worked on the batches.</summary>
     public bool IsCompacted { get; set; }
 
+    /// <summary>Gets or sets whether any of the batches only stands for records that are gone.</summary>
+    public bool HasFillers { get; set; }
+
     public bool IsComplete => NextOffset >= range.To;
 
     public bool HasProgress => Bytes > 0 || hasPassed || range.From == range.To;
 
     /// <summary>Gets whether the batches have the offsets and the size of the range.</summary>
-    public bool Fits => IsComplete && Skipped.Count == 0 && Bytes > 0 && Bytes == range.EndPosition - range.Position;
+    public bool Fits => IsComplete && !HasFillers && Skipped.Count == 0 && Bytes > 0 && Bytes == range.EndPosition - range.Position;
 
     /// <summary>Gets all offsets that stay damaged.</summary>
     public IEnumerable<OffsetRange> Remaining => IsComplete ? Skipped : Skipped.Append(new OffsetRange(NextOffset, range.To));

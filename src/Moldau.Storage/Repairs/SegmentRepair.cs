@@ -1,6 +1,7 @@
 using Moldau.Protocol;
 using Moldau.Protocol.Batches;
 using Moldau.Storage.Files;
+using Moldau.Storage.Indexes;
 using Moldau.Storage.Integrity;
 using Moldau.Storage.Logs;
 using Moldau.Storage.Segments;
@@ -23,6 +24,9 @@ public sealed class SegmentRepair : IDisposable
     private SegmentRepair(PartitionLog owner, LogState log, LogSegment segment, bool isWhole)
     {
         (this.owner, this.log) = (owner, log);
+        // Batches that are appended from now on must not belong to what is replaced.
+        if (isWhole && segment == log.Active)
+            LogRoll.Roll(log, log.End.Offset, log.Directory.NowMs);
         DamagedRange[] ranges = isWhole
             ? [new(segment.BaseOffset, log.NextOffsetOf(segment), DamageKind.Missing, segment.BaseOffset, 0, segment.Size)]
             : segment.Damage;
@@ -123,13 +127,15 @@ public sealed class SegmentRepair : IDisposable
 
     private SalvagedBatches Salvaged => salvaged ??= new SalvagedBatches(log, replacement.Segment, Current!.Range);
 
+    // Returns true if the work has made progress or the range has ended, which it also does when the log start passes it.
     private bool Step(Func<bool> work) =>
         owner.Unlocked(() =>
         {
+            int before = index;
             bool result = work();
             for (; Current is { } part && (part.IsComplete || part.Range.To <= log.LogStartOffset); index++, salvaged = null)
                 FillGap(part, part.Range.To);
-            return result;
+            return result || index > before;
         });
 
     // Returns false if the batch does not continue the range.
@@ -180,8 +186,46 @@ public sealed class SegmentRepair : IDisposable
         return true;
     }
 
-    // One batch for each epoch, so that followers learn them all.
+    // Without its marker, an aborted transaction would extend to the producer's next one: readers would drop committed records, and new
+    // replicas would commit the aborted ones.
     private bool FillGap(ReplacementPart part, long to)
+    {
+        part.HasFillers |= part.NextOffset < to;
+        foreach (AbortedTransaction aborted in replacement.Segment.Transactions.Entries)
+        {
+            if (aborted.LastOffset < part.NextOffset || aborted.LastOffset >= to)
+                continue;
+            FillEmpty(part, aborted.LastOffset);
+            replacement.Write(part, AbortMarker(aborted));
+        }
+
+        FillEmpty(part, to);
+        return true;
+    }
+
+    // The latest epochs of the producer are those of the marker, unless later batches set their own anyway.
+    private byte[] AbortMarker(in AbortedTransaction aborted)
+    {
+        short epoch;
+        int coordinatorEpoch;
+        lock (log.Gate)
+            (epoch, coordinatorEpoch) = log.Producers.Find(aborted.ProducerId) is { } known
+                ? (known.Epoch, known.CoordinatorEpoch)
+                : default;
+        var offset = (Offset)aborted.LastOffset;
+        return ControlBatch.EndTxnMarker(
+            aborted.ProducerId,
+            epoch,
+            committed: false,
+            coordinatorEpoch,
+            -1,
+            offset,
+            log.Epochs.EpochAt(offset)
+        );
+    }
+
+    // One batch for each epoch, so that followers learn them all.
+    private void FillEmpty(ReplacementPart part, long to)
     {
         while (part.NextOffset < to)
         {
@@ -192,7 +236,5 @@ public sealed class SegmentRepair : IDisposable
                 GapBatch.Create(from, Math.Min(Math.Min(to, nextEpoch), from + int.MaxValue), log.Epochs.EpochAt(from))
             );
         }
-
-        return true;
     }
 }

@@ -33,9 +33,6 @@ internal sealed class SegmentRewrite
         (LogState log, LogSegment old) = (replacement.Log, replacement.Segment);
         lock (log.Gate)
         {
-            // Batches that were appended since are not part of the replacement.
-            if (replacement.IsWhole && log.NextOffsetOf(old) != replacement.Parts[0].Range.To)
-                return false;
             if (old == log.Active)
                 LogRoll.Roll(log, log.End.Offset, log.Directory.NowMs);
         }

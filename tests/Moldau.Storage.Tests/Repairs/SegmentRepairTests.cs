@@ -122,6 +122,147 @@ public sealed class SegmentRepairTests
     }
 
     [Fact]
+    public async Task An_abort_marker_that_is_given_up_is_written_again()
+    {
+        SimulatedDisk disk = await WrittenAsync(isClean: true);
+        disk.Damage.FlipBit(Middle, 2 * TestBatch.Of(0, "v4").Length + RecordBatchLayout.HeaderBytes, 0);
+        disk.Damage.Evict(Middle);
+        await using TestStore store = await TestStore.Open(disk, "/data", Config);
+        (PartitionLog log, PartitionLog follower) = (store["t", 0], store.Create("copy", Config));
+        log.Inspect((Offset)4);
+        using (SegmentRepair repair = SegmentRepair.Begin(log, 4)!)
+        {
+            Assert.Equal((6, 7), (repair.Range!.From, repair.Range.To));
+            repair.GiveUp(7);
+            Assert.True(repair.Commit());
+        }
+
+        for (int offset = 0; offset < 12; offset++)
+            follower.AppendAsFollower(BatchOf(log, offset));
+        Assert.Single(follower.AbortedTransactions(Offset.Zero, (Offset)12));
+        AssertSame(log, follower);
+    }
+
+    [Fact]
+    public async Task A_batch_after_a_missing_tail_survives_a_crash()
+    {
+        SimulatedDisk disk = await WrittenAsync(isClean: true);
+        disk.Damage.Shorten(Last, TestBatch.Of(0, "v8").Length);
+        await using (TestStore store = await TestStore.Open(disk, "/data", new LogConfig { RetentionMs = -1 }))
+            store["t", 0].AppendAsFollower(TestBatch.At(12, 4, 1000, "v12"));
+
+        await using TestStore again = await TestStore.Open(disk, "/data", Config);
+        Assert.Equal(13, again["t", 0].LogEndOffset.Value);
+        Assert.Equal([(9L, 12L)], again["t", 0].Damage.Select(static range => (range.From, range.To)));
+        Assert.Equal(TestBatch.At(12, 4, 1000, "v12"), BatchOf(again["t", 0], 12));
+    }
+
+    [Fact]
+    public async Task A_step_succeeds_if_the_log_start_has_passed_the_range()
+    {
+        await using TestStore store = await OpenFlippedAsync(await WrittenAsync(isClean: true));
+        using SegmentRepair repair = SegmentRepair.Begin(store["t", 0], 4)!;
+        Assert.Equal(ErrorCode.None, store["t", 0].DeleteRecords((Offset)6));
+
+        Assert.True(repair.Add(ReadOnlyMemory<byte>.Empty, long.MaxValue));
+        Assert.Null(repair.Range);
+    }
+
+    [Fact]
+    public async Task A_segment_that_is_removed_during_its_repair_leaves_the_directory_online()
+    {
+        await using TestStore store = await OpenFlippedAsync(await WrittenAsync(isClean: true));
+        using SegmentRepair repair = SegmentRepair.Begin(store["t", 0], 4)!;
+        Assert.Equal((ErrorCode.None, ErrorCode.None), (store["t", 0].DeleteRecords((Offset)8), store["t", 0].PersistLogStart()));
+
+        Assert.Throws<LogUnavailableException>(() => repair.NextSalvageable());
+        Assert.Empty(store.Failures);
+    }
+
+    [Fact]
+    public async Task An_attempt_without_progress_writes_nothing()
+    {
+        SimulatedDisk disk = await WrittenAsync(isClean: true);
+        await using TestStore store = await OpenFlippedAsync(disk);
+        List<DiskOperation> operations = [];
+        disk.BeforeOperation += operations.Add;
+
+        store["t", 0].FinishRepairs();
+        Assert.DoesNotContain(operations, static each => each.Kind is DiskOperationKind.Write or DiskOperationKind.Flush);
+    }
+
+    [Fact]
+    public async Task The_active_segment_is_replaced_whole_while_batches_are_appended()
+    {
+        SimulatedDisk disk = await WrittenAsync(isClean: true);
+        await using TestStore store = await TestStore.Open(disk, "/data", Config);
+        PartitionLog log = store["t", 0];
+        using SegmentRepair repair = SegmentRepair.Begin(log, 8, isWhole: true)!;
+        while (repair.Range is not null)
+            Assert.True(repair.Add(BatchOf(log, repair.NextOffset), long.MaxValue));
+        log.AppendAsFollower(TestBatch.At(12, 4, 1000, "v12"));
+
+        Assert.True(repair.Commit());
+        Assert.Equal([8, 9, 10, 11, 12], LogReading.Consume(log, (Offset)13).TakeLast(5).Select(static record => (long)record.Offset));
+    }
+
+    [Fact]
+    public async Task Damage_that_the_rebuild_of_the_producers_meets_has_them_rebuilt_again()
+    {
+        const string First = "/data/t-0/00000000000000000000.log";
+        SimulatedDisk disk = await WrittenAsync(isClean: true);
+        await using TestStore intact = await TestStore.Open(disk.Clone(1), "/data", Config);
+        disk.Damage.Shorten(Middle, 0);
+        disk.Damage.Lose(Path.ChangeExtension(Middle, ".snapshot"));
+        await using TestStore store = await TestStore.Open(disk, "/data", Config);
+        // The first batch of the transaction.
+        disk.Damage.FlipBit(First, 2 * TestBatch.Of(0, "v0").Length + RecordBatchLayout.HeaderBytes, 0);
+        disk.Damage.Evict(First);
+
+        RepairSegment(store["t", 0], 4, intact["t", 0]);
+        store["t", 0].FinishRepairs();
+        Repair(store["t", 0], intact["t", 0]);
+        AssertSame(intact["t", 0], store["t", 0]);
+    }
+
+    [Fact]
+    public async Task The_lost_file_of_an_empty_segment_is_replaced_before_the_next_append()
+    {
+        const string Empty = "/data/t-0/00000000000000000012.log";
+        SimulatedDisk disk = await WrittenAsync(isClean: true);
+        await using TestStore store = await TestStore.Open(disk, "/data", Config);
+        PartitionLog log = store["t", 0];
+        log.Roll();
+        disk.Damage.Lose(Empty);
+
+        log.Inspect((Offset)12);
+        log.AppendAsFollower(TestBatch.At(12, 4, 1000, "v12"));
+        Assert.Equal(TestBatch.At(12, 4, 1000, "v12"), disk.Damage.Read(Empty));
+        Assert.False(log.NeedsRepair());
+    }
+
+    [Fact]
+    public async Task A_truncation_during_a_read_is_no_damage()
+    {
+        SimulatedDisk disk = await WrittenAsync(isClean: true);
+        await using TestStore store = await TestStore.Open(disk, "/data", Config);
+        PartitionLog log = store["t", 0];
+        BatchOf(log, 11);
+        bool isCut = false;
+        disk.BeforeOperation += operation =>
+        {
+            if (isCut || operation is not { Kind: DiskOperationKind.Read, Path: Last, Position: > 0 })
+                return;
+            isCut = true;
+            log.TruncateTo((Offset)8);
+            log.AppendAsFollower(TestBatch.At(8, 5, 1000, new string('x', 500)));
+        };
+
+        Assert.Equal(ErrorCode.OffsetOutOfRange, log.Read((Offset)11, 1, (Offset)12, atLeastOneBatch: true).Error);
+        Assert.Equal(0, log.Directory.DamagedFiles);
+    }
+
+    [Fact]
     public async Task The_batch_of_another_history_is_refused()
     {
         SimulatedDisk disk = await WrittenAsync(isClean: true);
@@ -165,6 +306,16 @@ public sealed class SegmentRepairTests
         return disk;
     }
 
+    // The batch at offset 4 is known to be damaged, and all are committed.
+    private static async Task<TestStore> OpenFlippedAsync(SimulatedDisk disk)
+    {
+        Damage(disk, "flipped");
+        TestStore store = await TestStore.Open(disk, "/data", Config);
+        store["t", 0].SetHighWatermark((Offset)12);
+        store["t", 0].Inspect((Offset)4);
+        return store;
+    }
+
     private static void Damage(SimulatedDisk disk, string damage)
     {
         if (damage == "flipped")
@@ -172,7 +323,9 @@ public sealed class SegmentRepairTests
         else if (damage == "shortened")
             disk.Damage.Shorten(Middle, 100);
         else
-            Array.ForEach([".log", ".index", ".timeindex", ".txnindex", ".snapshot"], suffix => disk.Damage.Lose(Path.ChangeExtension(Middle, suffix)));
+            Array.ForEach([".log", ".index", ".timeindex", ".txnindex", ".snapshot"], suffix =>
+                disk.Damage.Lose(Path.ChangeExtension(Middle, suffix))
+            );
         if (damage != "lost")
             disk.Damage.Evict(Middle);
     }
@@ -183,15 +336,17 @@ public sealed class SegmentRepairTests
     private static void Repair(PartitionLog log, PartitionLog source)
     {
         foreach (DamagedRange range in log.Damage.DistinctBy(static range => range.SegmentBase))
-        {
-            using SegmentRepair repair = SegmentRepair.Begin(log, range.SegmentBase)!;
-            while (repair.Range is not null)
-                Assert.True(repair.Add(BatchOf(source, repair.NextOffset), long.MaxValue), $"{range}");
-            Assert.True(repair.Commit());
-        }
-
+            RepairSegment(log, range.SegmentBase, source);
         log.FinishRepairs();
         Assert.False(log.NeedsRepair());
+    }
+
+    private static void RepairSegment(PartitionLog log, long segmentBase, PartitionLog source)
+    {
+        using SegmentRepair repair = SegmentRepair.Begin(log, segmentBase)!;
+        while (repair.Range is { } range)
+            Assert.True(repair.Add(BatchOf(source, repair.NextOffset), long.MaxValue), $"{range}");
+        Assert.True(repair.Commit());
     }
 
     private static void AssertSame(PartitionLog expected, PartitionLog actual)
