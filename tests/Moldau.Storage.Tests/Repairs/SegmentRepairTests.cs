@@ -77,12 +77,16 @@ public sealed class SegmentRepairTests
         }
     }
 
-    [Fact]
-    public async Task A_transaction_whose_marker_is_lost_is_undecided_until_the_repair()
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_transaction_whose_marker_is_lost_is_undecided_until_the_repair(bool hasChecksums)
     {
         SimulatedDisk disk = await WrittenAsync(isClean: true);
         await using TestStore intact = await TestStore.Open(disk.Clone(1), "/data", Config);
         Damage(disk, "lost");
+        if (!hasChecksums)
+            disk.Damage.Lose($"/data/t-0/{TransactionChecksums.Name}");
         await using TestStore store = await TestStore.Open(disk, "/data", Config);
         PartitionLog log = store["t", 0];
 
