@@ -93,8 +93,7 @@ public sealed class SegmentRepairTests
         LogReadResult read = log.Read(Offset.Zero, 1000, log.LogEndOffset, atLeastOneBatch: true);
         log.AbortedTransactions(Offset.Zero, read, mayWait: true, out ErrorCode error);
         LogReading.Bytes(read);
-        // With the checksums of the transaction indexes, the start has found the loss already.
-        Assert.Equal(hasChecksums ? ErrorCode.None : ErrorCode.CorruptMessage, error);
+        Assert.Equal(ErrorCode.CorruptMessage, error);
         log.FinishRepairs();
         Assert.Equal((2, long.MaxValue), (log.DecidedEnd(Offset.Zero), log.DecidedEnd((Offset)8)));
         Repair(log, intact["t", 0]);
