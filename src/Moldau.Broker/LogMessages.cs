@@ -236,7 +236,7 @@ internal static partial class LogMessages
     [LoggerMessage(
         840,
         LogLevel.Error,
-        "The copy of {Partition} with the offsets {From} to {To} is damaged in the tier. This node keeps the records until a leader has copied them again: {Reason}"
+        "The copy of {Partition} with the offsets {From} to {To} is damaged in the tier. This node keeps the records until they have been copied again: {Reason}"
     )]
     public static partial void CopyDamaged(this ILogger logger, RemotePartition partition, long from, long to, string reason);
 

@@ -10,22 +10,31 @@ namespace Moldau.Broker.Tiering;
 
 /// <summary>
 /// Reads each copy from the store before local retention removes its records from a replica, whose disk may have the last intact ones. A
-/// damaged copy no longer counts: the replica keeps the records, and copies them again if it leads. Downloads run beside the turns of the
+/// damaged copy no longer counts: the replica keeps the records until they have been copied again. Downloads run beside the turns of the
 /// partition, one at a time. Thread-safe.
 /// </summary>
 internal sealed class CopyReadBack(TieredPartition partition)
 {
+    /// <summary>How long a follower leaves a damaged copy to its leader, which finds it too if it still has the records.</summary>
+    public const long LeaderWaitMs = 60_000;
+
     private const int WindowBytes = 8 << 20;
 
     private readonly TierServices services = partition.Services;
     private readonly Lock gate = new();
     private readonly HashSet<Uuid> intact = [];
+    private readonly long firstLocalStart = partition.Log.LocalStartOffset;
     private volatile ImmutableHashSet<Uuid> damaged = [];
-    private long pausedUntilMs = long.MinValue;
+    private long pausedUntilMs = long.MinValue,
+        foundMs;
     private int failures;
 
     /// <summary>Gets the copies that were found damaged.</summary>
     public ImmutableHashSet<Uuid> Damaged => damaged;
+
+    /// <summary>Gets whether copies are damaged that the leader has had time to replace.</summary>
+    public bool IsReplacementOverdue =>
+        !damaged.IsEmpty && services.Scheduler.Time.MonotonicMs - Volatile.Read(ref foundMs) >= LeaderWaitMs;
 
     /// <summary>
     /// Returns up to where the replica may remove its records, and begins to read the next copy that local retention waits for.
@@ -36,8 +45,7 @@ internal sealed class CopyReadBack(TieredPartition partition)
     {
         PartitionLog log = partition.Log;
         long start = log.LocalStartOffset;
-        // A store that is down or slow must not fill the disk with records that it has.
-        if (copiedEnd <= start || !log.Directory.HasAmpleRoom)
+        if (copiedEnd <= start || (!log.Directory.HasAmpleRoom && MaySkip(view, start, copiedEnd)))
             return copiedEnd;
         long end = Math.Min(copiedEnd, await partition.OnDiskAsync(new LocalPart(log).DueEnd));
         if (end <= start)
@@ -57,6 +65,14 @@ internal sealed class CopyReadBack(TieredPartition partition)
 
             return Math.Max(start, next.StartOffset);
         }
+    }
+
+    // A store that is down or slow must not fill the disk with records that it has. The first copies are read all the same: the last run
+    // may have found one of them damaged, and have filled the disk for that reason.
+    private bool MaySkip(TierView view, long start, long copiedEnd)
+    {
+        lock (gate)
+            return (start > firstLocalStart || failures > 0) && !view.CopiesOf(start, copiedEnd).Any(each => damaged.Contains(each.Id));
     }
 
     private async Task RunAsync(RemoteSegment segment, CancellationToken cancellation)
@@ -102,6 +118,7 @@ internal sealed class CopyReadBack(TieredPartition partition)
             TierView latest = await partition.ReadLatestAsync(cancellation);
             if (latest.Remote.Find(segment.Id)?.State != RemoteSegmentState.CopyFinished)
                 return;
+            Volatile.Write(ref foundMs, services.Scheduler.Time.MonotonicMs);
             lock (gate)
                 damaged = damaged.Add(segment.Id);
             services.Logger.CopyDamaged(partition.Name, segment.StartOffset, segment.EndOffset, failure.Message);

@@ -8,7 +8,10 @@ using Moldau.Tiering;
 
 namespace Moldau.Broker.Tiering;
 
-/// <summary>Copies the closed segments of a leader to the tier, oldest first. Used by the turns of its partition.</summary>
+/// <summary>
+/// Copies closed segments to the tier, oldest first: those of a leader, and those with which a follower replaces a damaged copy. Used by the
+/// turns of its partition.
+/// </summary>
 internal sealed class SegmentCopier(TieredPartition partition)
 {
     // A failure that only the upload shows, and that the next one would meet again, must not cost a segment's bytes with each retry.
@@ -27,9 +30,12 @@ internal sealed class SegmentCopier(TieredPartition partition)
     private (long BaseOffset, SegmentSummary Summary)? corrected;
 
     /// <summary>Copies the next segment if one is due, and then wakes the partition.</summary>
+    /// <param name="epoch">The current leader epoch.</param>
+    /// <param name="leads">Whether this replica is its leader.</param>
+    /// <param name="cancellation">Ends the copy.</param>
     /// <exception cref="TierException">The store or the metadata topic has failed.</exception>
     /// <exception cref="IOException">The log cannot be read, or the segment waits for its repair.</exception>
-    public async Task RunAsync(LeaderEpoch epoch, CancellationToken cancellation)
+    public async Task RunAsync(LeaderEpoch epoch, bool leads, CancellationToken cancellation)
     {
         PartitionLog log = partition.Log;
         if (!log.Config.IsCopied || partition.View?.CopiedEnd(log) is not { } from || !await IsDueAsync(from))
@@ -38,7 +44,7 @@ internal sealed class SegmentCopier(TieredPartition partition)
             throw new TierException(last.Cause.Message, last.Cause);
         try
         {
-            await services.Copies.RunAsync(() => CopyAsync(from, epoch, cancellation), cancellation);
+            await services.Copies.RunAsync(() => CopyAsync(from, epoch, leads, cancellation), cancellation);
         }
         catch (TierException failure) when (failure.InnerException is InvalidDataException)
         {
@@ -87,12 +93,14 @@ internal sealed class SegmentCopier(TieredPartition partition)
             && (ageMs < 0 || ageMs >= config.CopyLagMs);
     }
 
-    private async Task CopyAsync(long from, LeaderEpoch epoch, CancellationToken cancellation)
+    private async Task CopyAsync(long from, LeaderEpoch epoch, bool leads, CancellationToken cancellation)
     {
         await services.Claim.EnsureAsync(cancellation);
         using ClosedSegment? closed = await partition.OnDiskAsync(() => ClosedSegment.Open(partition.Log, from));
-        // The leader is checked after the segment was opened: a follower's log may have other records by now.
-        if (closed is null || partition.Hosted.CheckLeader(epoch) != ErrorCode.None)
+        // Checked after the segment was opened: the log may have been truncated, and have other records by now.
+        if (closed is null || closed.Extent.NextOffset > partition.Hosted.LastStableOffset)
+            return;
+        if (leads && partition.Hosted.CheckLeader(epoch) != ErrorCode.None)
             return;
         RemoteSegment segment = await BeginAsync(closed, epoch, cancellation);
         byte[]? custom = await UploadAsync(segment, closed, cancellation);

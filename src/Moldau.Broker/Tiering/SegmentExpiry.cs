@@ -13,6 +13,9 @@ internal sealed class SegmentExpiry(TieredPartition partition)
     // So that a partition with many expired segments goes on copying, and lets others have the slot.
     private const int DeletionsPerTurn = 32;
 
+    // How long a follower may take to upload the replacement of a damaged copy.
+    private const long ReplacementMs = 60 * 60 * 1000;
+
     private readonly TierServices services = partition.Services;
 
     /// <summary>
@@ -33,12 +36,33 @@ internal sealed class SegmentExpiry(TieredPartition partition)
             return;
         PartitionLog log = partition.Log;
         bool hasMoved = log.Config.IsTiered && MoveStart(view, epoch);
-        RemoteSegment[] garbage = [.. Garbage(partition.View ?? view, log, epoch).Take(DeletionsPerTurn)];
+        TierView latest = partition.View ?? view;
+        RemoteSegment[] garbage = [.. Garbage(latest, log, epoch).Where(each => !MayBeReplacement(latest, each)).Take(DeletionsPerTurn)];
         if (!hasMoved && garbage.Length == 0)
             return;
         await services.Deletions.RunAsync(() => DeleteAsync(garbage, epoch, cancellation), cancellation);
         partition.Wake();
     }
+
+    /// <summary>Deletes, on a follower, the damaged copies whose records are all in other ones. Its leader does not know of the damage.</summary>
+    /// <exception cref="TierException">The store or the metadata topic has failed.</exception>
+    public async Task DeleteReplacedAsync(LeaderEpoch epoch, CancellationToken cancellation)
+    {
+        foreach (RemoteSegment segment in partition.View?.Replaced(partition.Log) ?? [])
+        {
+            await services.Deletions.RunAsync(() => services.DeleteAsync(segment, epoch, cancellation), cancellation);
+            partition.Counts.Deletions.Succeeded(segment.SizeBytes);
+        }
+    }
+
+    // The unfinished copy of a former leader began before those that have made it needless. That of a follower begins well after them.
+    private bool MayBeReplacement(TierView view, RemoteSegment copy) =>
+        partition.Log.Config.IsCopied
+        && copy.State == RemoteSegmentState.CopyStarted
+        && copy.EndOffset >= partition.Log.LogStartOffset
+        && services.NowMs - copy.EventTimeMs < ReplacementMs
+        && view.CopiesOf(copy.StartOffset, copy.EndOffset + 1)
+            .All(each => copy.EventTimeMs - each.EventTimeMs > CopyReadBack.LeaderWaitMs / 2);
 
     private bool MoveStart(TierView view, LeaderEpoch epoch)
     {

@@ -60,6 +60,10 @@ internal sealed class TierView
             .Where(each => each.State == RemoteSegmentState.CopyFinished && each.StartOffset < to)
             .Where(each => Lineage.MatchingEnd(each) > Math.Max(from, each.StartOffset));
 
+    /// <summary>Returns whether the records that are only on the disk of a log begin within a damaged copy.</summary>
+    public bool EndsAtDamage(PartitionLog log) =>
+        CopiedEnd(log) is var end && Damaged.Any(each => each.StartOffset <= end && end <= each.EndOffset);
+
     /// <summary>Returns the damaged copies whose records are all in other ones.</summary>
     public IEnumerable<RemoteSegment> Replaced(PartitionLog log) =>
         Damaged.Where(each =>

@@ -9,8 +9,8 @@ namespace Moldau.Broker.Tiering;
 
 /// <summary>
 /// Represents a replica of a tiered partition, and does its work in turns, one at a time. Every replica lets local retention remove what
-/// the tier has, after reading it back. The leader also applies retention, copies a segment and deletes some. A turn is cancelled when
-/// its term ends: the leader epoch, or copying being on or off.
+/// the tier has, after reading it back. The leader also applies retention, copies a segment and deletes some; a follower only replaces
+/// copies that it has found damaged. A turn is cancelled when its term ends: the leader epoch, or copying being on or off.
 /// </summary>
 internal sealed class TieredPartition
 {
@@ -161,9 +161,9 @@ internal sealed class TieredPartition
         bool isConfirmed = await TryAsync("Releasing copied segments", null, () => ConfirmAsync(cancellation));
         isConfirmed &= await TryAsync("Deleting a copy that was given up", null, () => copier.SettleAsync(cancellation));
         if (!leads)
-            return isConfirmed;
+            return await TryAsync(TierWork.Copying, Counts.Copies, () => ReplaceDamagedAsync(epoch, cancellation)) && isConfirmed;
         bool isExpired = await TryAsync("Deleting from the tier", Counts.Deletions, () => expiry.RunAsync(epoch, cancellation));
-        bool isCopied = await TryAsync(TierWork.Copying, Counts.Copies, () => copier.RunAsync(epoch, cancellation));
+        bool isCopied = await TryAsync(TierWork.Copying, Counts.Copies, () => copier.RunAsync(epoch, leads: true, cancellation));
         return isConfirmed && isExpired && isCopied;
     }
 
@@ -189,6 +189,16 @@ internal sealed class TieredPartition
     {
         await ReadLatestAsync(cancellation);
         readInEpoch = epoch;
+    }
+
+    // The leader may have removed the records before their copy was damaged.
+    private async Task ReplaceDamagedAsync(LeaderEpoch epoch, CancellationToken cancellation)
+    {
+        if (!readBack.IsReplacementOverdue || !Log.Config.IsCopied)
+            return;
+        if (View?.EndsAtDamage(Log) == true)
+            await copier.RunAsync(epoch, leads: false, cancellation);
+        await expiry.DeleteReplacedAsync(epoch, cancellation);
     }
 
     private async Task ConfirmAsync(CancellationToken cancellation)
