@@ -96,6 +96,7 @@ public sealed class TailRecoveryTests
                 CutPower();
                 Shorten(records: 1);
                 Disk.DeleteFile("/data/log-start-offset-checkpoint");
+                Disk.DeleteFile("/data/moldau.log-start-offset-checkpoint");
 
                 await RestartAsync(othersAfter: TimeSpan.FromSeconds(2));
 
@@ -188,6 +189,37 @@ public sealed class TailRecoveryTests
                 await started;
 
                 await AssertNothingLostAsync(1, 2, 3);
+            },
+            ("moldau.journal.bytes", "0")
+        );
+
+    /// <summary>The turn of broker 2 for partition 0 comes only when its leader is given up. By then it has refused partition 1.</summary>
+    [Fact]
+    public void A_broker_that_cannot_read_one_partition_is_still_asked_for_the_others() =>
+        Run(
+            async () =>
+            {
+                partitions = 1;
+                await cluster.CreateTopicAsync(
+                    "t",
+                    [
+                        [3, 1, 2],
+                        [1, 2, 3],
+                    ]
+                );
+                await WriteAsync(3);
+                CutPower();
+                Shorten(records: 2);
+                cluster.Machines[1].Start();
+                cluster.Machines[1].Disk.DeleteDirectory("/data/t-1");
+                cluster.Machines[1].Disk.Open("/broken", FileOpen.CreateEmpty).Dispose();
+
+                await Task.WhenAll(cluster.StartAllAsync(1, Controller), cluster.StartWithAsync(2, ("log.dirs", "/data,/broken")));
+
+                Assert.Contains(lines.Of(NotCompared), static line =>
+                    line.Contains("KAFKA_STORAGE_ERROR for t-1", StringComparison.Ordinal)
+                );
+                Assert.Contains("1 of them", Assert.Single(lines.Of(Compared)), StringComparison.Ordinal);
             },
             ("moldau.journal.bytes", "0")
         );

@@ -135,7 +135,7 @@ internal sealed class TailComparison(NodeContext node, IReadOnlyList<LogTail> ta
                 tail.Close(source.Broker);
                 break;
             case TailVerdict.Open when read.Error != ErrorCode.None:
-                source.Problem = $"{read.Error.KafkaName()} for {tail.Log.Partition}";
+                source.Refused(tail, read.Error);
                 break;
         }
 
@@ -163,7 +163,7 @@ internal sealed class TailComparison(NodeContext node, IReadOnlyList<LogTail> ta
         }
     }
 
-    // Brokers that do not answer, or answer with errors, are left out. After that it may be the turn of others.
+    // Brokers are left out for the logs about which they give no answer, or an error. After that it may be the turn of others.
     private void GiveUpIfLate()
     {
         TimeSpan now = Elapsed;
@@ -175,14 +175,11 @@ internal sealed class TailComparison(NodeContext node, IReadOnlyList<LogTail> ta
             : majoritySince + ShortWait;
         if (now < SilentWait && now < limit)
             return;
-        TailSource[] late =
-        [
-            .. sources.Where(source => (!source.HasAnswered || source.Problem is not null || now >= 2 * LongWait) && IsAwaited(source)),
-        ];
+        TailSource[] late = [.. sources.Where(source => open.Exists(tail => IsLate(source, tail)))];
         if (late.Length == 0 || (now < limit && hasReportedWait))
             return;
         string brokers = string.Join("; ", late.Select(static source => $"broker {source.Broker}: {source.Problem ?? "no answer"}"));
-        int logs = open.Count(tail => Array.Exists(late, source => tail.Open.Contains(source.Broker)));
+        int logs = open.Count(tail => Array.Exists(late, source => IsLate(source, tail)));
         if (now < limit)
         {
             hasReportedWait = true;
@@ -192,8 +189,10 @@ internal sealed class TailComparison(NodeContext node, IReadOnlyList<LogTail> ta
 
         node.Logger.TailsNotCompared(logs, brokers);
         foreach (TailSource source in late)
-            open.ForEach(tail => tail.Close(source.Broker));
+            open.FindAll(tail => IsLate(source, tail)).ForEach(tail => tail.Close(source.Broker));
         open.RemoveAll(static tail => tail.Open.Count == 0);
+
+        bool IsLate(TailSource source, LogTail tail) => tail.Open.Contains(source.Broker) && (source.Fails(tail) || now >= 2 * LongWait);
     }
 
     private bool HasAnswered(int broker) => sources.Any(source => source.Broker == broker && source.HasAnswered);

@@ -1,6 +1,7 @@
 using Moldau.Broker.Partitions;
 using Moldau.Broker.Replication;
 using Moldau.Client;
+using Moldau.Protocol;
 using Moldau.Protocol.Transport;
 
 namespace Moldau.Broker.Node.Tails;
@@ -22,6 +23,7 @@ internal sealed class TailSource(int broker, Func<ReplicaReader> connect, ISched
         ProbeInterval = TimeSpan.FromSeconds(1);
 
     private readonly List<(ReplicaReader Reader, Task<TailAnswer> Answer)> probes = [];
+    private readonly HashSet<LogTail> refused = [];
     private ReplicaReader? reached;
     private Task<TailAnswer>? asking;
     private long lastProbed;
@@ -32,11 +34,21 @@ internal sealed class TailSource(int broker, Func<ReplicaReader> connect, ISched
     /// <summary>Gets whether the broker has answered a request.</summary>
     public bool HasAnswered => reached is not null;
 
-    /// <summary>Gets or sets the error of the last request, or of a partition in it; null if there was none.</summary>
-    public string? Problem { get; set; }
+    /// <summary>Gets the error of the last request, or of a partition in it; null if there was none.</summary>
+    public string? Problem { get; private set; }
 
     /// <summary>Gets whether a request is in flight, or its answer has not been taken.</summary>
     public bool IsBusy => asking is not null;
+
+    /// <summary>Returns whether the broker has not answered, or its last answer had an error that concerns a log.</summary>
+    public bool Fails(LogTail tail) => !HasAnswered || (Problem is not null && (refused.Count == 0 || refused.Contains(tail)));
+
+    /// <summary>Records that the last answer has an error for one log, which says nothing about the others.</summary>
+    public void Refused(LogTail tail, ErrorCode error)
+    {
+        refused.Add(tail);
+        Problem = $"{error.KafkaName()} for {tail.Log.Partition}";
+    }
 
     /// <summary>
     /// Tries to reach the broker with empty requests. Called repeatedly until <see cref="HasAnswered"/>. A connection attempt to a machine
@@ -81,6 +93,7 @@ internal sealed class TailSource(int broker, Func<ReplicaReader> connect, ISched
         asking = null;
         TailAnswer answer = ended.GetAwaiter().GetResult();
         Problem = answer.Failure;
+        refused.Clear();
         return answer;
     }
 
