@@ -195,7 +195,7 @@ internal sealed class Journal
     public void Close() => Array.ForEach(files, static file => file.Close());
 
     /// <summary>Deletes the closed files, when all logs are flushed in place. Blocking.</summary>
-    public void Delete() => JournalFiles.Delete(directory.Files, directory.Path, older: (int)(generation + 1) & 1);
+    public void Delete() => JournalNames.Delete(directory.Files, directory.Path, older: (int)(generation + 1) & 1);
 
     private bool Contains(TopicPartition partition)
     {
@@ -209,7 +209,7 @@ internal sealed class Journal
         {
             foreach (JournalFile file in files)
                 file.Create(Id);
-            JournalFiles.Require(directory.Files, directory.Path);
+            JournalNames.Require(directory.Files, directory.Path);
             isCreated = true;
         }
 

@@ -26,8 +26,8 @@ internal sealed class JournalContent
     /// <summary>Reads the journal of a directory. Returns null if it has none, and should have none. Blocking.</summary>
     public static JournalContent? Read(IFileSystem files, string directory)
     {
-        string[] paths = JournalFiles.PathsIn(directory);
-        bool isRequired = JournalFiles.AreRequired(files, directory);
+        string[] paths = JournalNames.PathsIn(directory);
+        bool isRequired = JournalNames.AreRequired(files, directory);
         if (!isRequired && !Array.Exists(paths, files.FileExists))
             return null;
         StoredJournalFile[] stored = Array.ConvertAll(paths, path => StoredJournalFile.Read(files, path, isRequired));

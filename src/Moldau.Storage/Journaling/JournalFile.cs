@@ -39,7 +39,7 @@ internal sealed class JournalFile(LogDirectory directory, int number)
     {
         if (flushedBytes > 0)
             return;
-        file ??= directory.Files.Open(JournalFiles.PathsIn(directory.Path)[number], FileOpen.CreateEmpty);
+        file ??= directory.Files.Open(JournalNames.PathsIn(directory.Path)[number], FileOpen.CreateEmpty);
         generation = new JournalGeneration(journalId, number);
         WriteFirstFrame(generation, JournalFrame.FirstFrameBytes);
         file.Flush();

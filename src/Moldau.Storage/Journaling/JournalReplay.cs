@@ -86,7 +86,7 @@ internal sealed class JournalReplay(LogDirectory directory, ILookup<TopicPartiti
         NoteStaleLogs();
         if (!directory.WasClean)
             NoteCorruption([.. content.Damage, .. done.Select(static restore => restore.Conflict).OfType<FileDamage>()]);
-        JournalFiles.Delete(directory.Files, directory.Path, content.OlderFile);
+        JournalNames.Delete(directory.Files, directory.Path, content.OlderFile);
         int replayed = done.Count(static restore => restore.ProvenEnd > 0);
         LogMessages.JournalReplayed(directory.Logger, directory.Path, replayed, done.Sum(static restore => restore.MissingBytes));
     }

@@ -16,7 +16,7 @@ internal static class JournalCheck
         bool isAny = false;
         foreach (string directory in directories)
         {
-            string path = JournalFiles.PathsIn(directory)[0];
+            string path = JournalNames.PathsIn(directory)[0];
             try
             {
                 if (JournalContent.Read(disk, directory) is not { } content)
@@ -24,7 +24,7 @@ internal static class JournalCheck
                 isAny = true;
                 List<FileDamage> damage = [.. content.Damage];
                 string what = Replay(replayed, content, directory, directories, damage);
-                JournalFiles.Delete(replayed, directory, content.OlderFile);
+                JournalNames.Delete(replayed, directory, content.OlderFile);
                 if (!CleanShutdownFile.Exists(disk, directory))
                     findings.AddRange(damage.Select(static each => new RawFinding(each, true, Corrupt)));
                 findings.Add(new RawFinding(new FileDamage(path, null, what), false, Response.Removed("after its replay")));

@@ -6,7 +6,7 @@ namespace Moldau.Storage.Journaling;
 /// Names the files of a journal, and the empty file that tells that they must exist. That file is created after both of them are durable and
 /// before they get entries, and it is deleted before them. The marks of logs cannot tell that: they outlast the journal.
 /// </summary>
-internal static class JournalFiles
+internal static class JournalNames
 {
     // No pattern that matches the files of the journal should match this one.
     private const string RequiredName = "moldau.replay-required";
