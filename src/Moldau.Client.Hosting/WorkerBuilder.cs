@@ -7,9 +7,6 @@ namespace Moldau.Client.Hosting;
 /// <summary>Configures a worker, see <see cref="KafkaBuilder.AddWorker"/>.</summary>
 public sealed class WorkerBuilder
 {
-    /// <summary>Stands for no limit. Timers take 49 days at most.</summary>
-    private static readonly TimeSpan LongestTime = TimeSpan.FromDays(24);
-
     internal WorkerBuilder(string topic, string group, bool isShared = false) =>
         Settings = new WorkerSettings(topic, group) { IsShared = isShared };
 
@@ -31,12 +28,7 @@ public sealed class WorkerBuilder
     /// </summary>
     /// <param name="times">How often. 0 for no retries.</param>
     /// <param name="after">The time before each retry.</param>
-    public WorkerBuilder Retry(int times, TimeSpan after)
-    {
-        ArgumentOutOfRangeException.ThrowIfNegative(times);
-        ArgumentOutOfRangeException.ThrowIfLessThan(after, TimeSpan.Zero);
-        return With(Settings with { Retries = times, RetryDelay = after, RetryDelayMax = null });
-    }
+    public WorkerBuilder Retry(int times, TimeSpan after) => With(Settings.WithRetry(times, after));
 
     /// <summary>
     /// Handles a record again as <see cref="Retry(int, TimeSpan)"/> does, after times that double with each retry. They vary by 20%, so that
@@ -45,13 +37,7 @@ public sealed class WorkerBuilder
     /// <param name="times">How often. 0 for no retries.</param>
     /// <param name="after">The time before the first retry.</param>
     /// <param name="upTo">The longest time before a retry.</param>
-    public WorkerBuilder Retry(int times, TimeSpan after, TimeSpan upTo)
-    {
-        ArgumentOutOfRangeException.ThrowIfNegative(times);
-        ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(after, TimeSpan.Zero);
-        ArgumentOutOfRangeException.ThrowIfLessThan(upTo, after);
-        return With(Settings with { Retries = times, RetryDelay = after, RetryDelayMax = Bounded(upTo) });
-    }
+    public WorkerBuilder Retry(int times, TimeSpan after, TimeSpan upTo) => With(Settings.WithRetry(times, after, upTo));
 
     /// <summary>
     /// Names exceptions for which another attempt cannot help. Their record skips all retries and retry topics: it becomes a dead letter at
@@ -60,7 +46,7 @@ public sealed class WorkerBuilder
     /// <typeparam name="TException"><inheritdoc cref="PauseOn" path="/typeparam"/></typeparam>
     /// <param name="when">Selects among the exceptions of the type; null for all of them.</param>
     public WorkerBuilder SkipRetriesOn<TException>(Func<TException, bool>? when = null)
-        where TException : Exception => WithRule(when, FailureKind.Permanent);
+        where TException : Exception => With(Settings.WithRule(when, FailureKind.Permanent));
 
     /// <summary>
     /// Names exceptions that mean that a dependency has failed, and not the record. The worker pauses, and tries one record at intervals that
@@ -72,39 +58,27 @@ public sealed class WorkerBuilder
     /// </typeparam>
     /// <param name="when">Selects among the exceptions of the type; null for all of them.</param>
     public WorkerBuilder PauseOn<TException>(Func<TException, bool>? when = null)
-        where TException : Exception => WithRule(when, FailureKind.Outage);
+        where TException : Exception => With(Settings.WithRule(when, FailureKind.Outage));
 
     /// <summary>
     /// Adds a circuit breaker: the worker pauses as with <see cref="PauseOn"/> when more than half of its last records have failed in their
     /// first attempt, with any exception. It tries one record after the other, and continues when one succeeds.
     /// </summary>
     /// <param name="records">How many of the last records count, at least 2.</param>
-    public WorkerBuilder PauseWhenMostFail(int records = 20)
-    {
-        ArgumentOutOfRangeException.ThrowIfLessThan(records, 2);
-        return With(Settings with { BreakerRecords = records });
-    }
+    public WorkerBuilder PauseWhenMostFail(int records = 20) => With(Settings.WithBreaker(records));
 
     /// <summary>
     /// Cancels the token of a handler after this time. The attempt then fails with a <see cref="TimeoutException"/>. The worker waits for a
     /// handler that ignores its token, to keep the order of the key, and is unhealthy meanwhile. Default: no limit
     /// (<see cref="Timeout.InfiniteTimeSpan"/>).
     /// </summary>
-    public WorkerBuilder TimeLimit(TimeSpan time)
-    {
-        ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(Bounded(time), TimeSpan.Zero, nameof(time));
-        return With(Settings with { TimeLimit = time == Timeout.InfiniteTimeSpan ? null : Bounded(time) });
-    }
+    public WorkerBuilder TimeLimit(TimeSpan time) => With(Settings.WithTimeLimit(time));
 
     /// <summary>
     /// Reports a handler that takes longer than this time in the log, the health check and the metrics. Default 30 s, or the
     /// <see cref="TimeLimit"/> if that is longer. <see cref="Timeout.InfiniteTimeSpan"/> for handlers that may take any time.
     /// </summary>
-    public WorkerBuilder WarnAfter(TimeSpan time)
-    {
-        ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(Bounded(time), TimeSpan.Zero, nameof(time));
-        return With(Settings with { WarnAfter = Bounded(time) });
-    }
+    public WorkerBuilder WarnAfter(TimeSpan time) => With(Settings.WithWarning(time));
 
     /// <summary>
     /// Writes a record that has failed in all retries to another topic, from which the worker handles it again later. The following records
@@ -148,8 +122,8 @@ public sealed class WorkerBuilder
     /// </summary>
     public WorkerBuilder DrainWithin(TimeSpan time)
     {
-        ArgumentOutOfRangeException.ThrowIfLessThan(Bounded(time), TimeSpan.Zero, nameof(time));
-        return With(Settings with { DrainTime = Bounded(time) });
+        ArgumentOutOfRangeException.ThrowIfLessThan(FailurePolicy.Bounded(time), TimeSpan.Zero, nameof(time));
+        return With(Settings with { DrainTime = FailurePolicy.Bounded(time) });
     }
 
     /// <summary>
@@ -177,26 +151,18 @@ public sealed class WorkerBuilder
         return With(Settings with { ChangeShareConsumer = options => change(before(options)) });
     }
 
-    private static TimeSpan Bounded(TimeSpan time) => time == Timeout.InfiniteTimeSpan || time > LongestTime ? LongestTime : time;
-
     private void RefuseIfShared(string reason)
     {
         if (Settings.IsShared)
             throw new InvalidOperationException($"the worker of share group '{Settings.Group}' {reason}");
     }
 
-    private WorkerBuilder WithRule<TException>(Func<TException, bool>? when, FailureKind kind)
-        where TException : Exception
-    {
-        var rule = new NamedFailure(typeof(TException), when is null ? null : failure => when((TException)failure), kind);
-        return With(Settings with { Rules = Settings.Rules.With(rule) });
-    }
-
     private bool Reads(string topic) => topic == Settings.Topic || Settings.RetryTopics.Any(stage => stage.Topic == topic);
 
-    private WorkerBuilder With(WorkerSettings settings)
+    // The copies that a record makes of itself have its own type.
+    private WorkerBuilder With(FailurePolicy settings)
     {
-        Settings = settings;
+        Settings = (WorkerSettings)settings;
         return this;
     }
 }

@@ -15,6 +15,9 @@ internal enum FailureKind
     Outage,
 }
 
+/// <summary>Marks an exception that is never the fault of a record.</summary>
+internal interface IOutage;
+
 /// <summary>Represents exceptions that the application has named.</summary>
 /// <param name="Type">The type of the exceptions, or a base type.</param>
 /// <param name="Condition">Selects among the exceptions of the type; null for all of them.</param>
@@ -41,7 +44,7 @@ internal sealed class FailureRules
 
     /// <summary>Returns what an exception means.</summary>
     public FailureKind KindOf(Exception failure) =>
-        failure is HandlerCreationException || IsOwnOutage(failure) ? FailureKind.Outage : Match(failure) ?? FailureKind.Retriable;
+        failure is IOutage || IsOwnOutage(failure) ? FailureKind.Outage : Match(failure) ?? FailureKind.Retriable;
 
     private static IEnumerable<Exception> CausesOf(Exception failure) =>
         failure is AggregateException several ? several.InnerExceptions

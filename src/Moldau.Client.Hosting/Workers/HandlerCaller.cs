@@ -36,19 +36,12 @@ internal sealed class HandlerCaller<TKey, TValue>(
         }
     }
 
-    // Waits for a handler that ignores the token: a retry, or the next record with the key, would otherwise run at the same time as it.
     private async Task CallWithinAsync(TimeSpan limit, WorkSlot slot, List<ConsumedRecord<TKey, TValue>> records)
     {
-        using var over = new CancellationTokenSource(limit, clock);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(over.Token, slot.Cancellation);
         slot.LimitStartedAt = clock.GetTimestamp();
         try
         {
-            await CallInScopeAsync(records, either.Token);
-        }
-        catch (Exception e) when (over.IsCancellationRequested)
-        {
-            throw new TimeoutException($"the handler has not ended within {limit} (TimeLimit)", e);
+            await FailurePolicy.RunWithinAsync("the handler", limit, clock, token => CallInScopeAsync(records, token), slot.Cancellation);
         }
         finally
         {

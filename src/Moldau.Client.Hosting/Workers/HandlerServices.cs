@@ -60,4 +60,5 @@ internal sealed record HandlerServices(IServiceScopeFactory Scopes, IServiceProv
 
 /// <summary>The exception for a handler that the services of the application cannot create, which no record is the reason for.</summary>
 internal sealed class HandlerCreationException(Type handler, Exception inner)
-    : Exception($"the handler {handler} cannot be created: {inner.Message}", inner);
+    : Exception($"the handler {handler} cannot be created: {inner.Message}", inner),
+        IOutage;

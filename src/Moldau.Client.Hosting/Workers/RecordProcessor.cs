@@ -1,7 +1,6 @@
 using Microsoft.Extensions.Logging;
 using Moldau.Client.Consuming;
 using Moldau.Client.Serialization;
-using Moldau.Client.Waiting;
 using Moldau.Protocol.Transport;
 
 namespace Moldau.Client.Hosting.Workers;
@@ -18,8 +17,6 @@ internal sealed class RecordProcessor<TKey, TValue>(
     ILogger logger
 )
 {
-    private readonly Backoff? growing = settings.RetryDelayMax is { } longest ? new(scheduler, settings.RetryDelay, longest) : null;
-
     /// <summary>Handles the records of a slot, until each of them is done or returned to the queue.</summary>
     /// <param name="slot">The slot, whose <see cref="WorkSlot.HasSucceeded"/> is set if nothing is left to do.</param>
     /// <param name="records">An empty list, which the handler gets with the records.</param>
@@ -130,9 +127,7 @@ internal sealed class RecordProcessor<TKey, TValue>(
 
     private void Retry(WorkItem<ConsumedRecord> item, Exception failure)
     {
-        TimeSpan delay = growing?.After(item.Failures) ?? settings.RetryDelay;
-        if (settings.RetryDelayMax is { } longest && delay > longest)
-            delay = longest;
+        TimeSpan delay = settings.DelayAfter(item.Failures, scheduler);
         item.Failures++;
         logger.RecordFailed(failure, item.Partition.Name, item.Offset, item.Failures, settings.Retries, delay);
         dispatcher.Return(item, delay);

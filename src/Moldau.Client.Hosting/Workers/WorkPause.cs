@@ -11,10 +11,7 @@ namespace Moldau.Client.Hosting.Workers;
 /// </summary>
 internal sealed class WorkPause(WorkerSettings settings, IScheduler scheduler, TimeProvider clock, ILogger logger)
 {
-    private static readonly TimeSpan FirstInterval = TimeSpan.FromSeconds(1),
-        LongestInterval = TimeSpan.FromSeconds(30);
-
-    private readonly Backoff intervals = new(scheduler, FirstInterval, LongestInterval);
+    private readonly Backoff intervals = FailurePolicy.ProbeIntervals(scheduler);
     private readonly LogThrottle throttle = new(clock);
     private volatile string? reason;
     private long since;

@@ -4,7 +4,7 @@ using Moldau.Client.Sharing;
 namespace Moldau.Client.Hosting.Workers;
 
 /// <summary>Represents the settings of a worker. <see cref="WorkerBuilder"/> documents them.</summary>
-internal sealed record WorkerSettings(string Topic, string Group)
+internal sealed record WorkerSettings(string Topic, string Group) : FailurePolicy
 {
     /// <summary>Gets whether the group is a share group.</summary>
     public bool IsShared { get; init; }
@@ -15,22 +15,6 @@ internal sealed record WorkerSettings(string Topic, string Group)
 
     /// <summary>Gets whether the handler gets lists of records, and not one record after the other.</summary>
     public bool HandsOutLists { get; init; }
-
-    public int Retries { get; init; } = 3;
-
-    public TimeSpan RetryDelay { get; init; } = TimeSpan.FromSeconds(1);
-
-    /// <summary>Gets the time up to which <see cref="RetryDelay"/> doubles; null if it stays the same.</summary>
-    public TimeSpan? RetryDelayMax { get; init; }
-
-    public FailureRules Rules { get; init; } = FailureRules.None;
-
-    public TimeSpan? TimeLimit { get; init; }
-
-    public TimeSpan? WarnAfter { get; init; }
-
-    /// <summary>Gets the number of records of which more than half have to fail so that the worker pauses; null for no breaker.</summary>
-    public int? BreakerRecords { get; init; }
 
     public IReadOnlyList<RetryStage> RetryTopics { get; init; } = [];
 
