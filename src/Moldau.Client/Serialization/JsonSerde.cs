@@ -24,8 +24,16 @@ internal sealed class JsonSerde<T>(JsonTypeInfo<T> type) : ISerde<T>
         SkipValidation = true,
     };
 
+    /// <summary>Gets why all values would be written alike; null if they are not.</summary>
+    public string? WriteLoss { get; } = JsonLosses.OfWriting(type);
+
+    /// <summary>Gets why values do not read back as they were written; null if no reason is known.</summary>
+    public string? RoundTripLoss => JsonLosses.OfRoundTrip(type);
+
     public void Serialize(T value, IBufferWriter<byte> target, SerializationContext context)
     {
+        if (WriteLoss is not null)
+            throw new InvalidOperationException(WriteLoss);
         Utf8JsonWriter? writer = idleOwner == this ? idle : null;
         // A converter of the application may serialize another value in the meantime.
         idle = null;

@@ -74,19 +74,33 @@ public sealed class SerdeSet
     public SerdeSet WithJson(JsonSerializerOptions options) => new(known, byTopic, json.Add(options));
 
     /// <summary>Returns the serializer of a type. If topics have their own ones, it chooses by the topic of each record.</summary>
-    /// <exception cref="InvalidOperationException">The set has none.</exception>
+    /// <exception cref="InvalidOperationException">The set has none, or JSON would write the type as an empty object, as it does a tuple.</exception>
     public ISerde<T> Get<T>()
     {
         ISerde<T>? serde = Find<T>();
         if (!byTopic.IsEmpty && FindByTopic<T>() is { Count: > 0 } byPlace)
             return new TopicSerde<T>(byPlace, serde);
         if (serde is not null)
-            return serde;
+            return serde is JsonSerde<T> { WriteLoss: { } loss } ? throw new InvalidOperationException(loss) : serde;
         throw new InvalidOperationException(
             json.IsEmpty
                 ? $"there is no serializer for {typeof(T)}: add one with SerdeSet.With, or a JsonSerializerContext with SerdeSet.WithJson"
                 : $"there is no serializer for {typeof(T)}: add [JsonSerializable(typeof({NameInCode(typeof(T))}))] to your JsonSerializerContext, or a serializer with SerdeSet.With"
         );
+    }
+
+    /// <summary>
+    /// Returns the serializer of a type whose values must read back as they were written, such as state. JSON silently drops fields, and the
+    /// content of properties that it cannot set.
+    /// </summary>
+    /// <param name="place">Where the values are written.</param>
+    /// <exception cref="InvalidOperationException">The set has none, or JSON would lose a member. The message names it.</exception>
+    public ISerde<T> GetLossless<T>(SerializationContext place)
+    {
+        ISerde<T> serde = Get<T>();
+        return (byTopic.GetValueOrDefault((typeof(T), place)) ?? Find<T>()) is JsonSerde<T> { RoundTripLoss: { } loss }
+            ? throw new InvalidOperationException(loss)
+            : serde;
     }
 
     private static string NameInCode(Type type) =>
