@@ -1,6 +1,7 @@
 using System.Globalization;
 using Microsoft.Extensions.Configuration;
 using Moldau.Client;
+using Moldau.Protocol;
 
 namespace Moldau.Streams.Hosting;
 
@@ -8,6 +9,7 @@ namespace Moldau.Streams.Hosting;
 internal static class StreamsConfiguration
 {
     private const string Section = "Streams";
+    private const string TopicConfigs = nameof(StreamsOptions.TopicConfigs);
 
     private static readonly Dictionary<string, Func<StreamsOptions, string, StreamsOptions>> Keys = new(StringComparer.OrdinalIgnoreCase)
     {
@@ -22,6 +24,12 @@ internal static class StreamsConfiguration
         ["ReplicationFactor"] = static (options, text) => options with { ReplicationFactor = Parse<short>(text) },
         ["UnusedStateAge"] = static (options, text) => options with { UnusedStateAge = ParseTime(text) },
         ["StopTimeout"] = static (options, text) => options with { StopTimeout = ParseTime(text) },
+        ["Skip"] = static (options, text) =>
+            options with
+            {
+                Skip = [.. text.Split(',', StringSplitOptions.TrimEntries).Select(ParsePosition)],
+            },
+        [TopicConfigs] = static (_, _) => throw new FormatException("expected a section with a key for each config"),
     };
 
     /// <summary>
@@ -57,6 +65,14 @@ internal static class StreamsConfiguration
         IConfigurationSection all = configuration.GetSection(Section);
         foreach (IConfigurationSection key in all.GetChildren().Concat(all.GetSection(applicationId).GetChildren()))
         {
+            if (key.Key.Equals(TopicConfigs, StringComparison.OrdinalIgnoreCase))
+                options = options with
+                {
+                    TopicConfigs = key.GetChildren()
+                        .Select(static each => KeyValuePair.Create(each.Key, each.Value ?? ""))
+                        .UnionBy(options.TopicConfigs, static each => each.Key)
+                        .ToDictionary(),
+                };
             if (key.Value is not { Length: > 0 } text)
                 continue;
             if (!Keys.TryGetValue(key.Key, out Func<StreamsOptions, string, StreamsOptions>? apply))
@@ -73,6 +89,11 @@ internal static class StreamsConfiguration
 
         return options;
     }
+
+    private static RecordPosition ParsePosition(string text) =>
+        text.Split('@') is [var partition, var offset] && partition.LastIndexOf('-') is > 0 and int dash
+            ? new RecordPosition(new TopicPartition(partition[..dash], Parse<int>(partition[(dash + 1)..])), Parse<long>(offset))
+            : throw new FormatException("expected records such as orders-0@42, separated by commas");
 
     private static T Parse<T>(string text)
         where T : IParsable<T> => T.Parse(text, CultureInfo.InvariantCulture);

@@ -10,7 +10,7 @@ internal sealed class StreamsHealthCheck(StreamsInstance instance) : IHealthChec
         StreamsStatus status = instance.Status;
         HealthStatus health = status switch
         {
-            { Phase: StreamsPhase.Failed or StreamsPhase.Stopped } => context.Registration.FailureStatus,
+            { Phase: StreamsPhase.Failed or StreamsPhase.Stopped or StreamsPhase.Blocked } => context.Registration.FailureStatus,
             { Phase: StreamsPhase.Running, Problems.Count: 0 } => HealthStatus.Healthy,
             _ => HealthStatus.Degraded,
         };

@@ -34,6 +34,19 @@ public static class StreamsHostingExtensions
         Func<StreamsOptions, StreamsOptions>? configure = null
     )
     {
+        ArgumentNullException.ThrowIfNull(build);
+        return kafka.AddStreams(applicationId, (app, _) => build(app), configure);
+    }
+
+    /// <summary>Adds a hosted service that runs a topology which is built with the services of the application, such as its options.</summary>
+    /// <inheritdoc cref="AddStreams(KafkaBuilder, string, Action{TopologyBuilder}, Func{StreamsOptions, StreamsOptions})"/>
+    public static KafkaBuilder AddStreams(
+        this KafkaBuilder kafka,
+        string applicationId,
+        Action<TopologyBuilder, IServiceProvider> build,
+        Func<StreamsOptions, StreamsOptions>? configure = null
+    )
+    {
         ArgumentException.ThrowIfNullOrEmpty(applicationId);
         ArgumentNullException.ThrowIfNull(build);
         IServiceCollection services = kafka.Services;
@@ -45,7 +58,7 @@ public static class StreamsHostingExtensions
         services.AddKeyedSingleton(applicationId, (provider, _) =>
         {
             var builder = new TopologyBuilder(applicationId, provider.GetRequiredKeyedService<SerdeSet>(kafka.Name));
-            build(builder);
+            build(builder, provider);
             StreamsOptions options = OptionsOf(provider, kafka.Name, applicationId);
             KafkaClient client = provider.GetRequiredKeyedService<KafkaClient>(kafka.Name);
             return new StreamsInstance(client, builder.Build(), configure?.Invoke(options) ?? options, provider);

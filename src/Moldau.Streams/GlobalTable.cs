@@ -22,8 +22,22 @@ public sealed class GlobalTable<TKey, TValue>
         IOrderedReader reader = task.Shared(this, () => task.Host.OpenGlobalStore(Store.Definition));
         (StateCodec<TKey> keys, StateCodec<TValue> values) = (Store.NewKeyCodec(), Store.NewValueCodec());
         return key =>
-            KeyValueLayout.Instance.TryGet(reader, keys.Write(key).Span, out StoredValue stored)
-                ? new Row<TValue>(new(values.Read(stored.Value)), -1)
-                : default;
+        {
+            ByteWriter bytes = keys.Write(key);
+            try
+            {
+                return KeyValueLayout.Instance.TryGet(reader, bytes.Span, out StoredValue stored)
+                    ? new Row<TValue>(new(values.Read(stored.Value)), -1)
+                    : default;
+            }
+            catch (ProcessingException e)
+            {
+                // Other applications write these rows, and no cache has them. So only the record that needs the row fails.
+                throw new FormatException(
+                    $"the row {RecordSize.Show(bytes.Memory)} of the global table '{Store.Definition.Name}' cannot be read: {e.InnerException!.Message}",
+                    e.InnerException
+                );
+            }
+        };
     }
 }

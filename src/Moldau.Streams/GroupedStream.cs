@@ -36,5 +36,5 @@ public sealed class GroupedStream<TKey, TValue>
     public SessionStream<TKey, TValue> Window(SessionWindows sessions) => new(stream, sessions.Definition);
 
     private Table<TKey, TResult> Add<TResult>(string name, Fold<TValue, TResult> fold, SerdeChoice<TResult> results) =>
-        new(TableSteps.Aggregate(stream.Port, name, stream.Keys, results, fold.Add));
+        new(TableSteps.Aggregate<TKey, TValue, TResult>(stream.Port, name, stream.Keys, results, fold.Add));
 }

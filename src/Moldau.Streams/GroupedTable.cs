@@ -30,16 +30,5 @@ public sealed class GroupedTable<TKey, TValue>
         TResult seed,
         Func<TResult, TValue, TResult> add,
         Func<TResult, TValue, TResult?> subtract
-    )
-    {
-        Fold<TValue, TResult> fold = Fold.From(seed, add);
-        return new(TableSteps.Aggregate<TKey, Change<TValue>, TResult>(changes, name, keys, new(), Apply));
-
-        Maybe<TResult> Apply(Maybe<TResult> sum, Change<TValue> change, StateCodec<TResult> codec)
-        {
-            if (change.Old.HasValue && sum.HasValue)
-                sum = new(subtract(sum.Value, change.Old.Value));
-            return change.New.HasValue ? fold.Add(sum, change.New.Value, codec) : sum;
-        }
-    }
+    ) => new(TableSteps.AggregateRows<TKey, TValue, TResult>(changes, name, keys, Fold.From(seed, add).Add, subtract));
 }

@@ -23,10 +23,12 @@ public sealed class KeyValueView<TKey, TValue>
 
     /// <summary>Returns whether the store has a key, and its value.</summary>
     /// <exception cref="StateUnavailableException">Another instance has the key, or this one has not restored it yet.</exception>
-    public async ValueTask<(bool Found, TValue? Value)> TryGetAsync(TKey key, CancellationToken cancellation = default) =>
-        await access.ReadAsync(
-            await access.PartitionOfAsync(query, key, cancellation),
+    public ValueTask<(bool Found, TValue? Value)> TryGetAsync(TKey key, CancellationToken cancellation = default) =>
+        access.FindAsync<TKey, (bool Found, TValue? Value)>(
+            query,
+            key,
             store => (query.TryGet(store, key, out TValue? value), value),
+            static row => row.Found,
             cancellation
         );
 
@@ -40,8 +42,20 @@ public sealed class KeyValueView<TKey, TValue>
     /// once, with a value that was committed, but two keys may be of different commits.
     /// </summary>
     /// <exception cref="StateUnavailableException">One of the partitions is not restored yet, or has moved meanwhile.</exception>
-    public async IAsyncEnumerable<KeyValuePair<TKey, TValue>> ReadLocalAsync(
-        [EnumeratorCancellation] CancellationToken cancellation = default
+    public IAsyncEnumerable<KeyValuePair<TKey, TValue>> ReadLocalAsync(CancellationToken cancellation = default) =>
+        ReadAsync(null, cancellation);
+
+    /// <summary>
+    /// Returns the entries between two keys, both inclusive, as <see cref="ReadLocalAsync"/> returns all. Keys are compared by their serialized
+    /// bytes, which is the natural order of strings and of integers that are not negative, and are sorted within each partition.
+    /// </summary>
+    /// <exception cref="StateUnavailableException">One of the partitions is not restored yet, or has moved meanwhile.</exception>
+    public IAsyncEnumerable<KeyValuePair<TKey, TValue>> ReadLocalRangeAsync(TKey from, TKey to, CancellationToken cancellation = default) =>
+        ReadAsync((from, to), cancellation);
+
+    private async IAsyncEnumerable<KeyValuePair<TKey, TValue>> ReadAsync(
+        (TKey, TKey)? range,
+        [EnumeratorCancellation] CancellationToken cancellation
     )
     {
         foreach (int partition in access.LocalPartitions())
@@ -58,7 +72,7 @@ public sealed class KeyValueView<TKey, TValue>
             (IReadOnlyList<KeyValuePair<TKey, TValue>>, byte[]?) ReadPage(IOrderedReader store)
             {
                 byte[]? next = position;
-                return (query.ReadPage(store, ref next, PageEntries), next);
+                return (query.ReadPage(store, ref next, PageEntries, range), next);
             }
         }
     }

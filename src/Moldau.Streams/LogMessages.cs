@@ -48,7 +48,7 @@ internal static partial class LogMessages
     [LoggerMessage(
         610,
         LogLevel.Warning,
-        "{Application}: task {Task} has state but no committed offsets, which have expired or were deleted. Records that it reads again count twice; StreamsInstance.ResetAsync begins without state"
+        "{Application}: task {Task} has state, but neither its offsets nor a checkpoint have its clocks. Records that it reads again count twice, and closed windows may be sent again; StreamsInstance.ResetAsync begins without state"
     )]
     public static partial void StateWithoutOffsets(this ILogger logger, string application, TaskId task);
 
@@ -73,7 +73,26 @@ internal static partial class LogMessages
     [LoggerMessage(
         613,
         LogLevel.Warning,
-        "The changelog {Topic} has retention.ms={Actual}, and its windows need {Needed}: a restoration may miss windows. Raise it"
+        "The changelog {Topic} has retention.ms={Actual}, and its windows need {Needed}: a restoration may miss windows. Set it to -1, and the application purges the topic by event time"
     )]
     public static partial void RetentionTooShort(this ILogger logger, string topic, long actual, long needed);
+
+    [LoggerMessage(
+        614,
+        LogLevel.Warning,
+        "{Application}: the committed offset of {Partition} {Change}. Its task continues at offset {Offset}, with the clocks of its checkpoint"
+    )]
+    public static partial void OffsetRecovered(
+        this ILogger logger,
+        string application,
+        TopicPartition partition,
+        string change,
+        long offset
+    );
+
+    [LoggerMessage(615, LogLevel.Warning, "{Application}: {Loss}. The application goes on without that, because Forget names '{Name}'")]
+    public static partial void LossAccepted(this ILogger logger, string application, string loss, string name);
+
+    [LoggerMessage(616, LogLevel.Information, "Changed {Keys} of the internal topic {Topic}")]
+    public static partial void TopicConfigured(this ILogger logger, string keys, string topic);
 }

@@ -1,5 +1,8 @@
 using System.ComponentModel;
+using System.Reflection;
 using System.Runtime.CompilerServices;
+using System.Text;
+using Moldau.Protocol.Batches;
 using Moldau.Streams.Contract;
 using Moldau.Streams.Formats;
 using Moldau.Streams.Operators;
@@ -29,6 +32,9 @@ public sealed class RecordStream<TKey, TValue>
         (stream, this.hasNewKeys) = (new(port, keys, values), hasNewKeys);
 
     private Graph Graph => stream.Port.Graph;
+
+    /// <summary>Gets the settings of the calls, if this is the result of <c>SelectAsync</c>.</summary>
+    private CallSettings? Calls { get; init; }
 
     /// <summary>Keeps the records whose values meet a condition. Drops tombstones.</summary>
     public RecordStream<TKey, TValue> Where(Func<TValue, bool> predicate) => Where((_, value) => predicate(value));
@@ -68,19 +74,19 @@ public sealed class RecordStream<TKey, TValue>
     /// <summary>Replaces each value by the result of an asynchronous call. A tombstone stays one.</summary>
     /// <remarks>
     /// Calls for equal keys run one after the other, and all results keep the order of their records. A commit waits for running calls. After a
-    /// crash the calls since the last commit are repeated.
+    /// crash the calls since the last commit are repeated. <see cref="OnFailure"/> sets retries, pauses and the time limit.
     /// </remarks>
     /// <param name="selector">The call. Its token is cancelled when its result is no longer needed.</param>
     /// <param name="parallel">The most calls at a time for each partition.</param>
     [OverloadResolutionPriority(1)]
     public RecordStream<TKey, TResult> SelectAsync<TResult>(Func<TValue, CancellationToken, Task<TResult>> selector, int parallel = 1) =>
-        Call<TResult>(new((value, _, cancellation) => new(selector(value, cancellation)), null, parallel));
+        Call<TResult>((_, value, _, cancellation) => new(selector(value, cancellation)), null, parallel);
 
     /// <inheritdoc cref="SelectAsync{TResult}(Func{TValue, CancellationToken, Task{TResult}}, int)"/>
     public RecordStream<TKey, TResult> SelectAsync<TResult>(
         Func<TValue, CancellationToken, ValueTask<TResult>> selector,
         int parallel = 1
-    ) => Call<TResult>(new((value, _, cancellation) => selector(value, cancellation), null, parallel));
+    ) => Call<TResult>((_, value, _, cancellation) => selector(value, cancellation), null, parallel);
 
     /// <summary>Replaces each value by the result of an asynchronous call with a service of the application. A tombstone stays one.</summary>
     /// <inheritdoc cref="SelectAsync{TResult}(Func{TValue, CancellationToken, Task{TResult}}, int)"/>
@@ -91,7 +97,9 @@ public sealed class RecordStream<TKey, TValue>
     )
         where TService : notnull =>
         Call<TResult>(
-            new((value, service, cancellation) => new(selector(value, (TService)service!, cancellation)), typeof(TService), parallel)
+            (_, value, service, cancellation) => new(selector(value, (TService)service!, cancellation)),
+            typeof(TService),
+            parallel
         );
 
     /// <inheritdoc cref="SelectAsync{TService, TResult}(Func{TValue, TService, CancellationToken, Task{TResult}}, int)"/>
@@ -100,7 +108,93 @@ public sealed class RecordStream<TKey, TValue>
         int parallel = 1
     )
         where TService : notnull =>
-        Call<TResult>(new((value, service, cancellation) => selector(value, (TService)service!, cancellation), typeof(TService), parallel));
+        Call<TResult>((_, value, service, cancellation) => selector(value, (TService)service!, cancellation), typeof(TService), parallel);
+
+    /// <summary>Replaces each value by the result of an asynchronous call that also gets its key. A tombstone stays one.</summary>
+    /// <inheritdoc cref="SelectAsync{TResult}(Func{TValue, CancellationToken, Task{TResult}}, int)"/>
+    [OverloadResolutionPriority(3)]
+    public RecordStream<TKey, TResult> SelectAsync<TResult>(
+        Func<TKey, TValue, CancellationToken, Task<TResult>> selector,
+        int parallel = 1
+    ) => Call<TResult>((key, value, _, cancellation) => new(selector(key, value, cancellation)), null, parallel);
+
+    /// <inheritdoc cref="SelectAsync{TResult}(Func{TKey, TValue, CancellationToken, Task{TResult}}, int)"/>
+    [OverloadResolutionPriority(2)]
+    public RecordStream<TKey, TResult> SelectAsync<TResult>(
+        Func<TKey, TValue, CancellationToken, ValueTask<TResult>> selector,
+        int parallel = 1
+    ) => Call<TResult>((key, value, _, cancellation) => selector(key, value, cancellation), null, parallel);
+
+    /// <summary>Replaces each value by the result of an asynchronous call with its key and a service. A tombstone stays one.</summary>
+    /// <inheritdoc cref="SelectAsync{TResult}(Func{TValue, CancellationToken, Task{TResult}}, int)"/>
+    [OverloadResolutionPriority(1)]
+    public RecordStream<TKey, TResult> SelectAsync<TService, TResult>(
+        Func<TKey, TValue, TService, CancellationToken, Task<TResult>> selector,
+        int parallel = 1
+    )
+        where TService : notnull =>
+        Call<TResult>(
+            (key, value, service, cancellation) => new(selector(key, value, (TService)service!, cancellation)),
+            typeof(TService),
+            parallel
+        );
+
+    /// <inheritdoc cref="SelectAsync{TService, TResult}(Func{TKey, TValue, TService, CancellationToken, Task{TResult}}, int)"/>
+    public RecordStream<TKey, TResult> SelectAsync<TService, TResult>(
+        Func<TKey, TValue, TService, CancellationToken, ValueTask<TResult>> selector,
+        int parallel = 1
+    )
+        where TService : notnull =>
+        Call<TResult>(
+            (key, value, service, cancellation) => selector(key, value, (TService)service!, cancellation),
+            typeof(TService),
+            parallel
+        );
+
+    /// <summary>Sets the retries, pauses and time limit of the calls that give this stream.</summary>
+    /// <param name="configure">Returns the policy, such as <c>calls => calls.TimeLimit(limit).PauseOn&lt;TimeoutException&gt;()</c>.</param>
+    /// <exception cref="TopologyException">The stream is not the result of <c>SelectAsync</c>.</exception>
+    public RecordStream<TKey, TValue> OnFailure(Func<CallPolicy, CallPolicy> configure)
+    {
+        Graph.CheckOpen();
+        if (Calls is null)
+            throw new TopologyException(
+                $"OnFailure follows '{stream.Port.Step.Name}', which makes no calls: call it right after SelectAsync"
+            );
+        Calls.Policy = configure(Calls.Policy);
+        return this;
+    }
+
+    /// <summary>Sets a header of each record with a value to a text in UTF-8, in the place of those with its name.</summary>
+    /// <param name="name">The name of the header.</param>
+    /// <param name="selector">Returns the text; null removes the header.</param>
+    public RecordStream<TKey, TValue> WithHeader(string name, Func<TKey, TValue, string?> selector)
+    {
+        byte[] bytes = Encoding.UTF8.GetBytes(name);
+        return WithHeaders(
+            (key, value, headers) =>
+            {
+                IEnumerable<RecordHeader> others = headers.Where(header => !header.Key.Span.SequenceEqual(bytes));
+                return selector(key, value) is { } text ? others.Append(new RecordHeader(bytes, Encoding.UTF8.GetBytes(text))) : others;
+            }
+        );
+    }
+
+    /// <summary>Replaces the headers of each record with a value, for the operators and topics after this one.</summary>
+    /// <param name="selector">Returns the headers. It gets the key, the value and the present headers.</param>
+    public RecordStream<TKey, TValue> WithHeaders(Func<TKey, TValue, IReadOnlyList<RecordHeader>, IEnumerable<RecordHeader>> selector) =>
+        With(stream.Port.Then<Message<TKey, TValue>>("with-headers", null, (node, output) => message =>
+                {
+                    Origin? origin = node.Task.Capture();
+                    if (message.Value.HasValue)
+                    {
+                        RecordHeader[] headers = [.. selector(message.Key.Value, message.Value.Value, node.Task.Headers.ToArray())];
+                        node.Task.Resume((origin ?? Origin.None) with { Headers = headers });
+                    }
+
+                    output.Send(message);
+                    node.Task.Resume(origin);
+                }));
 
     /// <summary>Gives each tombstone a value, so that the delegates after it are called for it.</summary>
     public RecordStream<TKey, TValue> ReplaceTombstones(Func<TKey, TValue> selector) =>
@@ -109,12 +203,16 @@ public sealed class RecordStream<TKey, TValue>
         );
 
     /// <summary>Calls an action for each record with a value, and passes all records on. After a crash calls are repeated.</summary>
-    public RecordStream<TKey, TValue> Peek(Action<TKey, TValue> action) => Filter("peek", message =>
+    public RecordStream<TKey, TValue> Peek(Action<TKey, TValue> action)
+    {
+        RefuseAsyncVoid(action, nameof(Peek));
+        return Filter("peek", message =>
         {
             if (message.Value.HasValue)
                 action(message.Key.Value, message.Value.Value);
             return true;
         });
+    }
 
     /// <summary>Refuses an asynchronous action when it is compiled. It would become <c>async void</c>, for which no commit waits.</summary>
     [Obsolete(NoAsyncPeek, error: true), EditorBrowsable(EditorBrowsableState.Never)]
@@ -287,6 +385,8 @@ public sealed class RecordStream<TKey, TValue>
     {
         if (idle is not null && onTimer is null)
             throw new ArgumentException("an idle time only concerns timers: pass 'onTimer' too", nameof(idle));
+        RefuseAsyncVoid(onRecord, nameof(Process));
+        RefuseAsyncVoid(onTimer, nameof(Process));
         var input = Partitioned(nameof(Process)).Port;
         var definition = new ProcessorDefinition<TKey, TState, TResult>(
             Graph.KeyValueStore(name, stream.Keys, new SerdeChoice<TState>(stream.Values.Origin)),
@@ -298,6 +398,7 @@ public sealed class RecordStream<TKey, TValue>
         var results = input.Then<Message<TKey, TResult>>("process", name, (node, output) =>
             new KeyedProcessor<TKey, TState, TResult>(node, definition, output).Connect(onRecord, values?.Invoke())
         );
+        results.Step.HasClock = definition.Timers is not null;
         results.Step.Stores.AddRange(
             definition.Timers is null ? [definition.States.Definition] : [definition.States.Definition, definition.Timers]
         );
@@ -306,6 +407,14 @@ public sealed class RecordStream<TKey, TValue>
 
     /// <summary>Writes the records to a topic, with their times and headers, in the partitions that Java's partitioner chooses.</summary>
     public void To(string topic) => Graph.Sink(stream.Port, topic, stream.Keys, stream.Values);
+
+    private static void RefuseAsyncVoid(Delegate? action, string what)
+    {
+        if (action?.Method.GetCustomAttribute<AsyncStateMachineAttribute>() is not null)
+            throw new TopologyException(
+                $"{what} cannot await an async delegate, so its work would be lost: use SelectAsync before or after it"
+            );
+    }
 
     private RecordStream<TKey, TResult> With<TResult>(Port<Message<TKey, TResult>> port) =>
         new(port, stream.Keys, stream.Values as SerdeChoice<TResult> ?? new(), hasNewKeys);
@@ -322,14 +431,15 @@ public sealed class RecordStream<TKey, TValue>
                     output.Send(message);
             });
 
-    private RecordStream<TKey, TResult> Call<TResult>(AsyncDelegate<TValue, TResult> work)
+    private RecordStream<TKey, TResult> Call<TResult>(AsyncDelegate<TKey, TValue, TResult> select, Type? service, int parallel)
     {
-        ArgumentOutOfRangeException.ThrowIfLessThan(work.Parallel, 1, "parallel");
-        return With(
-            stream.Port.Then<Message<TKey, TResult>>("select-async", null, (node, output) =>
-                new AsyncSelect<TKey, TValue, TResult>(node, output, work).Receive
-            )
+        ArgumentOutOfRangeException.ThrowIfLessThan(parallel, 1);
+        var calls = new CallSettings(service, parallel);
+        var results = stream.Port.Then<Message<TKey, TResult>>("select-async", null, (node, output) =>
+            new AsyncSelect<TKey, TValue, TResult>(node, output, select, calls).Receive
         );
+        results.Step.Parallel = parallel;
+        return new(results, stream.Keys, stream.Values as SerdeChoice<TResult> ?? new(), hasNewKeys) { Calls = calls };
     }
 
     private RecordStream<TNewKey, TValue> Rekey<TNewKey>(Func<TKey, TValue, TNewKey> keySelector, bool needsKey)
@@ -361,7 +471,14 @@ public sealed class RecordStream<TKey, TValue>
     {
         Graph.CheckOwn(table.Graph);
         var input = Partitioned("a join").Port;
-        var joined = LookupJoin.Add(input, kind, static message => message.Key, task => table.Lookup(task, TableView.Latest), joiner);
+        TableView view = TableView.Latest;
+        var joined = LookupJoin.Add(input, kind, static message => message.Key, task => table.Lookup(task, view), joiner);
+        if (joined.Step.IsDelayed)
+        {
+            view = TableView.AtRecordTime;
+            table.RequestHistory(joined.Step);
+        }
+
         joined.Step.Reads.Add(table.Step);
         joined.Step.JoinsKeys = true;
         joined.Step.TakesNullKeys = kind == JoinKind.Left;

@@ -33,6 +33,12 @@ public sealed class StreamsInstance
         ArgumentNullException.ThrowIfNull(client);
         ArgumentNullException.ThrowIfNull(topology);
         context = new InstanceContext(client, topology, options ?? new StreamsOptions(), services);
+        string[] sources = [.. topology.SubTopologies.SelectMany(static sub => sub.SourceTopics)];
+        if (context.Options.Skip.Select(static each => each.Partition.Topic).Except(sources).FirstOrDefault() is { } unread)
+            throw new ArgumentException(
+                $"Skip names a record of '{unread}', which no task of '{topology.ApplicationId}' reads",
+                nameof(options)
+            );
     }
 
     /// <summary>Gets the topology.</summary>

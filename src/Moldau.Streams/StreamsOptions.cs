@@ -1,3 +1,4 @@
+using System.Collections.ObjectModel;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using Moldau.Client.Consuming;
@@ -63,6 +64,18 @@ public sealed record StreamsOptions
     public short ReplicationFactor { get; init; } = -1;
 
     /// <summary>
+    /// Gets configs for all internal topics, such as <c>min.insync.replicas</c> or <c>max.message.bytes</c> (<c>topic.</c> prefix). They are
+    /// also applied to existing ones. Those that decide which records are deleted cannot be set.
+    /// </summary>
+    public IReadOnlyDictionary<string, string> TopicConfigs { get; init; } = ReadOnlyDictionary<string, string>.Empty;
+
+    /// <summary>
+    /// Gets input records that are reported and not processed, such as one that a <see cref="ProcessingException"/> names. Unlike a moved offset,
+    /// this skips none of the records before it. Default none.
+    /// </summary>
+    public IReadOnlyCollection<RecordPosition> Skip { get; init; } = [];
+
+    /// <summary>
     /// Gets how long a stop waits for asynchronous calls and the last commit. Work that is not committed by then is repeated. Default 15 s.
     /// </summary>
     public TimeSpan StopTimeout { get; init; } = TimeSpan.FromSeconds(15);
@@ -97,6 +110,13 @@ public sealed record StreamsOptions
         ArgumentOutOfRangeException.ThrowIfLessThan(UnusedStateAge, TimeSpan.Zero);
         ArgumentOutOfRangeException.ThrowIfLessThan(StopTimeout, TimeSpan.Zero);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(StopTimeout, TimeSpan.FromDays(1));
+        if (
+            TopicConfigs.Keys.FirstOrDefault(static key =>
+                key is "cleanup.policy" or "retention.ms" or "retention.bytes" or "message.timestamp.type"
+            ) is
+            { } own
+        )
+            throw new ArgumentException($"{own} cannot be set for internal topics, because the state depends on it", nameof(TopicConfigs));
         if (ReplicationFactor is 0 or < -1)
             throw new ArgumentOutOfRangeException(nameof(ReplicationFactor), ReplicationFactor, "must be positive, or -1 for the default");
     }

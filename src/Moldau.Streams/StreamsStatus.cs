@@ -17,6 +17,9 @@ public enum StreamsPhase
 
     /// <summary>It has ended with an exception.</summary>
     Failed,
+
+    /// <summary>A delegate has blocked a thread for longer than <c>max.poll.interval.ms</c>, and the group has taken its tasks.</summary>
+    Blocked,
 }
 
 /// <summary>Defines what an instance does for a task.</summary>

@@ -15,6 +15,7 @@ public sealed class Topology
     {
         (Graph, Forgotten) = (graph, forgotten);
         plans = TaskPlan.Split(graph);
+        Time = new TimePlan(graph);
         SubTopologies = [.. plans.Select(static plan => plan.Description)];
         IEnumerable<string> parts =
             from sub in SubTopologies
@@ -44,6 +45,13 @@ public sealed class Topology
 
     internal Graph Graph { get; }
 
+    internal TimePlan Time { get; }
+
+    /// <summary>Gets what each source topic feeds.</summary>
+    internal IEnumerable<KeyValuePair<string, StateCheck>> Checks => plans.SelectMany(static plan => plan.Checks);
+
+    internal bool HasCalls => Graph.Steps.Exists(static step => step.Parallel is not null);
+
     /// <summary>Gets the stores and repartition topics that earlier versions may have had.</summary>
     internal IReadOnlySet<string> Forgotten { get; }
 
@@ -62,7 +70,7 @@ public sealed class Topology
             .Except(RepartitionTopics.Select(static topic => topic.Name));
 
     /// <summary>Returns the numbers of tasks, and of the partitions of internal topics, by the rules of Kafka Streams.</summary>
-    /// <param name="partitions">The partitions of each of <see cref="ExternalSourceTopics"/>.</param>
+    /// <param name="partitions">The partitions of each of <see cref="ExternalSourceTopics"/>, and of the repartition topics that exist.</param>
     /// <exception cref="TopologyException">A topic is missing, or inputs of a join have different numbers of partitions.</exception>
     internal TaskLayout Layout(IReadOnlyDictionary<string, int> partitions) => PartitionCounts.Resolve(this, partitions);
 

@@ -22,15 +22,10 @@ public sealed class WindowView<TKey, TValue>
     /// Returns the windows of a key that start between two times, both inclusive, or the sessions that overlap that range; the earliest first.
     /// </summary>
     /// <exception cref="StateUnavailableException">Another instance has the key, or this one has not restored it yet.</exception>
-    public async ValueTask<IReadOnlyList<KeyValuePair<Windowed<TKey>, TValue>>> FetchAsync(
+    public ValueTask<IReadOnlyList<KeyValuePair<Windowed<TKey>, TValue>>> FetchAsync(
         TKey key,
         DateTimeOffset from,
         DateTimeOffset to,
         CancellationToken cancellation = default
-    ) =>
-        await access.ReadAsync(
-            await access.PartitionOfAsync(query, key, cancellation),
-            store => query.Fetch(store, key, from, to),
-            cancellation
-        );
+    ) => access.FindAsync(query, key, store => query.Fetch(store, key, from, to), static windows => windows.Count > 0, cancellation);
 }

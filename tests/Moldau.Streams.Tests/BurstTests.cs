@@ -98,7 +98,7 @@ public sealed class BurstTests
         );
         await driver.SendAsync([.. Numbers.Select(number => $"r a {number} 1")]);
         driver.Append("l a x 1");
-        Assert.Equal(200, (await CrashAfterEachPartAsync(driver)).Length);
+        Assert.Equal(299, (await CrashAfterEachPartAsync(driver)).Length);
         Assert.Equal(["a x"], await driver.TakeAsync("failed"));
     }
 

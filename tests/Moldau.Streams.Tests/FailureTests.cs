@@ -49,7 +49,9 @@ public sealed class FailureTests
                 .WhenClosed()
                 .Select(n => 1 / (n - 1))
         );
-        Assert.Null((await Assert.ThrowsAsync<ProcessingException>(() => driver.SendAsync("in a x 0", "in b x 5"))).Offset);
+        await driver.SendAsync("in a x 0", "in b x 5");
+        var letter = Assert.Single(await driver.ReadAsync<string, long>("failed"));
+        Assert.Equal(('a', 1), (letter.Key![0], letter.Value));
     }
 
     [Fact]
@@ -210,6 +212,10 @@ public sealed class FailureTests
 
     private sealed class FullDisk : ITaskHost
     {
+        public int RecordBytesMax(string topic) => int.MaxValue;
+
+        public void Expire(StoreDescription store, long beforeMs) { }
+
         public IOrderedStore OpenStore(StoreDescription store) => new MemoryStore();
 
         public IOrderedReader OpenGlobalStore(StoreDescription store) => new MemoryStore();

@@ -128,13 +128,26 @@ public sealed class TimeTests
         Assert.Equal(["FutureTime in 'source in': in-0, offset 1"], driver.Warnings);
     }
 
+    [Theory, InlineData(0), InlineData(10)]
+    public async Task A_run_of_times_from_the_future_closes_no_window_of_a_backlog(int before)
+    {
+        TopologyDriver driver = Drive(app => Minutes(app), TopologyDriverOptions.LikeAnInstance with { Start = At(100_000) });
+        string[] good = [.. Enumerable.Range(0, 600).Select(second => $"in a x {second}")];
+        driver.Stop();
+        await driver.SendAsync([.. good[..before], .. Enumerable.Repeat("in a x 900000", 40), .. good[before..], "in a x 600"]);
+        await driver.RestartAsync();
+        Assert.Equal(640, (await driver.ReadAsync<Windowed<string>, long>("out")).Sum(final => final.Value));
+    }
+
     [Fact]
     public async Task Time_passes_for_a_producer_whose_clock_is_always_ahead()
     {
         TopologyDriver driver = Drive(app => Minutes(app), new() { Start = At(1000) });
         await driver.SendAsync(["in a x 10", .. Enumerable.Repeat("in a x 5000", 11)]);
-        Assert.Equal(["a 0-60 11"], await driver.TakeWindowsAsync<long>());
-        Assert.Equal(1_000_000, driver.Application.Tasks[0].Core.StreamTimeMs);
+        await driver.AdvanceAsync(Seconds(60));
+        await driver.SendAsync("in a x 5060");
+        Assert.Equal(["a 0-60 12"], await driver.TakeWindowsAsync<long>());
+        Assert.Equal(1_060_000, driver.Application.Tasks[0].Core.StreamTimeMs);
     }
 
     [Fact]
@@ -242,7 +255,7 @@ public sealed class TimeTests
     }
 
     [Theory, InlineData(false), InlineData(true)]
-    public async Task Many_windows_that_close_at_once_leave_in_parts_and_are_committed_together(bool hasCalls)
+    public async Task Many_windows_that_close_at_once_are_committed_in_parts(bool hasCalls)
     {
         int sent = 0;
         TopologyDriver driver = DriveCached(app =>
@@ -256,8 +269,9 @@ public sealed class TimeTests
         MemoryTask task = driver.Application.Tasks[0];
         task.Poll();
         task.Core.Process(int.MaxValue);
-        Assert.False(task.Core.Flush());
+        await task.CommitAsync(default);
         Assert.InRange(sent, 1, hasCalls ? 4 : 1024);
+        task.Restart();
 
         // The next window closes, and the first one expires, while that is still being sent.
         driver.Append("in k1000 late 1", "in b x 600");

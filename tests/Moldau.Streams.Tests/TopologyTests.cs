@@ -97,11 +97,11 @@ public sealed class TopologyTests
     }
 
     [Fact]
-    public void Changelogs_have_the_configuration_of_Kafka_Streams()
+    public void Changelogs_are_compacted_and_the_brokers_delete_no_windows()
     {
         IReadOnlyList<StoreDescription> stores = Build(Sample).SubTopologies[1].Stores;
         Assert.Equal("compact", stores[0].TopicConfigs["cleanup.policy"]);
-        Assert.Equal(("compact,delete", "86461000"), (stores[1].TopicConfigs["cleanup.policy"], stores[1].TopicConfigs["retention.ms"]));
+        Assert.Equal(("compact,delete", "-1"), (stores[^1].TopicConfigs["cleanup.policy"], stores[^1].TopicConfigs["retention.ms"]));
     }
 
     [Fact]
@@ -117,6 +117,7 @@ public sealed class TopologyTests
               source rows
               table rows <- source rows
                 store rows (values by key), changelog app-rows-changelog
+                store rows-replaced-rows (replaced rows), changelog app-rows-replaced-rows-changelog
               join-6 <- source app-r-repartition
                 reads table rows
               aggregate n <- join-6

@@ -1,5 +1,6 @@
 using Moldau.Client.Consuming;
 using Moldau.Protocol;
+using Moldau.Protocol.Transport;
 
 namespace Moldau.Streams.Contract;
 
@@ -54,6 +55,18 @@ internal interface IStreamTask
     /// <summary>Gets whether an idle time has passed, and the task waits for <see cref="ConfirmRead"/>.</summary>
     bool AwaitsConfirmation { get; }
 
+    /// <summary>Gets whether a watermark waits for other tasks, and the task for <see cref="Follow"/>.</summary>
+    bool AwaitsProgress { get; }
+
+    /// <summary>Gets whether a record waits for <see cref="ConfirmEnds"/>, because another partition may have an earlier one by now.</summary>
+    bool AwaitsEnds { get; }
+
+    /// <summary>Gets whether an operator has paused its calls. The task cannot be committed until a probe succeeds.</summary>
+    bool HasPausedCalls { get; }
+
+    /// <summary>Gets why calls are paused or keep failing.</summary>
+    IEnumerable<string> Problems { get; }
+
     /// <summary>Gets the number of calls that were started and not completed.</summary>
     int RunningCalls { get; }
 
@@ -76,6 +89,15 @@ internal interface IStreamTask
     /// <param name="asOfMs">The wall time.</param>
     /// <param name="afterOutage">Whether the brokers were out of reach before. Producers may have been cut off too, and get another idle time.</param>
     void ConfirmRead(long asOfMs, bool afterOutage = false);
+
+    /// <summary>Takes the latest progress of the other tasks, and advances the watermarks.</summary>
+    void Follow(UpstreamProgress progress);
+
+    /// <summary>Tells where a partition ends. The shell calls it for all partitions of the task together.</summary>
+    /// <param name="partition">An input partition.</param>
+    /// <param name="known">An offset below which all records existed before the ends were looked up.</param>
+    /// <param name="end">The end.</param>
+    void ConfirmEnds(TopicPartition partition, long known, long end);
 
     /// <summary>Processes buffered records, after the next part of a burst of timers or results of joins, if one has begun.</summary>
     /// <returns>Their number, or the maximum if a burst goes on; below the maximum if the task waits for records or for calls.</returns>
@@ -104,10 +126,17 @@ internal abstract class AsyncCall
     /// <summary>Gets the name of the operator, for logs.</summary>
     public abstract string Operator { get; }
 
+    /// <summary>Gets the time after which a running call is reported.</summary>
+    public virtual TimeSpan WarnAfter => TimeSpan.FromSeconds(30);
+
+    /// <summary>Returns how long the shell waits before it runs the call, which may be a retry or the probe of a pause.</summary>
+    public virtual TimeSpan Delay(IScheduler scheduler) => TimeSpan.Zero;
+
     /// <summary>Runs the call, on any thread and beside the task. Never throws: the call keeps its result or exception for the task.</summary>
     /// <param name="services">The services of the application; null if it has none.</param>
+    /// <param name="clock">The clock of the time limit.</param>
     /// <param name="cancellation">Cancelled only when the task is dropped; the call is not completed then.</param>
-    public abstract Task RunAsync(IServiceProvider? services, CancellationToken cancellation);
+    public abstract Task RunAsync(IServiceProvider? services, TimeProvider clock, CancellationToken cancellation);
 }
 
 /// <summary>Counts what a task has done since it was created, committed or not. Written by the thread of the task.</summary>

@@ -17,6 +17,12 @@ internal interface ITaskHost
     /// <summary>Returns the number of partitions of a source, repartition or sink topic. Called while the task is created.</summary>
     int PartitionCount(string topic);
 
+    /// <summary>Returns the size of the largest record that a topic takes, as <see cref="Formats.RecordSize"/> counts it.</summary>
+    int RecordBytesMax(string topic);
+
+    /// <summary>Tells that the windows of a store before a time have expired. After the commit their changelog records may be deleted.</summary>
+    void Expire(StoreDescription store, long beforeMs);
+
     /// <summary>
     /// Takes a record for a sink, repartition, changelog or dead-letter topic. Its bytes and headers are valid during the call only. The
     /// partition is set as Kafka Streams chooses it; it is null for records without a key and for dead letters.
@@ -49,11 +55,17 @@ internal enum IncidentKind
     /// <summary>A record was processed with the time of its partition, because its own is too far ahead of the wall time.</summary>
     FutureTime,
 
-    /// <summary>An input of a join has a key in another partition than Java's partitioner chooses. It was processed, and may miss its partner.</summary>
+    /// <summary>A key is in another partition than Java's partitioner chooses. It was processed, but joins and queries may miss it.</summary>
     WrongPartition,
 
     /// <summary>A record has failed, and was sent to the topic for dead letters.</summary>
     DeadLetter,
+
+    /// <summary>An asynchronous call has failed, and is repeated.</summary>
+    CallRetried,
+
+    /// <summary>A record was not processed, because the options name it.</summary>
+    Skipped,
 }
 
 /// <summary>Describes what happened to a record. Has neither its key nor its value.</summary>

@@ -13,10 +13,16 @@ internal enum StoreKind
 /// <summary>Describes a store and its changelog. Immutable and thread-safe.</summary>
 internal abstract class StoreDescription
 {
+    /// <summary>How much longer than its store a changelog keeps windows (<c>windowstore.changelog.additional.retention.ms</c>).</summary>
+    public const long AdditionalRetentionMs = 86_400_000;
+
     /// <summary>Gets the name: unique in the topology, and made of the characters of topic names.</summary>
     public abstract string Name { get; }
 
     public abstract StoreKind Kind { get; }
+
+    /// <summary>Gets for how much event time the store needs its windows; null if its entries do not expire.</summary>
+    public abstract long? RetentionMs { get; }
 
     /// <summary>Gets the topic from which the store is restored: its changelog, or for a global store the topic of the application.</summary>
     public abstract string Topic { get; }
@@ -68,7 +74,13 @@ internal interface IKeyValueQuery<TKey, TValue> : IStoreQuery<TKey>
     /// <param name="store">The store.</param>
     /// <param name="position">Null for the first page. Is set for the next one, and to null after the last.</param>
     /// <param name="entriesMax">The size of the page.</param>
-    IReadOnlyList<KeyValuePair<TKey, TValue>> ReadPage(IOrderedReader store, ref byte[]? position, int entriesMax);
+    /// <param name="range">The first and the last key; null for all.</param>
+    IReadOnlyList<KeyValuePair<TKey, TValue>> ReadPage(
+        IOrderedReader store,
+        ref byte[]? position,
+        int entriesMax,
+        (TKey From, TKey To)? range = null
+    );
 }
 
 internal interface IWindowQuery<TKey, TValue> : IStoreQuery<TKey>

@@ -54,4 +54,10 @@ internal sealed record TaskStart(TaskId Id, IReadOnlyList<TaskOffset> Committed,
 
     /// <summary>Gets whether times are compared with the wall time. False in a test whose clock has nothing to do with its records.</summary>
     public bool ChecksFutureTimes { get; init; } = true;
+
+    /// <summary>Gets the input records that are not processed.</summary>
+    public IReadOnlyCollection<RecordPosition> Skipped { get; init; } = [];
+
+    /// <summary>Gets whether time ignores records in flight, as in Kafka Streams. Only the comparison with Kafka Streams sets this.</summary>
+    public bool IgnoresWatermarks { get; init; }
 }

@@ -17,7 +17,7 @@ internal sealed class BoundSerde<T>(SerdeChoice<T> choice, SerializationContext 
     {
         try
         {
-            Serde = choice.Find(serdes, place.Topic, isInternal);
+            Serde = choice.Find(serdes, place, isInternal);
             windowBytes = Serde is IWindowedSerde windowed ? windowed.WindowBytes : 0;
         }
         catch (InvalidOperationException e)

@@ -8,7 +8,7 @@ namespace Moldau.Streams.Formats;
 /// </summary>
 internal sealed record OffsetMetadata(long PartitionTimeMs, IReadOnlyDictionary<string, long> Entries)
 {
-    private static readonly OffsetMetadata None = new(-1, new Dictionary<string, long>());
+    public static readonly OffsetMetadata None = new(-1, new Dictionary<string, long>());
 
     /// <summary>Reads metadata. Tools that reset offsets and plain consumers leave none, or a text of their own, which counts as none.</summary>
     public static OffsetMetadata Parse(string? text)

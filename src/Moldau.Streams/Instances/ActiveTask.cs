@@ -5,6 +5,7 @@ using Moldau.Client.Producing;
 using Moldau.Protocol;
 using Moldau.Streams.Contract;
 using Moldau.Streams.Disk;
+using Moldau.Streams.Formats;
 
 namespace Moldau.Streams.Instances;
 
@@ -22,10 +23,21 @@ internal sealed class TaskStore(KeptStore kept)
 
     /// <summary>Gets or sets the offset behind the last delivered record of the changelog.</summary>
     public long End { get; set; } = kept.Disk.Checkpoint.Progress;
+
+    /// <summary>Gets or sets the time before which windows have expired since the last commit; null if none have.</summary>
+    public long? ExpiredMs { get; set; }
 }
 
 /// <summary>Holds what the tasks of a thread share.</summary>
-internal sealed record ThreadParts(Session Session, Consumer Consumer, Outbox Outbox, CallRunner Calls, IncidentLog Incidents, Action Wake);
+internal sealed record ThreadParts(
+    Session Session,
+    Consumer Consumer,
+    Outbox Outbox,
+    CallRunner Calls,
+    IncidentLog Incidents,
+    ThreadWatch Watch,
+    Action Wake
+);
 
 /// <summary>
 /// Represents one life of a task on a thread, from its claim of the stores until it is dropped. After an abort another one begins. Used by the
@@ -96,11 +108,11 @@ internal sealed class ActiveTask : ITaskHost
         failure?.Throw();
         if (!claim.IsGranted)
             return false;
-        if (origin!.Committed.Count == 0 && Kept.Stores.Any(static store => !store.Disk.IsEmpty))
-            context.Logger.StateWithoutOffsets(context.ApplicationId, Id);
+        CheckOffsetsOfState(origin!);
         Stores = [.. Kept.Stores.Select(static store => new TaskStore(store))];
-        var start = new TaskStart(Id, origin.Committed, context.WallTimeMs)
+        var start = new TaskStart(Id, origin!.Committed, context.WallTimeMs)
         {
+            Skipped = context.Options.Skip,
             CacheBytes = thread.Session.TaskCacheBytes,
             ResultsPerStep = context.Memory.ResultsPerStep,
             IsTransactional = context.Options.Guarantee == ProcessingGuarantee.ExactlyOnce,
@@ -114,7 +126,7 @@ internal sealed class ActiveTask : ITaskHost
         }
 
         // Where the group begins must be committed, or the next owner would begin at a later end.
-        hasUncommitted |= origin.Committed.Count < Partitions.Length;
+        hasUncommitted |= origin.Committed.Count < Partitions.Length || origin.IsRecovered;
         foreach (KeptStore store in Kept.Stores)
             store.IsServing = true;
         claim.IsInUse = true;
@@ -159,11 +171,17 @@ internal sealed class ActiveTask : ITaskHost
     }
 
     /// <summary>Makes the writes part of the committed state, after the commit has succeeded.</summary>
-    public void Committed()
+    public void Committed(TopicPurge purge)
     {
         hasUncommitted = false;
         foreach (TaskStore store in Stores)
+        {
             store.Writes.Commit(store.Kept.Disk.Checkpoint.With(0, store.End));
+            if (store.ExpiredMs is { } beforeMs && store.Kept.Topic.RetentionMs is null)
+                purge.Expired(store.Kept.Partitions[0], beforeMs);
+            store.ExpiredMs = null;
+        }
+
         TaskCounters now = Core!.Counters;
         StreamsTelemetry.Processed.Add(now.Processed - counted.Processed, context.Tag);
         StreamsTelemetry.Produced.Add(now.Produced - counted.Produced, context.Tag);
@@ -188,6 +206,10 @@ internal sealed class ActiveTask : ITaskHost
 
     int ITaskHost.PartitionCount(string topic) => thread.Session.Topics.ByName[topic].Partitions;
 
+    int ITaskHost.RecordBytesMax(string topic) => thread.Session.Topics.ByName[topic].RecordBytesMax;
+
+    void ITaskHost.Expire(StoreDescription store, long beforeMs) => Find(store).ExpiredMs = beforeMs;
+
     void ITaskHost.Send(in ProducerRecord record, StoreDescription? changelogOf)
     {
         hasUncommitted = true;
@@ -203,6 +225,23 @@ internal sealed class ActiveTask : ITaskHost
 
     IDisposable? ITaskHost.BeginRecord(in ConsumedRecord record) =>
         StreamsTelemetry.Source.HasListeners() ? thread.Consumer.BeginProcessing(record) : null;
+
+    // This happens only to state that has no checkpoints yet: that of Kafka Streams, or of an earlier release.
+    private void CheckOffsetsOfState(TaskOrigin found)
+    {
+        string[] filled = [.. Kept.Stores.Where(static store => !store.Disk.IsEmpty).Select(static store => store.Description.Name)];
+        if (filled.Length == 0 || found.Committed.Any(static offset => OffsetMetadata.Parse(offset.Metadata) != OffsetMetadata.None))
+            return;
+
+        // Without transactions, a crash before the first commit leaves state too.
+        bool countsTwice = found.Committed.Count == 0 && context.Options.Guarantee == ProcessingGuarantee.ExactlyOnce;
+        if (countsTwice && !filled.Any(context.Topology.Forgotten.Contains))
+            throw new TopologyException(
+                $"task {Id} has state in '{filled[0]}' but no committed offsets, which have expired or were deleted, so it would count its input twice: "
+                    + "set the offsets of the group to where it had stopped, or reset the application (StreamsInstance.ResetAsync)"
+            );
+        context.Logger.StateWithoutOffsets(context.ApplicationId, Id);
+    }
 
     private TaskStore Find(StoreDescription description)
     {

@@ -25,9 +25,9 @@ internal static class ApplicationReset
         string[] topics =
         [
             .. TopicSetup.InternalTopicsOf(topology).Keys.Union(await FindFormerTopicsAsync(client, topology, cancellation)),
+            new CheckpointTopic(topology).Name,
         ];
-        if (topics.Length > 0)
-            await DeleteTopicsAsync(client, topics, cancellation);
+        await DeleteTopicsAsync(client, topics, cancellation);
         if (await client.Admin.Groups.DeleteAsync(topology.ApplicationId, cancellation) is { Error: not ErrorCode.GroupIdNotFound } deleted)
             deleted.ThrowIfFailed();
     }
@@ -41,7 +41,8 @@ internal static class ApplicationReset
     {
         IReadOnlyList<CommittedOffset> offsets = await client.Admin.Groups.OffsetsAsync(topology.ApplicationId, null, cancellation);
         return offsets
-            .SelectMany(static offset => StateCheck.NamesIn(OffsetMetadata.Parse(offset.Metadata)))
+            .Select(static offset => OffsetMetadata.Parse(offset.Metadata))
+            .SelectMany(static metadata => StateCheck.NamesIn(metadata).Concat(StateCheck.RetiredIn(metadata)))
             .Union(topology.Forgotten)
             .SelectMany(topology.Graph.InternalTopicsNamed)
             .Except(topology.ExternalSourceTopics.Concat(topology.OutputTopics))

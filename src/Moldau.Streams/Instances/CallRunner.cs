@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Microsoft.Extensions.DependencyInjection;
+using Moldau.Protocol.Transport;
 using Moldau.Streams.Contract;
 
 namespace Moldau.Streams.Instances;
@@ -9,17 +10,23 @@ internal sealed class CallRunner(InstanceContext context, Action wake)
 {
     private readonly IServiceScopeFactory? scopes = context.Services?.GetService<IServiceScopeFactory>();
     private readonly ConcurrentQueue<(ActiveTask Task, AsyncCall Call)> ended = new();
-    private readonly HashSet<AsyncCall> running = [];
+    private readonly Dictionary<AsyncCall, (long Since, TimeSpan Delay)> running = [];
 
-    /// <summary>Gets the names of the operators whose calls have not ended.</summary>
-    public IEnumerable<string> Operators => running.Select(static call => call.Operator).Distinct();
+    /// <summary>Gets which calls take longer than they should; null if none does.</summary>
+    public string? Problem =>
+        running.FirstOrDefault(each => context.Time.GetElapsedTime(each.Value.Since) - each.Value.Delay >= each.Key.WarnAfter).Key
+            is { } slow
+            ? $"a commit waits for calls of {slow.Operator} for more than {slow.WarnAfter.TotalSeconds} s. TimeLimit cancels those that heed their token"
+            : null;
 
     public void Start(ActiveTask task, AsyncCall call, CancellationToken cancellation)
     {
-        running.Add(call);
+        TimeSpan delay = call.Delay(context.Scheduler);
+        running[call] = (context.Time.GetTimestamp(), delay);
         _ = context.Scheduler.Start("streams call", async () =>
         {
-            await RunAsync(call, cancellation);
+            if (delay == TimeSpan.Zero || await context.Scheduler.PauseAsync(delay, cancellation))
+                await RunAsync(call, cancellation);
             ended.Enqueue((task, call));
             wake();
         });
@@ -43,14 +50,14 @@ internal sealed class CallRunner(InstanceContext context, Action wake)
     {
         if (scopes is null)
         {
-            await call.RunAsync(context.Services, cancellation);
+            await call.RunAsync(context.Services, context.Time, cancellation);
             return;
         }
 
         try
         {
             await using var scope = new LazyScope(scopes);
-            await call.RunAsync(scope, cancellation);
+            await call.RunAsync(scope, context.Time, cancellation);
         }
         catch (Exception e)
         {

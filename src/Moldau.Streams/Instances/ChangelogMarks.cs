@@ -1,6 +1,5 @@
-using System.Text;
-using Moldau.Protocol.Batches;
 using Moldau.Streams.Formats;
+using Moldau.Streams.Tasks;
 
 namespace Moldau.Streams.Instances;
 
@@ -11,7 +10,7 @@ namespace Moldau.Streams.Instances;
 internal static class ChangelogMarks
 {
     /// <summary>Returns the name of the number of a store. It is short, because brokers limit the metadata to 4 KiB.</summary>
-    public static string KeyOf(string store) => $"c:{Crc32C.Compute(Encoding.UTF8.GetBytes(store)):x8}";
+    public static string KeyOf(string store) => TaskMemory.ShortKey('c', store);
 
     public static string? Insert(string? metadata, TaskStore[] stores)
     {

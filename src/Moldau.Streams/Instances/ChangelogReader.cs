@@ -48,7 +48,7 @@ internal sealed class ChangelogReader(InstanceContext context) : IAsyncDisposabl
     }
 
     /// <summary>Applies the next records. Sets <see cref="KeptStore.Failure"/> of stores that cannot take them.</summary>
-    /// <returns>A store whose checkpoint is not in its topic; otherwise null.</returns>
+    /// <returns>A store whose checkpoint is not in its topic, and which is no longer followed; otherwise null.</returns>
     public async Task<KeptStore?> ReadAsync(TimeSpan timeout)
     {
         ApplyChanges();
@@ -59,8 +59,10 @@ internal sealed class ChangelogReader(InstanceContext context) : IAsyncDisposabl
         }
         catch (OffsetOutOfRangeException e) when (followed.ContainsKey(e.Partition))
         {
-            followed[e.Partition].Store.Failure = $"{e.Partition} does not have offset {e.Offset}, up to which it was read";
-            return followed[e.Partition].Store;
+            KeptStore store = followed[e.Partition].Store;
+            store.IsOutOfRange = true;
+            Unfollow(store);
+            return store;
         }
 
         for (int next = 0; next < records.Count; )

@@ -2,6 +2,7 @@ using Moldau.Client.Admin;
 using Moldau.Client.Consuming;
 using Moldau.Client.Groups;
 using Moldau.Client.Producing;
+using Moldau.Protocol.Compression;
 
 namespace Moldau.Streams.Instances;
 
@@ -73,6 +74,15 @@ internal sealed class ClientSettings
             AllowTopicCreation = false,
             Interceptors = [],
         };
+
+    /// <summary>Returns the size of the largest record that the producers can send to a topic.</summary>
+    /// <param name="batchBytesMax">Its <c>max.message.bytes</c>; null if that is unknown. It applies to compressed batches.</param>
+    public int RecordBytesMax(long? batchBytesMax)
+    {
+        const int BatchHeaderBytes = 61;
+        long ofTopic = producer.Compression == CompressionType.None && batchBytesMax is { } bytes ? bytes - BatchHeaderBytes : int.MaxValue;
+        return (int)Math.Min(Math.Min(producer.RequestBytesMax, producer.BufferBytes), ofTopic);
+    }
 
     /// <summary>
     /// Returns the options of a member. It is static, with a name that is kept with the state: after a crash the next process replaces it at

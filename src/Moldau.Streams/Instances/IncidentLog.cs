@@ -33,8 +33,10 @@ internal sealed class IncidentLog(InstanceContext context)
                 "a record was dropped, because its time is before 1970. A property that its JSON lacks, or spells in another case, has the year 1",
             IncidentKind.FutureTime => "the time of a record is far in the future, and closes no windows",
             IncidentKind.WrongPartition =>
-                $"the key belongs in partition {incident.ExpectedPartition}, so that the record may miss its partner. Its producer needs Java's partitioner (in Confluent.Kafka: partitioner=murmur2_random), or the stream needs Repartition",
+                $"the key belongs in partition {incident.ExpectedPartition}, so joins, and queries of other instances, may miss it. Its producer needs Java's partitioner (in Confluent.Kafka: partitioner=murmur2_random), or the stream needs Repartition",
             IncidentKind.DeadLetter => $"a record has failed, and was sent to {context.Topology.DeadLetterTopic}",
+            IncidentKind.CallRetried => "a call has failed, and is repeated",
+            IncidentKind.Skipped => "the record was skipped, because StreamsOptions.Skip names it",
             _ => $"{incident.Kind}",
         };
 }

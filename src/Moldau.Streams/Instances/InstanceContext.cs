@@ -17,6 +17,7 @@ internal sealed class InstanceContext
         Logger = options.LoggerFactory.CreateLogger(StreamsTelemetry.Name);
         Clients = new ClientSettings(topology.ApplicationId, options);
         Memory = new MemoryShares(options);
+        Checkpoints = new CheckpointTopic(topology);
         Problems = new ProblemBoard(topology.ApplicationId, Logger, Time);
         Tag = StreamsTelemetry.Application(topology.ApplicationId);
     }
@@ -34,6 +35,8 @@ internal sealed class InstanceContext
     public ClientSettings Clients { get; }
 
     public MemoryShares Memory { get; }
+
+    public CheckpointTopic Checkpoints { get; }
 
     public ProblemBoard Problems { get; }
 

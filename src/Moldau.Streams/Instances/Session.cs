@@ -12,11 +12,13 @@ namespace Moldau.Streams.Instances;
 /// <summary>Runs the loops of an instance until it stops, one of them fails, or its topics change. Thread-safe.</summary>
 internal sealed class Session
 {
-    private static readonly TimeSpan TopicCheck = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan TopicCheck = TimeSpan.FromMinutes(1),
+        ThreadCheck = TimeSpan.FromSeconds(15);
 
     private readonly CancellationTokenSource ending = new();
     private volatile TaskLoop[] loops = [];
     private volatile IReadOnlyDictionary<TaskId, InstanceAddress>? placement;
+    private volatile bool hasGlobals;
     private ExceptionDispatchInfo? failure;
 
     public Session(InstanceContext context, SessionTopics topics, StateDisk disk, Guid instance)
@@ -26,7 +28,7 @@ internal sealed class Session
         Plan = GroupPlan.Of(context.Topology, topics.Layout);
         TaskCacheBytes = context.Memory.TaskCache(Plan.Tasks.Count(Plan.IsStateful));
         State = new LocalState(context, topics, Plan, disk);
-        Keeper = new StateKeeper(context, State);
+        Keeper = new StateKeeper(context, topics, Plan, State);
     }
 
     public InstanceContext Context { get; }
@@ -59,7 +61,8 @@ internal sealed class Session
             TaskId[]?[] assigned = [.. loops.Select(static loop => loop.Assigned)];
             List<TaskReport> tasks = State.Reports([.. assigned.SelectMany(static each => each ?? [])]);
             StreamsPhase phase =
-                assigned.Count(static each => each is not null) < Context.Options.Threads ? StreamsPhase.Starting
+                ReviewThreads() ? StreamsPhase.Blocked
+                : !hasGlobals || assigned.Count(static each => each is not null) < Threads ? StreamsPhase.Starting
                 : tasks.Exists(static task => task.Role == TaskRole.Restoring) ? StreamsPhase.Restoring
                 : StreamsPhase.Running;
             return new StreamsStatus(phase, Context.Problems.All, tasks, State.RecordsToRestore);
@@ -71,6 +74,18 @@ internal sealed class Session
             State.Stores.Sum(static store => store.Disk.DiskBytes),
             Disk.Cache.Bytes + State.Stores.Sum(static store => store.Disk.MemoryBytes)
         );
+
+    // A topology of global tables alone has no tasks, and needs no group.
+    private int Threads => Context.Topology.SubTopologies.Count == 0 ? 0 : Context.Options.Threads;
+
+    /// <summary>Ends the session if a topic has more partitions than at its start. Returns whether one has.</summary>
+    public bool RenewIfGrown(IEnumerable<TopicMetadata> current)
+    {
+        TopicMetadata? grown = current.FirstOrDefault(topic => topic.Partitions.Count > Topics.ByName[topic.Name].Partitions);
+        if (grown is not null)
+            Renew($"the topic '{grown.Name}' has more partitions");
+        return grown is not null;
+    }
 
     /// <summary>Ends the session in order, so that the next one begins with the topics as they are now.</summary>
     public void Renew(string reason)
@@ -89,7 +104,8 @@ internal sealed class Session
         Task keeping = Start("streams state", () => Keeper.RunAsync(stopKeeper.Token)),
             watching = Start("streams topics", WatchTopicsAsync);
         // An instance takes tasks only when it can run them, and can tell the leader which state it has.
-        if (await Keeper.WaitUntilReadyAsync(ending.Token))
+        hasGlobals = await Keeper.WaitUntilReadyAsync(ending.Token);
+        if (hasGlobals)
             await RunLoopsAsync(abandon.Token);
         ending.Cancel();
         await watching;
@@ -102,8 +118,8 @@ internal sealed class Session
 
     private async Task RunLoopsAsync(CancellationToken abandon)
     {
-        List<Task> running = [];
-        for (int thread = 1; thread <= Context.Options.Threads; thread++)
+        List<Task> running = [Start("streams watch", WatchThreadsAsync)];
+        for (int thread = 1; thread <= Threads; thread++)
         {
             int number = thread;
             running.Add(Start("streams tasks", () =>
@@ -132,6 +148,15 @@ internal sealed class Session
                 ending.Cancel();
             }
         });
+
+    private bool ReviewThreads() => loops.Count(static loop => loop.Watch.Review()) > 0;
+
+    // For the log. The status reviews the threads itself.
+    private async Task WatchThreadsAsync()
+    {
+        while (await Context.Scheduler.PauseAsync(ThreadCheck, ending.Token))
+            ReviewThreads();
+    }
 
     private async Task WatchTopicsAsync()
     {
@@ -162,8 +187,8 @@ internal sealed class Session
             KnownTopic known = Topics.ByName[topic.Name];
             if (topic.Error == ErrorCode.UnknownTopicOrPartition || (topic.Error == ErrorCode.None && topic.Id != known.Id))
                 Renew($"the topic '{topic.Name}' was deleted");
-            else if (topic.Partitions.Count > known.Partitions)
-                Renew($"the topic '{topic.Name}' has more partitions");
         }
+
+        RenewIfGrown(current);
     }
 }

@@ -1,11 +1,12 @@
 using Moldau.Streams.Contract;
+using Moldau.Streams.Formats;
 
 namespace Moldau.Streams.Instances;
 
 /// <summary>Describes up to where a store has to be restored.</summary>
 /// <param name="End">The high watermark of its changelog, after the last transaction of the former owner had ended.</param>
-/// <param name="Committed">The offset behind the last committed record; 0 if it is unknown.</param>
-internal readonly record struct RestoreGoal(long End, long Committed);
+/// <param name="Committed">The metadata of the committed offsets of its task.</param>
+internal readonly record struct RestoreGoal(long End, OffsetMetadata[] Committed);
 
 /// <summary>
 /// Represents the request of a thread for the stores of a task. The <see cref="StateKeeper"/> grants it when they are restored, and does not

@@ -3,6 +3,7 @@ using Moldau.Client;
 using Moldau.Client.Admin;
 using Moldau.Protocol;
 using Moldau.Protocol.Transport;
+using Moldau.Streams.Assignment;
 using Moldau.Streams.Contract;
 using Moldau.Streams.Disk;
 
@@ -22,6 +23,7 @@ internal sealed class StateKeeper
     private readonly InstanceContext context;
     private readonly LocalState state;
     private readonly ChangelogReader reader;
+    private readonly StoreAudit audit;
     private readonly WriteBudget budget;
     private readonly RestorationProgress progress;
     private readonly Signal work;
@@ -35,8 +37,9 @@ internal sealed class StateKeeper
     private long reviewedAt;
     private bool hasDeletedUnknown;
 
-    public StateKeeper(InstanceContext context, LocalState state)
+    public StateKeeper(InstanceContext context, SessionTopics topics, GroupPlan plan, LocalState state)
     {
+        audit = new StoreAudit(context, topics, plan);
         (this.context, this.state) = (context, state);
         reader = new ChangelogReader(context);
         budget = new WriteBudget(context.Memory.CommittedWrites);
@@ -90,6 +93,7 @@ internal sealed class StateKeeper
             }
             catch (KafkaException e) when (ProblemBoard.IsTemporary(e))
             {
+                hasChanged = true;
                 context.Problems.Raise(this, $"the restoration waits for the cluster: {e.Message}");
                 await context.Scheduler.PauseAsync(InstanceContext.RetryPause, stop);
             }
@@ -112,7 +116,7 @@ internal sealed class StateKeeper
     private async Task StepAsync(CancellationToken stop)
     {
         if (hasChanged)
-            await ArrangeAsync();
+            await ArrangeAsync(stop);
         bool hasRoom = await MaintainAsync();
         bool hasGlobals = await ServeGlobalsAsync(stop);
         if (hasGlobals)
@@ -128,7 +132,7 @@ internal sealed class StateKeeper
         await Task.Yield();
     }
 
-    private async Task ArrangeAsync()
+    private async Task ArrangeAsync(CancellationToken stop)
     {
         hasChanged = false;
         while (incoming.TryDequeue(out StateClaim? claim))
@@ -144,11 +148,11 @@ internal sealed class StateKeeper
             if (task.IsLent)
                 continue;
             foreach ((int index, KeptStore store) in task.Stores.Index())
-                await ArrangeAsync(store, isNeeded: task.Claim is not null || task.IsStandby, task.Claim, index);
+                await ArrangeAsync(store, task, task.Claim?.Goals?[index], stop);
         }
 
         foreach (KeptStore store in state.Globals)
-            await ArrangeAsync(store, isNeeded: true, null, 0);
+            await ArrangeAsync(store, null, null, stop);
         restoring = [.. state.Tasks.Values.Where(static task => task.Claim is { IsGranted: false })];
         owned =
         [
@@ -160,10 +164,11 @@ internal sealed class StateKeeper
         ];
     }
 
-    private async Task ArrangeAsync(KeptStore store, bool isNeeded, StateClaim? claim, int index)
+    // A global store has no task.
+    private async Task ArrangeAsync(KeptStore store, KeptTask? task, RestoreGoal? goal, CancellationToken stop)
     {
         store.Disk.Wake = Wake;
-        if (!isNeeded)
+        if (task is { Claim: null, IsStandby: false })
         {
             if (store.IsFollowed)
                 reader.Unfollow(store);
@@ -174,20 +179,38 @@ internal sealed class StateKeeper
 
         if (!store.IsOpen)
             await OpenAsync(store);
-        RestoreGoal? goal = claim?.Goals?[index];
-        if (!store.IsFollowed && store.IsOlderThanTombstones(NowMs))
+        if (!store.IsFollowed)
         {
-            if (claim is not null && goal is null)
+            if (task is null && (store.IsOutOfRange || store.IsOlderThanTombstones(NowMs)))
+                await RebuildAsync(store, "its topic may have dropped records or tombstones that it has not read");
+            if (task is not null && audit.IsNeeded(store) && !await PassesAuditAsync(store, task, goal, stop))
                 return;
-            // A store that has all committed records has missed nothing, however long the application was stopped.
-            if (goal is not { Committed: > 0 } known || store.Disk.Checkpoint.Progress < known.Committed)
-                await RebuildAsync(store, "it was not updated for longer than the topic keeps tombstones (delete.retention.ms)");
+            store.IsOutOfRange = false;
+            reader.Follow(store);
         }
 
-        if (!store.IsFollowed)
-            reader.Follow(store);
         if (goal?.End > (store.Ends?[0] ?? -1))
             store.Ends = [goal.Value.End];
+    }
+
+    private async Task<bool> PassesAuditAsync(KeptStore store, KeptTask task, RestoreGoal? goal, CancellationToken stop)
+    {
+        if (task.Claim is not null && (goal is null || task.Claim.IsVoid))
+            return false;
+        AuditResult result = await audit.JudgeAsync(task.Id, store, goal?.Committed, stop);
+
+        // A standby stays as it is, and so never looks complete.
+        if (result.Loss is not null && task.Claim is null)
+        {
+            context.Logger.StepFailed(context.ApplicationId, $"the standby of task {task.Id}", result.Loss);
+            return false;
+        }
+
+        if (result.Loss is not null)
+            new ChangelogEnds(context).RefuseLoss(store.Description.Name, result.Loss);
+        if (result.Rebuild is not null)
+            await RebuildAsync(store, result.Rebuild);
+        return true;
     }
 
     private async Task OpenAsync(KeptStore store)
@@ -287,6 +310,7 @@ internal sealed class StateKeeper
     // The goals may be behind the end of a log that was cut, and would never be reached.
     private void VoidClaimOf(KeptStore cut)
     {
+        hasChanged = true;
         if (restoring.Find(task => task.Stores.Contains(cut))?.Claim is not { } claim)
             return;
         claim.IsVoid = true;

@@ -51,6 +51,31 @@ internal sealed class StoreAccess
     public ValueTask<T> ReadAsync<T>(int partition, Func<IOrderedReader, T> read, CancellationToken cancellation) =>
         WithSchemasAsync(() => Read(partition, read), cancellation);
 
+    /// <summary>
+    /// Reads the partition of a key. If that lacks it, reads the other ones that this instance serves: a producer with another partitioner than
+    /// Java's has put the key elsewhere.
+    /// </summary>
+    public async ValueTask<T> FindAsync<TKey, T>(
+        IStoreQuery<TKey> query,
+        TKey key,
+        Func<IOrderedReader, T> read,
+        Func<T, bool> isFound,
+        CancellationToken cancellation
+    )
+    {
+        int own = await PartitionOfAsync(query, key, cancellation);
+        T result = await ReadAsync(own, read, cancellation);
+        if (isFound(result) || own == Global)
+            return result;
+        foreach (int other in LocalPartitions().Where(each => each != own && StoreOf(each).IsServing))
+        {
+            if (await ReadAsync(other, read, cancellation) is var found && isFound(found))
+                return found;
+        }
+
+        return result;
+    }
+
     private static async ValueTask<T> WithSchemasAsync<T>(Func<T> query, CancellationToken cancellation)
     {
         while (true)
@@ -67,14 +92,17 @@ internal sealed class StoreAccess
         }
     }
 
+    private KeptStore StoreOf(int partition) =>
+        (partition == Global ? Session.State.Globals : Session.State.Tasks[new TaskId(subTopology, partition)].Stores).First(store =>
+            store.Description == Store
+        );
+
     private T Read<T>(int partition, Func<IOrderedReader, T> read)
     {
-        LocalState state = Session.State;
-        KeptStore[] stores = partition == Global ? state.Globals : state.Tasks[new TaskId(subTopology, partition)].Stores;
         StoreDamagedException? damage = null;
         try
         {
-            if (stores.First(store => store.Description == Store).Read(read, out T? result))
+            if (StoreOf(partition).Read(read, out T? result))
                 return result!;
         }
         catch (StoreDamagedException e)

@@ -34,9 +34,11 @@ internal sealed class TaskLoop : IRebalanceListener
     private readonly TaskSet tasks;
     private readonly GroupMembership membership;
     private readonly ThreadOutput output;
-    private readonly RepartitionPurge purge;
+    private readonly TopicPurge purge;
     private readonly ThreadCommit commit;
     private readonly Backoff backoff;
+    private readonly bool hasCalls;
+    private long reviewedAt;
     private bool hasMore;
 
     /// <param name="session">The session.</param>
@@ -49,17 +51,33 @@ internal sealed class TaskLoop : IRebalanceListener
         membership = new GroupMembership(session, number, () => tasks!.Ids);
         options = context.Clients.MemberOf(session.Address.Id, number, membership);
         consumer = new Consumer(context.Client, options);
-        work = new Signal(context.Time);
-        parts = new ThreadParts(session, consumer, new Outbox(), new CallRunner(context, Wake), new IncidentLog(context), Wake);
+        (work, hasCalls) = (new Signal(context.Time), context.Topology.HasCalls);
+        parts = new ThreadParts(
+            session,
+            consumer,
+            new Outbox(),
+            new CallRunner(context, Wake),
+            new IncidentLog(context),
+            new ThreadWatch(context, number),
+            Wake
+        );
         tasks = new TaskSet(parts, ending);
         output = new ThreadOutput(context.Client, context.Clients.ProducerOf(session.Address.Id, number), consumer, parts.Outbox);
-        purge = new RepartitionPurge(context, ending);
+        purge = new TopicPurge(context, ending);
         commit = new ThreadCommit(parts, tasks, output, purge, work);
         backoff = new Backoff(context.Scheduler, InstanceContext.RetryPause / 10, 5 * InstanceContext.RetryPause);
     }
 
     /// <inheritdoc cref="GroupMembership.Active"/>
     public TaskId[]? Assigned => membership.Active;
+
+    public ThreadWatch Watch => parts.Watch;
+
+    private bool IsFull => tasks.UncommittedBytes + output.UnconfirmedBytes > context.Memory.Uncommitted;
+
+    // A transaction that is open while calls run would time out with slow ones, and be repeated for ever.
+    private bool MaySend =>
+        output.IsTransactional ? parts.Outbox.Bytes >= SendBytes && !hasCalls && !tasks.HasRunningCalls : parts.Outbox.Count > 0;
 
     public async Task RunAsync()
     {
@@ -71,7 +89,7 @@ internal sealed class TaskLoop : IRebalanceListener
             consumer.Subscribe(parts.Session.Plan.Sources.Select(static source => source.Topic), this);
             while (!ending.IsCancellationRequested)
                 await TryAsync(StepAsync);
-            await TryAsync(CommitAsync);
+            await TryAsync(CommitLastAsync);
         }
         catch (KafkaException e)
             when (e.Code == ErrorCode.FencedInstanceId || e.InnerException is KafkaException { Code: ErrorCode.FencedInstanceId })
@@ -90,6 +108,7 @@ internal sealed class TaskLoop : IRebalanceListener
             if (!isReplaced)
                 await membership.LeaveAsync(options);
             context.Problems.Clear(this, isSolved: false);
+            context.Problems.Clear(tasks, isSolved: false);
         }
     }
 
@@ -111,7 +130,12 @@ internal sealed class TaskLoop : IRebalanceListener
         HashSet<TopicPartition> revoked = [.. partitions];
         try
         {
-            await CommitAsync();
+            // The group waits for one poll interval at most. The next owners repeat the calls that take longer.
+            if (await CommitAsync(options.PollIntervalMax / 2) == CommitOutcome.AwaitsCalls)
+            {
+                context.Logger.StepFailed(context.ApplicationId, "the commit before a rebalance", "calls have not ended");
+                await RestartTasksAsync();
+            }
         }
         finally
         {
@@ -138,23 +162,43 @@ internal sealed class TaskLoop : IRebalanceListener
         tasks.Feed(await consumer.PollAsync(hasMore ? TimeSpan.Zero : PollTimeout(), CancellationToken.None));
         membership.Review(consumer);
         tasks.StartRestored();
-        hasMore = tasks.MaintainStores() && tasks.Process();
+        bool hasRoom = tasks.MaintainStores();
+
+        // Paused calls may need further records for their probes.
+        bool onlyCompletes = commit.IsWaiting && (!tasks.HasPausedCalls || IsFull);
+        if (onlyCompletes)
+            tasks.CompleteCalls();
+        hasMore = !onlyCompletes && hasRoom && tasks.Process();
         tasks.LimitBuffers();
-        bool isFull = tasks.UncommittedBytes + output.UnconfirmedBytes > context.Memory.Uncommitted;
-        if (isFull || (tasks.NeedsCommit && commit.DueIn <= TimeSpan.Zero))
-            await CommitAsync();
-        // Slow calls must not keep a transaction open beyond its timeout.
-        else if (output.IsTransactional ? parts.Outbox.Bytes >= SendBytes && !tasks.HasRunningCalls : parts.Outbox.Count > 0)
+        if (commit.IsWaiting || IsFull || (tasks.NeedsCommit && commit.DueIn <= TimeSpan.Zero))
+            await CommitAsync(TimeSpan.Zero);
+        else if (MaySend)
             await output.SendAsync(abandon);
         else if (membership.Active is not null && tasks.IsIdle)
             Recovered();
+        ReviewCalls();
         purge.BeginIfDue();
+
         // Polls complete at once while there are records, and other loops need the thread too.
         await Task.Yield();
     }
 
+    private void ReviewCalls()
+    {
+        if (context.Time.GetElapsedTime(reviewedAt) < FetchPoll && hasMore)
+            return;
+        reviewedAt = context.Time.GetTimestamp();
+        if (tasks.CallProblem is { } problem)
+            context.Problems.Raise(tasks, problem);
+        else
+            context.Problems.Clear(tasks);
+    }
+
     private TimeSpan PollTimeout()
     {
+        // A call that ends wakes the thread.
+        if (commit.IsWaiting)
+            return IdlePoll;
         TimeSpan timeout = tasks.AwaitsFetch ? FetchPoll : IdlePoll;
         if (tasks.NeedsCommit && commit.DueIn < timeout)
             timeout = commit.DueIn;
@@ -163,12 +207,21 @@ internal sealed class TaskLoop : IRebalanceListener
         return timeout > PollMin ? timeout : PollMin;
     }
 
-    private async Task CommitAsync()
+    private async Task<CommitOutcome> CommitAsync(TimeSpan patience)
     {
-        if (await commit.RunAsync(abandon))
+        CommitOutcome outcome = await commit.RunAsync(patience, abandon);
+        if (outcome == CommitOutcome.Committed)
             Recovered();
+
         // Calls that were completed for the commit have made room for buffered records.
-        hasMore = true;
+        hasMore = outcome != CommitOutcome.AwaitsCalls;
+        return outcome;
+    }
+
+    private async Task CommitLastAsync()
+    {
+        if (await CommitAsync(TimeSpan.MaxValue) == CommitOutcome.AwaitsCalls)
+            context.Logger.StepFailed(context.ApplicationId, "the last commit", "calls are paused");
     }
 
     private void Recovered()
@@ -238,6 +291,7 @@ internal sealed class TaskLoop : IRebalanceListener
     private async Task<List<TaskId>> AbortAsync()
     {
         List<TaskId> ids = tasks.Drop(static _ => true);
+        commit.Cancel();
         await output.CloseAsync();
         return ids;
     }

@@ -16,6 +16,8 @@ internal sealed class TaskSet(ThreadParts thread, CancellationToken ending)
     private readonly List<ActiveTask> starting = [];
     private readonly Dictionary<TopicPartition, Input> inputs = [];
     private readonly Dictionary<TopicPartition, long> starts = [];
+    private readonly ProgressCheck progress = new(thread, ending);
+    private readonly EndCheck ends = new(thread, ending);
 
     public List<ActiveTask> Running { get; } = [];
 
@@ -27,6 +29,11 @@ internal sealed class TaskSet(ThreadParts thread, CancellationToken ending)
     public bool IsIdle => starting.Count == 0 && !NeedsCommit && inputs.Values.All(static input => input.IsAtEnd);
 
     public bool HasRunningCalls => Running.Exists(static task => task.Core!.RunningCalls > 0);
+
+    public bool HasPausedCalls => Running.Exists(static task => task.Core!.HasPausedCalls);
+
+    /// <summary>Gets why calls are paused, keep failing or take long; null if none do.</summary>
+    public string? CallProblem => Running.SelectMany(static task => task.Core!.Problems).FirstOrDefault() ?? thread.Calls.Problem;
 
     public long UncommittedBytes => thread.Outbox.Bytes + Running.Sum(static task => task.Stores.Sum(static store => store.Writes.Bytes));
 
@@ -42,7 +49,9 @@ internal sealed class TaskSet(ThreadParts thread, CancellationToken ending)
         if (added.Length == 0)
             return;
         starting.AddRange(added);
-        _ = context.Scheduler.Start("streams startup", () => new TaskStartup(context, added, starts).RunAsync(ending));
+        _ = context.Scheduler.Start("streams startup", () =>
+            new TaskStartup(context, thread.Session.Topics, added, starts).RunAsync(ending)
+        );
     }
 
     /// <summary>Drops tasks with their uncommitted work, and returns their ids.</summary>
@@ -116,17 +125,13 @@ internal sealed class TaskSet(ThreadParts thread, CancellationToken ending)
     }
 
     /// <summary>Gives each task a turn. Returns whether one of them could go on at once.</summary>
-    public bool Process()
-    {
-        bool hasMore = false;
-        long nowMs = context.WallTimeMs;
-        foreach (ActiveTask task in Running)
-            task.AdvanceWallTime(nowMs);
-        thread.Calls.CompleteEnded();
-        foreach (ActiveTask task in Running)
-            hasMore |= TaskTurn.Run(task.Core!, context.Time);
-        return hasMore;
-    }
+    public bool Process() => thread.Watch.Run(this, static tasks => tasks.TakeTurns());
+
+    /// <summary>Passes the calls that have ended to their tasks. Returns whether there were any.</summary>
+    public bool CompleteCalls() => thread.Watch.Run(thread.Calls, static calls => calls.CompleteEnded());
+
+    /// <summary>Flushes all tasks, so that the calls which they start run side by side. Returns whether they can be committed.</summary>
+    public bool TryFlush() => thread.Watch.Run(Running, static tasks => tasks.FindAll(static task => !task.Core!.Flush()).Count == 0);
 
     /// <summary>Pauses the partitions of which tasks have enough records, and resumes the others.</summary>
     public void LimitBuffers()
@@ -141,6 +146,21 @@ internal sealed class TaskSet(ThreadParts thread, CancellationToken ending)
                 thread.Consumer.Resume(partition);
             input.IsPaused = isFull;
         }
+    }
+
+    private bool TakeTurns()
+    {
+        bool hasMore = false;
+        long nowMs = context.WallTimeMs;
+        foreach (ActiveTask task in Running)
+            task.AdvanceWallTime(nowMs);
+        thread.Calls.CompleteEnded();
+        progress.Review(Running);
+        ends.Confirm(Running);
+        foreach (ActiveTask task in Running)
+            hasMore |= TaskTurn.Run(task.Core!, context.Time);
+        ends.Begin(Running);
+        return hasMore;
     }
 
     // After the restart of a task the consumer has the ends of long ago, and a join that trusted them would take its records out of order.

@@ -10,7 +10,12 @@ namespace Moldau.Streams.Instances;
 /// <summary>Describes where a task begins.</summary>
 /// <param name="Committed">The committed offsets, with the metadata that the task has written.</param>
 /// <param name="Positions">The first offset to read in each partition.</param>
-internal sealed record TaskOrigin(IReadOnlyList<TaskOffset> Committed, IReadOnlyDictionary<TopicPartition, long> Positions);
+/// <param name="IsRecovered">Whether an offset comes from a checkpoint, and has to be committed again.</param>
+internal sealed record TaskOrigin(
+    IReadOnlyList<TaskOffset> Committed,
+    IReadOnlyDictionary<TopicPartition, long> Positions,
+    bool IsRecovered
+);
 
 /// <summary>Looks up in the background where new tasks begin, and up to where their stores have to be restored.</summary>
 /// <remarks>
@@ -19,14 +24,17 @@ internal sealed record TaskOrigin(IReadOnlyList<TaskOffset> Committed, IReadOnly
 /// transaction of a dead instance can precede committed ones.
 /// </remarks>
 /// <param name="context">The instance.</param>
+/// <param name="topics">Its topics.</param>
 /// <param name="tasks">The tasks.</param>
 /// <param name="starts">Where the thread has begun partitions without a committed offset, so that it returns there after an abort.</param>
-internal sealed class TaskStartup(InstanceContext context, ActiveTask[] tasks, Dictionary<TopicPartition, long> starts)
+internal sealed class TaskStartup(
+    InstanceContext context,
+    SessionTopics topics,
+    ActiveTask[] tasks,
+    Dictionary<TopicPartition, long> starts
+)
 {
-    // A former leader, or a new one, can report a high watermark that is too low for a while.
-    private const int ShortLogAttempts = 60;
-
-    private int shortLogs;
+    private readonly ChangelogEnds changelogEnds = new(context);
 
     public async Task RunAsync(CancellationToken ending)
     {
@@ -51,20 +59,20 @@ internal sealed class TaskStartup(InstanceContext context, ActiveTask[] tasks, D
         {
             TopicPartition[] inputs = [.. tasks.SelectMany(static task => task.Partitions)],
                 changelogs = [.. tasks.SelectMany(static task => task.Kept.Stores).Select(static store => store.Partitions[0])];
-            IReadOnlyList<CommittedOffset> found = await context.Client.Admin.Groups.StableOffsetsAsync(
-                context.ApplicationId,
+            CommittedState state = await CommittedState.CompleteAsync(
+                context,
+                await CommittedState.ReadOffsetsAsync(context, inputs, isStable: true, cancellation),
                 inputs,
+                topic => topics.ByName.GetValueOrDefault(topic)?.Id,
                 cancellation
             );
-            foreach (CommittedOffset offset in found)
-                new ItemResult($"the committed offset of {offset.Partition}", offset.Error, null).ThrowIfFailed();
-            Dictionary<TopicPartition, CommittedOffset> committed = found
-                .Where(static each => each.Offset >= 0)
-                .ToDictionary(static each => each.Partition);
+            Dictionary<TopicPartition, TaskOffset> committed = state.Offsets.ToDictionary(static each => each.Partition);
             Dictionary<TopicPartition, long> ends =
                     await FindAsync(changelogs, OffsetSpec.Latest, IsolationLevel.ReadUncommitted, cancellation),
                 positions = await FindPositionsAsync(inputs, committed, cancellation);
-            var results = tasks.Select(task => Resolve(task, committed, positions, ends)).ToList();
+            var results = tasks.Select(task => Resolve(task, state, positions, ends)).ToList();
+            foreach ((TopicPartition partition, string change) in state.Recovered)
+                context.Logger.OffsetRecovered(context.ApplicationId, partition, change, positions[partition]);
             foreach ((ActiveTask task, TaskOrigin origin, RestoreGoal[] goals) in results)
                 task.Prepare(origin, goals);
             return true;
@@ -78,42 +86,27 @@ internal sealed class TaskStartup(InstanceContext context, ActiveTask[] tasks, D
 
     private (ActiveTask, TaskOrigin, RestoreGoal[]) Resolve(
         ActiveTask task,
-        Dictionary<TopicPartition, CommittedOffset> committed,
+        CommittedState state,
         Dictionary<TopicPartition, long> positions,
         Dictionary<TopicPartition, long> ends
     )
     {
-        TaskOffset[] offsets =
-        [
-            .. from partition in task.Partitions
-            where committed.ContainsKey(partition)
-            select new TaskOffset(partition, committed[partition].Offset, committed[partition].Metadata),
-        ];
+        TaskOffset[] offsets = [.. state.Offsets.Where(offset => task.Partitions.Contains(offset.Partition))];
         OffsetMetadata[] metadata = [.. offsets.Select(static offset => OffsetMetadata.Parse(offset.Metadata))];
-        RestoreGoal[] goals =
-        [
-            .. task.Kept.Stores.Select(store =>
-                GoalOf(store.Partitions[0], ends[store.Partitions[0]], ChangelogMarks.Find(metadata, store.Description.Name))
-            ),
-        ];
-        return (task, new TaskOrigin(offsets, positions), goals);
-    }
-
-    private RestoreGoal GoalOf(TopicPartition changelog, long end, long committed)
-    {
-        if (end >= committed)
-            return new RestoreGoal(end, committed);
-        string loss = $"the changelog {changelog} ends at offset {end}, but state was committed up to offset {committed}";
-        if (++shortLogs < ShortLogAttempts)
-            throw new KafkaException(ErrorCode.OffsetNotAvailable, loss);
-        throw new TopologyException(
-            $"{loss}: it was deleted or has lost records. Reset the application (StreamsInstance.ResetAsync) to compute the state again. To go on without it, reset the offsets of the group"
-        );
+        foreach (KeptStore store in task.Kept.Stores)
+            changelogEnds.Check(
+                store.Description.Name,
+                store.Partitions[0],
+                ends[store.Partitions[0]],
+                ChangelogMarks.Find(metadata, store.Description.Name)
+            );
+        RestoreGoal[] goals = [.. task.Kept.Stores.Select(store => new RestoreGoal(ends[store.Partitions[0]], metadata))];
+        return (task, new TaskOrigin(offsets, positions, task.Partitions.Any(state.Recovered.ContainsKey)), goals);
     }
 
     private async Task<Dictionary<TopicPartition, long>> FindPositionsAsync(
         TopicPartition[] inputs,
-        Dictionary<TopicPartition, CommittedOffset> committed,
+        Dictionary<TopicPartition, TaskOffset> committed,
         CancellationToken cancellation
     )
     {

@@ -6,26 +6,41 @@ using Moldau.Protocol.Transport;
 
 namespace Moldau.Streams.Instances;
 
+internal enum CommitOutcome
+{
+    /// <summary>There was nothing to commit.</summary>
+    Nothing,
+    Committed,
+
+    /// <summary>Calls are running. The thread polls and completes them, processes no records, and tries again.</summary>
+    AwaitsCalls,
+}
+
 /// <summary>
 /// Commits all running tasks of a thread together. They share a transaction, so a commit of some would publish output of the others without
 /// their offsets.
 /// </summary>
-internal sealed class ThreadCommit(ThreadParts thread, TaskSet tasks, ThreadOutput output, RepartitionPurge purge, Signal work)
+internal sealed class ThreadCommit(ThreadParts thread, TaskSet tasks, ThreadOutput output, TopicPurge purge, Signal work)
 {
-    private static readonly TimeSpan SlowCalls = TimeSpan.FromSeconds(30);
-
     private readonly InstanceContext context = thread.Session.Context;
     private long committedAt = thread.Session.Context.Time.GetTimestamp();
+    private long? beganAt;
 
     /// <summary>Gets the time until the next commit, if there is anything to commit.</summary>
     public TimeSpan DueIn => context.Options.CommitInterval - context.Time.GetElapsedTime(committedAt);
 
+    /// <summary>Gets whether a commit has begun, and waits for calls.</summary>
+    public bool IsWaiting => beganAt is not null;
+
     /// <summary>Commits. After an exception the tasks must be dropped: their stores are those of the last commit that is known.</summary>
-    /// <returns>Whether there was anything to commit.</returns>
-    public async Task<bool> RunAsync(CancellationToken abandon)
+    /// <param name="patience">How long it waits for calls, without a poll. It does not wait for paused ones.</param>
+    /// <param name="abandon">Gives up.</param>
+    public async Task<CommitOutcome> RunAsync(TimeSpan patience, CancellationToken abandon)
     {
-        long began = context.Time.GetTimestamp();
-        await FlushTasksAsync(began, abandon);
+        long began = beganAt ??= context.Time.GetTimestamp();
+        if (!await TryFlushTasksAsync(patience, abandon))
+            return CommitOutcome.AwaitsCalls;
+        beganAt = null;
         List<ActiveTask> changed = tasks.Running.FindAll(static task => task.NeedsCommit);
         List<CommittedOffset> offsets = [];
         if (changed.Count > 0)
@@ -42,16 +57,26 @@ internal sealed class ThreadCommit(ThreadParts thread, TaskSet tasks, ThreadOutp
 
         purge.Committed(offsets);
         foreach (ActiveTask task in tasks.Running)
-            task.Committed();
+            task.Committed(purge);
         committedAt = context.Time.GetTimestamp();
-        return changed.Count > 0;
+        return changed.Count > 0 ? CommitOutcome.Committed : CommitOutcome.Nothing;
     }
+
+    /// <summary>Forgets a commit that waits, after the tasks were dropped.</summary>
+    public void Cancel() => beganAt = null;
 
     // Only the brokers know their limit. The size depends on the topology alone, so the first commit of a task finds this.
     private async Task CommitAsync(List<CommittedOffset> offsets, CancellationToken abandon)
     {
         try
         {
+            if (context.Checkpoints.IsNeeded)
+            {
+                foreach (CommittedOffset offset in offsets)
+                    thread.Outbox.Add(context.Checkpoints.RecordOf(offset, thread.Session.Topics.ByName[offset.Partition.Topic].Id), null);
+                await (output.IsTransactional ? output.SendAsync(abandon).AsTask() : output.FlushAsync(abandon));
+            }
+
             await output.CommitAsync(offsets, abandon);
         }
         catch (KafkaException e) when ((e.InnerException as KafkaException ?? e).Code == ErrorCode.OffsetMetadataTooLarge)
@@ -63,35 +88,26 @@ internal sealed class ThreadCommit(ThreadParts thread, TaskSet tasks, ThreadOutp
         }
     }
 
-    private async Task FlushTasksAsync(long began, CancellationToken abandon)
+    private async Task<bool> TryFlushTasksAsync(TimeSpan patience, CancellationToken abandon)
     {
-        try
+        for (long began = context.Time.GetTimestamp(); !tasks.TryFlush(); )
         {
-            // All tasks in each round, so that the calls which their flushes start run side by side.
-            while (tasks.Running.FindAll(static task => !task.Core!.Flush()).Count > 0)
+            abandon.ThrowIfCancellationRequested();
+            if (!tasks.HasRunningCalls)
             {
-                abandon.ThrowIfCancellationRequested();
-                // Slow calls must not keep a transaction open beyond its timeout.
-                if (tasks.HasRunningCalls)
-                    await CompleteCallsAsync(began);
-                else if (thread.Outbox.Bytes > context.Memory.Uncommitted)
+                if (thread.Outbox.Bytes > context.Memory.Uncommitted)
                     await output.SendAsync(abandon);
             }
+            else if (tasks.HasPausedCalls || context.Time.GetElapsedTime(began) >= patience)
+            {
+                return false;
+            }
+            else if (!tasks.CompleteCalls())
+            {
+                await work.WaitAsync(InstanceContext.RetryPause);
+            }
         }
-        finally
-        {
-            context.Problems.Clear(this);
-        }
-    }
 
-    private async Task CompleteCallsAsync(long began)
-    {
-        if (context.Time.GetElapsedTime(began) >= SlowCalls)
-            context.Problems.Raise(
-                this,
-                $"a commit waits for calls of {string.Join(", ", thread.Calls.Operators)} for more than {SlowCalls.TotalSeconds} s"
-            );
-        if (!thread.Calls.CompleteEnded())
-            await work.WaitAsync(InstanceContext.RetryPause);
+        return true;
     }
 }

@@ -13,7 +13,9 @@ namespace Moldau.Streams.Instances;
 /// <param name="Id">The topic id; zero with brokers before Kafka 2.8.</param>
 /// <param name="Partitions">The number of partitions.</param>
 /// <param name="TombstoneMs">How long compaction keeps tombstones.</param>
-internal sealed record KnownTopic(Uuid Id, int Partitions, long TombstoneMs);
+/// <param name="RetentionMs">After how long the brokers delete its records; null if they do not, or if that is unknown.</param>
+/// <param name="RecordBytesMax">The size of the largest record that can be sent to it.</param>
+internal sealed record KnownTopic(Uuid Id, int Partitions, long TombstoneMs, long? RetentionMs, int RecordBytesMax);
 
 /// <summary>Describes the topics of a session.</summary>
 internal sealed record SessionTopics(string ClusterId, TaskLayout Layout, IReadOnlyDictionary<string, KnownTopic> ByName);
@@ -23,12 +25,14 @@ internal sealed class TopicSetup(InstanceContext context)
 {
     private const string Policy = "cleanup.policy",
         Retention = "retention.ms",
-        TombstoneRetention = "delete.retention.ms";
+        TombstoneRetention = "delete.retention.ms",
+        BatchBytes = "max.message.bytes";
 
     private const long DefaultTombstoneMs = 24 * 3600 * 1000;
 
     private readonly Topology topology = context.Topology;
     private readonly AdminClient admin = context.Client.Admin;
+    private readonly StartCheck check = new(context);
 
     /// <summary>Returns the changelogs and repartition topics, with the configuration that they need.</summary>
     public static Dictionary<string, IReadOnlyDictionary<string, string>> InternalTopicsOf(Topology topology) =>
@@ -67,6 +71,8 @@ internal sealed class TopicSetup(InstanceContext context)
             // Requests retry for a minute before they report a wrong address.
             await context.Client.ConnectAsync(cancellation);
             Dictionary<string, IReadOnlyDictionary<string, string>> internals = InternalTopicsOf(topology);
+            if (context.Checkpoints.IsNeeded)
+                internals[context.Checkpoints.Name] = context.Checkpoints.Configs;
             string[] inputs = [.. topology.ExternalSourceTopics.Union(topology.GlobalStores.Select(static store => store.Topic))],
                 outputs = [.. topology.OutputTopics];
             Dictionary<string, TopicMetadata> found = await DescribeAsync([.. inputs.Union(outputs).Union(internals.Keys)], cancellation);
@@ -74,12 +80,11 @@ internal sealed class TopicSetup(InstanceContext context)
                 return null;
             TaskLayout layout = topology.Layout(found.ToDictionary(static each => each.Key, static each => each.Value.Partitions.Count));
             foreach (TopicMetadata topic in found.Values.Where(topic => internals.ContainsKey(topic.Name)))
-                CheckPartitions(topic, layout.Partitions[topic.Name]);
+                CheckPartitions(topic, layout.Partitions.GetValueOrDefault(topic.Name, 1));
+            await check.RunAsync(layout, found, cancellation);
             NewTopic[] missing =
             [
-                .. from topic in internals
-                where !found.ContainsKey(topic.Key)
-                select new NewTopic(topic.Key, layout.Partitions[topic.Key], context.Options.ReplicationFactor) { Configs = topic.Value },
+                .. internals.Where(topic => !found.ContainsKey(topic.Key)).Select(topic => Plan(topic.Key, topic.Value, layout)),
             ];
             if (missing.Length == 0)
                 return await CompleteAsync(layout, found, internals, cancellation);
@@ -91,6 +96,41 @@ internal sealed class TopicSetup(InstanceContext context)
             context.Problems.Raise(this, $"waiting for the cluster: {e.Message}");
             return null;
         }
+    }
+
+    private NewTopic Plan(string topic, IReadOnlyDictionary<string, string> needed, TaskLayout layout) =>
+        new(topic, layout.Partitions.GetValueOrDefault(topic, 1), context.Options.ReplicationFactor)
+        {
+            Configs = context.Options.TopicConfigs.UnionBy(needed, static entry => entry.Key).ToDictionary(),
+        };
+
+    // Returns the configuration of all topics, after the settings of the application were applied to the internal ones.
+    private async Task<IReadOnlyDictionary<string, IReadOnlyList<ConfigEntry>>> ConfigureAsync(
+        string[] topics,
+        IEnumerable<string> internals,
+        CancellationToken cancellation
+    )
+    {
+        IReadOnlyDictionary<string, string> wanted = context.Options.TopicConfigs;
+        string[] keys = [.. wanted.Keys.Union([Policy, Retention, TombstoneRetention, BatchBytes])];
+        Dictionary<string, IReadOnlyList<ConfigEntry>> configs = new(await admin.Configs.DescribeTopicsAsync(topics, keys, cancellation));
+        foreach (string topic in internals)
+        {
+            IReadOnlyList<ConfigEntry> entries = configs.GetValueOrDefault(topic, []);
+            ConfigChange[] changes =
+            [
+                .. from each in wanted
+                where !entries.Any(entry => entry.Name == each.Key && entry.Value == each.Value)
+                select new ConfigChange(each.Key, ConfigOperation.Set, each.Value),
+            ];
+            if (changes.Length == 0)
+                continue;
+            await admin.Configs.AlterAsync(new ConfigResource(ConfigResourceType.Topic, topic), changes, cancellation: cancellation);
+            context.Logger.TopicConfigured(string.Join(", ", changes.Select(static change => change.Name)), topic);
+            configs[topic] = [.. entries.Select(entry => entry with { Value = wanted.GetValueOrDefault(entry.Name) ?? entry.Value })];
+        }
+
+        return configs;
     }
 
     private async Task<Dictionary<string, TopicMetadata>> DescribeAsync(string[] topics, CancellationToken cancellation)
@@ -157,15 +197,15 @@ internal sealed class TopicSetup(InstanceContext context)
         CancellationToken cancellation
     )
     {
-        string[] kept = [.. internals.Keys.Union(topology.GlobalStores.Select(static store => store.Topic))];
+        string[] kept = [.. internals.Keys.Union(topology.GlobalStores.Select(static store => store.Topic)).Union(topology.OutputTopics)];
         IReadOnlyDictionary<string, IReadOnlyList<ConfigEntry>> configs =
             kept.Length == 0
                 ? new Dictionary<string, IReadOnlyList<ConfigEntry>>()
-                : await admin.Configs.DescribeTopicsAsync(kept, [Policy, Retention, TombstoneRetention], cancellation);
+                : await ConfigureAsync(kept, internals.Keys, cancellation);
         foreach ((string topic, IReadOnlyDictionary<string, string> needed) in internals)
         {
             if (ValueOf(topic, Policy) is { } policy)
-                CheckPolicy(topic, needed, policy, MillisecondsOf(ValueOf(topic, Retention)));
+                CheckPolicy(topic, needed, policy, NumberOf(ValueOf(topic, Retention)));
         }
 
         return new SessionTopics(
@@ -176,7 +216,12 @@ internal sealed class TopicSetup(InstanceContext context)
                 each => new KnownTopic(
                     each.Value.Id,
                     each.Value.Partitions.Count,
-                    MillisecondsOf(ValueOf(each.Key, TombstoneRetention)) ?? DefaultTombstoneMs
+                    NumberOf(ValueOf(each.Key, TombstoneRetention)) ?? DefaultTombstoneMs,
+                    ValueOf(each.Key, Policy)?.Contains("delete", StringComparison.Ordinal) == true
+                    && NumberOf(ValueOf(each.Key, Retention)) is >= 0 and long ms
+                        ? ms
+                        : null,
+                    context.Clients.RecordBytesMax(NumberOf(ValueOf(each.Key, BatchBytes)))
                 )
             )
         );
@@ -203,10 +248,14 @@ internal sealed class TopicSetup(InstanceContext context)
             throw new TopologyException(
                 $"the internal topic '{topic}' has {Policy}={policy}, which drops records that the application needs: set it to {neededPolicy}. If the topology has changed, reset the application (StreamsInstance.ResetAsync)"
             );
+        long? windowsMs = topology
+            .SubTopologies.SelectMany(static sub => sub.Stores)
+            .FirstOrDefault(store => store.Topic == topic)
+            ?.RetentionMs;
         if (
             Has(policy, "delete")
             && retentionMs >= 0
-            && MillisecondsOf(needed.GetValueOrDefault(Retention)) is { } neededMs
+            && windowsMs + StoreDescription.AdditionalRetentionMs is { } neededMs
             && neededMs > retentionMs
         )
             context.Logger.RetentionTooShort(topic, retentionMs.Value, neededMs);
@@ -214,5 +263,5 @@ internal sealed class TopicSetup(InstanceContext context)
         static bool Has(string policies, string one) => policies.Contains(one, StringComparison.Ordinal);
     }
 
-    private static long? MillisecondsOf(string? text) => long.TryParse(text, CultureInfo.InvariantCulture, out long value) ? value : null;
+    private static long? NumberOf(string? text) => long.TryParse(text, CultureInfo.InvariantCulture, out long value) ? value : null;
 }

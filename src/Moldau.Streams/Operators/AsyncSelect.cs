@@ -1,42 +1,67 @@
+using Moldau.Client.Hosting.Workers;
+using Moldau.Protocol.Transport;
+using Moldau.Streams.Contract;
 using Moldau.Streams.Formats;
 using Moldau.Streams.Tasks;
 
 namespace Moldau.Streams.Operators;
 
-/// <summary>An asynchronous delegate of the application.</summary>
-/// <param name="Select">The delegate, which gets the value and the service.</param>
-/// <param name="Service">The type of the service, if it takes one.</param>
-/// <param name="Parallel">The most calls of one task at a time.</param>
-internal sealed record AsyncDelegate<TValue, TResult>(
-    Func<TValue, object?, CancellationToken, ValueTask<TResult>> Select,
-    Type? Service,
-    int Parallel
+/// <summary>How the calls of an operator are run.</summary>
+/// <param name="service">The type of the service, if the delegate takes one.</param>
+/// <param name="parallel">The most calls of one task at a time.</param>
+internal sealed class CallSettings(Type? service, int parallel)
+{
+    public Type? Service => service;
+
+    public int Parallel => parallel;
+
+    public CallPolicy Policy { get; set; } = CallPolicy.Default;
+}
+
+/// <summary>An asynchronous delegate of the application, which gets the key, the value and the service.</summary>
+internal delegate ValueTask<TResult> AsyncDelegate<TKey, TValue, TResult>(
+    TKey key,
+    TValue value,
+    object? service,
+    CancellationToken cancellation
 );
 
 /// <summary>
-/// Runs calls side by side, those of one key one after the other. Results leave in the order of the input, so that the speed of a service
-/// makes no record late for a window.
+/// Runs calls side by side, those of one key one after the other. Results leave in the order of the input, and the clocks after the operator
+/// wait for them, so that the speed of a service makes no record late.
 /// </summary>
-internal sealed class AsyncSelect<TKey, TValue, TResult>(
-    Node node,
-    Outlet<Message<TKey, TResult>> output,
-    AsyncDelegate<TValue, TResult> work
-)
+internal sealed class AsyncSelect<TKey, TValue, TResult>
 {
     // Lets other calls go on behind a slow one. A commit waits for all records here, so it is not much more.
     private const int RecordsPerCall = 4;
 
-    private readonly TaskContext task = node.Task;
+    // How far an open breaker looks ahead for a record that succeeds.
+    private const int ProbedRecordsMax = 1000;
+
+    private readonly Node node;
+    private readonly TaskContext task;
+    private readonly Outlet<Message<TKey, TResult>> output;
+    private readonly AsyncDelegate<TKey, TValue, TResult> select;
+    private readonly CallSettings settings;
+    private readonly FailurePolicy policy;
+    private readonly CallPause pause;
     private readonly Queue<Call> inOrder = new();
     private readonly Queue<Call> ready = new();
+    private readonly Queue<Call> postponed = new();
     private readonly Dictionary<int, Call> lastOfLane = [];
+    private Call? probe;
     private int running;
     private int behindTheirKey;
     private bool isFull;
 
-    private string Name => node.Name;
-
-    private AsyncDelegate<TValue, TResult> Work => work;
+    public AsyncSelect(Node node, Outlet<Message<TKey, TResult>> output, AsyncDelegate<TKey, TValue, TResult> select, CallSettings settings)
+    {
+        (this.node, task, this.output, this.select, this.settings) = (node, node.Task, output, select, settings);
+        policy = settings.Policy.Settings;
+        pause = new CallPause(node.Name, policy);
+        task.CallPauses.Add(pause);
+        node.Hold(EarliestMs);
+    }
 
     public void Receive(Message<TKey, TValue> message)
     {
@@ -55,6 +80,14 @@ internal sealed class AsyncSelect<TKey, TValue, TResult>(
             ReadOnlyMemory<byte> bytes => BytesComparer.Hash(bytes.Span),
             _ => EqualityComparer<TKey>.Default.GetHashCode(key!),
         };
+
+    private long EarliestMs()
+    {
+        long earliestMs = long.MaxValue;
+        foreach (Call call in inOrder)
+            earliestMs = Math.Min(earliestMs, call.Message.TimeMs);
+        return earliestMs;
+    }
 
     private void Schedule(Call call)
     {
@@ -79,16 +112,41 @@ internal sealed class AsyncSelect<TKey, TValue, TResult>(
     private void Finish(Call call)
     {
         running--;
-        call.IsDone = true;
         if (call.Failure is ProcessingException fatal)
             throw fatal;
-        if (call.Failure is not null)
+        (bool isFirstAttempt, bool isProbe) = (++call.Attempts == 1, call == probe);
+        probe = isProbe ? null : probe;
+        task.Resume(call.Origin);
+        if (call.Failure is null)
+            pause.Succeed(isFirstAttempt, isProbe);
+        if (call.Failure is null || !TryRepeat(call, pause.Fail(call.Failure, isFirstAttempt, isProbe)))
+            End(call);
+        Continue();
+    }
+
+    private bool TryRepeat(Call call, FailureKind kind)
+    {
+        if (kind == FailureKind.Permanent || (kind == FailureKind.Retriable && call.Retries >= policy.Retries))
+            return false;
+        task.Report(IncidentKind.CallRetried, node.Name, exception: call.Failure);
+        if (kind == FailureKind.Outage)
         {
-            // At once, so that the next call for the key does not start if the task has to stop.
-            task.Resume(call.Origin);
-            task.Fail(Name, call.Failure);
+            postponed.Enqueue(call);
+            return true;
         }
 
+        int earlier = call.Retries++;
+        Start(call, scheduler => policy.DelayAfter(earlier, scheduler));
+        return true;
+    }
+
+    private void End(Call call)
+    {
+        call.IsDone = true;
+
+        // At once, so that the next call for the key does not start if the task has to stop.
+        if (call.Failure is not null)
+            task.Fail(node.Name, call.Failure, call.Attempts);
         if (call.Next is not null)
         {
             behindTheirKey--;
@@ -98,18 +156,33 @@ internal sealed class AsyncSelect<TKey, TValue, TResult>(
         {
             lastOfLane.Remove(lane);
         }
+    }
 
-        Continue();
+    private void Start(Call call, Func<IScheduler, TimeSpan>? delay)
+    {
+        (call.Wait, running) = (delay, running + 1);
+        task.Start(call);
+    }
+
+    private void StartCalls()
+    {
+        while (!pause.IsActive && running < settings.Parallel && (postponed.TryDequeue(out Call? next) || ready.TryDequeue(out next)))
+            Start(next, null);
+        if (!pause.IsActive || probe is not null)
+            return;
+        int earlier = pause.FailedProbes;
+        probe = pause.TriesOthers && ready.Count > 0 ? ready.Dequeue() : postponed.Dequeue();
+        Start(probe, scheduler => FailurePolicy.ProbeIntervals(scheduler).After(earlier));
     }
 
     private void Continue()
     {
-        for (; running < work.Parallel && ready.TryDequeue(out Call? next); running++)
-            task.Start(next);
+        StartCalls();
         Origin? current = task.Capture();
-        while (inOrder.TryPeek(out Call? first) && first.IsDone)
+
+        // A result holds the clocks until all operators have got it.
+        for (; inOrder.TryPeek(out Call? first) && first.IsDone; inOrder.Dequeue())
         {
-            inOrder.Dequeue();
             task.Resume(first.Origin);
             if (first.Failure is null)
                 output.Send(new Message<TKey, TResult>(first.Message.Key, first.Result, first.Message.TimeMs));
@@ -117,13 +190,17 @@ internal sealed class AsyncSelect<TKey, TValue, TResult>(
 
         task.Resume(current);
         bool wasFull = isFull;
-        isFull = inOrder.Count / RecordsPerCall >= work.Parallel || behindTheirKey >= work.Parallel;
+        isFull =
+            (inOrder.Count / RecordsPerCall >= settings.Parallel || behindTheirKey >= settings.Parallel)
+            && !(pause.TriesOthers && inOrder.Count < ProbedRecordsMax);
         task.FullOperators += (isFull ? 1 : 0) - (wasFull ? 1 : 0);
     }
 
     private sealed class Call(AsyncSelect<TKey, TValue, TResult> owner, Message<TKey, TValue> message, Origin? origin) : OperatorCall
     {
-        public override string Operator => owner.Name;
+        public override string Operator => owner.node.Name;
+
+        public override TimeSpan WarnAfter => owner.policy.WarnAfter ?? base.WarnAfter;
 
         public Message<TKey, TValue> Message => message;
 
@@ -134,17 +211,32 @@ internal sealed class AsyncSelect<TKey, TValue, TResult>(
         /// <summary>Gets or sets the call for the same key that waits for this one.</summary>
         public Call? Next { get; set; }
 
+        public Func<IScheduler, TimeSpan>? Wait { get; set; }
+
+        public int Attempts { get; set; }
+
+        /// <summary>Gets or sets the retries that the call has used up. Attempts in a pause do not count.</summary>
+        public int Retries { get; set; }
+
         public bool IsDone { get; set; }
 
         public Maybe<TResult> Result { get; private set; }
 
         public Exception? Failure { get; private set; }
 
-        public override async Task RunAsync(IServiceProvider? services, CancellationToken cancellation)
+        public override TimeSpan Delay(IScheduler scheduler) => Wait?.Invoke(scheduler) ?? TimeSpan.Zero;
+
+        public override async Task RunAsync(IServiceProvider? services, TimeProvider clock, CancellationToken cancellation)
         {
             try
             {
-                Result = new(await owner.Work.Select(message.Value.Value, FindService(services), cancellation));
+                Failure = null;
+                object? service = FindService(services);
+                await (
+                    owner.policy.TimeLimit is { } limit
+                        ? FailurePolicy.RunWithinAsync("the call", limit, clock, token => SelectAsync(service, token), cancellation)
+                        : SelectAsync(service, cancellation)
+                );
             }
             catch (Exception e)
             {
@@ -154,10 +246,13 @@ internal sealed class AsyncSelect<TKey, TValue, TResult>(
 
         public override void Finish() => owner.Finish(this);
 
+        private async Task SelectAsync(object? service, CancellationToken cancellation) =>
+            Result = new(await owner.select(message.Key.Value, message.Value.Value, service, cancellation));
+
         /// <summary>A missing service is no fault of the record, so it is no dead letter.</summary>
         private object? FindService(IServiceProvider? services)
         {
-            if (owner.Work.Service is not { } type)
+            if (owner.settings.Service is not { } type)
                 return null;
             try
             {

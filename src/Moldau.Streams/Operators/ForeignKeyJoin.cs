@@ -9,7 +9,8 @@ namespace Moldau.Streams.Operators;
 
 /// <summary>
 /// Joins a table with another one by a key in its rows (KIP-213). A row subscribes to its foreign key in the partition of that key, which
-/// answers now and after each change of the foreign row. An answer counts only if the row still has the hash that it subscribed with.
+/// answers now and after each change of the foreign row. An answer counts only if the row still has the hash that it subscribed with. The hash
+/// also changes when a new version serializes the row differently, and the row then subscribes again.
 /// </summary>
 internal sealed class ForeignKeyJoin<TKey, TLeft, TForeignKey, TRight, TResult>
 {
@@ -80,6 +81,10 @@ internal sealed class ForeignKeyJoin<TKey, TLeft, TForeignKey, TRight, TResult>
 
     private sealed class OwnSide(ForeignKeyJoin<TKey, TLeft, TForeignKey, TRight, TResult> join, Node node)
     {
+        private const int RememberedKeysMax = 10_000;
+
+        // The latest rows that have subscribed with this version. Their outdated answers need no new subscription.
+        private readonly HashSet<UInt128> subscribed = [];
         private readonly RowCache<TKey, TResult> results = join.results.Rows(node.Task);
         private readonly Func<TKey, ByteWriter> resultKey = join.results.NewKeyWriter();
         private readonly Func<TKey, Row<TLeft>> find = join.left.Lookup(node.Task, TableView.PassedOn);
@@ -95,33 +100,29 @@ internal sealed class ForeignKeyJoin<TKey, TLeft, TForeignKey, TRight, TResult>
         {
             if (!update.New.HasValue && !update.Old.HasValue)
                 return;
-            NullableBytes before = ForeignKey(update.Key, update.Old, oldKeys);
-            NullableBytes now = ForeignKey(update.Key, update.New, newKeys);
-            var request = new Subscription(default, Hash(update.New), keys.Write(update.Key).Memory, node.Task.Id.Partition);
+            NullableBytes before = ForeignKey(update.Key, update.Old, oldKeys, isNew: false);
+            NullableBytes now = ForeignKey(update.Key, update.New, newKeys, isNew: true);
+            Subscription request = Request(update.Key, update.New);
             if (join.isLeftJoin || now.HasValue)
             {
                 bool moves = before.HasValue && before != now;
                 if (moves)
-                    Send(before, SubscriptionAction.Remove);
-                Send(now, moves || join.isLeftJoin ? SubscriptionAction.AddAndAnswer : SubscriptionAction.AddAndAnswerIfFound);
+                    Send(request, before, SubscriptionAction.Remove, update.TimeMs);
+                Send(
+                    request,
+                    now,
+                    moves || join.isLeftJoin ? SubscriptionAction.AddAndAnswer : SubscriptionAction.AddAndAnswerIfFound,
+                    update.TimeMs
+                );
             }
             else if (before.HasValue)
             {
-                Send(before, SubscriptionAction.RemoveAndAnswer);
+                Send(request, before, SubscriptionAction.RemoveAndAnswer, update.TimeMs);
             }
             else
             {
                 // This change outdates an answer that may be on its way to remove the result.
                 RemoveIfJoined(update.Key, update.TimeMs);
-            }
-
-            void Send(NullableBytes foreignKey, SubscriptionAction action)
-            {
-                int partition = foreignKey.HasValue
-                    ? join.foreignKeys.PartitionOf(foreignKey.Span, partitions)
-                    : node.Task.Id.Partition % partitions;
-                ByteWriter value = (request with { Action = action }).WriteTo(buffer.Reset());
-                node.Task.Produce(join.requestTopic, partition, foreignKey, value.Memory, update.TimeMs);
             }
         }
 
@@ -131,7 +132,12 @@ internal sealed class ForeignKeyJoin<TKey, TLeft, TForeignKey, TRight, TResult>
             TKey key = keys.Read(message.Key.Value);
             Maybe<TLeft> row = find(key).Value;
             if (answer.Hash != Hash(row))
+            {
+                if (row.HasValue && !subscribed.Contains(Murmur3.Hash(message.Key.Value.Span)))
+                    Renew(key, row, message.TimeMs);
                 return;
+            }
+
             if (answer.OnlyIfJoined)
             {
                 RemoveIfJoined(key, message.TimeMs);
@@ -140,8 +146,53 @@ internal sealed class ForeignKeyJoin<TKey, TLeft, TForeignKey, TRight, TResult>
 
             Maybe<TResult> result = default;
             if (row.HasValue && (answer.Row is not null || join.isLeftJoin))
-                result = new(join.joiner(row.Value, answer.Row is { } bytes ? rightRows.Read(bytes) : default!));
+            {
+                TRight other = answer.Row is { } bytes ? rightRows.Read(bytes) : default!;
+                result = node.MapRow(
+                    (join.joiner, row.Value, other),
+                    static pair => new Maybe<TResult>(pair.joiner(pair.Value, pair.other)),
+                    isNew: true
+                );
+            }
+
             results.WriteThrough(resultKey(key).Memory, key, result, message.TimeMs);
+        }
+
+        private void Renew(TKey key, Maybe<TLeft> row, long timeMs)
+        {
+            NullableBytes foreignKey = ForeignKey(key, row, newKeys, isNew: false);
+            if (foreignKey.HasValue || join.isLeftJoin)
+                Send(
+                    Request(key, row),
+                    foreignKey,
+                    join.isLeftJoin ? SubscriptionAction.AddAndAnswer : SubscriptionAction.AddAndAnswerIfFound,
+                    timeMs
+                );
+            else
+                RemoveIfJoined(key, timeMs);
+        }
+
+        private Subscription Request(TKey key, Maybe<TLeft> row)
+        {
+            var request = new Subscription(default, Hash(row), keys.Write(key).Memory, node.Task.Id.Partition);
+            if (subscribed.Count == RememberedKeysMax)
+                subscribed.Clear();
+            subscribed.Add(Murmur3.Hash(request.Key.Span));
+            return request;
+        }
+
+        private void Send(Subscription request, NullableBytes foreignKey, SubscriptionAction action, long timeMs)
+        {
+            int partition = foreignKey.HasValue
+                ? join.foreignKeys.PartitionOf(foreignKey.Span, partitions)
+                : node.Task.Id.Partition % partitions;
+            node.Task.Produce(
+                join.requestTopic,
+                partition,
+                foreignKey,
+                (request with { Action = action }).WriteTo(buffer.Reset()).Memory,
+                timeMs
+            );
         }
 
         private void RemoveIfJoined(TKey key, long timeMs)
@@ -153,8 +204,16 @@ internal sealed class ForeignKeyJoin<TKey, TLeft, TForeignKey, TRight, TResult>
 
         private UInt128? Hash(Maybe<TLeft> row) => row.HasValue ? Murmur3.Hash(leftRows.Write(row.Value).Span) : null;
 
-        private NullableBytes ForeignKey(TKey key, Maybe<TLeft> row, StateCodec<TForeignKey> codec) =>
-            row.HasValue && join.foreignKeyOf(key, row.Value) is { } foreignKey ? codec.Write(foreignKey).Memory : NullableBytes.Null;
+        private NullableBytes ForeignKey(TKey key, Maybe<TLeft> row, StateCodec<TForeignKey> codec, bool isNew) =>
+            row.HasValue
+                ? codec.WriteOrNull(
+                    node.MapRow(
+                        (join.foreignKeyOf, key, row.Value),
+                        static each => new Maybe<TForeignKey>(each.foreignKeyOf(each.key, each.Value)),
+                        isNew
+                    )
+                )
+                : NullableBytes.Null;
     }
 
     /// <summary>

@@ -28,10 +28,11 @@ internal sealed class KeyedProcessor<TKey, TState, TResult> : IWaitsForTime, IAl
     private readonly StateCodec<TKey> keys;
     private readonly LoggedStore? timerStore;
     private readonly TimerQueue[]? timers;
-    private readonly Mark clock = new(-1);
+    private readonly EventClock clock;
     private readonly IdleAlarm? idle;
     private (TKey Key, long TimeMs, TimerKind? Timer)? current;
     private Backlog? backlog;
+    private Func<bool> hasEarlyRecords = static () => false;
 
     // The wall time up to which timers are being fired. Records go on after them, also if later ones are due by then.
     private long ringingUntilMs = -1;
@@ -42,11 +43,15 @@ internal sealed class KeyedProcessor<TKey, TState, TResult> : IWaitsForTime, IAl
         context = new ProcessorContext<TKey, TState, TResult>(this);
         rows = new RowCache<TKey, TState>(node.Task, definition.States.Definition, definition.States.NewValueCodec(), null, false);
         keys = definition.States.NewKeyCodec();
+        clock = definition.Timers is null ? new EventClock(node.Task) : new EventClock(node.Task, definition.States.Definition.Name, null);
         if (definition.Timers is null)
             return;
         timerStore = new LoggedStore(node.Task, definition.Timers);
         timers = [new TimerQueue(timerStore, TimerKind.EventTime), new TimerQueue(timerStore, TimerKind.WallTime)];
-        clock = node.Task.Memory.Clock(definition.States.Definition.Name);
+        node.Hold(() => current is { Timer: TimerKind.EventTime } firing ? firing.TimeMs : timers[(int)TimerKind.EventTime].EarliestMs());
+        clock.FollowWhile(node.Step, () =>
+            !hasEarlyRecords() && backlog!.Count == 0 && timers[(int)TimerKind.EventTime].EarliestMs() < long.MaxValue
+        );
         idle = IdleAlarm.Add(node.Task, clock, definition.IdleMs, this);
         node.Task.Alarms.Add(this);
         node.Task.Pausables.Add(this);
@@ -77,13 +82,15 @@ internal sealed class KeyedProcessor<TKey, TState, TResult> : IWaitsForTime, IAl
         StateCodec<TValue>? values = serde is null ? null : new(serde, node.Name);
         if (timerStore is not null)
             backlog = new Backlog(node, timerStore, static (key, number) => key.Byte(BacklogTag).Int32(number), TryFinishSaved);
-        return message =>
+        return timerStore is null || values is null ? Receive : InOrder(values, Receive);
+
+        void Receive(Message<TKey, TValue> message)
         {
             if (!message.Key.HasValue || !message.Value.HasValue)
                 node.Report(IncidentKind.NullKeyOrValue);
             else if (backlog?.Count > 0 || !TryProcess(message, onRecord))
                 backlog!.Add(Waiting(message, onRecord, values));
-        };
+        }
 
         bool TryFinishSaved(ByteReader saved, long timeMs) =>
             values is null
@@ -118,6 +125,8 @@ internal sealed class KeyedProcessor<TKey, TState, TResult> : IWaitsForTime, IAl
 
     public long? CatchUp()
     {
+        if (hasEarlyRecords())
+            return null;
         Fire(TimerKind.EventTime, clock.Value);
         return timers![(int)TimerKind.EventTime].DueMs is var due and < long.MaxValue ? due : null;
     }
@@ -127,6 +136,9 @@ internal sealed class KeyedProcessor<TKey, TState, TResult> : IWaitsForTime, IAl
     public void Set(TKey key, Maybe<TState> state)
     {
         var row = Find(key);
+        // Only dead letters need to know that now. The next flush would stop the task.
+        if (node.Task.HasDeadLetters && rows.Store.Refusal(row.Bytes, rows.Values.WriteOrNull(state).Length) is { } refusal)
+            throw refusal;
         if (state.HasValue || row.Value.HasValue)
             rows.Set(row, state, EventTimeMs);
     }
@@ -154,6 +166,18 @@ internal sealed class KeyedProcessor<TKey, TState, TResult> : IWaitsForTime, IAl
     }
 
     public void CancelTimer(long dueMs, TimerKind kind) => Timers(kind).Cancel(keys.Write(Current.Key).Span, dueMs, EventTimeMs);
+
+    /// <summary>Sorts the records by time if they come from several partitions or paths, or if an earlier version has left some waiting.</summary>
+    private Action<Message<TKey, TValue>> InOrder<TValue>(StateCodec<TValue> values, Action<Message<TKey, TValue>> receive)
+    {
+        bool mixes = node.Watermark is { } plan && (plan.Sources.Count > 0 || plan.Holders.Any(static step => step.Inputs.Count > 1));
+        if (!mixes && !TimeOrder<TKey, TValue>.HasRecords(timerStore!))
+            return receive;
+        var order = new TimeOrder<TKey, TValue>(node, timerStore!, (definition.States.NewKeyCodec(), values), receive);
+        hasEarlyRecords = () => order.FirstMs < long.MaxValue;
+        node.Task.Pausables.Insert(node.Task.Pausables.IndexOf(this), order);
+        return order.Receive;
+    }
 
     private RowCache<TKey, TState>.CachedRow Find(TKey key)
     {
@@ -189,7 +213,7 @@ internal sealed class KeyedProcessor<TKey, TState, TResult> : IWaitsForTime, IAl
         // A timeout that has passed must fire before the record that would cancel it.
         if (!Fire(TimerKind.EventTime, Math.Max(clock.Value, message.TimeMs - 1)))
             return false;
-        clock.Raise(message.TimeMs);
+        clock.Observe(message.TimeMs);
         current = (message.Key.Value, message.TimeMs, null);
         try
         {
@@ -214,13 +238,15 @@ internal sealed class KeyedProcessor<TKey, TState, TResult> : IWaitsForTime, IAl
         while (timers[(int)kind].Take(untilMs, Math.Max(clock.Value, 0), node.Task) is { } timer)
         {
             current = (keys.Read(timer.Key), timer.DueMs, kind);
+            node.Task.Resume(node.Task.OriginInStore(definition.Timers!.Topic, timer.Key.Span, [], timer.DueMs));
             try
             {
                 definition.OnTimer!(context);
             }
             catch (Exception e) when (node.Task.IsFailureOfOperator(e))
             {
-                node.Task.Fail(node.Name, e);
+                // A timer cannot be sent again from the dead letters, so only its results may become one.
+                throw node.Task.Fatal(node.Name, e);
             }
 
             node.Task.Counters.TimersFired++;

@@ -25,6 +25,7 @@ internal static class LookupJoin
                     return;
                 }
 
+                node.Task.LookupTimeMs = message.TimeMs;
                 Maybe<TRow> row = key.HasValue ? find(key.Value).Value : default;
                 if (row.HasValue || kind == JoinKind.Left)
                     output.Send(message.With(joiner(message.Value.Value, row.Value)));

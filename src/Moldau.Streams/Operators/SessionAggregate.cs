@@ -17,7 +17,7 @@ internal sealed class SessionAggregate<TKey, TValue, TResult> : WindowAggregate<
     {
         // The store of Kafka Streams no longer returns a session in its last open millisecond.
         // The second bound is a gap before the record at most. Without it the first record would search each segment since 1970.
-        var sessions = index.Of(KeyBytes, Math.Max(LastClosedBeforeMs + 2, LastClosedMs + 1), ClockMs);
+        var sessions = index.Of(KeyBytes, Math.Max(LastClosedBeforeMs + 2, LastClosedMs + 1), SeenMs);
         (long startMs, long endMs) = (timeMs, timeMs);
         near.Clear();
         for (int i = WindowIndex.IndexOf(sessions, timeMs - Windows.StepMs); i < sessions.Count; i++)

@@ -70,12 +70,19 @@ internal sealed class Sink<TKey, TValue>(Node node, BoundSerde<TKey> keys, Bound
         int keyBytes = buffer.Length;
         if (message.Value.HasValue)
             values.Serde.Serialize(message.Value.Value, buffer, values.Place);
-        task.Produce(
-            topic,
-            message.Key.HasValue ? keys.PartitionOf(buffer.Span[..keyBytes], partitions) : null,
-            message.Key.HasValue ? buffer.Memory[..keyBytes] : NullableBytes.Null,
-            message.Value.HasValue ? buffer.Memory[keyBytes..] : NullableBytes.Null,
-            message.TimeMs
-        );
+        try
+        {
+            task.Produce(
+                topic,
+                message.Key.HasValue ? keys.PartitionOf(buffer.Span[..keyBytes], partitions) : null,
+                message.Key.HasValue ? buffer.Memory[..keyBytes] : NullableBytes.Null,
+                message.Value.HasValue ? buffer.Memory[keyBytes..] : NullableBytes.Null,
+                message.TimeMs
+            );
+        }
+        catch (RecordTooLargeException e) when (node.Step.Inputs[0].Kind == "regroup")
+        {
+            throw task.Fatal(node.Name, e, " (a regrouping needs every change, or its groups would stay wrong)");
+        }
     }
 }

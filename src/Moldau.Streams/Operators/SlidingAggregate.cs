@@ -30,10 +30,10 @@ internal sealed class SlidingAggregate<TKey, TValue, TResult> : WindowAggregate<
 
         // The windows that the store of Kafka Streams still returns.
         long retainedMs = Math.Max(
-            highestStart.Value - (2 * Windows.SizeMs) - Windows.GraceMs + 1,
+            Math.Min(highestStart.Value, ClockMs + 1) - (2 * Windows.SizeMs) - Windows.GraceMs + 1,
             LastClosedMs + 1 - (2 * Windows.SizeMs)
         );
-        windows = index.Of(KeyBytes, retainedMs, ClockMs + 1);
+        windows = index.Of(KeyBytes, retainedMs, SeenMs + 1);
         if (timeMs < Windows.SizeMs)
             AddEarly();
         else
@@ -109,10 +109,8 @@ internal sealed class SlidingAggregate<TKey, TValue, TResult> : WindowAggregate<
 
     private void Update(long startMs)
     {
-        if (startMs <= LastClosedMs)
-            return;
-        var row = Window(startMs);
-        Rows.Set(row, Add(row.Value, record.Value), Math.Max(row.TimeMs, record.TimeMs));
+        if (startMs > LastClosedMs)
+            Add(Window(startMs), record.Value, record.TimeMs);
     }
 
     private void Create(long startMs, Maybe<TResult> earlier)

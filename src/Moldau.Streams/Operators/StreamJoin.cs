@@ -28,26 +28,36 @@ internal sealed class StreamJoin<TKey, TLeft, TRight, TResult> : IWaitsForTime, 
     private readonly Side<TLeft> left;
     private readonly Side<TRight> right;
     private readonly UnmatchedStore? unmatched;
-    private readonly Mark clock;
+    private readonly EventClock clock;
     private readonly IdleAlarm? idle;
+    private readonly string? unmatchedTopic;
 
     private StreamJoin(Node node, Definition join)
     {
         (this.node, window, joiner, output) = (node, join.Window, join.Joiner, node.Outlet(join.Output));
         keys = join.Left.NewKeyCodec();
-        left = new Side<TLeft>(node.Task, join.Left, true, join.Kind != JoinKind.Inner);
-        right = new Side<TRight>(node.Task, join.Right, false, join.Kind == JoinKind.Outer);
+        clock =
+            join.Unmatched is null && node.Watermark is null
+                ? new EventClock(node.Task)
+                : new EventClock(node.Task, join.Unmatched?.Name ?? node.Name, node.Watermark);
+
+        // Kafka Streams drops a record 1 ms before its last partner can come, if the window ends at the record.
+        long retentionMs = node.Task.IgnoresWatermarks
+            ? window.RetentionMs
+            : Math.Max(window.RetentionMs, Math.Max(window.BeforeMs, window.AfterMs) + window.GraceMs + 1);
+        left = new Side<TLeft>(node.Task, join.Left, clock, retentionMs) { IsLeft = true, StandsAlone = join.Kind != JoinKind.Inner };
+        right = new Side<TRight>(node.Task, join.Right, clock, retentionMs) { StandsAlone = join.Kind == JoinKind.Outer };
         swapped = (second, first) => joiner(first, second);
         backlog = left.NewBacklog(node, TryFinishSaved);
+        clock.WaitFor(backlog);
         node.Task.Pausables.Add(this);
         if (join.Unmatched is null)
-        {
-            clock = new Mark(-1);
             return;
-        }
 
         unmatched = new UnmatchedStore(new LoggedStore(node.Task, join.Unmatched), window);
-        clock = node.Task.Memory.Clock(join.Unmatched.Name);
+        unmatchedTopic = join.Unmatched.Topic;
+        node.Hold(unmatched.EarliestMs);
+        clock.FollowWhile(node.Step, () => backlog.Count == 0 && unmatched.EarliestMs() < long.MaxValue);
         idle = IdleAlarm.Add(node.Task, clock, join.IdleMs, this);
     }
 
@@ -65,7 +75,7 @@ internal sealed class StreamJoin<TKey, TLeft, TRight, TResult> : IWaitsForTime, 
     {
         Graph graph = streams.Left.Port.Graph;
         Step step = graph.Add("join-streams", Graph.CheckName(name, "the name of a join"), streams.Left.Port.Step, streams.Right.Port.Step);
-        step.TakesNullKeys = kind != JoinKind.Inner;
+        (step.TakesNullKeys, step.HasClock) = (kind != JoinKind.Inner, true);
         streams.Left.Keys.AgreeWith(streams.Right.Keys);
         var layout = new WindowLayout(WindowOrder.ByKey, isSession: false, window.RetentionMs);
         StoreDefinition own = graph.Store($"{name}{(kind == JoinKind.Outer ? "-outer" : "")}-this-join-store", layout, "records of a join");
@@ -126,18 +136,23 @@ internal sealed class StreamJoin<TKey, TLeft, TRight, TResult> : IWaitsForTime, 
         (TLeft first, TRight second) = record.IsLeft
             ? (left.Values.Read(record.Value), default(TRight)!)
             : (default(TLeft)!, right.Values.Read(record.Value));
-        TResult result;
+
+        // A failure is not the fault of the record that has moved the clock.
+        node.Task.Resume(node.Task.OriginInStore(unmatchedTopic!, record.Key.Span, record.Value.Span, record.TimeMs));
+        Send(new(key), joiner, first, second, record.TimeMs);
+    }
+
+    /// <summary>Sends the result of a pair. If it fails, the other pairs of both records are still sent.</summary>
+    private void Send<TOwn, TOther>(Maybe<TKey> key, Func<TOwn, TOther, TResult> join, TOwn own, TOther other, long timeMs)
+    {
         try
         {
-            result = joiner(first, second);
+            output.Send(new(key, new(join(own, other)), timeMs));
         }
-        catch (Exception e)
+        catch (Exception e) when (node.Task.IsFailureOfOperator(e))
         {
-            // Not the fault of the record that has moved the clock.
-            throw new ProcessingException(node.Name, null, null, e);
+            node.Task.Fail(node.Name, e);
         }
-
-        output.Send(new(new(key), new(result), record.TimeMs));
     }
 
     private void Receive<TOwn, TOther>(Message<TKey, TOwn> message, Side<TOwn> own, Side<TOther> other, Func<TOwn, TOther, TResult> join)
@@ -173,7 +188,7 @@ internal sealed class StreamJoin<TKey, TLeft, TRight, TResult> : IWaitsForTime, 
     /// <summary>Processes a record, or continues with it. Returns false if the join has to pause.</summary>
     private bool TryProcess<TOwn, TOther>(Message<TKey, TOwn> message, Side<TOwn> own, Side<TOther> other, Func<TOwn, TOther, TResult> join)
     {
-        clock.Raise(message.TimeMs);
+        clock.Observe(message.TimeMs);
         idle?.Reset();
         if (!TrySendClosed())
             return false;
@@ -199,7 +214,9 @@ internal sealed class StreamJoin<TKey, TLeft, TRight, TResult> : IWaitsForTime, 
         var partners = other.Find(key.Span, next ?? (fromMs, 0), toMs);
         if (partners.Count > 0 || next is not null || !own.StandsAlone)
             return TrySendPairs(message, key.Span, toMs, partners, other, join);
-        if (toMs < clock.Value)
+
+        // Kafka Streams does not wait for the grace here, so its results depend on the order in which it reads the two topics.
+        if (toMs + (node.Task.IgnoresWatermarks ? 0 : window.GraceMs) < clock.Value)
             output.Send(message.With(join(message.Value.Value, default!)));
         else
             unmatched!.Add(own.IsLeft, key.Span, value.Span, message.TimeMs);
@@ -229,7 +246,7 @@ internal sealed class StreamJoin<TKey, TLeft, TRight, TResult> : IWaitsForTime, 
 
             if (other.StandsAlone)
                 unmatched!.Remove(other.IsLeft, key, timeMs, message.TimeMs);
-            output.Send(new(message.Key, new(join(message.Value.Value, partner)), Math.Max(message.TimeMs, timeMs)));
+            Send(message.Key, join, message.Value.Value, partner, Math.Max(message.TimeMs, timeMs));
         }
 
         return true;
@@ -246,8 +263,8 @@ internal sealed class StreamJoin<TKey, TLeft, TRight, TResult> : IWaitsForTime, 
         Port<Message<TKey, TResult>> Output
     );
 
-    /// <summary>The records of one side. As in Kafka Streams they expire by the times of this side alone.</summary>
-    private sealed class Side<T>(TaskContext task, TypedStore<TKey, T> typed, bool isLeft, bool standsAlone)
+    /// <summary>The records of one side. As in Kafka Streams they expire by the times of this side, but not beyond the watermark.</summary>
+    private sealed class Side<T>(TaskContext task, TypedStore<TKey, T> typed, EventClock joined, long retentionMs)
     {
         private readonly LoggedStore store = new(task, typed.Definition);
         private readonly WindowLayout layout = (WindowLayout)typed.Definition.Entries;
@@ -259,12 +276,12 @@ internal sealed class StreamJoin<TKey, TLeft, TRight, TResult> : IWaitsForTime, 
 
         public StateCodec<T> Values { get; } = typed.NewValueCodec();
 
-        public bool IsLeft => isLeft;
+        public bool IsLeft { get; init; }
 
         /// <summary>Gets whether a record of this side gives a result without a partner.</summary>
-        public bool StandsAlone => standsAlone;
+        public bool StandsAlone { get; init; }
 
-        private long RetainedFromMs => clock.Value - layout.RetentionMs + 1;
+        private long RetainedFromMs => Math.Min(clock.Value, joined.LimitMs) - retentionMs + 1;
 
         /// <summary>Stores a record, unless it has expired already.</summary>
         public bool TryKeep(ByteWriter key, ReadOnlyMemory<byte> value, long timeMs)

@@ -20,6 +20,9 @@ internal sealed class TableDefinition<TKey, TValue>
     /// <summary>Gets what makes the updates carry old values, which costs a read of the store for each.</summary>
     public required Action RequestOld { get; init; }
 
+    /// <summary>Gets what makes the tables keep their replaced rows for a join whose records can be delayed.</summary>
+    public required Action<Step> RequestHistory { get; init; }
+
     /// <summary>Gets the tables whose changes reach this one at once.</summary>
     public required IReadOnlySet<Step> Roots { get; init; }
 
@@ -57,13 +60,14 @@ internal sealed class TableDefinition<TKey, TValue>
         bool dropsRepeatedDeletions
     )
     {
-        Maybe<TResult> Map(TKey key, Maybe<TValue> value) => value.HasValue ? map(key, value.Value) : default;
+        Func<(TKey Key, Maybe<TValue> Value), Maybe<TResult>> mapRow = row => row.Value.HasValue ? map(row.Key, row.Value.Value) : default;
 
         return new()
         {
-            Updates = Updates.Then<Update<TKey, TResult>>(kind, output => update =>
+            Updates = Updates.Then<Update<TKey, TResult>>(kind, null, (node, output) => update =>
                 {
-                    (Maybe<TResult> now, Maybe<TResult> old) = (Map(update.Key, update.New), Map(update.Key, update.Old));
+                    Maybe<TResult> now = node.MapRow((update.Key, update.New), mapRow, isNew: true);
+                    Maybe<TResult> old = node.MapRow((update.Key, update.Old), mapRow, isNew: false);
                     if (now.HasValue || old.HasValue || !dropsRepeatedDeletions)
                         output.Send(new(update.Key, now, old, update.TimeMs));
                 }),
@@ -75,10 +79,11 @@ internal sealed class TableDefinition<TKey, TValue>
                 return key =>
                 {
                     Row<TValue> row = find(key);
-                    return new Row<TResult>(Map(key, row.Value), row.TimeMs);
+                    return new Row<TResult>(task.MapRow((key, row.Value), mapRow), row.TimeMs);
                 };
             },
             RequestOld = RequestOld,
+            RequestHistory = RequestHistory,
             Roots = Roots,
             HasInexactOld = HasInexactOld,
         };
@@ -88,8 +93,12 @@ internal sealed class TableDefinition<TKey, TValue>
 /// <summary>A table with a store of its own.</summary>
 internal sealed class StoredTable<TKey, TValue>
 {
+    // A commit waits for the calls of all changed rows, so a cache before calls holds only so many for each one that runs at a time.
+    private const int ChangedRowsPerCall = 16;
+
     private readonly StoreDefinition store;
     private readonly Func<StateCodec<TValue>> newValueCodec;
+    private StoreDefinition? history;
     private bool sendsOld;
 
     /// <summary>Gives a store to a step.</summary>
@@ -118,9 +127,20 @@ internal sealed class StoredTable<TKey, TValue>
             Lookup = (task, view) =>
             {
                 (RowCache<TKey, TValue> rows, Func<TKey, ByteWriter> write) = (Rows(task), newKeyWriter());
-                return key => rows.Get(write(key).Span, key, view);
+                if (view != TableView.AtRecordTime || History(task) is not { } replaced)
+                    return key => rows.Get(write(key).Span, key, view);
+                return key =>
+                {
+                    ByteWriter bytes = write(key);
+                    Row<TValue> row = rows.Get(bytes.Span, key, view);
+                    bool isCurrent = row.Value.HasValue && row.TimeMs <= task.LookupTimeMs;
+                    return isCurrent || !replaced.TryFind(bytes.Span, out var old)
+                        ? row
+                        : new(rows.Values.ReadOrNull(old), task.LookupTimeMs);
+                };
             },
             RequestOld = () => sendsOld = true,
+            RequestHistory = AddHistory,
             Roots = roots ?? new HashSet<Step> { step },
         };
     }
@@ -128,6 +148,12 @@ internal sealed class StoredTable<TKey, TValue>
     public TableDefinition<TKey, TValue> Table { get; }
 
     public Func<Func<TKey, ByteWriter>> NewKeyWriter { get; }
+
+    /// <summary>Gets what creates the codec of the keys, if the store has no windows.</summary>
+    public Func<StateCodec<TKey>>? KeyCodec { get; private init; }
+
+    /// <summary>Gets or sets whether the step writes each change at once, and tells <see cref="History"/> of it.</summary>
+    public bool CanKeepHistory { get; set; }
 
     public static StoredTable<TKey, TValue> ByKey(
         Step step,
@@ -138,10 +164,40 @@ internal sealed class StoredTable<TKey, TValue>
     )
     {
         TypedStore<TKey, TValue> typed = step.Graph.KeyValueStore(name, keys, values);
-        return new(step, typed.Definition, (keys, values), typed.NewValueCodec, () => typed.NewKeyCodec().Write, roots);
+        return new(step, typed.Definition, (keys, values), typed.NewValueCodec, () => typed.NewKeyCodec().Write, roots)
+        {
+            KeyCodec = typed.NewKeyCodec,
+        };
     }
 
     /// <summary>Returns the rows of a task. The step calls this first, so that its cache is flushed before those of later steps.</summary>
     public RowCache<TKey, TValue> Rows(TaskContext task) =>
         task.Shared(this, () => new RowCache<TKey, TValue>(task, store, newValueCodec(), task.Outlet(Table.Updates), sendsOld));
+
+    /// <summary>Returns the rows for an aggregate, whose changes wait in the cache.</summary>
+    public RowCache<TKey, TValue> CachedRows(Node node)
+    {
+        RowCache<TKey, TValue> rows = Rows(node.Task);
+        node.Hold(() => rows.EarliestChangeMs);
+        if (node.Step.Downstream().Min(static step => step.Parallel) is { } parallel)
+            rows.ChangedRowsMax = (int)Math.Min((long)ChangedRowsPerCall * parallel, int.MaxValue);
+        return rows;
+    }
+
+    /// <summary>Returns the replaced rows of a task; null if no join needs them.</summary>
+    public TableHistory? History(TaskContext task) => history is null ? null : task.Shared(history, () => new TableHistory(task, history));
+
+    private void AddHistory(Step join)
+    {
+        if (!CanKeepHistory)
+            return;
+        if (history is null)
+        {
+            history = join.Graph.Store($"{store.Name}-replaced-rows", TableHistory.NewLayout(), "replaced rows");
+            Table.Step.Stores.Add(history);
+            join.Graph.Histories[history] = [];
+        }
+
+        join.Graph.Histories[history].Add(join);
+    }
 }

@@ -43,6 +43,7 @@ internal sealed class TableJoin<TKey, TLeft, TRight, TResult>(
             Values = new SerdeChoice<TResult>(),
             Lookup = Lookup,
             RequestOld = () => sendsOld = true,
+            RequestHistory = left.RequestHistory + right.RequestHistory,
             Roots = left.Roots.Union(right.Roots).ToHashSet(),
             HasInexactOld = hasInexactOld,
         };
@@ -69,6 +70,7 @@ internal sealed class TableJoin<TKey, TLeft, TRight, TResult>(
     )
     {
         Func<TKey, Row<TOther>> find = other.Lookup(node.Task, TableView.PassedOn);
+        Func<(Maybe<TOwn> Own, Maybe<TOther> Other), Maybe<TResult>> joinRows = pair => join(pair.Own, pair.Other);
         node.Listen(own.Updates, update =>
         {
             Row<TOther> row = find(update.Key);
@@ -78,18 +80,20 @@ internal sealed class TableJoin<TKey, TLeft, TRight, TResult>(
             if (!matters)
                 return;
             long timeMs = row.Value.HasValue ? Math.Max(update.TimeMs, row.TimeMs) : update.TimeMs;
-            output.Send(new(update.Key, join(update.New, row.Value), sendsOld ? join(update.Old, row.Value) : default, timeMs));
+            Maybe<TResult> now = node.MapRow((update.New, row.Value), joinRows, isNew: true);
+            output.Send(new(update.Key, now, sendsOld ? node.MapRow((update.Old, row.Value), joinRows, isNew: false) : default, timeMs));
         });
     }
 
     private Func<TKey, Row<TResult>> Lookup(TaskContext task, TableView view)
     {
         (Func<TKey, Row<TLeft>> findLeft, Func<TKey, Row<TRight>> findRight) = (left.Lookup(task, view), right.Lookup(task, view));
+        Func<(Maybe<TLeft> First, Maybe<TRight> Second), Maybe<TResult>> joinRows = pair => Join(pair.First, pair.Second);
         return key =>
         {
             (Row<TLeft> first, Row<TRight> second) = (findLeft(key), findRight(key));
             long timeMs = Math.Max(first.Value.HasValue ? first.TimeMs : -1, second.Value.HasValue ? second.TimeMs : -1);
-            return new Row<TResult>(Join(first.Value, second.Value), timeMs);
+            return new Row<TResult>(task.MapRow((first.Value, second.Value), joinRows), timeMs);
         };
     }
 }

@@ -20,15 +20,26 @@ internal static class TableSteps
     {
         Step step = input.Graph.Add("table", name, input.Step);
         var stored = StoredTable<TKey, TValue>.ByKey(step, name, keys, values, roots);
+        stored.CanKeepHistory = true;
+        step.HasClock = roots is not null && keys.Expiry is not null;
         step.Wire = node =>
         {
             (RowCache<TKey, TValue> rows, Func<TKey, ByteWriter> write) = (stored.Rows(node.Task), stored.NewKeyWriter());
+            TableHistory? history = stored.History(node.Task);
+            WindowSweep<TKey, TValue>? sweep =
+                roots is not null && keys.Expiry is { } expiry ? new(node, rows, stored.KeyCodec!(), expiry) : null;
             node.Listen(input, message =>
             {
-                if (message.Key.HasValue)
-                    rows.WriteThrough(write(message.Key.Value).Memory, message.Key.Value, message.Value, message.TimeMs);
-                else
+                if (!message.Key.HasValue)
+                {
                     node.Report(IncidentKind.NullKeyOrValue);
+                    return;
+                }
+
+                ByteWriter key = write(message.Key.Value);
+                history?.Keep(rows.Store, key.Span, message.TimeMs);
+                rows.WriteThrough(key.Memory, message.Key.Value, message.Value, message.TimeMs);
+                sweep?.Continue(message.TimeMs);
             });
         };
         return stored.Table;
@@ -40,28 +51,27 @@ internal static class TableSteps
         string name,
         SerdeChoice<TKey> keys,
         SerdeChoice<TResult> results,
-        Func<Maybe<TResult>, TValue, StateCodec<TResult>, Maybe<TResult>> add
+        Addition<TValue, TResult> add
+    ) => Keep<TKey, TValue, TResult>(input, name, keys, results, (node, rows) =>
+        {
+            var accumulator = new Accumulator<TKey, TValue, TResult>(node, rows, add, sharesInput: false);
+            return (row, value, timeMs) => rows.Set(row, accumulator.Add(row, value), timeMs);
+        });
+
+    /// <summary>Keeps the result of the rows in each group. A row that cannot be added is not subtracted either.</summary>
+    public static TableDefinition<TKey, TResult> AggregateRows<TKey, TValue, TResult>(
+        Port<Message<TKey, Change<TValue>>> changes,
+        string name,
+        SerdeChoice<TKey> keys,
+        Addition<TValue, TResult> add,
+        Func<TResult, TValue, TResult?> subtract
     )
     {
-        Step step = input.Graph.Add("aggregate", name, input.Step);
-        var stored = StoredTable<TKey, TResult>.ByKey(step, name, keys, results);
-        step.Wire = node =>
-        {
-            (RowCache<TKey, TResult> rows, Func<TKey, ByteWriter> write) = (stored.Rows(node.Task), stored.NewKeyWriter());
-            node.Listen(input, message =>
-            {
-                if (!message.Key.HasValue || !message.Value.HasValue)
-                {
-                    node.Report(IncidentKind.NullKeyOrValue);
-                    return;
-                }
-
-                var row = rows.Find(write(message.Key.Value).Span, message.Key.Value);
-                long timeMs = row.Value.HasValue ? Math.Max(row.TimeMs, message.TimeMs) : message.TimeMs;
-                rows.Set(row, add(row.Value, message.Value.Value, rows.Values), timeMs);
-            });
-        };
-        return stored.Table;
+        TableDefinition<TKey, TResult> table = Keep<TKey, Change<TValue>, TResult>(changes, name, keys, new(), (node, rows) =>
+            new RowAggregate<TKey, TValue, TResult>(node, rows, add, subtract).Apply
+        );
+        table.Step.Regrouping = changes.Graph.Steps.First(step => step.SinkTopic == changes.Step.SourceTopic);
+        return table;
     }
 
     /// <summary>Sends each change of a row to the group that it leaves and to the one that it joins; as one record if they are the same.</summary>
@@ -75,13 +85,14 @@ internal static class TableSteps
         table.RequireExactOld($"GroupBy '{name}'");
         string topic = table.Graph.RepartitionTopic(name);
         BoundSerde<TGroup> bound = table.Graph.Bind(groups, topic, Client.Serialization.RecordPart.Key, isInternal: true);
+        Func<(TKey Key, TValue Value), Maybe<TGroup>> group = row => new(groupOf(row.Key, row.Value));
         var changes = table.Updates.Then<Message<TGroup, Change<TValue>>>("regroup", name, (node, output) =>
         {
             (StateCodec<TGroup> first, StateCodec<TGroup> second) = (new(bound, node.Name), new(bound, node.Name));
             return update =>
             {
-                Maybe<TGroup> left = update.Old.HasValue ? new(groupOf(update.Key, update.Old.Value)) : default;
-                Maybe<TGroup> joined = update.New.HasValue ? new(groupOf(update.Key, update.New.Value)) : default;
+                Maybe<TGroup> left = update.Old.HasValue ? node.MapRow((update.Key, update.Old.Value), group, isNew: false) : default;
+                Maybe<TGroup> joined = update.New.HasValue ? node.MapRow((update.Key, update.New.Value), group, isNew: true) : default;
                 bool stays =
                     left.HasValue && joined.HasValue && first.Write(left.Value).Span.SequenceEqual(second.Write(joined.Value).Span);
                 if (left.HasValue)
@@ -92,5 +103,34 @@ internal static class TableSteps
         });
         var values = new WrappedChoice<TValue, Change<TValue>>(table.Values, static inner => new ChangeSerde<TValue>(inner));
         return table.Graph.Through(changes, topic, groups, values);
+    }
+
+    private static TableDefinition<TKey, TResult> Keep<TKey, TValue, TResult>(
+        Port<Message<TKey, TValue>> input,
+        string name,
+        SerdeChoice<TKey> keys,
+        SerdeChoice<TResult> results,
+        Func<Node, RowCache<TKey, TResult>, Action<RowCache<TKey, TResult>.CachedRow, TValue, long>> create
+    )
+    {
+        Step step = input.Graph.Add("aggregate", name, input.Step);
+        var stored = StoredTable<TKey, TResult>.ByKey(step, name, keys, results);
+        step.Wire = node =>
+        {
+            (RowCache<TKey, TResult> rows, Func<TKey, ByteWriter> write) = (stored.CachedRows(node), stored.NewKeyWriter());
+            var apply = create(node, rows);
+            node.Listen(input, message =>
+            {
+                if (!message.Key.HasValue || !message.Value.HasValue)
+                {
+                    node.Report(IncidentKind.NullKeyOrValue);
+                    return;
+                }
+
+                var row = rows.Find(write(message.Key.Value).Span, message.Key.Value);
+                apply(row, message.Value.Value, row.Value.HasValue ? Math.Max(row.TimeMs, message.TimeMs) : message.TimeMs);
+            });
+        };
+        return stored.Table;
     }
 }

@@ -12,6 +12,7 @@ internal sealed class TimerQueue
     private readonly LoggedStore store;
     private readonly TimerKind kind;
     private readonly ByteWriter buffer = new();
+    private bool isExact;
 
     public TimerQueue(LoggedStore store, TimerKind kind)
     {
@@ -21,6 +22,14 @@ internal sealed class TimerQueue
 
     /// <summary>Gets a time that no timer is before; <see cref="long.MaxValue"/> if there is none.</summary>
     public long DueMs { get; private set; }
+
+    /// <summary>Returns the time of the first timer; <see cref="long.MaxValue"/> if there is none.</summary>
+    public long EarliestMs()
+    {
+        if (!isExact)
+            First();
+        return DueMs;
+    }
 
     public void Set(ReadOnlySpan<byte> key, long dueMs, long nowMs)
     {
@@ -32,6 +41,7 @@ internal sealed class TimerQueue
     {
         if (store.TryGet(Key(dueMs).Bytes(key).Span, out _))
             store.Write(buffer.Memory, NullableBytes.Null, nowMs);
+        isExact &= dueMs != DueMs;
     }
 
     /// <summary>Removes the first timer up to a time, if the task has room for it. One at a time, because its callback may set and cancel others.</summary>
@@ -40,6 +50,7 @@ internal sealed class TimerQueue
         if (DueMs > untilMs || First() is not { } entry || DueMs > untilMs || !task.TrySpend())
             return null;
         store.Write(entry.Key, NullableBytes.Null, nowMs);
+        isExact = false;
         return (entry.Key[(1 + sizeof(long))..], DueMs);
     }
 
@@ -47,6 +58,7 @@ internal sealed class TimerQueue
     {
         List<StoredEntry> page = KeyValueLayout.ReadPage(store.Reader, [(byte)kind], Key(DueMs).Span, 1);
         DueMs = page.Count == 0 ? long.MaxValue : BinaryPrimitives.ReadInt64BigEndian(page[0].Key.Span[1..]);
+        isExact = true;
         return page.Count == 0 ? null : page[0];
     }
 

@@ -21,8 +21,17 @@ internal sealed class UnmatchedStore(LoggedStore store, JoinWindow window)
     // For the right and the left side, a time that no record is before; null if it has none. The first scan finds those that were restored.
     private readonly long?[] earliest = [0, 0];
 
+    // The time of the first record; null until it is needed.
+    private long? firstMs;
+
     /// <summary>Gets the time of the clock at which a window may close; <see cref="long.MaxValue"/> if nothing waits.</summary>
     public long DueMs => Math.Min(DueOf(0, earliest[0]), DueOf(1, earliest[1]));
+
+    /// <summary>Returns the time of the first record; <see cref="long.MaxValue"/> if there is none.</summary>
+    public long EarliestMs() =>
+        firstMs ??= KeyValueLayout.ReadPage(store.Reader, [], new ByteWriter().Int64(earliest.Min() ?? 0).Span, 1) is [var first]
+            ? BinaryPrimitives.ReadInt64BigEndian(first.Key.Span)
+            : long.MaxValue;
 
     public void Add(bool isLeft, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long timeMs)
     {
@@ -35,6 +44,7 @@ internal sealed class UnmatchedStore(LoggedStore store, JoinWindow window)
             list.Int32(1);
         store.Write(entry.Memory, list.Int32(1 + value.Length).Byte(side).Bytes(value).Memory, timeMs);
         earliest[side] = Math.Min(earliest[side] ?? timeMs, timeMs);
+        firstMs = firstMs > timeMs ? timeMs : firstMs;
     }
 
     public void Remove(bool isLeft, ReadOnlySpan<byte> key, long timeMs, long nowMs)
@@ -42,12 +52,22 @@ internal sealed class UnmatchedStore(LoggedStore store, JoinWindow window)
         ByteWriter entry = Key(isLeft, key, timeMs);
         if (store.TryGet(entry.Span, out _))
             store.Write(entry.Memory, NullableBytes.Null, nowMs);
+        firstMs = firstMs == timeMs ? null : firstMs;
     }
 
     /// <summary>Removes and returns the records whose windows have closed, by time. The two sides can have different lengths (KAFKA-15417).</summary>
     /// <param name="clockMs">The clock of the join.</param>
     /// <param name="mayTake">Asked before each entry. After a refusal the rest stays due.</param>
     public IEnumerable<UnmatchedRecord> TakeClosed(long clockMs, Func<bool> mayTake)
+    {
+        // Until the last record has left, because the search changes the times from which EarliestMs would look.
+        firstMs = earliest.Min();
+        foreach (UnmatchedRecord record in Search(clockMs, mayTake))
+            yield return record;
+        firstMs = null;
+    }
+
+    private IEnumerable<UnmatchedRecord> Search(long clockMs, Func<bool> mayTake)
     {
         bool[] searching = [DueOf(0, earliest[0]) <= clockMs, DueOf(1, earliest[1]) <= clockMs];
         long fromMs = long.MaxValue;
@@ -73,6 +93,7 @@ internal sealed class UnmatchedStore(LoggedStore store, JoinWindow window)
             }
 
             store.Write(entry.Key, NullableBytes.Null, clockMs);
+
             for (ReadOnlyMemory<byte> rest = entry.Stored.Value[ListHeadBytes..]; !rest.IsEmpty; )
             {
                 int end = sizeof(int) + BinaryPrimitives.ReadInt32BigEndian(rest.Span);

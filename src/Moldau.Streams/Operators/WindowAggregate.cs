@@ -7,37 +7,51 @@ namespace Moldau.Streams.Operators;
 
 /// <summary>
 /// What all aggregates in windows do: keep a clock, refuse late records, and at each flush send the windows that have closed and drop those
-/// that have expired. The close time is committed with these results, so no window closes twice.
+/// that have expired. The windows of all keys close at once, so their results leave in parts. A commit has the close time, and how many
+/// windows after it were sent, so no window closes twice.
 /// </summary>
-internal abstract class WindowAggregate<TKey, TValue, TResult> : ICache, IWaitsForTime
+internal abstract class WindowAggregate<TKey, TValue, TResult> : ICache, IWaitsForTime, IPausable
 {
-    // The windows of all keys close at once, and may be more than the memory holds. The shell sends them on between two flushes.
-    private const int FinalsPerFlush = 1024;
-
     private readonly WindowStep<TKey, TResult> step;
     private readonly Fold<TValue, TResult> fold;
     private readonly StateCodec<TKey> keys;
     private readonly Outlet<Message<Windowed<TKey>, TResult>> finals;
-    private readonly Mark clock;
+    private readonly Accumulator<Windowed<TKey>, TValue, TResult> accumulator;
+    private readonly EventClock clock;
     private readonly Mark closed;
     private readonly IdleAlarm? idle;
     private ByteWriter keyBytes = null!;
     private int keyLength;
     private IEnumerator<byte[]>? closing;
 
+    // The close time that the windows being sent lead to, and the number that were sent.
+    private long closingMs;
+    private long sent;
+    private long? earliestOpenMs;
+
     protected WindowAggregate(Node node, WindowStep<TKey, TResult> step, Fold<TValue, TResult> fold)
     {
         (Node, this.step, this.fold, Windows) = (node, step, fold, step.Windows);
-        Rows = step.Stored.Rows(node.Task);
+        clock = new EventClock(node.Task, StoreName, node.Watermark);
+        Rows = step.Stored.CachedRows(node);
+        accumulator = new(node, Rows, fold.Add, sharesInput: Windows.Kind != WindowKind.Session && Windows.StepMs != Windows.SizeMs);
         keys = step.Store.NewKeyCodec();
         finals = node.Outlet(step.Closed);
-        clock = node.Task.Memory.Clock(StoreName);
 
         // Under the name and with the meaning that Kafka Streams gives it for results on close.
         closed = node.Task.Memory.Open(StoreName, Math.Max(clock.Value - Windows.LagMs, -1));
+        closingMs = node.Task.Memory.Note(TaskMemory.ShortKey('e', StoreName), () => IsPaused ? closingMs : null) ?? closed.Value;
+        sent = node.Task.Memory.Note(TaskMemory.ShortKey('k', StoreName), () => IsPaused ? sent : null) ?? 0;
+        if (closingMs > closed.Value)
+            closing = ClosingEntries().Skip((int)sent).GetEnumerator();
         idle = IdleAlarm.Add(node.Task, clock, step.IdleMs, this);
+        node.Hold(EarliestFinalMs);
+        clock.FollowWhile(node.Step, () => EarliestFinalMs() < long.MaxValue);
         node.Task.Caches.Add(this);
+        node.Task.Pausables.Add(this);
     }
+
+    public bool IsPaused => closing is not null;
 
     protected Node Node { get; }
 
@@ -51,8 +65,11 @@ internal abstract class WindowAggregate<TKey, TValue, TResult> : ICache, IWaitsF
 
     protected long ClockMs => clock.Value;
 
+    /// <summary>Gets the highest time of the records, which is ahead of the clock while the watermark holds that back.</summary>
+    protected long SeenMs => clock.SeenMs;
+
     /// <summary>Gets the highest time under which a window is closed.</summary>
-    protected long LastClosedMs => Math.Max(closed.Value, clock.Value - Windows.LagMs) - Windows.SpanMs;
+    protected long LastClosedMs => Math.Max(closingMs, clock.Value - Windows.LagMs) - Windows.SpanMs;
 
     /// <summary>Gets what <see cref="LastClosedMs"/> was before the current record.</summary>
     protected long LastClosedBeforeMs { get; private set; }
@@ -76,7 +93,7 @@ internal abstract class WindowAggregate<TKey, TValue, TResult> : ICache, IWaitsF
         if (counts)
         {
             LastClosedBeforeMs = LastClosedMs;
-            clock.Raise(message.TimeMs);
+            clock.Observe(message.TimeMs);
             idle?.Reset();
         }
 
@@ -88,6 +105,8 @@ internal abstract class WindowAggregate<TKey, TValue, TResult> : ICache, IWaitsF
 
         keyBytes = keys.Write(message.Key.Value);
         keyLength = keyBytes.Length;
+        if (earliestOpenMs > message.TimeMs)
+            earliestOpenMs = message.TimeMs;
         if (TryAdd(message.Key.Value, message.Value.Value, message.TimeMs))
             return;
         Node.Report(IncidentKind.Late);
@@ -96,23 +115,35 @@ internal abstract class WindowAggregate<TKey, TValue, TResult> : ICache, IWaitsF
 
     public void Flush()
     {
-        for (int left = FinalsPerFlush; closing is not null || BeginClosing(); left--)
-        {
-            if (left == 0 || Node.Task.FullOperators > 0 || Node.Task.IsCrowded)
-            {
-                Node.Task.HasMoreToFlush = true;
-                return;
-            }
+        earliestOpenMs = null;
 
-            if (closing!.MoveNext())
+        // Only the first part: a commit does not wait for the others, nor for their calls.
+        if (closing is not null || LastClosedMs + Windows.SpanMs == closed.Value)
+            return;
+        (closingMs, sent) = (LastClosedMs + Windows.SpanMs, 0);
+        closing = ClosingEntries().GetEnumerator();
+        Resume();
+    }
+
+    public void Resume()
+    {
+        Node.Task.NeedsCommit = true;
+        Origin? current = Node.Task.Capture();
+        while (closing is not null && Node.Task.TrySpend())
+        {
+            if (closing.MoveNext())
             {
+                sent++;
                 SendFinal(closing.Current);
                 continue;
             }
 
-            closing = null;
+            (closing, earliestOpenMs) = (null, null);
+            closed.Raise(closingMs);
             Rows.Store.Expire(closed.Value - Windows.SpanMs + 1 - Windows.NeededMs);
         }
+
+        Node.Task.Resume(current);
     }
 
     public virtual void Clear() { }
@@ -128,9 +159,20 @@ internal abstract class WindowAggregate<TKey, TValue, TResult> : ICache, IWaitsF
     /// <returns>False if it has none.</returns>
     protected abstract bool TryAdd(TKey key, TValue value, long timeMs);
 
-    protected Maybe<TResult> Add(Maybe<TResult> sum, TValue value) => fold.Add(sum, value, Rows.Values);
+    /// <summary>Adds a value to a result that no window has yet.</summary>
+    protected Maybe<TResult> Add(Maybe<TResult> sum, TValue value) =>
+        accumulator.AddToCopy(sum, value, Layout.AppendWindow(keyBytes.Reset(keyLength), 0, 0).Memory);
 
-    protected Maybe<TResult> Merge(Maybe<TResult> sum, TResult session) => fold.Merge(sum, session, Rows.Values);
+    /// <summary>Adds a record to a window.</summary>
+    protected void Add(RowCache<Windowed<TKey>, TResult>.CachedRow row, TValue value, long timeMs)
+    {
+        long latestMs = row.Value.HasValue ? Math.Max(row.TimeMs, timeMs) : timeMs;
+        Rows.Set(row, accumulator.Add(row, value), latestMs);
+    }
+
+    /// <summary>Merges a session into a result. The session stays as it is if the record then fails.</summary>
+    protected Maybe<TResult> Merge(Maybe<TResult> sum, TResult session) =>
+        fold.Merge(sum, accumulator.IsGuarded ? Rows.Values.Copy(session) : session, Rows.Values);
 
     /// <summary>Returns a window of the current key.</summary>
     protected RowCache<Windowed<TKey>, TResult>.CachedRow Find(TKey key, long startMs, long endMs, bool isNew = false) =>
@@ -139,20 +181,23 @@ internal abstract class WindowAggregate<TKey, TValue, TResult> : ICache, IWaitsF
     private static Windowed<TKey> Window(TKey key, long startMs, long endMs) =>
         new(key, EpochTime.ToTime(startMs), EpochTime.ToTime(endMs));
 
-    /// <summary>Returns whether the clock has closed further windows. No record changes them, so they can be read between later ones.</summary>
-    private bool BeginClosing()
+    /// <summary>Enumerates the windows that are closing. No record changes them, so they can be read between later ones, and counted.</summary>
+    private IEnumerable<byte[]> ClosingEntries()
     {
-        long sentMs = closed.Value - Windows.SpanMs;
-        long lastClosedMs = LastClosedMs;
-        if (lastClosedMs == sentMs)
-            return false;
-        closed.Raise(lastClosedMs + Windows.SpanMs);
-        Node.Task.NeedsCommit = true;
-        IEnumerable<byte[]> entries =
-            finals.IsUsed && lastClosedMs >= 0 ? Layout.ReadTimes(Rows.Store.Reader, sentMs + 1, lastClosedMs) : [];
-        closing = entries.GetEnumerator();
-        return true;
+        // An iterator, because the operators after this one are connected later.
+        if (!finals.IsUsed || closingMs < Windows.SpanMs)
+            yield break;
+        foreach (byte[] entry in Layout.ReadTimes(Rows.Store.Reader, closed.Value - Windows.SpanMs + 1, closingMs - Windows.SpanMs))
+            yield return entry;
     }
+
+    private long EarliestFinalMs() =>
+        finals.IsUsed
+            ? earliestOpenMs ??= Math.Min(
+                WindowLayout.FindTime(Rows.Store.Reader, closed.Value - Windows.SpanMs + 1) ?? long.MaxValue,
+                Rows.EarliestChangeMs
+            )
+            : long.MaxValue;
 
     private void SendFinal(byte[] entry)
     {
@@ -160,6 +205,7 @@ internal abstract class WindowAggregate<TKey, TValue, TResult> : ICache, IWaitsF
             return;
         long endMs = Layout.TimeOf(entry) + Windows.SizeMs;
         long timeMs = Layout.IsSession ? endMs : stored.TimeMs;
+        Node.Task.Resume(Node.Task.OriginInStore(step.Store.Definition.Topic, entry, stored.Value.Span, timeMs));
         TResult result = Rows.Values.Read(stored.Value);
         finals.Send(new(new(Window(keys.Read(entry.AsMemory()[..^Layout.TailBytes]), Layout.StartOf(entry), endMs)), new(result), timeMs));
     }
@@ -174,10 +220,7 @@ internal sealed class HoppingAggregate<TKey, TValue, TResult>(Node node, WindowS
         long earliestMs = Math.Max(Math.Max(timeMs - Windows.SizeMs, LastClosedMs) + 1, 0);
         long firstMs = (earliestMs + Windows.StepMs - 1) / Windows.StepMs * Windows.StepMs;
         for (long startMs = firstMs; startMs <= timeMs; startMs += Windows.StepMs)
-        {
-            var row = Find(key, startMs, startMs + Windows.SizeMs);
-            Rows.Set(row, Add(row.Value, value), row.Value.HasValue ? Math.Max(row.TimeMs, timeMs) : timeMs);
-        }
+            Add(Find(key, startMs, startMs + Windows.SizeMs), value, timeMs);
 
         return firstMs <= timeMs;
     }

@@ -14,7 +14,11 @@ internal sealed class WindowStep<TKey, TResult>
         Layout = windows.NewLayout();
         Store = step.Graph.Typed(step.Graph.Store(name, Layout, windows.Shape), keys, results);
         Store.Definition.Query = new WindowQuery<TKey, TResult>(Store, windows.SizeMs);
-        var windowedKeys = new WrappedChoice<TKey, Windowed<TKey>>(keys, windows.KeySerde);
+        var windowedKeys = new WrappedChoice<TKey, Windowed<TKey>>(keys, windows.KeySerde)
+        {
+            Expiry = (static key => key.End.ToUnixTimeMilliseconds(), windows.LagMs + windows.KeepMs + 1),
+        };
+        step.HasClock = true;
         Stored = new(step, Store.Definition, (windowedKeys, results), Store.NewValueCodec, NewKeyWriter);
         Closed = new(step);
     }

@@ -9,7 +9,11 @@ namespace Moldau.Streams.Stores;
 /// <summary>A store of a task, whose writes also go to its changelog.</summary>
 internal sealed class LoggedStore(TaskContext task, StoreDefinition definition)
 {
+    // The framing of a record, and the two headers that a changelog can add.
+    private const int OverheadBytes = 96;
+
     private readonly IOrderedStore store = task.Host.OpenStore(definition);
+    private readonly int bytesMax = task.Host.RecordBytesMax(definition.Topic);
     private long expiredSegment;
     private RecordHeader[]? expiry;
 
@@ -17,9 +21,18 @@ internal sealed class LoggedStore(TaskContext task, StoreDefinition definition)
 
     public bool TryGet(ReadOnlySpan<byte> key, out StoredValue value) => definition.Entries.TryGet(store, key, out value);
 
+    /// <summary>Returns the failure of an entry that the changelog does not take; null if it fits.</summary>
+    public RecordTooLargeException? Refusal(ReadOnlyMemory<byte> key, int valueBytes) =>
+        (long)OverheadBytes + key.Length + valueBytes is var bytes && bytes > bytesMax
+            ? RecordSize.TooLarge(definition.Topic, key, bytes, bytesMax)
+            : null;
+
     /// <summary>Writes an entry, or deletes it if the value is null.</summary>
+    /// <exception cref="RecordTooLargeException">The changelog does not take it. Nothing has changed.</exception>
     public void Write(ReadOnlyMemory<byte> key, NullableBytes value, long timeMs)
     {
+        if (Refusal(key, value.Length) is { } refusal)
+            throw refusal;
         definition.Entries.Apply(store, key.Span, value, timeMs);
         var record = new ProducerRecord(definition.Topic, key, value)
         {
@@ -41,6 +54,7 @@ internal sealed class LoggedStore(TaskContext task, StoreDefinition definition)
             return;
         expiredSegment = beforeMs / layout.SegmentMs;
         layout.Expire(store, beforeMs);
+        task.Host.Expire(definition, beforeMs);
         expiry = [new RecordHeader(StoreDefinition.ExpiredHeader, new ByteWriter().Int64(beforeMs).Memory)];
         task.NeedsCommit = true;
     }

@@ -18,6 +18,7 @@ internal sealed class RowCache<TKey, TValue> : ICache
     private readonly TaskContext task;
     private readonly Outlet<Update<TKey, TValue>>? updates;
     private readonly bool sendsOld;
+    private readonly string name;
     private int typicalValueBytes;
 
     /// <summary>Initializes a cache, which the task flushes and clears.</summary>
@@ -39,12 +40,19 @@ internal sealed class RowCache<TKey, TValue> : ICache
         this.sendsOld = sendsOld;
         Store = new LoggedStore(task, store);
         Values = values;
+        name = $"store {store.Name}";
         task.Caches.Add(this);
     }
 
     public LoggedStore Store { get; }
 
     public StateCodec<TValue> Values { get; }
+
+    /// <summary>Gets the earliest time of the changes that wait for a flush; <see cref="long.MaxValue"/> if none does.</summary>
+    public long EarliestChangeMs { get; private set; } = long.MaxValue;
+
+    /// <summary>Gets or sets the number of changed rows at which the task flushes, if operators get the changes.</summary>
+    public int ChangedRowsMax { get; set; } = int.MaxValue;
 
     /// <summary>
     /// Returns the row of a key, which has no value if the key has none. It is valid until the end of the record, and its value may be changed
@@ -83,24 +91,38 @@ internal sealed class RowCache<TKey, TValue> : ICache
         }
 
         row.Origin = task.CaptureIfUsed();
+        EarliestChangeMs = Math.Min(EarliestChangeMs, timeMs);
         if (row.IsChanged)
             return;
         (row.IsChanged, row.Order) = (true, changed.Count);
         changed.Add(row);
+        task.NeedsFlush |= changed.Count >= ChangedRowsMax && updates is { IsUsed: true };
     }
 
     /// <summary>Changes a row and passes it on at once. A row that nobody has read does not enter the cache.</summary>
+    /// <exception cref="RecordTooLargeException">The changelog does not take the value. Nothing has changed.</exception>
     public void WriteThrough(ReadOnlyMemory<byte> bytes, TKey key, Maybe<TValue> value, long timeMs)
     {
+        NullableBytes serialized = Values.WriteOrNull(value);
+        if (Store.Refusal(bytes, serialized.Length) is { } refusal)
+            throw refusal;
         if (rows.TryGetValue(bytes.Span, out CachedRow? row))
         {
             (row.Value, row.TimeMs) = (value, timeMs);
-            Write(row);
+            Write(row, serialized);
         }
         else
         {
-            Write(bytes, new Update<TKey, TValue>(key, value, default, timeMs));
+            Write(bytes, new Update<TKey, TValue>(key, value, default, timeMs), serialized);
         }
+    }
+
+    /// <summary>Deletes a row that is not changed, without telling the operators after the store.</summary>
+    public void Expire(ReadOnlyMemory<byte> bytes, long timeMs)
+    {
+        if (rows.TryGetValue(bytes.Span, out CachedRow? row))
+            (row.Value, row.IsStored) = (default, false);
+        Store.Write(bytes, NullableBytes.Null, timeMs);
     }
 
     /// <summary>Writes the changed rows in the order of their times, so that the flush makes none of them late for a later window.</summary>
@@ -120,6 +142,7 @@ internal sealed class RowCache<TKey, TValue> : ICache
         }
 
         changed.Clear();
+        EarliestChangeMs = long.MaxValue;
         task.Resume(current);
     }
 
@@ -163,22 +186,38 @@ internal sealed class RowCache<TKey, TValue> : ICache
 
     private void Write(CachedRow row)
     {
-        row.IsStored = row.Value.HasValue;
-        row.IsShared |= updates is { IsUsed: true };
-        Weigh(row, Write(row.Bytes, new Update<TKey, TValue>(row.Key, row.Value, default, row.TimeMs)));
+        NullableBytes value = Values.WriteOrNull(row.Value);
+        if (Store.Refusal(row.Bytes, value.Length) is { } refusal)
+        {
+            if (row.Journal?.TryShrink() != true)
+                throw task.Fatal(name, refusal);
+            value = Values.WriteOrNull(row.Value);
+        }
+
+        row.Journal = null;
+
+        // The key alone can be too large.
+        if (value.HasValue || Store.Refusal(row.Bytes, 0) is null)
+            Write(row, value);
     }
 
-    private int Write(ReadOnlyMemory<byte> bytes, Update<TKey, TValue> update)
+    private void Write(CachedRow row, NullableBytes value)
+    {
+        row.IsStored = row.Value.HasValue;
+        row.IsShared |= updates is { IsUsed: true };
+        Weigh(row, value.Length);
+        Write(row.Bytes, new Update<TKey, TValue>(row.Key, row.Value, default, row.TimeMs), value);
+    }
+
+    private void Write(ReadOnlyMemory<byte> bytes, Update<TKey, TValue> update, NullableBytes value)
     {
         // From the store, because an accumulator may have changed the cached object in place.
         if (sendsOld)
             update = update with { Old = ReadStored(bytes.Span).Value };
-        NullableBytes value = update.New.HasValue ? Values.Write(update.New.Value).Memory : NullableBytes.Null;
         if (value.HasValue)
             typicalValueBytes = value.Length;
         Store.Write(bytes, value, update.TimeMs);
         updates?.Send(update);
-        return value.Length;
     }
 
     // An object takes about twice the memory of its serialized form.
@@ -211,11 +250,25 @@ internal sealed class RowCache<TKey, TValue> : ICache
 
         /// <summary>Gets or sets the last record that changed the row.</summary>
         public Origin? Origin { get; set; }
+
+        /// <summary>Gets or sets the changes of an aggregate since the row was written, if they may have to be taken back.</summary>
+        public IRowJournal? Journal { get; set; }
     }
+}
+
+/// <summary>The records that have changed a cached row.</summary>
+internal interface IRowJournal
+{
+    /// <summary>Sends the records that have made the row too large to the dead letters, and takes their changes back.</summary>
+    /// <returns>False if the operator cannot do without them.</returns>
+    bool TryShrink();
 }
 
 internal enum TableView
 {
+    /// <summary>As it was at <see cref="TaskContext.LookupTimeMs"/>: for joins of a stream whose records can be delayed.</summary>
+    AtRecordTime,
+
     /// <summary>With the changes that wait in a cache: for joins of a stream with the table.</summary>
     Latest,
 

@@ -20,9 +20,6 @@ internal sealed class StoreDefinition(string name, string topic, StoreLayout ent
     /// </summary>
     public static readonly byte[] ExpiredHeader = "moldau.expired"u8.ToArray();
 
-    // Kafka's windowstore.changelog.additional.retention.ms.
-    private const long AdditionalRetentionMs = 86_400_000;
-
     /// <summary>The header with the time of an entry, if the timestamp of its record is a later one.</summary>
     private static readonly byte[] TimeHeader = "moldau.time"u8.ToArray();
 
@@ -58,11 +55,15 @@ internal sealed class StoreDefinition(string name, string topic, StoreLayout ent
                 return configs;
             configs["message.timestamp.type"] = "CreateTime";
             configs["cleanup.policy"] = entries is WindowLayout ? "compact,delete" : "compact";
-            if (entries is WindowLayout windows)
-                configs["retention.ms"] = $"{windows.RetentionMs + AdditionalRetentionMs}";
+
+            // Brokers would delete open windows while the application is stopped. It purges the changelog itself, by event time.
+            if (entries is WindowLayout)
+                configs["retention.ms"] = "-1";
             return configs;
         }
     }
+
+    public override long? RetentionMs => (entries as WindowLayout)?.RetentionMs;
 
     public override ProducerRecord ProtectFromRetention(in ProducerRecord record, long nowMs)
     {

@@ -25,10 +25,22 @@ internal sealed class KeyValueQuery<TKey, TValue>(TypedStore<TKey, TValue> typed
         return found;
     }
 
-    public IReadOnlyList<KeyValuePair<TKey, TValue>> ReadPage(IOrderedReader store, ref byte[]? position, int entriesMax)
+    public IReadOnlyList<KeyValuePair<TKey, TValue>> ReadPage(
+        IOrderedReader store,
+        ref byte[]? position,
+        int entriesMax,
+        (TKey From, TKey To)? range = null
+    )
     {
         (StateCodec<TKey> keys, StateCodec<TValue> values) = (typed.NewKeyCodec(), typed.NewValueCodec());
-        List<StoredEntry> page = KeyValueLayout.ReadPage(store, [], position, entriesMax);
+        List<StoredEntry> page = KeyValueLayout.ReadPage(
+            store,
+            [],
+            position ?? (range is null ? [] : keys.Write(range.Value.From).Span.ToArray()),
+            entriesMax
+        );
+        if (range is not null && keys.Write(range.Value.To) is var last)
+            page.RemoveAll(entry => entry.Key.Span.SequenceCompareTo(last.Span) > 0);
         var entries = page.ConvertAll(entry => KeyValuePair.Create(keys.Read(entry.Key), values.Read(entry.Stored.Value)));
         position = page.Count < entriesMax ? null : KeyValueLayout.After(page[^1].Key.Span);
         return entries;

@@ -24,6 +24,7 @@ internal sealed class WindowLayout(WindowOrder order, bool isSession, long reten
 {
     private const byte TimeTag = 1;
     private const byte KeyTag = 2;
+    private const int SegmentsScannedMax = 4;
 
     // The time, or the segment, follows the tag.
     private const int HeadBytes = 1 + sizeof(long);
@@ -94,6 +95,9 @@ internal sealed class WindowLayout(WindowOrder order, bool isSession, long reten
         long fromMs = Math.Max(range.FromMs, 0);
         for (long segment = fromMs / SegmentMs; entriesMax > 0 && fromMs <= range.ToMs && segment <= range.ToMs / SegmentMs; segment++)
         {
+            // A clock that its watermark holds back can be years before the records.
+            if (order.HasFlag(WindowOrder.ByTime) && (range.ToMs / SegmentMs) - segment > SegmentsScannedMax)
+                segment = Math.Min(FindTime(store, segment * SegmentMs) ?? range.ToMs, range.ToMs) / SegmentMs;
             ByteWriter bounds = WriteByKey(Scratch, segment, key).Int64(fromMs).Int32(fromNumber);
             int split = bounds.Length;
             WriteByKey(bounds, segment, key).Int64(range.ToMs + 1);

@@ -55,6 +55,7 @@ internal sealed class Backlog
         }
 
         node.Task.Backlogs.Add(this);
+        node.Hold(EarliestMs);
     }
 
     public int Count => waiting.Count;
@@ -64,6 +65,9 @@ internal sealed class Backlog
 
     /// <summary>Gets or sets the stored record at which the first record continues; null if it has not begun.</summary>
     public (long TimeMs, int Number)? Progress { get; set; }
+
+    /// <summary>Returns the earliest time of the records; <see cref="long.MaxValue"/> if there is none.</summary>
+    public long EarliestMs() => waiting.Count == 0 ? long.MaxValue : waiting.Min(static each => each.Record.TimeMs);
 
     public void Add(WaitingRecord record) => waiting.Enqueue((record, node.Task.CaptureIfUsed()));
 

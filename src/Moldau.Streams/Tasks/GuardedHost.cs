@@ -19,6 +19,10 @@ internal sealed class GuardedHost(ITaskHost host)
 
     public int PartitionCount(string topic) => host.PartitionCount(topic);
 
+    public int RecordBytesMax(string topic) => host.RecordBytesMax(topic);
+
+    public void Expire(StoreDescription store, long beforeMs) => host.Expire(store, beforeMs);
+
     public void Send(in ProducerRecord record, StoreDescription? changelogOf)
     {
         openCalls++;

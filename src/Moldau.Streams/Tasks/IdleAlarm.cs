@@ -20,7 +20,7 @@ internal interface IWaitsForTime
 /// Lets the clock of an operator run on with the wall time when it has got no record for a while, and the task has read everything. The
 /// clock moves only when something is due, so that an idle application commits nothing, and only up to a time that the brokers have confirmed.
 /// </summary>
-internal sealed class IdleAlarm(TaskContext task, Mark clock, long idleMs, IWaitsForTime waiting) : IAlarm
+internal sealed class IdleAlarm(TaskContext task, EventClock clock, long idleMs, IWaitsForTime waiting) : IAlarm
 {
     private long? quietSinceMs;
     private long baseMs;
@@ -32,12 +32,12 @@ internal sealed class IdleAlarm(TaskContext task, Mark clock, long idleMs, IWait
         quietSinceMs is not null && DueMs is var dueMs && dueMs <= task.WallTimeMs && dueMs > task.ReadUntilMs;
 
     private long DueMs =>
-        clock.Value < 0 || !task.IsCaughtUp ? long.MaxValue
+        clock.SeenMs < 0 || !task.IsCaughtUp ? long.MaxValue
         : quietSinceMs is null ? task.WallTimeMs
         : Math.Max(wakeMs, task.ReconnectedMs + idleMs);
 
     /// <summary>Adds an alarm to a task, if the operator has an idle time.</summary>
-    public static IdleAlarm? Add(TaskContext task, Mark clock, long? idleMs, IWaitsForTime waiting)
+    public static IdleAlarm? Add(TaskContext task, EventClock clock, long? idleMs, IWaitsForTime waiting)
     {
         if (idleMs is null)
             return null;
@@ -53,7 +53,7 @@ internal sealed class IdleAlarm(TaskContext task, Mark clock, long idleMs, IWait
     {
         if (quietSinceMs is not { } since)
         {
-            (quietSinceMs, baseMs, wakeMs) = (task.WallTimeMs, clock.Value, task.WallTimeMs + idleMs);
+            (quietSinceMs, baseMs, wakeMs) = (task.WallTimeMs, clock.SeenMs, task.WallTimeMs + idleMs);
             return;
         }
 
@@ -61,7 +61,7 @@ internal sealed class IdleAlarm(TaskContext task, Mark clock, long idleMs, IWait
         long? dueMs = waiting.CatchUp();
         if (dueMs <= nowMs)
         {
-            clock.Raise(nowMs);
+            clock.Force(nowMs);
             task.NeedsCommit = true;
             dueMs = waiting.CatchUp();
         }

@@ -25,7 +25,7 @@ internal sealed class SchemaCall(string name, string topic, Task preparing, bool
         return null;
     }
 
-    public override async Task RunAsync(IServiceProvider? services, CancellationToken cancellation)
+    public override async Task RunAsync(IServiceProvider? services, TimeProvider clock, CancellationToken cancellation)
     {
         try
         {

@@ -23,6 +23,11 @@ internal abstract class SourceQueue(TopicPartition partition)
     /// <summary>Gets the offset of the first record that is not processed; null if the partition was never read.</summary>
     public long? NextOffset => Records.TryPeek(out ConsumedRecord first) ? first.Offset : position;
 
+    /// <summary>Gets or sets the offsets of the last <see cref="IStreamTask.ConfirmEnds"/>.</summary>
+    public (long Known, long End) Confirmed { get; set; }
+
+    public abstract bool IsInternal { get; }
+
     /// <summary>Gets whether this is a table, whose rows go before records of the same time that are joined with them.</summary>
     public abstract bool IsTable { get; }
 
@@ -57,29 +62,36 @@ internal sealed record SourceDefinition<TKey, TValue>(BoundSerde<TKey> Keys, Bou
 
 internal sealed class SourceQueue<TKey, TValue> : SourceQueue
 {
-    // More records in a row from the future are no accident, but a producer whose clock is ahead. Time must still pass for them.
+    // Only records from the future, so many and for so long, are no accident, but a producer whose clock is ahead. Time must pass for them.
     private const int FutureRecordsMax = 10;
+    private const long FutureRunMs = 60_000;
 
     private readonly Node node;
     private readonly TaskContext task;
     private readonly SourceDefinition<TKey, TValue> source;
     private readonly Outlet<Message<TKey, TValue>> output;
     private readonly int checkedPartitions;
+    private readonly HashSet<long>? skipped;
     private Head state;
     private Message<TKey, TValue> first;
     private Exception? failure;
     private int futureRecords;
+    private long futureSinceMs;
 
     /// <summary>Initializes the queue of the task's partition.</summary>
     /// <param name="node">The step.</param>
     /// <param name="source">The topic.</param>
     /// <param name="output">Where the records go.</param>
-    /// <param name="isJoined">Whether keys must be in the partition that Java's partitioner chooses.</param>
-    public SourceQueue(Node node, SourceDefinition<TKey, TValue> source, Outlet<Message<TKey, TValue>> output, bool isJoined)
+    public SourceQueue(Node node, SourceDefinition<TKey, TValue> source, Outlet<Message<TKey, TValue>> output)
         : base(new TopicPartition(source.Topic, node.Task.Id.Partition))
     {
         (this.node, task, this.source, this.output) = (node, node.Task, source, output);
-        checkedPartitions = isJoined && !source.IsInternal ? task.Host.PartitionCount(source.Topic) : 0;
+        bool needsJavaPartitions =
+            node.Step.IsCopartitioned
+            || node.Step.Downstream().Any(static step => step.Stores.Exists(static store => store.Query is not null));
+        checkedPartitions = needsJavaPartitions && !source.IsInternal ? task.Host.PartitionCount(source.Topic) : 0;
+        HashSet<long> offsets = [.. task.Skipped.Where(each => each.Partition == Partition).Select(static each => each.Offset)];
+        skipped = offsets.Count > 0 ? offsets : null;
         TimeMs = task.Memory.Of(source.Topic).PartitionTimeMs;
     }
 
@@ -93,8 +105,12 @@ internal sealed class SourceQueue<TKey, TValue> : SourceQueue
 
     public override bool IsTable => source.IsTable;
 
+    public override bool IsInternal => source.IsInternal;
+
     public override long? PeekTime()
     {
+        if (skipped?.Contains(Records.Peek().Offset) == true)
+            return TimeMs;
         if (state is Head.Raw or Head.Prepared)
             Decode(Records.Peek());
         if (state != Head.Decoded)
@@ -107,7 +123,9 @@ internal sealed class SourceQueue<TKey, TValue> : SourceQueue
         ConsumedRecord record = Records.Dequeue();
         using IDisposable? trace = host.BeginRecord(record);
         task.Begin(record);
-        if (failure is not null)
+        if (skipped?.Contains(record.Offset) == true)
+            node.Report(IncidentKind.Skipped);
+        else if (failure is not null)
             task.Fail(node.Name, failure);
         else if (first.TimeMs < 0)
             node.Report(IncidentKind.InvalidTime);
@@ -116,15 +134,16 @@ internal sealed class SourceQueue<TKey, TValue> : SourceQueue
         (state, first, failure) = (Head.Raw, default, null);
     }
 
-    private bool IsFuture => !source.IsInternal && first.TimeMs > Math.Min(task.WallTimeMs + task.FutureToleranceMs, EpochTime.MaxMs);
+    private long FutureMs => Math.Min(task.WallTimeMs + task.FutureToleranceMs, EpochTime.MaxMs);
+
+    private bool IsFuture => !source.IsInternal && first.TimeMs > FutureMs;
 
     private void Send(in ConsumedRecord record)
     {
         futureRecords = IsFuture ? Math.Min(futureRecords, FutureRecordsMax) + 1 : 0;
         if (futureRecords > 0)
         {
-            long plausibleMs = TimeMs >= 0 ? TimeMs : Math.Clamp(record.TimestampMs, 0, task.WallTimeMs);
-            first = first with { TimeMs = futureRecords > FutureRecordsMax ? task.WallTimeMs : plausibleMs };
+            first = first with { TimeMs = ReplaceFutureTime(record) };
             node.Report(IncidentKind.FutureTime);
         }
 
@@ -137,6 +156,40 @@ internal sealed class SourceQueue<TKey, TValue> : SourceQueue
 
         TimeMs = Math.Max(TimeMs, first.TimeMs);
         output.Send(first);
+    }
+
+    // The wall time would close all windows of a backlog, so it is the last resort.
+    private long ReplaceFutureTime(in ConsumedRecord record)
+    {
+        if (futureRecords == 1)
+            futureSinceMs = task.WallTimeMs;
+        if (TimeMs < 0)
+            return NextPlausibleTime() ?? Math.Clamp(record.TimestampMs, 0, task.WallTimeMs);
+        bool hasNoOthers = futureRecords > FutureRecordsMax && task.WallTimeMs - futureSinceMs >= FutureRunMs && IsAtEnd;
+        return hasNoOthers && NextPlausibleTime() is null ? task.WallTimeMs : TimeMs;
+    }
+
+    private long? NextPlausibleTime()
+    {
+        foreach (ConsumedRecord next in Records.Take(TimeMs < 0 ? Records.Count : FutureRecordsMax))
+        {
+            try
+            {
+                bool needsValue = source.Time is not null && next.Value.HasValue;
+                long timeMs = TimeOf(
+                    next,
+                    needsValue ? new(source.Values.Serde.Deserialize(next.Value.Memory, source.Values.Place)) : default
+                );
+                if (timeMs >= 0 && timeMs <= FutureMs)
+                    return timeMs;
+            }
+            catch (Exception e) when (e is not OutOfMemoryException)
+            {
+                // The record reports its failure when it is processed.
+            }
+        }
+
+        return null;
     }
 
     private void Decode(in ConsumedRecord record)

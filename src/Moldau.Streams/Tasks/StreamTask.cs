@@ -16,6 +16,7 @@ internal sealed class StreamTask : IStreamTask
     private readonly TaskContext task;
     private readonly SourceQueue[] sources;
     private readonly long cacheBytesMax;
+    private readonly Dictionary<string, IReadOnlyDictionary<string, long>> stateEntries;
     private int partsOfCommit;
 
     public StreamTask(Topology topology, TaskPlan plan, TaskStart start, ITaskHost host)
@@ -24,9 +25,12 @@ internal sealed class StreamTask : IStreamTask
         var memory = new TaskMemory(start.Committed);
         foreach ((string topic, StateCheck check) in plan.Checks)
             check.Verify(topic, memory.Of(topic), topology.Forgotten);
+        stateEntries = plan.Checks.ToDictionary(static each => each.Key, each => each.Value.EntriesAfter(memory.Of(each.Key)));
         task = new TaskContext(topology, start, host, memory);
         foreach (Step step in plan.Steps)
-            step.Wire(new Node(task, step.Name));
+            step.Wire(new Node(task, step));
+        foreach (Step sink in plan.Steps.Where(static step => step.IsRepartitionSink))
+            PublishPending(sink);
         sources = [.. task.Sources.OrderByDescending(static source => source.IsTable)];
         Partitions = [.. sources.Select(static source => source.Partition)];
         foreach (TaskOffset committed in start.Committed)
@@ -44,6 +48,14 @@ internal sealed class StreamTask : IStreamTask
     public bool NeedsCommit => task.NeedsCommit;
 
     public int RunningCalls => task.RunningCalls;
+
+    public bool AwaitsProgress => task.Clocks.Exists(static clock => clock.AwaitsProgress);
+
+    public bool AwaitsEnds { get; private set; }
+
+    public bool HasPausedCalls => task.CallPauses.Exists(static pause => pause.IsActive);
+
+    public IEnumerable<string> Problems => task.CallPauses.Select(static pause => pause.Problem).OfType<string>();
 
     public long NextWakeMs => task.Alarms.Count == 0 || task.IsPaused ? long.MaxValue : task.Alarms.Min(static alarm => alarm.WakeMs);
 
@@ -71,6 +83,16 @@ internal sealed class StreamTask : IStreamTask
             task.ReconnectedMs = asOfMs;
     }
 
+    public void Follow(UpstreamProgress progress)
+    {
+        foreach (EventClock clock in task.Clocks)
+            clock.Follow(progress);
+        AdvanceClocks();
+    }
+
+    public void ConfirmEnds(TopicPartition partition, long known, long end) =>
+        (Source(partition).Confirmed, AwaitsEnds) = ((known, end), false);
+
     public int Process(int recordsMax)
     {
         if (task.FullOperators == 0 && task.IsPaused)
@@ -84,6 +106,7 @@ internal sealed class StreamTask : IStreamTask
             EndStep();
         }
 
+        AdvanceClocks();
         return task.FullOperators == 0 && task.IsPaused ? recordsMax : processed;
     }
 
@@ -113,17 +136,14 @@ internal sealed class StreamTask : IStreamTask
             return false;
         FlushCaches();
         task.EndStep();
-        if (task.RunningCalls > 0)
+        if (task.RunningCalls > 0 || AdvanceClocks())
             return false;
-        bool worksOff = task.IsCrowded && (task.HasMoreToFlush || partsOfCommit++ < PartsPerCommit);
-        if (worksOff || !task.Backlogs.TrueForAll(static backlog => backlog.CanSave))
+        if ((task.IsCrowded && partsOfCommit++ < PartsPerCommit) || !task.Backlogs.TrueForAll(static backlog => backlog.CanSave))
         {
             ResumeOperators();
             return false;
         }
 
-        if (task.HasMoreToFlush)
-            return false;
         foreach (Backlog backlog in task.Backlogs)
             backlog.Save();
         return true;
@@ -131,13 +151,13 @@ internal sealed class StreamTask : IStreamTask
 
     public IReadOnlyList<TaskOffset> TakeOffsets()
     {
-        Invariant.That(task.RunningCalls == 0 && !task.HasMoreToFlush);
+        Invariant.That(task.RunningCalls == 0);
         (task.NeedsCommit, partsOfCommit) = (false, 0);
         return
         [
             .. from source in sources
             where source.NextOffset is not null
-            let state = plan.Checks[source.Partition.Topic].Entries
+            let state = stateEntries[source.Partition.Topic]
             select new TaskOffset(source.Partition, source.NextOffset!.Value, task.Memory.Encode(source.TimeMs, state)),
         ];
     }
@@ -168,7 +188,44 @@ internal sealed class StreamTask : IStreamTask
                 (earliest, earliestMs) = (source, timeMs);
         }
 
-        return earliest;
+        return earliest is not null && plan.MergesByTime && !AreOthersEmpty(earliest) ? null : earliest;
+    }
+
+    /// <summary>
+    /// Returns whether the input topics without buffered records had none either when the first record of a partition was written. What the
+    /// consumer knows of their ends may be older than that record.
+    /// </summary>
+    private bool AreOthersEmpty(SourceQueue chosen)
+    {
+        foreach (SourceQueue other in sources)
+        {
+            if (other.Count > 0 || other.IsInternal)
+                continue;
+            AwaitsEnds = chosen.NextOffset >= chosen.Confirmed.Known;
+            if (AwaitsEnds || other.NextOffset < other.Confirmed.End)
+                return false;
+        }
+
+        AwaitsEnds = false;
+        return true;
+    }
+
+    /// <summary>Commits the earliest time of the results that are on their way to a repartition topic, for the tasks that read it.</summary>
+    private void PublishPending(Step sink)
+    {
+        if (task.HoldsOf(sink.Upstream()).ToArray() is { Length: > 0 } holds)
+            task.Memory.Note(TaskMemory.PendingKey(sink.SinkTopic!), () =>
+                holds.Min(static hold => hold()) is < long.MaxValue and long ms ? ms : null
+            );
+    }
+
+    private bool AdvanceClocks()
+    {
+        bool hasMoved = false;
+        foreach (EventClock clock in task.Clocks)
+            hasMoved |= clock.Advance();
+        task.NeedsCommit |= hasMoved;
+        return hasMoved;
     }
 
     /// <summary>Resumes the paused operators for one step, the last one first, so that records do not pile up at it.</summary>
@@ -188,15 +245,15 @@ internal sealed class StreamTask : IStreamTask
     private void EndStep()
     {
         task.EndStep();
-        if (task.CachedBytes >= cacheBytesMax)
+        if (task.CachedBytes >= cacheBytesMax || task.NeedsFlush)
             FlushCaches();
     }
 
     private void FlushCaches()
     {
-        task.HasMoreToFlush = false;
         foreach (ICache cache in task.Caches)
             cache.Flush();
+        task.NeedsFlush = false;
         if (task.CachedBytes < cacheBytesMax)
             return;
         foreach (ICache cache in task.Caches)

@@ -1,7 +1,7 @@
-using System.Text;
 using Moldau.Client;
 using Moldau.Client.Consuming;
 using Moldau.Client.Producing;
+using Moldau.Protocol;
 using Moldau.Protocol.Batches;
 using Moldau.Streams.Contract;
 using Moldau.Streams.Formats;
@@ -27,8 +27,10 @@ internal abstract class OperatorCall : AsyncCall
 /// <summary>What the operators of a task share: the current record, the clocks, the host, and the handling of failures.</summary>
 internal sealed class TaskContext(Topology topology, TaskStart start, ITaskHost host, TaskMemory memory)
 {
-    private const int MessageCharsMax = 1000;
     private const int WaitingRecordsMax = 16;
+
+    // Saves the lookup of the limit for records that every usable topic takes.
+    private const int SmallRecordBytes = 512;
 
     private readonly Dictionary<object, object> shared = new(ReferenceEqualityComparer.Instance);
     private ConsumedRecord record;
@@ -54,6 +56,26 @@ internal sealed class TaskContext(Topology topology, TaskStart start, ITaskHost 
     /// <summary>Gets the operators that can pause, in the order of their steps.</summary>
     public List<IPausable> Pausables { get; } = [];
 
+    public List<EventClock> Clocks { get; } = [];
+
+    /// <summary>Gets what returns the earliest time of the results that each step has in flight.</summary>
+    public List<(Step Step, Func<long> EarliestMs)> Holds { get; } = [];
+
+    public List<CallPause> CallPauses { get; } = [];
+
+    public TimePlan Time => topology.Time;
+
+    /// <inheritdoc cref="TaskStart.IgnoresWatermarks"/>
+    public bool IgnoresWatermarks => start.IgnoresWatermarks;
+
+    /// <inheritdoc cref="TaskStart.Skipped"/>
+    public IReadOnlyCollection<RecordPosition> Skipped => start.Skipped;
+
+    public bool HasDeadLetters { get; } = topology.DeadLetterTopic is not null;
+
+    /// <summary>Gets or sets the time of the record that is being joined with a table.</summary>
+    public long LookupTimeMs { get; set; }
+
     public List<Backlog> Backlogs { get; } = [];
 
     public bool IsPaused => Pausables.Count > 0 && Pausables.Exists(static each => each.IsPaused);
@@ -75,8 +97,8 @@ internal sealed class TaskContext(Topology topology, TaskStart start, ITaskHost 
 
     public bool NeedsCommit { get; set; }
 
-    /// <summary>Gets or sets whether an operator has passed on only a part of its results in the last flush.</summary>
-    public bool HasMoreToFlush { get; set; }
+    /// <summary>Gets or sets whether a cache has to be flushed after the current record.</summary>
+    public bool NeedsFlush { get; set; }
 
     public int RunningCalls { get; set; }
 
@@ -119,14 +141,23 @@ internal sealed class TaskContext(Topology topology, TaskStart start, ITaskHost 
         Headers = headers;
     }
 
-    public Origin? Capture() => hasRecord ? captured ??= new Origin(record, Headers) : null;
+    public IEnumerable<Func<long>> HoldsOf(IEnumerable<Step> steps) =>
+        Holds.Where(hold => steps.Contains(hold.Step)).Select(static hold => hold.EarliestMs);
+
+    public Origin? Capture() =>
+        captured ??= hasRecord ? new Origin(record.Partition, record.Offset, record.TimestampMs, record.Key, record.Value, Headers) : null;
+
+    /// <summary>Returns the origin of a result that comes from a store, if a dead letter may need it.</summary>
+    public Origin? OriginInStore(string changelog, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long timeMs) =>
+        HasDeadLetters
+            ? new Origin(new TopicPartition(changelog, Id.Partition), -1, timeMs, key.ToArray(), value.ToArray(), default)
+            : null;
 
     /// <summary>Returns the current record if results need it, for their headers or for a dead letter.</summary>
-    public Origin? CaptureIfUsed() => Headers.IsEmpty && topology.DeadLetterTopic is null ? null : Capture();
+    public Origin? CaptureIfUsed() => Headers.IsEmpty && !HasDeadLetters ? null : Capture();
 
     /// <summary>Makes a captured record the current one, or none.</summary>
-    public void Resume(Origin? origin) =>
-        (record, hasRecord, captured, Headers) = (origin?.Record ?? default, origin is not null, origin, origin?.Headers ?? default);
+    public void Resume(Origin? origin) => (record, hasRecord, captured, Headers) = (default, false, origin, origin?.Headers ?? default);
 
     /// <summary>Counts a result of an <see cref="IPausable"/>. Returns false if this step has had enough, or calls have to end first.</summary>
     public bool TrySpend()
@@ -151,6 +182,7 @@ internal sealed class TaskContext(Topology topology, TaskStart start, ITaskHost 
     }
 
     /// <summary>Sends a record to a sink or repartition topic, with the current headers.</summary>
+    /// <exception cref="RecordTooLargeException">The topic does not take it.</exception>
     public void Produce(string topic, int? partition, NullableBytes key, NullableBytes value, long timeMs)
     {
         var produced = new ProducerRecord(topic, key, value)
@@ -159,6 +191,8 @@ internal sealed class TaskContext(Topology topology, TaskStart start, ITaskHost 
             Timestamp = EpochTime.ToTime(timeMs),
             Headers = Headers,
         };
+        if (RecordSize.Of(produced) is > SmallRecordBytes and long bytes && bytes > Host.RecordBytesMax(topic))
+            throw RecordSize.TooLarge(topic, key, bytes, Host.RecordBytesMax(topic));
         Host.Send(produced, null);
         Counters.Produced++;
         NeedsCommit = true;
@@ -167,43 +201,53 @@ internal sealed class TaskContext(Topology topology, TaskStart start, ITaskHost 
     public void Report(IncidentKind kind, string name, int expectedPartition = -1, Exception? exception = null)
     {
         Counters.Incidents[(int)kind]++;
-        Host.Report(new Incident(kind, name, record.Partition, hasRecord ? record.Offset : -1, expectedPartition, exception));
+        (TopicPartition partition, long offset) = hasRecord
+            ? (record.Partition, record.Offset)
+            : (captured?.Partition ?? default, captured?.Offset ?? -1);
+        Host.Report(new Incident(kind, name, partition, offset, expectedPartition, exception));
     }
 
     public bool IsFailureOfOperator(Exception e) => !Host.HasFailed && e is not (ProcessingException or SerdeNotReadyException);
 
     /// <summary>Sends the current record to the dead letters, or throws.</summary>
-    public void Fail(string name, Exception failure)
+    public void Fail(string name, Exception failure, int attempts = 1)
     {
-        if (!hasRecord)
-            throw new ProcessingException(name, null, null, failure);
-        if (failure is OutOfMemoryException or KafkaException { IsRetriable: true })
-            throw new ProcessingException(name, record.Partition, record.Offset, failure);
-        if (topology.DeadLetterTopic is null)
-            throw new ProcessingException(
+        if (!Tolerates(failure) || Capture() is not { Partition: not null } origin)
+            throw Fatal(
                 name,
-                record.Partition,
-                record.Offset,
                 failure,
-                " (to go on without such records, call DeadLetters)"
+                HasDeadLetters ? "" : " (to go on without such records, call DeadLetters, or name this one in StreamsOptions.Skip)"
             );
-        string message = $"{failure.GetType().FullName}: {failure.Message}";
-        RecordHeader[] headers =
-        [
-            .. Headers.ToArray().Where(static header => !header.Key.Span.StartsWith("__dlq.errors."u8)),
-            Header("topic", record.Partition.Topic),
-            Header("partition", $"{record.Partition.Partition}"),
-            Header("offset", $"{record.Offset}"),
-            Header("timestamp", $"{record.TimestampMs}"),
-            Header("group", topology.ApplicationId),
-            Header("delivery.count", "1"),
-            Header("operator", name),
-            Header("message", message[..Math.Min(message.Length, MessageCharsMax)]),
-        ];
-        Host.Send(new ProducerRecord(topology.DeadLetterTopic, record.Key, record.Value) { Headers = headers }, null);
+        Host.Send(DeadLetter.Of(topology, origin, name, failure, attempts, Host.RecordBytesMax(topology.DeadLetterTopic!)), null);
         NeedsCommit = true;
         Report(IncidentKind.DeadLetter, name, exception: failure);
+    }
 
-        static RecordHeader Header(string key, string value) => new($"__dlq.errors.{key}", Encoding.UTF8.GetBytes(value));
+    /// <summary>Returns the exception that stops the task at the current record.</summary>
+    public ProcessingException Fatal(string name, Exception failure, string remedy = "") =>
+        Capture() is { Offset: >= 0 } origin
+            ? new ProcessingException(name, origin.Partition, origin.Offset, failure, remedy)
+            : new ProcessingException(name, null, null, failure);
+
+    /// <summary>Returns whether a failure costs only its record.</summary>
+    public bool Tolerates(Exception e) =>
+        HasDeadLetters && IsFailureOfOperator(e) && e is not (OutOfMemoryException or KafkaException { IsRetriable: true });
+
+    /// <summary>Applies a delegate to a row, which counts as missing if that fails: see <see cref="Node.MapRow"/>.</summary>
+    /// <param name="row">The row.</param>
+    /// <param name="map">The delegate.</param>
+    /// <param name="reporter">The operator that reports a failure; null if that has happened when the row was new.</param>
+    public Maybe<TResult> MapRow<TRow, TResult>(TRow row, Func<TRow, Maybe<TResult>> map, string? reporter = null)
+    {
+        try
+        {
+            return map(row);
+        }
+        catch (Exception e) when (Tolerates(e))
+        {
+            if (reporter is not null)
+                Fail(reporter, e);
+            return default;
+        }
     }
 }

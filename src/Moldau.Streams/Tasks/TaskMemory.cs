@@ -1,3 +1,5 @@
+using System.Text;
+using Moldau.Protocol.Batches;
 using Moldau.Streams.Contract;
 using Moldau.Streams.Formats;
 
@@ -16,6 +18,7 @@ internal sealed class TaskMemory
 {
     private readonly Dictionary<string, OffsetMetadata> committed;
     private readonly Dictionary<string, Mark> marks = [];
+    private readonly Dictionary<string, Func<long?>> notes = [];
 
     public TaskMemory(IEnumerable<TaskOffset> offsets)
     {
@@ -27,16 +30,25 @@ internal sealed class TaskMemory
     /// <summary>Gets the stream time that Kafka Streams has left, which does not keep the clocks of operators; otherwise -1.</summary>
     public long InheritedTimeMs { get; }
 
+    /// <summary>Returns the name of a number. It is short, because brokers limit the metadata to 4 KiB.</summary>
+    public static string ShortKey(char kind, string name) => $"{kind}:{Crc32C.Compute(Encoding.UTF8.GetBytes(name)):x8}";
+
+    /// <summary>Returns the name of the earliest time of the results that a task has yet to write to a repartition topic.</summary>
+    public static string PendingKey(string topic) => ShortKey('p', topic);
+
     public OffsetMetadata Of(string topic) => committed.GetValueOrDefault(topic) ?? OffsetMetadata.Parse(null);
 
     /// <summary>Returns a clock of an operator.</summary>
     public Mark Clock(string name) => Open($"t:{name}", InheritedTimeMs);
 
     /// <summary>Returns a mark with its highest committed value, or else with an initial one.</summary>
-    public Mark Open(string name, long initial)
+    public Mark Open(string name, long initial) => marks[name] = new Mark(Find(name) ?? initial);
+
+    /// <summary>Commits a number while it is not null, and returns its committed value.</summary>
+    public long? Note(string name, Func<long?> value)
     {
-        long? value = committed.Values.Max(metadata => metadata.Entries.TryGetValue(name, out long found) ? found : default(long?));
-        return marks[name] = new Mark(value ?? initial);
+        notes[name] = value;
+        return Find(name);
     }
 
     public string Encode(long partitionTimeMs, IReadOnlyDictionary<string, long> state)
@@ -44,6 +56,15 @@ internal sealed class TaskMemory
         Dictionary<string, long> entries = new(state);
         foreach ((string name, Mark mark) in marks)
             entries[name] = mark.Value;
+        foreach ((string name, Func<long?> note) in notes)
+        {
+            if (note() is { } value)
+                entries[name] = value;
+        }
+
         return new OffsetMetadata(partitionTimeMs, entries).ToString();
     }
+
+    private long? Find(string name) =>
+        committed.Values.Max(metadata => metadata.Entries.TryGetValue(name, out long found) ? found : default(long?));
 }

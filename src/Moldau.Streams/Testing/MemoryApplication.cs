@@ -2,6 +2,7 @@ using Moldau.Client.Consuming;
 using Moldau.Client.Producing;
 using Moldau.Streams.Contract;
 using Moldau.Streams.Formats;
+using Moldau.Streams.Topologies;
 
 namespace Moldau.Streams.Testing;
 
@@ -15,7 +16,7 @@ internal sealed class MemoryApplication
         Start(topology);
     }
 
-    public TopologyDriverOptions Options { get; }
+    public TopologyDriverOptions Options { get; set; }
 
     public Topology Topology { get; private set; } = null!;
 
@@ -35,13 +36,16 @@ internal sealed class MemoryApplication
 
     private TaskLayout Layout { get; set; } = null!;
 
+    private UpstreamProgress Progress { get; set; } = null!;
+
     public int PartitionCount(string topic) => Layout.Partitions.TryGetValue(topic, out int count) ? count : Configured(topic);
 
     /// <summary>Drops all tasks, and creates those of a topology from the changelogs and the committed offsets.</summary>
     public void Start(Topology topology)
     {
+        DeployCheck.Verify(topology, Committed.Values, topic => Topics.Of(topic).Count > 0);
         Layout = topology.Layout(topology.ExternalSourceTopics.ToDictionary(static topic => topic, Configured));
-        Topology = topology;
+        (Topology, Progress) = (topology, new UpstreamProgress(topology, Layout));
         GlobalStores = topology.GlobalStores.ToDictionary(static store => store, store => Restore(store, Topics.Of(store.Topic)));
         Tasks.Clear();
         foreach (SubTopology sub in topology.SubTopologies)
@@ -49,6 +53,13 @@ internal sealed class MemoryApplication
             for (int partition = 0; partition < Layout.Tasks[sub.Id]; partition++)
                 Tasks.Add(new MemoryTask(this, new TaskId(sub.Id, partition)));
         }
+    }
+
+    /// <summary>Returns the progress of all tasks as of their last commits.</summary>
+    public UpstreamProgress LookUpProgress()
+    {
+        Progress.Update(Committed.Values, Progress.Partitions.ToDictionary(static each => each, each => (long)Topics.Of(each).Count));
+        return Progress;
     }
 
     public static MemoryStore Restore(StoreDescription description, IEnumerable<ConsumedRecord> changelog)

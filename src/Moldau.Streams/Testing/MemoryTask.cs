@@ -36,6 +36,8 @@ internal sealed class MemoryTask : ITaskHost
                 : (long?)null
         );
 
+    private AsyncCall NextCall => application.Options.DelaysCalls ? Calls[^1] : Calls[0];
+
     /// <summary>Forgets all that is not committed.</summary>
     public void Restart()
     {
@@ -54,6 +56,7 @@ internal sealed class MemoryTask : ITaskHost
             CacheBytes = application.Options.CacheBytes,
             ResultsPerStep = application.Options.ResultsPerStep,
             ChecksFutureTimes = application.Options.Start is not null,
+            IgnoresWatermarks = application.Options.IgnoresWatermarks,
         };
         Core = application.Topology.CreateTask(start, this);
         foreach (TopicPartition partition in Core.Partitions)
@@ -69,27 +72,53 @@ internal sealed class MemoryTask : ITaskHost
             for (int added = 0; added < recordsMax && positions[partition] < log.Count; added++)
                 Core.Add(log[positions[partition]++]);
             Core.SetPosition(partition, positions[partition], positions[partition] == log.Count);
+            Core.ConfirmEnds(partition, log.Count, log.Count);
         }
 
         if (Core.Partitions.All(partition => positions[partition] == application.Topics.Of(partition).Count))
             Core.ConfirmRead(application.NowMs);
         Core.AdvanceWallTime(application.NowMs);
+        if (Core.AwaitsProgress)
+            Core.Follow(application.LookUpProgress());
+    }
+
+    /// <summary>Processes the records of one commit. Paused calls end the turn.</summary>
+    public async Task ProcessAsync(CancellationToken cancellation)
+    {
+        for (int left = application.Options.RecordsPerCommit; left > 0; )
+        {
+            bool hasProcessed = Core.Process(1) > 0;
+            left -= hasProcessed ? 1 : 0;
+            if (!hasProcessed && (Calls.Count == 0 || Core.HasPausedCalls))
+                return;
+            while (Calls.Count > 0 && !Core.HasPausedCalls && !(application.Options.DelaysCalls && hasProcessed))
+            {
+                await RunAsync(NextCall, cancellation);
+                hasProcessed = true;
+            }
+        }
     }
 
     public async Task RunAsync(AsyncCall call, CancellationToken cancellation)
     {
         Calls.Remove(call);
-        await call.RunAsync(application.Options.Services, cancellation).WaitAsync(cancellation);
+
+#pragma warning disable RS0030 // A call that hangs does so in real time.
+        await call.RunAsync(application.Options.Services, TimeProvider.System, cancellation).WaitAsync(cancellation);
+#pragma warning restore RS0030
         cancellation.ThrowIfCancellationRequested();
         Core.Complete(call);
     }
 
-    public async Task CommitAsync(CancellationToken cancellation)
+    /// <summary>Commits, unless the calls are paused after one more attempt. Returns whether it has.</summary>
+    public async Task<bool> CommitAsync(CancellationToken cancellation)
     {
         while (!Core.Flush())
         {
             if (Calls.Count > 0)
-                await RunAsync(Calls[0], cancellation);
+                await RunAsync(Core.HasPausedCalls ? Calls[0] : NextCall, cancellation);
+            if (Core.HasPausedCalls)
+                return false;
         }
 
         foreach (TaskOffset offset in Core.TakeOffsets())
@@ -97,6 +126,7 @@ internal sealed class MemoryTask : ITaskHost
         foreach (ProducerRecord record in uncommitted)
             application.Append(record);
         uncommitted.Clear();
+        return true;
     }
 
     public IOrderedStore OpenStore(StoreDescription store) =>
@@ -105,6 +135,11 @@ internal sealed class MemoryTask : ITaskHost
     public IOrderedReader OpenGlobalStore(StoreDescription store) => application.GlobalStores[store];
 
     public int PartitionCount(string topic) => application.PartitionCount(topic);
+
+    public int RecordBytesMax(string topic) => application.Options.RecordBytesMax;
+
+    // The changelogs of a test keep all records.
+    public void Expire(StoreDescription store, long beforeMs) { }
 
     public void Send(in ProducerRecord record, StoreDescription? changelogOf) =>
         uncommitted.Add(record with { Key = record.Key.ToArray(), Value = record.Value.ToArray() });

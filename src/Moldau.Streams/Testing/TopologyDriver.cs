@@ -9,7 +9,7 @@ namespace Moldau.Streams.Testing;
 
 /// <summary>
 /// Runs a topology in memory, without a broker, threads or a real clock. Each call returns when all that follows from it is processed and
-/// committed. Aggregates pass on every update. Not thread-safe.
+/// committed, unless the driver is stopped or calls are paused. <see cref="TopologyDriverOptions"/> can make it batch and cache. Not thread-safe.
 /// </summary>
 /// <remarks>A failure is thrown as <see cref="ProcessingException"/>. Its record stays in its topic, as in a real application.</remarks>
 public sealed class TopologyDriver
@@ -17,7 +17,12 @@ public sealed class TopologyDriver
     // A topology that writes to its own source topic can go round for ever.
     private const int StepsMax = 1_000_000;
 
+    // Attempts of paused calls, after which the driver returns to the test. It does not wait between attempts.
+    private const int ProbesMax = 100;
+
     private readonly Dictionary<string, int> read = [];
+    private readonly Dictionary<MemoryTask, int> probes = [];
+    private bool isStopped;
 
     /// <summary>Initializes a driver with empty topics.</summary>
     /// <exception cref="TopologyException">Inputs of a join have different numbers of partitions.</exception>
@@ -25,6 +30,8 @@ public sealed class TopologyDriver
     {
         options ??= new();
         ArgumentOutOfRangeException.ThrowIfLessThan(options.TopicPartitions.Values.Append(options.Partitions).Min(), 1, nameof(options));
+        ArgumentOutOfRangeException.ThrowIfLessThan(options.RecordsPerCommit, 1, nameof(options));
+        ArgumentOutOfRangeException.ThrowIfNegative(options.CacheBytes, nameof(options));
         Application = new MemoryApplication(topology, options);
     }
 
@@ -36,6 +43,9 @@ public sealed class TopologyDriver
         Application.Incidents.ConvertAll(static incident =>
             $"{incident.Kind} in '{incident.Operator}'{(incident.Offset < 0 ? "" : $": {incident.Partition}, offset {incident.Offset}")}"
         );
+
+    /// <summary>Gets why calls are paused or keep failing, as <see cref="StreamsStatus.Problems"/> would. Each call of the driver tries them again.</summary>
+    public IReadOnlyList<string> Problems => [.. Application.Tasks.SelectMany(static task => task.Core.Problems).Distinct()];
 
     internal MemoryApplication Application { get; }
 
@@ -117,12 +127,19 @@ public sealed class TopologyDriver
         do
         {
             await SettleAsync(cancellation);
-            long wakeMs = Application.Tasks.Select(static task => task.Core.NextWakeMs).Append(EpochTime.MaxMs).Min();
+            long wakeMs = Application
+                .Tasks.Where(_ => !isStopped)
+                .Select(static task => task.Core.NextWakeMs)
+                .Append(EpochTime.MaxMs)
+                .Min();
             DateTimeOffset wake = EpochTime.ToTime(Math.Max(wakeMs, Application.NowMs + 1));
             Application.Now = wake < end ? wake : end;
         } while (Now < end);
         await SettleAsync(cancellation);
     }
+
+    /// <summary>Stops the application. Records that are written until <see cref="RestartAsync"/> become a backlog.</summary>
+    public void Stop() => isStopped = true;
 
     /// <summary>Starts the application again, with nothing but its topics and offsets: all stores are restored from their changelogs.</summary>
     /// <param name="next">The next version of the topology; by default the same.</param>
@@ -131,6 +148,7 @@ public sealed class TopologyDriver
     public Task RestartAsync(Topology? next = null, CancellationToken cancellation = default)
     {
         Application.Start(next ?? Application.Topology);
+        isStopped = false;
         return SettleAsync(cancellation);
     }
 
@@ -207,7 +225,8 @@ public sealed class TopologyDriver
 
     private async Task SettleAsync(CancellationToken cancellation)
     {
-        for (int steps = 0; await StepAsync(cancellation); steps++)
+        probes.Clear();
+        for (int steps = 0; !isStopped && await StepAsync(cancellation); steps++)
         {
             if (steps == StepsMax)
                 throw new InvalidOperationException(
@@ -216,18 +235,23 @@ public sealed class TopologyDriver
         }
     }
 
-    /// <summary>Lets a task that has work process one record, and commits it. The earliest record goes first, as in Kafka's test driver.</summary>
+    /// <summary>Lets a task that has work process the records of one commit. The earliest record goes first, as in Kafka's test driver.</summary>
     private async Task<bool> StepAsync(CancellationToken cancellation)
     {
-        foreach (MemoryTask task in Application.Tasks.OrderBy(static task => task.NextTimeMs))
+        foreach (
+            MemoryTask task in Application
+                .Tasks.Where(task => probes.GetValueOrDefault(task) < ProbesMax)
+                .OrderBy(static task => task.NextTimeMs)
+        )
         {
             try
             {
                 task.Poll();
-                task.Core.Process(1);
+                await task.ProcessAsync(cancellation);
                 if (!task.Core.NeedsCommit && task.Calls.Count == 0)
                     continue;
-                await task.CommitAsync(cancellation);
+                if (!await task.CommitAsync(cancellation))
+                    probes[task] = probes.GetValueOrDefault(task) + 1;
             }
             catch (Exception e)
             {

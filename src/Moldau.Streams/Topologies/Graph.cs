@@ -35,6 +35,9 @@ internal sealed class Graph(string applicationId, SerdeSet serdes)
 
     public List<RepartitionTopic> RepartitionTopics { get; } = [];
 
+    /// <summary>Gets the stores with the replaced rows of tables, and the joins that read each.</summary>
+    public Dictionary<StoreDefinition, List<Step>> Histories { get; } = [];
+
     /// <summary>Gets the name that the application has given to each repartition topic.</summary>
     public Dictionary<string, string> RepartitionNames { get; } = [];
 
@@ -75,7 +78,7 @@ internal sealed class Graph(string applicationId, SerdeSet serdes)
         CheckOpen();
         foreach (Step input in inputs)
             CheckOwn(input.Graph);
-        var step = new Step(this, Steps.Count, name is null ? $"{kind}-{Steps.Count}" : $"{kind} {name}", inputs);
+        var step = new Step(this, Steps.Count, kind, name is null ? $"{kind}-{Steps.Count}" : $"{kind} {name}", inputs);
         Steps.Add(step);
         return step;
     }
@@ -175,7 +178,7 @@ internal sealed class Graph(string applicationId, SerdeSet serdes)
         output.Step.Wire = node =>
         {
             if (node.Task.Id.Partition < node.Task.Host.PartitionCount(topic))
-                node.Task.Sources.Add(new SourceQueue<TKey, TValue>(node, source, node.Outlet(output), output.Step.IsCopartitioned));
+                node.Task.Sources.Add(new SourceQueue<TKey, TValue>(node, source, node.Outlet(output)));
         };
         return output;
     }

@@ -18,9 +18,13 @@ internal static class PartitionCounts
         foreach (RepartitionTopic topic in topology.RepartitionTopics.Where(static topic => topic.Partitions is not null))
             counts[topic.Name] = topic.Partitions!.Value;
         HashSet<string> given = [.. counts.Keys];
-        InheritFromWriters(topology, counts, given);
+        // A repartition topic keeps its partitions when the input gets more, so that the keys stay with their state.
+        foreach (RepartitionTopic topic in topology.RepartitionTopics.Where(topic => external.ContainsKey(topic.Name)))
+            counts.TryAdd(topic.Name, external[topic.Name]);
+        HashSet<string> existing = [.. counts.Keys];
+        InheritFromWriters(topology, counts, existing);
         foreach (IReadOnlyList<string> group in topology.SubTopologies.SelectMany(static sub => sub.CopartitionGroups))
-            Align(group, counts, given);
+            Align(group, counts, given, existing);
 
         int[] tasks = [.. topology.SubTopologies.Select(sub => sub.SourceTopics.Max(topic => counts[topic]))];
         foreach (SubTopology sub in topology.SubTopologies)
@@ -48,7 +52,7 @@ internal static class PartitionCounts
         }
     }
 
-    private static void Align(IReadOnlyList<string> group, Dictionary<string, int> counts, HashSet<string> given)
+    private static void Align(IReadOnlyList<string> group, Dictionary<string, int> counts, HashSet<string> given, HashSet<string> existing)
     {
         string[] fixedTopics = [.. group.Where(given.Contains)];
         if (fixedTopics.Select(topic => counts[topic]).Distinct().Count() > 1)
@@ -59,7 +63,8 @@ internal static class PartitionCounts
             );
         }
 
-        int count = fixedTopics.Length > 0 ? counts[fixedTopics[0]] : group.Max(topic => counts[topic]);
+        string? decisive = fixedTopics.FirstOrDefault() ?? group.FirstOrDefault(existing.Contains);
+        int count = decisive is not null ? counts[decisive] : group.Max(topic => counts[topic]);
         foreach (string topic in group)
             counts[topic] = count;
     }

@@ -4,13 +4,18 @@ using Moldau.Streams.Tasks;
 namespace Moldau.Streams.Topologies;
 
 /// <summary>An operator of the topology. Its inputs are earlier steps, so the order of the ids is one in which records flow.</summary>
-internal sealed class Step(Graph graph, int id, string name, Step[] inputs)
+internal sealed class Step(Graph graph, int id, string kind, string name, Step[] inputs)
 {
+    // The steps whose results no other record has a part of.
+    private static readonly string[] OneToOne = ["where", "select", "select-async", "key-by", "peek", "with-headers", "source"];
+
     public Graph Graph => graph;
 
     public int Id => id;
 
     public string Name => name;
+
+    public string Kind => kind;
 
     public IReadOnlyList<Step> Inputs => inputs;
 
@@ -36,6 +41,55 @@ internal sealed class Step(Graph graph, int id, string name, Step[] inputs)
 
     /// <summary>Gets or sets what creates the operator in a task.</summary>
     public Action<Node> Wire { get; set; } = static _ => { };
+
+    /// <summary>Gets or sets whether the operator closes windows or fires timers by event time.</summary>
+    public bool HasClock { get; set; }
+
+    /// <summary>Gets or sets the most asynchronous calls that the operator runs at a time; null if it has none.</summary>
+    public int? Parallel { get; set; }
+
+    /// <summary>Gets or sets the step that sends the changes of a regrouped table to this aggregate, which subtracts the old values.</summary>
+    public Step? Regrouping { get; set; }
+
+    public bool IsRepartitionSink => kind == "sink" && graph.RepartitionNames.ContainsKey(SinkTopic!);
+
+    /// <summary>Gets whether records can reach this step later than the records of other topics with the same time.</summary>
+    public bool IsDelayed =>
+        Upstream()
+            .Any(step =>
+                step is { Parallel: not null } or { HasClock: true, Kind: "aggregate" }
+                || graph.RepartitionNames.ContainsKey(step.SourceTopic ?? "")
+            );
+
+    /// <summary>Gets whether no other operator, and no other record, has the objects that this step gets.</summary>
+    public bool OwnsInput =>
+        Upstream().All(step => OneToOne.Contains(step.Kind) && graph.Steps.Count(next => next.Inputs.Contains(step)) == 1);
+
+    /// <summary>Returns the steps of the same task whose records reach this one.</summary>
+    public HashSet<Step> Upstream()
+    {
+        HashSet<Step> found = [.. inputs];
+        for (int earlier = id - 1; earlier >= 0; earlier--)
+        {
+            if (found.Contains(graph.Steps[earlier]))
+                found.UnionWith(graph.Steps[earlier].Inputs);
+        }
+
+        return found;
+    }
+
+    /// <summary>Returns the steps of the same task that the records of this one reach.</summary>
+    public HashSet<Step> Downstream()
+    {
+        HashSet<Step> found = [];
+        foreach (Step later in graph.Steps.Skip(id + 1))
+        {
+            if (later.Inputs.Any(input => input == this || found.Contains(input)))
+                found.Add(later);
+        }
+
+        return found;
+    }
 }
 
 /// <summary>An output of a step.</summary>

@@ -13,6 +13,7 @@ internal sealed class TaskPlan
         Step[][] groups = CopartitionGroups(steps);
         foreach (Step source in groups.SelectMany(static group => group))
             source.IsCopartitioned = true;
+        MergesByTime = sources.Length > 1 && Array.Exists(steps, static step => step.HasClock || step.Reads.Count > 0);
         Checks = sources.ToDictionary(static source => source.SourceTopic!, CheckOf);
         Description = new SubTopology(
             id,
@@ -26,6 +27,9 @@ internal sealed class TaskPlan
     public IReadOnlyList<Step> Steps { get; }
 
     public SubTopology Description { get; }
+
+    /// <summary>Gets whether results depend on the order in which the records of several topics are processed.</summary>
+    public bool MergesByTime { get; }
 
     /// <summary>Gets the state that each source topic feeds.</summary>
     public IReadOnlyDictionary<string, StateCheck> Checks { get; }
@@ -64,17 +68,12 @@ internal sealed class TaskPlan
         return united.Select(static set => set.OrderBy(static step => step.Id).ToArray()).OrderBy(static steps => steps[0].Id);
     }
 
-    private StateCheck CheckOf(Step source)
+    private static StateCheck CheckOf(Step source)
     {
-        List<Step> fed = [source];
-        foreach (Step step in Steps)
-        {
-            if (step.Inputs.Any(fed.Contains))
-                fed.Add(step);
-        }
+        Step[] fed = [.. source.Downstream().OrderBy(static step => step.Id)];
 
         return new StateCheck(
-            fed.SelectMany(static step => step.Stores),
+            fed.SelectMany(static step => step.Stores).Where(store => !source.Graph.Histories.ContainsKey(store)),
             fed.Select(static step => step.Graph.RepartitionNames.GetValueOrDefault(step.SinkTopic ?? "")).OfType<string>()
         );
     }

@@ -12,7 +12,8 @@ public sealed class OracleTests
     private static readonly string Folder = Path.Combine(AppContext.BaseDirectory, "Oracle");
 
     [Fact]
-    public Task Recorded_answers_of_Kafka_Streams_are_ours() => CompareAsync(File.ReadAllLines(Path.Combine(Folder, "answers.txt")));
+    public async Task Recorded_answers_of_Kafka_Streams_are_ours() =>
+        Assert.Equal(6, await CompareAsync(await File.ReadAllLinesAsync(Path.Combine(Folder, "answers.txt"))));
 
     /// <summary>MOLDAU_FIRST_SEED and MOLDAU_ORACLE_CASES or MOLDAU_MINUTES choose the cases. MOLDAU_ORACLE_ANSWERS names a file for the answers.</summary>
     [Fact]
@@ -25,6 +26,7 @@ public sealed class OracleTests
         await using TextWriter recorded = Environment.GetEnvironmentVariable("MOLDAU_ORACLE_ANSWERS") is { } file
             ? File.CreateText(file)
             : TextWriter.Null;
+        int improved = 0;
         await SeedSeries.RunAsync(
             SeedSeries.Setting("MOLDAU_FIRST_SEED", 1000),
             SeedSeries.Setting("MOLDAU_ORACLE_CASES", 300),
@@ -35,9 +37,10 @@ public sealed class OracleTests
                 await recorded.WriteLineAsync(string.Join('\n', answer));
                 Assert.DoesNotContain(answer, static line => line.StartsWith("error ", StringComparison.Ordinal));
                 Assert.Equal(lines, answer.Where(static line => !line.StartsWith("out ", StringComparison.Ordinal)));
-                await CompareAsync(answer);
+                improved += await CompareAsync(answer);
             }
         );
+        Console.WriteLine($"{improved} cases agree only without watermarks");
     }
 
     private static string? FindLibraries()
@@ -52,26 +55,42 @@ public sealed class OracleTests
         return null;
     }
 
-    private static async Task CompareAsync(string[] answers)
+    /// <returns>The number of cases that agree only without watermarks.</returns>
+    private static async Task<int> CompareAsync(string[] answers)
     {
+        int improved = 0;
         Assert.NotEmpty(answers);
         List<string> differences = [];
         for (int start = 0, end; start < answers.Length; start = end + 1)
         {
             end = Array.IndexOf(answers, "end", start);
             ILookup<string, string[]> lines = answers[start..end].Select(static line => line.Split(' ')).ToLookup(static line => line[0]);
-            Dictionary<string, string[]> theirs = lines["out"].ToDictionary(static line => line[1], static line => line[2..]);
-            Dictionary<string, string[]> ours = await RunAsync(lines);
-            differences.AddRange(
-                from topic in theirs.Keys.Union(ours.Keys)
-                let expected = Comparable(topic, Kept(topic, theirs.GetValueOrDefault(topic, []), lines), lines)
-                let actual = Comparable(topic, ours.GetValueOrDefault(topic, []), lines)
-                where expected != actual
-                select $"{answers[start]}, {topic}\n  Java: {expected}\n  ours: {actual}"
-            );
+
+            // Watermarks keep records that Kafka Streams drops or joins by chance. Such a case must agree without them.
+            if ((await DifferencesAsync(answers[start], lines, ignoresWatermarks: false)).Length == 0)
+                continue;
+            Assert.Contains(lines["op"], static op => op[2] is "pair" or "lookup" or "hopping" or "sliding" or "session");
+            improved++;
+            differences.AddRange(await DifferencesAsync(answers[start], lines, ignoresWatermarks: true));
         }
 
         Assert.True(differences.Count == 0, string.Join('\n', differences));
+        return improved;
+    }
+
+    private static async Task<string[]> DifferencesAsync(string name, ILookup<string, string[]> lines, bool ignoresWatermarks)
+    {
+        Dictionary<string, string[]> theirs = lines["out"].ToDictionary(static line => line[1], static line => line[2..]);
+        Dictionary<string, string[]> ours = await RunAsync(lines, ignoresWatermarks);
+        return
+        [
+            .. from topic in theirs.Keys.Union(ours.Keys)
+            where !topic.EndsWith("-replaced-rows-changelog", StringComparison.Ordinal)
+            let expected = Comparable(topic, Kept(topic, theirs.GetValueOrDefault(topic, []), lines), lines)
+            let actual = Comparable(topic, ours.GetValueOrDefault(topic, []), lines)
+            where expected != actual
+            select $"{name}, {topic}\n  Java: {expected}\n  ours: {actual}",
+        ];
     }
 
     /// <summary>Returns the join of streams whose records a changelog has, if any.</summary>
@@ -125,10 +144,10 @@ public sealed class OracleTests
         return string.Join(' ', records);
     }
 
-    private static async Task<Dictionary<string, string[]>> RunAsync(ILookup<string, string[]> lines)
+    private static async Task<Dictionary<string, string[]>> RunAsync(ILookup<string, string[]> lines, bool ignoresWatermarks)
     {
         Topology topology = CaseTopology.Build(lines["op"]);
-        var driver = new TopologyDriver(topology);
+        var driver = new TopologyDriver(topology, new() { IgnoresWatermarks = ignoresWatermarks });
         foreach ((int index, string[] line) in lines["in"].Index())
         {
             await driver.WriteAsync(

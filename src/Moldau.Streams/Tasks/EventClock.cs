@@ -1,0 +1,97 @@
+using Moldau.Streams.Contract;
+using Moldau.Streams.Topologies;
+
+namespace Moldau.Streams.Tasks;
+
+/// <summary>The clock of an operator: the highest time of its records, but not beyond its <see cref="Watermark"/>.</summary>
+internal sealed class EventClock
+{
+    // An operator whose pending results hold back later ones follows the time of the other partitions after so long without a record.
+    private const long QuietMs = 30_000;
+
+    private readonly TaskContext task;
+    private readonly Mark seen;
+    private readonly Watermark? watermark;
+    private Watermark? lead;
+    private Func<bool> hasPending = static () => false;
+    private long heldMs;
+    private long observedAtMs;
+
+    /// <summary>Initializes a clock with its committed time.</summary>
+    /// <param name="task">The task.</param>
+    /// <param name="name">The name under which it is committed.</param>
+    /// <param name="plan">What holds it back; null if nothing does.</param>
+    public EventClock(TaskContext task, string name, WatermarkPlan? plan)
+    {
+        (this.task, seen, observedAtMs) = (task, task.Memory.Clock(name), task.WallTimeMs);
+        task.Clocks.Add(this);
+        if (plan is null || task.IgnoresWatermarks)
+            return;
+        watermark = new Watermark(task, plan);
+        heldMs = task.Memory.Note(TaskMemory.ShortKey('h', name), () => heldMs < seen.Value ? heldMs : null) ?? seen.Value;
+    }
+
+    /// <summary>Initializes a clock that is not committed, and that nothing holds back.</summary>
+    public EventClock(TaskContext task) => (this.task, seen) = (task, new Mark(-1));
+
+    public long Value => watermark is null ? seen.Value : heldMs;
+
+    /// <summary>Gets the highest time of the records.</summary>
+    public long SeenMs => seen.Value;
+
+    /// <summary>Gets a time that the clocks of the single inputs of the operator must not pass.</summary>
+    public long LimitMs => watermark is null ? long.MaxValue : heldMs;
+
+    public bool AwaitsProgress => (watermark is not null && heldMs < seen.Value && watermark.PromisedMs < seen.Value) || Follows;
+
+    private bool Follows => lead is not null && task.WallTimeMs - observedAtMs >= QuietMs && hasPending();
+
+    /// <summary>Holds the clock back for the records that wait at its own operator.</summary>
+    public void WaitFor(Backlog backlog) => watermark?.OwnHolds.Add(backlog.EarliestMs);
+
+    /// <summary>Lets the clock follow the other partitions while the operator is idle and has pending results, if these hold back another one.</summary>
+    public void FollowWhile(Step step, Func<bool> isPending)
+    {
+        if (!task.IgnoresWatermarks && task.Time.LeadOf(step) is { } plan)
+            (lead, hasPending) = (new Watermark(task, plan), isPending);
+    }
+
+    /// <summary>Notes the time of a record.</summary>
+    public void Observe(long timeMs)
+    {
+        observedAtMs = task.WallTimeMs;
+        seen.Raise(timeMs);
+        if (watermark is not null && timeMs > heldMs && watermark.PromisedMs > heldMs)
+            heldMs = Math.Max(heldMs, Math.Min(timeMs, watermark.TimeMs));
+    }
+
+    /// <summary>Moves the clock of an idle operator, regardless of the watermark.</summary>
+    public void Force(long timeMs)
+    {
+        seen.Raise(timeMs);
+        heldMs = Math.Max(heldMs, timeMs);
+    }
+
+    public void Follow(UpstreamProgress progress)
+    {
+        watermark?.Follow(progress);
+        lead?.Follow(progress);
+    }
+
+    /// <summary>Catches up with the watermark, between records. Returns whether the clock has moved.</summary>
+    public bool Advance()
+    {
+        long before = Value;
+        watermark?.Review();
+        if (watermark is not null && heldMs < seen.Value)
+            heldMs = Math.Max(heldMs, Math.Min(seen.Value, watermark.TimeMs));
+        if (Follows)
+        {
+            lead!.Review();
+            if (lead.PromisedMs < long.MaxValue)
+                Force(lead.TimeMs);
+        }
+
+        return Value > before;
+    }
+}

@@ -1,0 +1,51 @@
+using Moldau.Streams.Contract;
+using Moldau.Streams.Topologies;
+
+namespace Moldau.Streams.Tasks;
+
+/// <summary>
+/// The time that an operator may reach without making a record late that is still on its way: in a call, a cache or an open window of its
+/// task, or before one of its repartition topics.
+/// </summary>
+internal sealed class Watermark(TaskContext task, WatermarkPlan plan)
+{
+    private (SourceQueue Source, PromiseQueue Promises)[]? sources;
+    private Func<long>[]? holds;
+    private long promisedMs = plan.Sources.Count == 0 ? long.MaxValue : -1;
+
+    /// <summary>Gets what returns the earliest time of the records that wait within the operator itself.</summary>
+    public List<Func<long>> OwnHolds { get; } = [];
+
+    /// <summary>Gets the time up to which the other tasks have confirmed the sources.</summary>
+    public long PromisedMs => promisedMs;
+
+    public long TimeMs
+    {
+        get
+        {
+            long timeMs = promisedMs;
+            foreach (Func<long> hold in holds ??= [.. task.HoldsOf(plan.Holders), .. OwnHolds])
+                timeMs = Math.Min(timeMs, hold());
+            return timeMs;
+        }
+    }
+
+    private (SourceQueue Source, PromiseQueue Promises)[] Sources =>
+        sources ??= [
+            .. task.Sources.Where(each => plan.Sources.Contains(each.Partition.Topic)).Select(static each => (each, new PromiseQueue())),
+        ];
+
+    public void Follow(UpstreamProgress progress)
+    {
+        foreach ((SourceQueue source, PromiseQueue promises) in Sources)
+            promises.Add(progress.PromiseFor(plan, source.Partition));
+    }
+
+    /// <summary>Applies the promises whose offsets the sources have reached. Called between records only.</summary>
+    public void Review()
+    {
+        promisedMs = long.MaxValue;
+        foreach ((SourceQueue source, PromiseQueue promises) in Sources)
+            promisedMs = Math.Min(promisedMs, promises.TimeAt(source.NextOffset ?? -1));
+    }
+}

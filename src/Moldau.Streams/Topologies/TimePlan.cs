@@ -1,0 +1,94 @@
+using Moldau.Streams.Stores;
+
+namespace Moldau.Streams.Topologies;
+
+/// <summary>Describes what the watermark of an operator waits for.</summary>
+/// <param name="holders">The steps before it in its task, which may have results in flight.</param>
+/// <param name="sources">The source topics of its task whose progress bounds it.</param>
+/// <param name="topics">All topics whose records can reach it or whose times it follows, each after those from which it is written.</param>
+internal sealed class WatermarkPlan(Step[] holders, string[] sources, string[] topics)
+{
+    public IReadOnlyList<Step> Holders => holders;
+
+    public IReadOnlyList<string> Sources => sources;
+
+    public IReadOnlyList<string> Topics => topics;
+}
+
+/// <summary>Derives from the graph along which paths event time travels.</summary>
+/// <remarks>
+/// The two topics of a join by foreign key form a cycle, and are left out: that join follows its tables regardless of time.
+/// </remarks>
+internal sealed class TimePlan
+{
+    private readonly Graph graph;
+    private readonly Dictionary<string, Step> writers;
+    private readonly Dictionary<object, WatermarkPlan> watermarks = [];
+    private readonly Dictionary<Step, WatermarkPlan> leads = [];
+
+    public TimePlan(Graph graph)
+    {
+        this.graph = graph;
+        writers = graph.Steps.Where(static step => step.IsRepartitionSink).ToDictionary(static step => step.SinkTopic!);
+        Feeds = writers.ToDictionary(static each => each.Key, each => SourcesOf(each.Value.Upstream()));
+        Step[] clocks = [.. graph.Steps.Where(static step => step.HasClock)];
+        Dictionary<Step, HashSet<Step>> before = clocks.ToDictionary(static step => step, step => AcrossTopics([step]));
+        foreach (Step step in clocks)
+        {
+            Step[] upstream = [.. step.Upstream()];
+            watermarks[step] = new(upstream, [.. SourcesOf(upstream).Where(writers.ContainsKey)], SourcesOf(before[step]));
+            if (Array.FindAll(clocks, later => before[later].Contains(step)) is { Length: > 0 } held)
+                leads[step] = new(upstream, SourcesOf(upstream), SourcesOf(AcrossTopics(held)));
+        }
+
+        foreach ((StoreDefinition history, List<Step> joins) in graph.Histories)
+        {
+            Step[] upstream = [.. joins.SelectMany(static join => join.Upstream()).Distinct()];
+            Step table = graph.Steps.First(step => step.Stores.Contains(history));
+            watermarks[history] = new(
+                upstream,
+                [.. SourcesOf(upstream).Where(writers.ContainsKey)],
+                SourcesOf(AcrossTopics([.. joins, table]))
+            );
+        }
+    }
+
+    /// <summary>Gets the source topics from which each repartition topic is written.</summary>
+    public IReadOnlyDictionary<string, string[]> Feeds { get; }
+
+    /// <summary>Gets the watermarks that depend on the progress of other tasks.</summary>
+    public IEnumerable<WatermarkPlan> Shared => watermarks.Values.Concat(leads.Values).Where(static plan => plan.Sources.Count > 0);
+
+    /// <summary>Returns the watermark of an operator with a clock.</summary>
+    public WatermarkPlan Of(Step step) => watermarks[step];
+
+    /// <summary>Returns the watermark up to which no join needs the replaced rows of a table.</summary>
+    public WatermarkPlan Of(StoreDefinition history) => watermarks[history];
+
+    /// <summary>Returns the time that an operator follows while it is idle; null if its pending results hold back no later operator.</summary>
+    public WatermarkPlan? LeadOf(Step step) => leads.GetValueOrDefault(step);
+
+    private string[] SourcesOf(IEnumerable<Step> steps) =>
+        [
+            .. steps
+                .OrderBy(static step => step.Id)
+                .Select(static step => step.SourceTopic)
+                .OfType<string>()
+                .Where(topic => writers.ContainsKey(topic) || !graph.RepartitionNames.ContainsKey(topic)),
+        ];
+
+    private HashSet<Step> AcrossTopics(IEnumerable<Step> steps)
+    {
+        HashSet<Step> found = [];
+        for (Stack<Step> open = new(steps); open.TryPop(out Step? step); )
+        {
+            foreach (Step input in writers.TryGetValue(step.SourceTopic ?? "", out Step? sink) ? [sink] : step.Inputs)
+            {
+                if (found.Add(input))
+                    open.Push(input);
+            }
+        }
+
+        return found;
+    }
+}
