@@ -1,5 +1,7 @@
 using System.Buffers;
 using System.Text;
+using System.Text.Json;
+using System.Text.Json.Serialization.Metadata;
 using Moldau.Client.Consuming;
 using Moldau.Client.Serialization;
 using Moldau.Protocol;
@@ -21,6 +23,23 @@ public sealed class SerdesTests
         Assert.Contains("[JsonSerializable(typeof(SerdesTests))]", unlisted.Message, StringComparison.Ordinal);
         InvalidOperationException generic = Assert.Throws<InvalidOperationException>(() => Shop.Get<Dictionary<string, List<Order>[]>>());
         Assert.Contains("[JsonSerializable(typeof(Dictionary<String, List<Order>[]>))]", generic.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_type_that_JSON_writes_as_an_empty_object_is_refused_unless_fields_are_included()
+    {
+        var options = new JsonSerializerOptions { TypeInfoResolver = new DefaultJsonTypeInfoResolver() };
+        SerdeSet plain = SerdeSet.Default.WithJson(options);
+        Assert.Contains(
+            "IncludeFields",
+            Assert.Throws<InvalidOperationException>(plain.Get<(string, int)>).Message,
+            StringComparison.Ordinal
+        );
+        Assert.Throws<InvalidOperationException>(plain.Get<List<(string, int)?>>);
+        ISerde<(string, int)> pairs = SerdeSet
+            .Default.WithJson(new JsonSerializerOptions(options) { IncludeFields = true })
+            .Get<(string, int)>();
+        Assert.Equal(("a", 1), pairs.Deserialize(Write(pairs, ("a", 1)), Somewhere));
     }
 
     [Fact]
