@@ -16,6 +16,7 @@ public sealed partial class HostingTests
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     [Theory, InlineData("Streams:Thraeds", "2"), InlineData("Streams:app:Threads", "many"), InlineData("Streams:CommitInterval", "100")]
+    [InlineData("Streams:Skip", "in@1"), InlineData("Streams:TopicConfigs", "min.insync.replicas=2")]
     public async Task An_unknown_key_or_an_invalid_value_is_refused_by_its_path(string key, string value)
     {
         HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(null);
@@ -24,6 +25,30 @@ public sealed partial class HostingTests
         await using var host = (IAsyncDisposable)builder.Build();
         Mentions(Assert.Throws<FormatException>(((IHost)host).Services.GetRequiredService<StreamsInstance>).Message, key);
     }
+
+    [Fact]
+    public Task A_topology_is_built_with_services_and_gets_skipped_records_and_topic_configs_from_the_configuration() =>
+        PlayAsync(async kafka =>
+        {
+            HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(null);
+            builder.Configuration["ConnectionStrings:kafka"] = kafka.BootstrapServers;
+            builder.Configuration["Streams:app:Skip"] = "my-orders-2@42, my-orders-0@7";
+            builder.Configuration["Streams:TopicConfigs:min.insync.replicas"] = "2";
+            builder.Services.AddSingleton("my-orders");
+            StreamsOptions options = null!;
+            builder
+                .AddKafka("kafka")
+                .UseClient(kafka.CreateClient)
+                .AddStreams(
+                    "app",
+                    static (app, services) => app.Stream<string, string>(services.GetRequiredService<string>()).To("out"),
+                    given => options = given
+                );
+            await using var host = (IAsyncDisposable)builder.Build();
+            Mentions(((IHost)host).Services.GetRequiredService<StreamsInstance>().Topology.ToString(), "source my-orders");
+            Assert.Equal([new(new("my-orders", 2), 42), new RecordPosition(new("my-orders", 0), 7)], options.Skip);
+            Assert.Equal("2", options.TopicConfigs["min.insync.replicas"]);
+        });
 
     [Fact]
     public Task A_hosted_topology_follows_the_configuration_and_reports_its_health() =>

@@ -124,6 +124,52 @@ public sealed class ManualTests
     }
 
     [Fact]
+    public async Task Calls_have_a_failure_policy()
+    {
+        app.DeadLetters("failed");
+        // <policy>
+        app.Stream<string, string>("prices")
+            .SelectAsync((product, price, stop) => ConvertAsync(product, price, stop), parallel: 8)
+            .OnFailure(calls => calls.TimeLimit(TimeSpan.FromSeconds(5)).PauseOn<TimeoutException>().SkipRetriesOn<FormatException>())
+            .To("converted");
+        // </policy>
+        TopologyDriver driver = await RunAsync("prices tea 2", "prices gold priceless");
+        Assert.Equal(["tea tea:50"], await driver.TakeAsync("converted"));
+        Assert.Equal(["gold priceless"], await driver.TakeAsync("failed"));
+
+        static Task<string> ConvertAsync(string product, string price, CancellationToken stop) =>
+            Task.FromResult($"{product}:{25 * int.Parse(price)}");
+    }
+
+    [Fact]
+    public async Task Headers_are_set_for_the_operators_after_the_step()
+    {
+        // <headers>
+        var mails = app.Stream<string, string>("mails");
+        mails.WithHeader("length", (sender, mail) => $"{mail.Length}").To("measured");
+        // </headers>
+        mails.To("plain");
+        TopologyDriver driver = await RunAsync("mails a hello");
+        var header = Assert.Single(Assert.Single(driver.Application.Topics.Of("measured")).Headers.ToArray());
+        Assert.Equal(("length", "5"), (header.KeyText, System.Text.Encoding.UTF8.GetString(header.Value.Span)));
+        Assert.Equal(0, Assert.Single(driver.Application.Topics.Of("plain")).Headers.Count);
+    }
+
+    [Fact]
+    public async Task A_backlog_is_processed_in_batches()
+    {
+        app.Stream<string, string>("clicks").GroupByKey().Count("n").ToStream().To("counts");
+        // <backlog>
+        var driver = new TopologyDriver(app.Build(), TopologyDriverOptions.LikeAnInstance);
+        driver.Stop();
+        for (int i = 0; i < 100; i++)
+            await driver.WriteAsync("clicks", "ada", "home");
+        await driver.RestartAsync();
+        Assert.Equal(100, Assert.Single(await driver.ReadAsync<string, long>("counts")).Value);
+        // </backlog>
+    }
+
+    [Fact]
     public async Task Aggregates_count_combine_and_accumulate()
     {
         // <aggregates>

@@ -149,7 +149,8 @@ internal sealed class Session
             }
         });
 
-    private bool ReviewThreads() => loops.Count(static loop => loop.Watch.Review()) > 0;
+    // Each thread is reviewed, also after one that is blocked.
+    private bool ReviewThreads() => Array.FindAll(loops, static loop => loop.Watch.Review()).Length > 0;
 
     // For the log. The status reviews the threads itself.
     private async Task WatchThreadsAsync()

@@ -65,7 +65,7 @@ internal sealed class ThreadCommit(ThreadParts thread, TaskSet tasks, ThreadOutp
     /// <summary>Forgets a commit that waits, after the tasks were dropped.</summary>
     public void Cancel() => beganAt = null;
 
-    // Only the brokers know their limit. The size depends on the topology alone, so the first commit of a task finds this.
+    // Only the brokers know their limit for the metadata.
     private async Task CommitAsync(List<CommittedOffset> offsets, CancellationToken abandon)
     {
         try

@@ -108,6 +108,10 @@ internal sealed class MemoryTask : ITaskHost
 #pragma warning restore RS0030
         cancellation.ThrowIfCancellationRequested();
         Core.Complete(call);
+
+        // A retry has a delay, so it ends after the other calls.
+        if (application.Options.DelaysCalls && !Core.HasPausedCalls && Calls.Remove(call))
+            Calls.Insert(0, call);
     }
 
     /// <summary>Commits, unless the calls are paused after one more attempt. Returns whether it has.</summary>

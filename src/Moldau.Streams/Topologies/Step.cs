@@ -54,16 +54,14 @@ internal sealed class Step(Graph graph, int id, string kind, string name, Step[]
     public bool IsRepartitionSink => kind == "sink" && graph.RepartitionNames.ContainsKey(SinkTopic!);
 
     /// <summary>Gets whether records can reach this step later than the records of other topics with the same time.</summary>
-    public bool IsDelayed =>
-        Upstream()
-            .Any(step =>
-                step is { Parallel: not null } or { HasClock: true, Kind: "aggregate" }
-                || graph.RepartitionNames.ContainsKey(step.SourceTopic ?? "")
-            );
+    public bool IsDelayed => Upstream().Any(step => step.SendsLate || graph.RepartitionNames.ContainsKey(step.SourceTopic ?? ""));
 
     /// <summary>Gets whether no other operator, and no other record, has the objects that this step gets.</summary>
     public bool OwnsInput =>
         Upstream().All(step => OneToOne.Contains(step.Kind) && graph.Steps.Count(next => next.Inputs.Contains(step)) == 1);
+
+    // Of the operators with a clock, only an inner join sends each result at its time.
+    private bool SendsLate => Parallel is not null || (HasClock && (kind != "join-streams" || TakesNullKeys));
 
     /// <summary>Returns the steps of the same task whose records reach this one.</summary>
     public HashSet<Step> Upstream()

@@ -110,6 +110,8 @@ public sealed class TopicTests
                 new() { Producer = static options => options with { Acks = Acks.Leader } },
                 new() { CommitInterval = TimeSpan.FromMinutes(1) },
                 new() { Threads = 0 },
+                new() { TopicConfigs = new Dictionary<string, string> { ["retention.ms"] = "1000" } },
+                new() { Skip = [new(new TopicPartition("unread", 0), 1)] },
             ];
             Assert.All(refused, options => Assert.ThrowsAny<ArgumentException>(() => new StreamsInstance(kafka.Client, topology, options)));
             return Task.CompletedTask;
@@ -139,6 +141,21 @@ public sealed class TopicTests
                     input.Count(new string(letter, 200));
             }) { Options = new() { Guarantee = guarantee } };
             Mentions(await one.Start().FailsAsync<TopologyException>(), "raise their offset.metadata.max.bytes");
+        });
+
+    [Fact]
+    public Task Topic_configs_apply_to_new_and_existing_internal_topics() =>
+        PlayAsync(async kafka =>
+        {
+            await kafka.CreateTopicAsync(Changelog, 1, new Dictionary<string, string> { ["cleanup.policy"] = "compact" });
+            await kafka
+                .Counter("one", new() { TopicConfigs = new Dictionary<string, string> { ["max.message.bytes"] = "5000000" } })
+                .RunAsync();
+            var configs = await kafka.Client.Admin.Configs.DescribeTopicsAsync(
+                [Changelog, "app-moldau-checkpoints"],
+                ["max.message.bytes"]
+            );
+            Assert.Equal(["5000000", "5000000"], configs.Values.Select(static entries => Assert.Single(entries).Value));
         });
 
     private static void Joins(TopologyBuilder app) =>

@@ -13,6 +13,7 @@ internal sealed class GeneratedApplication
 
     private const int RecordsMax = 300;
 
+    private readonly TopologyBuilder app;
     private readonly Random random;
     private readonly GeneratedInput input;
     private readonly Func<long, CancellationToken, Task> call;
@@ -25,7 +26,7 @@ internal sealed class GeneratedApplication
     /// <param name="call">The wait within an asynchronous call for a value.</param>
     public GeneratedApplication(TopologyBuilder app, int seed, GeneratedInput input, Func<long, CancellationToken, Task> call)
     {
-        (random, this.input, this.call) = (new Random(seed), input, call);
+        (this.app, random, this.input, this.call) = (app, new Random(seed), input, call);
         rows = app.DeadLetters("failed").Table<string, long>("rows");
         foreach (string topic in GeneratedInput.Topics[..2])
             Add(new Flow(app.Stream<string, long>(topic), [.. input.Of(topic).Where(static each => each.Value is not null)]), topic);
@@ -49,8 +50,17 @@ internal sealed class GeneratedApplication
 
     private TimeSpan Grace => Ms(input.DisorderMs);
 
-    /// <summary>Adds a store that the results do not depend on, as a later version might.</summary>
-    public void AddFeature(string name) => flows[0].Stream.Where(static value => value > 500).GroupByKey().Count(name);
+    /// <summary>Makes this a later version: every other deploy adds a store that the results do not depend on, and the next one removes it.</summary>
+    /// <param name="deploys">The number of deploys so far.</param>
+    /// <param name="isRollback">Whether the latest removal goes without <c>Forget</c>, which needs a commit of the first version.</param>
+    public void AddChangesOf(int deploys, bool isRollback = false)
+    {
+        if (deploys % 2 == 1)
+            flows[0].Stream.Where(static value => value > 500).GroupByKey().Count($"feature-{deploys}");
+
+        // A task that has not committed between two deploys still names the store of an earlier version.
+        app.Forget(Enumerable.Range(0, Math.Max(deploys - (isRollback ? 1 : 0), 0)).Select(static earlier => $"feature-{earlier}"));
+    }
 
     private static TimeSpan Ms(long ms) => TimeSpan.FromMilliseconds(ms);
 
@@ -94,10 +104,7 @@ internal sealed class GeneratedApplication
             ),
             1 or 2 => ("calls", Call(flow)),
             3 or 4 => ("new keys", Rekey(flow)),
-            5 => (
-                $"merge s{flows.IndexOf(other)}",
-                new(flow.Stream.Merge(other.Stream), [.. flow.Model, .. other.Model], flow.IsPrompt && other.IsPrompt)
-            ),
+            5 => ($"merge s{flows.IndexOf(other)}", new(flow.Stream.Merge(other.Stream), [.. flow.Model, .. other.Model])),
             6 => (
                 "twice",
                 flow with
@@ -106,16 +113,13 @@ internal sealed class GeneratedApplication
                     Model = [.. flow.Model, .. flow.Model.Select(static each => each with { Value = each.Value + 1 })],
                 }
             ),
-            7 or 8 when isInOrder => ("lookup", LookUp(Prompt(flow))),
-            9 when isInOrder => ("timers", Timers(Prompt(flow))),
+            7 or 8 when isInOrder => ("lookup", LookUp(flow)),
+            9 when isInOrder => ("timers", Timers(flow)),
             10 or 11 when other.Model.Length <= RecordsMax => ($"join s{flows.IndexOf(other)}", Join(flow, other)),
             _ => ("windows", Windows(flow)),
         };
         Add(result, $"s{flows.IndexOf(flow)} {what}");
     }
-
-    // The results of timers and outer joins leave after their time. A repartition makes the next operator wait for them.
-    private Flow Prompt(Flow flow) => flow.IsPrompt ? flow : new(flow.Stream.Repartition($"{Name}-sorted"), flow.Model);
 
     private Flow Call(Flow flow)
     {
@@ -168,7 +172,7 @@ internal sealed class GeneratedApplication
             from timer in flow.Model.Select(each => (each.Key, DueMs: each.TimeMs + delayMs)).Distinct()
             let sum = flow.Model.Where(each => each.Key == timer.Key && each.TimeMs < timer.DueMs).Sum(static each => each.Value)
             select new Event("", timer.Key, sum % 997, timer.DueMs);
-        return new(fired, [.. model], IsPrompt: false);
+        return new(fired, [.. model]);
     }
 
     private Flow Join(Flow left, Flow right)
@@ -204,7 +208,7 @@ internal sealed class GeneratedApplication
                 .Select(static y => y with { Value = Combine(0, y.Value!.Value) }),
         ];
         joined = joined.Where(static (key, _) => !Event.Closes(key)).Merge(left.Stream.Where(static (key, _) => Event.Closes(key)));
-        return new(joined, Good(model), kind == 0 && left.IsPrompt && right.IsPrompt);
+        return new(joined, Good(model));
     }
 
     private Flow Windows(Flow flow)
@@ -254,20 +258,41 @@ internal sealed class GeneratedApplication
                 Checked("k", value);
                 return tally;
             });
-        Write(
-            "sums",
-            sums.Select(static tally => tally.Sum),
-            Good(flow.Model).GroupBy(static each => each.Key, static (key, all) => (key, all.Sum(static each => each.Value!.Value)))
-        );
+        Dictionary<string, long> totals = Good(flow.Model)
+            .GroupBy(static each => each.Key)
+            .ToDictionary(static key => key.Key, static key => key.Sum(static each => each.Value!.Value));
+        Table<string, long> table = sums.Select(static tally => tally.Sum);
+        Write("sums", table, totals.Select(static row => (row.Key, row.Value)));
+        AddJoin(table, totals);
     }
 
-    private void AddTables()
+    private void AddJoin(Table<string, long> left, Dictionary<string, long> model)
     {
-        Dictionary<string, long> latest = input
+        (int kind, Dictionary<string, long> latest) = (random.Next(3), LatestRows());
+        Table<string, long> right = rows.Where(static (key, _) => !Event.Closes(key));
+        Func<long, long, long> pair = static (first, second) => Checked("k", Combine(first, second));
+        Table<string, long> joined =
+            kind == 0 ? left.Join(right, pair)
+            : kind == 1 ? left.LeftJoin(right, pair)
+            : left.OuterJoin(right, pair);
+        var pairs =
+            from key in kind == 0 ? model.Keys.Intersect(latest.Keys)
+            : kind == 1 ? model.Keys
+            : model.Keys.Union(latest.Keys)
+            select (key, Value: Combine(model.GetValueOrDefault(key), latest.GetValueOrDefault(key)));
+        Write("joined", random.Next(2) == 0 ? joined : joined.Materialize("joined"), pairs.Where(static each => !IsBad(each.Value)));
+    }
+
+    private Dictionary<string, long> LatestRows() =>
+        input
             .Of("rows")
             .GroupBy(static each => each.Key)
             .Where(static key => key.Last().Value is not null)
             .ToDictionary(static key => key.Key, static key => key.Last().Value!.Value);
+
+    private void AddTables()
+    {
+        Dictionary<string, long> latest = LatestRows();
         Table<string, long> own = rows.Where(static (key, _) => !Event.Closes(key));
         Table<string, long> groups = own.Select(static (key, value) => Checked(key, value))
             .GroupBy(static value => $"g{Checked("k", value + 1) % 3}", "groups")
@@ -294,11 +319,7 @@ internal sealed class GeneratedApplication
         Rows.AddRange(model.Where(static row => row.Value != 0).Select(row => $"{name} {row.Key}={row.Value}"));
     }
 
-    /// <summary>A stream and its records.</summary>
-    /// <param name="Stream">The stream.</param>
-    /// <param name="Model">The records.</param>
-    /// <param name="IsPrompt">Whether a join with a table or a processor can follow at once.</param>
-    private sealed record Flow(RecordStream<string, long> Stream, Event[] Model, bool IsPrompt = true);
+    private sealed record Flow(RecordStream<string, long> Stream, Event[] Model);
 }
 
 internal sealed class Tally

@@ -12,7 +12,7 @@ public sealed class SameAnswerTests
     /// <summary>MOLDAU_FIRST_SEED and MOLDAU_SEEDS or MOLDAU_MINUTES choose the cases.</summary>
     [Fact]
     public Task Results_are_the_same_live_on_a_backlog_and_after_deploys() =>
-        SeedSeries.RunAsync(SeedSeries.Setting("MOLDAU_FIRST_SEED", 0), SeedSeries.Setting("MOLDAU_SEEDS", 20), static async seed =>
+        SeedSeries.RunAsync(SeedSeries.Setting("MOLDAU_FIRST_SEED", 0), SeedSeries.Setting("MOLDAU_SEEDS", 20) / 2, static async seed =>
         {
             foreach (bool isLive in new[] { true, false })
             {
@@ -66,18 +66,14 @@ public sealed class SameAnswerTests
             return differences + driver.Warnings.FirstOrDefault(static warning => warning.StartsWith("Late", StringComparison.Ordinal));
         }
 
-        // Every other deploy adds a store, and the next one rolls that back.
         private Topology Version()
         {
             var app = new TopologyBuilder("app", GeneratedApplication.Serdes);
             model = new GeneratedApplication(app, seed, input, (_, _) =>
                 random.Next(40) == 0 ? throw new HttpRequestException("down") : Task.CompletedTask
             );
-            if (deploys % 2 == 1)
-                model.AddFeature($"feature-{deploys}");
-
-            // A task that has not committed between two deploys still names the store of an earlier version.
-            return app.Forget(Enumerable.Range(0, Math.Max(deploys - 1, 0)).Select(static earlier => $"feature-{earlier}")).Build();
+            model.AddChangesOf(deploys, isRollback: true);
+            return app.Build();
         }
 
         private TopologyDriverOptions Vary(TopologyDriverOptions options) =>

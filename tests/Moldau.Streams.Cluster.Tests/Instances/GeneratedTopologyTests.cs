@@ -1,0 +1,144 @@
+using Moldau.Client.Consuming;
+using Moldau.Client.Producing;
+using Moldau.Streams.Cluster.Tests.Disk;
+using Moldau.Streams.Tests;
+using Moldau.Streams.Tests.Generated;
+using Moldau.Testing;
+
+namespace Moldau.Streams.Cluster.Tests.Instances;
+
+/// <summary>
+/// Runs generated topologies in instances on a simulated node, live or on a backlog, and compares them with LINQ. A seed chooses the speed of
+/// calls, commit intervals, caches, threads, crashes and deploys.
+/// </summary>
+public sealed class GeneratedTopologyTests
+{
+    /// <summary>MOLDAU_FIRST_SEED and MOLDAU_SEEDS or MOLDAU_MINUTES choose the cases. Even seeds are live.</summary>
+    [Fact]
+    public Task Instances_give_the_same_results_live_on_a_backlog_and_after_deploys() =>
+        SeedSeries.RunAsync(
+            SeedSeries.Setting("MOLDAU_FIRST_SEED", 0),
+            Math.Max(2, SeedSeries.Setting("MOLDAU_SEEDS", 20) / 20),
+            static seed =>
+                SimulatedKafka.RunAsync(
+                    seed,
+                    kafka => new Run(kafka).PlayAsync(isLive: seed % 2 == 0),
+                    new SimulatedKafkaOptions { Nodes = 1, LosesConnections = false }
+                )
+        );
+
+    private sealed class Run
+    {
+        private readonly SimulatedKafka kafka;
+        private readonly Random random;
+        private readonly GeneratedInput input;
+        private readonly Machine[] machines;
+        private readonly int callMsMax;
+        private GeneratedApplication model = null!;
+        private int deploys;
+
+        public Run(SimulatedKafka kafka)
+        {
+            (this.kafka, random) = (kafka, kafka.Random);
+            input = new GeneratedInput(
+                random,
+                kafka.Time.GetUtcNow().AddHours(-3).ToUnixTimeMilliseconds(),
+                GeneratedApplication.OperatorsMax + 1
+            );
+            callMsMax = random.GetItems([1, 20, 200], 1)[0];
+            machines = [.. "ab"[..random.Next(1, 3)].Select(name => NewMachine($"{name}"))];
+        }
+
+        public async Task PlayAsync(bool isLive)
+        {
+            int partitions = random.Next(1, 4);
+            foreach (string topic in GeneratedInput.Topics.Concat(["out", "tables", "failed"]))
+                await kafka.CreateTopicAsync(topic, partitions);
+            if (isLive)
+                await StartAsync();
+            foreach (ProducerRecord record in input.Events.Select(GeneratedInput.RecordOf))
+            {
+                await kafka.ProduceAsync(record);
+                if (isLive)
+                    await TroubleAsync(oneIn: 60);
+            }
+
+            if (!isLive)
+                await StartAsync();
+            for (int i = 0; i < 20; i++)
+                await TroubleAsync(oneIn: 10);
+            string differences = "";
+            for (int look = 0, same = 0; look < 100 && same < 2; look++)
+            {
+                await kafka.WaitAsync(3);
+                differences = GeneratedResults.Differences(model, await ReadAsync("out"), await ReadAsync("tables"));
+                same = differences.Length == 0 ? same + 1 : 0;
+            }
+
+            Assert.True(differences.Length == 0, $"{differences}\n{string.Join<Machine>('\n', machines)}");
+        }
+
+        private Machine NewMachine(string name)
+        {
+            Machine machine = null!;
+            return machine = new Machine(kafka, name, app => Describe(app, machine)) { Serdes = GeneratedApplication.Serdes };
+        }
+
+        private void Describe(TopologyBuilder app, Machine machine)
+        {
+            model = new GeneratedApplication(app, kafka.Seed, input, (_, stop) =>
+                random.Next(200) == 0
+                    ? throw new HttpRequestException("down")
+                    : Task.Delay(TimeSpan.FromMilliseconds(random.Next(callMsMax)), machine.Service.Time, stop)
+            );
+            model.AddChangesOf(deploys);
+        }
+
+        private void Start(Machine machine)
+        {
+            machine.Options = new StreamsOptions
+            {
+                Threads = random.Next(1, 3),
+                CombineUpdates = random.Next(3) > 0,
+                CommitInterval = TimeSpan.FromMilliseconds(random.GetItems([20, 100, 1500], 1)[0]),
+                MemoryBytes = random.GetItems([64 << 10, 8 << 20], 1)[0],
+            };
+            machine.Start();
+        }
+
+        private Task StartAsync()
+        {
+            Array.ForEach(machines, Start);
+            return machines[0].UntilAsync(() => machines.Any(static machine => machine.Count(TaskRole.Running) > 0));
+        }
+
+        private async Task TroubleAsync(int oneIn)
+        {
+            await kafka.WaitAsync(random.NextDouble() * (random.Next(10) == 0 ? 1 : 0.05));
+            if (random.Next(oneIn) > 0)
+                return;
+            bool isDeploy = random.Next(3) == 0;
+            Machine[] ended = isDeploy ? machines : random.GetItems(machines, 1);
+            foreach (Machine machine in ended)
+            {
+                await (random.Next(2) == 0 ? machine.StopAsync() : machine.KillAsync());
+                if (random.Next(6) == 0)
+                    machine.Storage = new SimulatedStorage(random.Next());
+            }
+
+            deploys += isDeploy ? 1 : 0;
+            Array.ForEach(ended, Start);
+            await kafka.WaitAsync(random.NextDouble() * 5);
+        }
+
+        private async Task<IEnumerable<ConsumedRecord>> ReadAsync(string topic) =>
+            (await kafka.ReadAllAsync(topic)).Select(static each => new ConsumedRecord(
+                each.Partition,
+                each.Offset,
+                each.KeyBytes,
+                each.ValueBytes,
+                default,
+                each.Timestamp
+            ));
+    }
+}

@@ -1,0 +1,140 @@
+using System.Text.Json;
+using System.Text.Json.Serialization.Metadata;
+using Moldau.Client.Serialization;
+using Moldau.Streams.Testing;
+
+namespace Moldau.Streams.Tests;
+
+/// <summary>Tests that state does not depend on shared objects, or on what a serializer leaves out.</summary>
+public sealed class StateObjectTests
+{
+    private static readonly TopologyDriverOptions Cached = TopologyDriverOptions.LikeAnInstance with { Partitions = 1 };
+
+    [Fact]
+    public void Types_that_JSON_would_not_read_back_are_refused_with_the_reason()
+    {
+        Refused("IncludeFields", static input => input.GroupBy(static value => (value, value.Length), "pairs").Count("n"));
+        Refused("IncludeFields", static input => input.GroupByKey().Aggregate("mean", (Sum: 0, Count: 0), static (mean, _) => mean));
+        Refused("Basket.Items", static input => input.GroupByKey().Aggregate("basket", new Basket(), static (basket, _) => basket));
+
+        static void Refused(string reason, Action<RecordStream<string, string>> define) =>
+            Assert.Contains(
+                reason,
+                Assert.Throws<TopologyException>(() => Json(app => define(app.Stream<string, string>("in")))).Message,
+                StringComparison.Ordinal
+            );
+    }
+
+    [Fact]
+    public async Task Tuples_work_as_keys_and_results_with_IncludeFields()
+    {
+        var driver = new TopologyDriver(
+            Json(
+                static app =>
+                    app.Stream<string, string>("in")
+                        .GroupBy(static (key, value) => (key, value.Length), "pairs")
+                        .Aggregate("mean", (Sum: 0, Count: 0), static (mean, value) => (mean.Sum + int.Parse(value), mean.Count + 1)),
+                includesFields: true
+            )
+        );
+        await driver.SendAsync("in a 1", "in a 10", "in a 2");
+        await driver.RestartAsync();
+        var means = driver.ReadStore<(string, int), (int, int)>("mean");
+        Assert.Equal((2, (3, 2), (10, 1)), (means.Count, means[("a", 1)], means[("a", 2)]));
+    }
+
+    [Theory, InlineData(0), InlineData(1 << 20)]
+    public async Task An_accumulator_that_keeps_its_input_does_not_share_it_between_windows(long cacheBytes)
+    {
+        var driver = new TopologyDriver(
+            Json(static app =>
+                app.Stream<string, Amount>("in")
+                    .GroupByKey()
+                    .Window(Windowing.Hopping(Seconds(30), Seconds(10), TimeSpan.Zero))
+                    .Aggregate("sums", new Holder(), static (holder, amount) => holder.Add(amount))
+            ),
+            Cached with
+            {
+                CacheBytes = cacheBytes,
+            }
+        );
+        driver.Stop();
+        for (int i = 0; i < 5; i++)
+            await driver.WriteAsync("in", "a", new Amount { Value = 1 }, At(100));
+        await driver.RestartAsync();
+        Assert.Equal([5, 5, 5], driver.ReadWindows<string, Holder>("sums", "a").Select(static window => window.Value.First!.Value));
+    }
+
+    [Fact]
+    public async Task A_join_by_foreign_key_follows_the_other_table_after_its_rows_have_got_a_property()
+    {
+        var driver = new TopologyDriver(Version<Line>(static line => line.Product));
+        await driver.SendAsync("prices tea 1");
+        await driver.WriteAsync("lines", "a", new Line("tea"));
+        await driver.RestartAsync(Version<NotedLine>(static line => line.Product));
+        await driver.SendAsync("prices tea 2", "prices tea 3", "prices tea ~");
+        Assert.Equal(["a 1", "a 2", "a 3", "a ~"], await driver.TakeAsync());
+
+        static Topology Version<T>(Func<T, string> productOf) =>
+            Json(app =>
+                app.Table<string, T>("lines")
+                    .Join(app.Table<string, string>("prices"), productOf, static (_, price) => price, "priced")
+                    .ToStream()
+                    .To("out")
+            );
+    }
+
+    [Fact]
+    public async Task Materialized_windows_expire()
+    {
+        TopologyDriver driver = Drive(static app =>
+            app.Stream<string, string>("in")
+                .GroupByKey()
+                .Window(Windowing.Tumbling(Seconds(60), TimeSpan.Zero))
+                .Count("n")
+                .Select(static n => 2 * n)
+                .Materialize("doubled")
+        );
+        await driver.SendAsync([.. Enumerable.Range(0, 100).Select(static minute => $"in a x {60 * minute}")]);
+        await driver.RestartAsync();
+        var rows = driver.ReadStore<Windowed<string>, long>("doubled");
+        Assert.Equal(2, rows[new("a", At(99 * 60), At(100 * 60))]);
+        Assert.InRange(rows.Count, 1, 4);
+    }
+
+    private static Topology Json(Action<TopologyBuilder> define, bool includesFields = false)
+    {
+        var options = new JsonSerializerOptions { TypeInfoResolver = new DefaultJsonTypeInfoResolver(), IncludeFields = includesFields };
+        var app = new TopologyBuilder("app", SerdeSet.Default.WithJson(options));
+        define(app);
+        return app.Build();
+    }
+
+    private sealed record Line(string Product);
+
+    private sealed record NotedLine(string Product, string? Note = null);
+
+    private sealed class Basket
+    {
+        public List<string> Items { get; } = [];
+    }
+
+    private sealed class Amount
+    {
+        public int Value { get; set; }
+    }
+
+    private sealed class Holder
+    {
+        public Amount? First { get; set; }
+
+        public Holder Add(Amount amount)
+        {
+            if (First is null)
+                First = amount;
+            else
+                First.Value += amount.Value;
+            return this;
+        }
+    }
+}
