@@ -19,8 +19,9 @@ internal sealed record BenchOptions
           --streamiz        also in Streamiz; build bench/Streams/Streamiz in Release first
           --engines LIST    only some of these: moldau,kafka,streamiz
           --queries LIST    only some of q1,q3,q5,q8,q11,words,state
-          --scale N         a factor for the number of records, from 0.005 to 10 (1)
-          --java-heap MB    -Xmx of Kafka Streams (the default of the JVM)
+          --scale N         a factor for the records of a round, from 0.005 to 10 (1)
+          --seconds N       the least measured time of a run (30; less with a scale below 1)
+          --java-heap MB    -Xmx of Kafka Streams (the smallest that keeps its speed, found for each query)
           --results FILE    replaces the section of this benchmark in a page
         """;
 
@@ -33,6 +34,11 @@ internal sealed record BenchOptions
     public IReadOnlyList<string> Queries { get; init; } = AllQueries;
 
     public double Scale { get; init; } = 1;
+
+    /// <summary>Gets the time for which rounds are repeated.</summary>
+    public TimeSpan Duration => TimeSpan.FromSeconds(Seconds ?? (30 * Math.Min(Scale, 1)));
+
+    public double? Seconds { get; init; }
 
     public int? JavaHeapMb { get; init; }
 
@@ -52,6 +58,7 @@ internal sealed record BenchOptions
                 "--engines" => options with { Engines = Names(option, Value(), [Engine.Ours, Engine.Java, Engine.Streamiz]) },
                 "--queries" => options with { Queries = Names(option, Value(), AllQueries) },
                 "--scale" => options with { Scale = Number(option, Value(), 0.005, 10) },
+                "--seconds" => options with { Seconds = Number(option, Value(), 0, 60) },
                 "--java-heap" => options with { JavaHeapMb = (int)Number(option, Value(), 64, 1 << 20) },
                 "--results" => options with { Results = Value() },
                 _ => throw new UsageException($"no option \"{option}\""),

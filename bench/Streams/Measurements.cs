@@ -37,16 +37,24 @@ internal sealed class Measurements(KafkaClient client, string bootstrap, string 
     // In the past, but not beyond the retention of changelogs. On a full hour, so that windows have the same records in each run.
     private readonly long startMs = (DateTimeOffset.UtcNow - Durations.WholeInput).ToUnixTimeMilliseconds() / 3_600_000 * 3_600_000;
 
-    /// <summary>Measures a query after half as many records for start, rebalance and JIT.</summary>
-    public async Task<Sample> QueryAsync(Engine engine, Query query, int records)
+    /// <summary>Measures rounds of a query until they have taken a time together, after half a round for start, rebalance and JIT.</summary>
+    public async Task<Sample> QueryAsync(Engine engine, Query query, int records, TimeSpan duration)
     {
-        string id = $"{query.Name}_{engine.Name}";
+        string id = $"{query.Name}_{engine.Name}{engine.HeapMb}";
         await using var trial = new Trial(client, id, query.Create(startMs));
         await trial.CreateTopicsAsync();
         await trial.WriteInputAsync(records / 2);
         using EngineProcess process = Start(engine, query.Name, id);
         await trial.DrainsAsync(process);
-        Sample sample = await MeasureAsync(trial, process, records);
+        (int measured, TimeSpan time, TimeSpan usedBefore) = (0, TimeSpan.Zero, process.ProcessorTime);
+        do
+        {
+            time += (await MeasureAsync(trial, process, records)).Time;
+            measured += records;
+        } while (time < duration);
+
+        // The CPU time includes what an engine does between the rounds, such as compactions.
+        var sample = new Sample(measured, time, process.ProcessorTime - usedBefore, process.PeakBytes);
         await trial.CheckOutputAsync();
         return sample;
     }

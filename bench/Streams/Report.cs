@@ -63,8 +63,11 @@ internal sealed class Report(string conditions)
         if (engine.Name == Engine.Ours || rows.Find(row => row.Query == query && row.Engine.Name == Engine.Ours).Sample is not { } ours)
             return $"{figures} | |";
         (double speed, double memory) = (ours.PerSecond / sample.PerSecond, ours.PeakMegabytes / sample.PeakMegabytes);
-        return engine.Name == Engine.Java
-            ? $"{figures} | {speed:F2}×, ≥ {JavaSpeedAim}: {Verdict(speed >= JavaSpeedAim)} | {memory:F2}×, ≤ {JavaMemoryAim}: {Verdict(memory <= JavaMemoryAim)}"
-            : $"{figures} | {speed:F2}×, ≥ {StreamizSpeedAim}: {Verdict(speed >= StreamizSpeedAim)} | {memory:F2}×";
+        if (engine.Name != Engine.Java)
+            return $"{figures} | {speed:F2}×, ≥ {StreamizSpeedAim}: {Verdict(speed >= StreamizSpeedAim)} | {memory:F2}×";
+
+        // The default heap grows with the machine, so only a limited one says how much memory Kafka Streams needs.
+        string ofMemory = engine.HeapMb is null ? "" : $"{memory:F2}×, ≤ {JavaMemoryAim}: {Verdict(memory <= JavaMemoryAim)}";
+        return $"{figures} | {speed:F2}×, ≥ {JavaSpeedAim}: {Verdict(speed >= JavaSpeedAim)} | {ofMemory}";
     }
 }

@@ -11,6 +11,11 @@ namespace Moldau.Streams.Bench;
 /// <summary>Runs the chosen queries in the chosen engines, one at a time on one node.</summary>
 internal sealed class StreamsBench(BenchOptions options, string commandLine)
 {
+    // A heap keeps the speed of Kafka Streams if it gives this share of the speed with the default one. Runs vary by about the rest.
+    private const double KeptSpeed = 0.9;
+
+    private static readonly int[] JavaHeapsMb = [64, 128, 256, 512, 1024, 2048];
+
     private readonly long began = Stopwatch.GetTimestamp();
     private bool hasFailed;
 
@@ -47,7 +52,7 @@ internal sealed class StreamsBench(BenchOptions options, string commandLine)
         );
         return $"""
             {Machine.Describe()}; commit {Machine.Commit(RepositoryFolder.Root)}; {load}{peers}.
-            `dotnet run -c Release --project bench/Streams -- {commandLine}`: exactly once, one run of each, with checked results.
+            `dotnet run -c Release --project bench/Streams -- {commandLine}`: exactly once, one run of at least {options.Duration.TotalSeconds} s each, with checked results.
             [The method](README.md#streams); [what limits the results](../docs/internals/performance.md#what-limits-stream-processing).
             """;
     }
@@ -64,13 +69,7 @@ internal sealed class StreamsBench(BenchOptions options, string commandLine)
         {
             foreach (Engine engine in engines)
             {
-                int records = (int)(query.Records * options.Scale * (engine.Name == Engine.Streamiz ? query.StreamizShare : 1));
-                if (records > 0)
-                    report.Add(
-                        query,
-                        engine,
-                        await TryAsync($"{query.Name} in {engine.Title}", () => measurements.QueryAsync(engine, query, records))
-                    );
+                await MeasureAsync(measurements, query, engine, report);
                 Save(report);
             }
         }
@@ -80,6 +79,28 @@ internal sealed class StreamsBench(BenchOptions options, string commandLine)
         Save(report);
     }
 
+    private async Task MeasureAsync(Measurements measurements, Query query, Engine engine, Report report)
+    {
+        int records = (int)(query.RoundAt(options.Scale) * (engine.Name == Engine.Streamiz ? query.StreamizShare : 1));
+        if (records == 0)
+            return;
+        Sample? usual = await RunAsync(engine, mayFail: false);
+        report.Add(query, engine, usual);
+        if (usual is null || engine is not { Name: Engine.Java, HeapMb: null })
+            return;
+        foreach (Engine limited in JavaHeapsMb.Select(engine.WithHeap))
+        {
+            if (await RunAsync(limited, mayFail: true) is { } sample && sample.PerSecond >= KeptSpeed * usual.PerSecond)
+            {
+                report.Add(query, limited, sample);
+                return;
+            }
+        }
+
+        Task<Sample?> RunAsync(Engine which, bool mayFail) =>
+            TryAsync($"{query.Name} in {which.Title}", () => measurements.QueryAsync(which, query, records, options.Duration), mayFail);
+    }
+
     // After each result, so that a run that is interrupted leaves what it has.
     private void Save(Report report)
     {
@@ -87,7 +108,7 @@ internal sealed class StreamsBench(BenchOptions options, string commandLine)
             ResultsFile.Write(page, "streams", report.ToString());
     }
 
-    private async Task<T?> TryAsync<T>(string what, Func<Task<T>> measure)
+    private async Task<T?> TryAsync<T>(string what, Func<Task<T>> measure, bool mayFail = false)
         where T : class
     {
         Say(what);
@@ -99,7 +120,7 @@ internal sealed class StreamsBench(BenchOptions options, string commandLine)
         }
         catch (Exception failure) when (failure is TrialException or KafkaException or IOException or OperationCanceledException)
         {
-            hasFailed = true;
+            hasFailed |= !mayFail;
             Say($"  failed: {failure.Message}");
             return null;
         }

@@ -19,6 +19,18 @@ internal sealed record Engine(string Name, string Title, string[] Command)
     /// <summary>Gets the version, and the options that are not the defaults.</summary>
     public string? Details { get; init; }
 
+    /// <summary>Gets the limit of the heap of a JVM; null for its default.</summary>
+    public int? HeapMb { get; private init; }
+
+    /// <summary>Returns this JVM with a limit for its heap.</summary>
+    public Engine WithHeap(int megabytes) =>
+        this with
+        {
+            Title = $"{Title}, -Xmx{megabytes}m",
+            Command = [Command[0], $"-Xmx{megabytes}m", .. Command[1..]],
+            HeapMb = megabytes,
+        };
+
     /// <summary>Finds the program of an engine. That of Java is compiled into a folder.</summary>
     public static async Task<Engine> PrepareAsync(string name, BenchOptions options, string folder) =>
         name switch
@@ -41,21 +53,24 @@ internal sealed record Engine(string Name, string Title, string[] Command)
         (
             await ChildProcess.RunAsync("javac", ["-J-XX:TieredStopAtLevel=1", "-proc:none", "-cp", classes, "-d", folder, source])
         ).Succeeded();
-        string[] heap = options.JavaHeapMb is { } megabytes ? [$"-Xmx{megabytes}m"] : [];
         // RocksDB unpacks its library into the temporary folder.
-        return new Engine(Java, "Kafka Streams", ["java", .. heap, $"-Djava.io.tmpdir={folder}", "-cp", classes, "Queries"])
+        var java = new Engine(
+            Java,
+            "Kafka Streams",
+            ["java", "-XX:+ExitOnOutOfMemoryError", $"-Djava.io.tmpdir={folder}", "-cp", classes, "Queries"]
+        )
         {
-            Details = $"{Path.GetFileNameWithoutExtension(jar)["kafka-streams-".Length..]} on {await DescribeJavaAsync(heap)}",
+            Details = $"{Path.GetFileNameWithoutExtension(jar)["kafka-streams-".Length..]} on {await DescribeJavaAsync()}",
         };
+        return options.JavaHeapMb is { } megabytes ? java.WithHeap(megabytes) : java;
     }
 
-    private static async Task<string> DescribeJavaAsync(string[] heap)
+    private static async Task<string> DescribeJavaAsync()
     {
         // The flags are the first line.
-        var lines = (await ChildProcess.RunAsync("java", [.. heap, "-XX:+PrintCommandLineFlags", "--version"])).Succeeded().Lines;
+        var lines = (await ChildProcess.RunAsync("java", ["-XX:+PrintCommandLineFlags", "--version"])).Succeeded().Lines;
         string[] flags = lines[0].Split(' ');
-        string origin = heap.FirstOrDefault("its default");
-        return $"{lines[1]}, with a heap of {Mebibytes("InitialHeapSize"):N0} MiB at first and at most {Mebibytes("MaxHeapSize"):N0} MiB ({origin})";
+        return $"{lines[1]}, whose default heap is {Mebibytes("InitialHeapSize"):N0} MiB at first and at most {Mebibytes("MaxHeapSize"):N0} MiB";
 
         long Mebibytes(string flag) =>
             long.Parse(

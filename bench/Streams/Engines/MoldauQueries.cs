@@ -75,7 +75,7 @@ internal static class MoldauQueries
             .Repartition("by-seller")
             .Join(
                 persons,
-                Windowing.Within(Durations.Window, Durations.WholeInput),
+                Windowing.Within(Durations.Window, Durations.JoinGrace),
                 static (timeMs, person) => person.SellsAt(timeMs),
                 "sellers"
             )
@@ -83,7 +83,7 @@ internal static class MoldauQueries
 
     private static RecordStream<Windowed<long>, long> Sessions(RecordStream<long, Bid> bids) =>
         bids.GroupBy(static bid => bid.Bidder, "by-bidder")
-            .Window(Windowing.Session(Durations.Window, Durations.WholeInput))
+            .Window(Windowing.Session(Durations.Window, Durations.SessionGrace))
             .Count("sessions")
             .ToStream();
 

@@ -15,7 +15,8 @@ import org.apache.kafka.streams.kstream.*;
 /** Runs a query in Kafka Streams, until standard input ends: QUERY ID BOOTSTRAP FOLDER. Events.cs has the same values and formats. */
 public final class Queries {
     static final long WINDOW_MS = 10_000, FIRST_CATEGORY = 10;
-    static final Duration WINDOW = Duration.ofMillis(WINDOW_MS), ADVANCE = Duration.ofSeconds(2), WHOLE_INPUT = Duration.ofHours(6);
+    static final Duration WINDOW = Duration.ofMillis(WINDOW_MS), ADVANCE = Duration.ofSeconds(2), WHOLE_INPUT = Duration.ofHours(10);
+    static final Duration JOIN_GRACE = Duration.ofMinutes(5), SESSION_GRACE = Duration.ofMinutes(1);
 
     static final Serde<Long> LONG = Serdes.Long();
     static final Serde<String> STRING = Serdes.String();
@@ -99,7 +100,7 @@ public final class Queries {
             .join(
                 read("persons", PERSON),
                 (timeMs, person) -> person.sellsAt(timeMs),
-                JoinWindows.ofTimeDifferenceAndGrace(WINDOW, WHOLE_INPUT),
+                JoinWindows.ofTimeDifferenceAndGrace(WINDOW, JOIN_GRACE),
                 StreamJoined.with(LONG, LONG, PERSON))
             .filter((key, result) -> result != null)
             .to(output, Produced.with(LONG, STRING));
@@ -108,7 +109,7 @@ public final class Queries {
     void sessions() {
         read("bids", BID)
             .groupBy((key, bid) -> bid.bidder, Grouped.with(LONG, BID))
-            .windowedBy(SessionWindows.ofInactivityGapAndGrace(WINDOW, WHOLE_INPUT))
+            .windowedBy(SessionWindows.ofInactivityGapAndGrace(WINDOW, SESSION_GRACE))
             .count()
             .toStream()
             .to(output, Produced.with(WindowedSerdes.sessionWindowedSerdeFrom(Long.class), LONG));

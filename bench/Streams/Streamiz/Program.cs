@@ -74,7 +74,7 @@ void NewUsers() =>
         .Join(
             Read("persons", persons),
             (timeMs, person) => person.SellsAt(timeMs)!,
-            JoinWindowOptions.Of(Durations.Window, Durations.WholeInput),
+            JoinWindowOptions.Of(Durations.Window, Durations.JoinGrace),
             StreamJoinProps.With(numbers, numbers, persons)
         )
         .Filter((_, result, _) => result is not null)

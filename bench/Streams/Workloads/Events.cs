@@ -12,11 +12,12 @@ internal static class Durations
     public static readonly TimeSpan Window = TimeSpan.FromMilliseconds(WindowMs),
         Advance = TimeSpan.FromSeconds(2);
 
-    /// <summary>
-    /// More than the event time of any input. Behind a repartition topic the order of records depends on the engine, so that a shorter grace
-    /// would give different results.
-    /// </summary>
-    public static readonly TimeSpan WholeInput = TimeSpan.FromHours(6);
+    /// <summary>More than the event time of any input: the window of query 3, which Nexmark does not bound.</summary>
+    public static readonly TimeSpan WholeInput = TimeSpan.FromHours(10);
+
+    /// <summary>The grace periods of queries 8 and 11.</summary>
+    public static readonly TimeSpan JoinGrace = TimeSpan.FromMinutes(5),
+        SessionGrace = TimeSpan.FromMinutes(1);
 }
 
 /// <summary>Represents a value whose bytes are the same in all engines: big-endian numbers, and UTF-8 behind a length of 2 bytes.</summary>
