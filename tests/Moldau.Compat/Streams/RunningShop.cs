@@ -18,10 +18,11 @@ internal sealed class RunningShop : IAsyncDisposable
     private volatile bool _isStopping;
     private int _kills;
 
-    public RunningShop(ConfluentClient client, string bootstrap, CancellationToken token)
+    /// <summary>Starts both instances: of this build, or of another program.</summary>
+    public RunningShop(ConfluentClient client, string bootstrap, CancellationToken token, string? program = null)
     {
         (_bootstrap, _token) = (bootstrap, token);
-        _instances = [Describe(0, bootstrap), Describe(1, bootstrap)];
+        _instances = [Describe(0, program), Describe(1, program)];
         Array.ForEach(_instances, static instance => instance.Start());
         _ledger = new ShopLedger(client);
         _ordering = Task.Run(OrderAsync, token);
@@ -33,6 +34,18 @@ internal sealed class RunningShop : IAsyncDisposable
     {
         _kills++;
         return _instances[instance].KillAsync();
+    }
+
+    /// <summary>Kills both instances, and starts those of this build on their folders.</summary>
+    public async Task UpgradeAsync()
+    {
+        await Task.WhenAll(KillAsync(0), KillAsync(1));
+        for (int instance = 0; instance < _instances.Length; instance++)
+        {
+            await _instances[instance].DisposeAsync();
+            _instances[instance] = Describe(instance, program: null);
+            Start(instance);
+        }
     }
 
     public void DeleteState(int instance)
@@ -75,12 +88,13 @@ internal sealed class RunningShop : IAsyncDisposable
 
     private string StateOf(int instance) => _folder.File($"state-{instance}");
 
-    private RunningProgram Describe(int instance, string bootstrap) =>
+    private RunningProgram Describe(int instance, string? program) =>
         new(
             ChildProcess.Describe(
-                Path.Combine(RepositoryFolder.Root, "examples", "Sales", "bin", RepositoryFolder.Configuration, "net10.0", "Sales"),
+                program
+                    ?? Path.Combine(RepositoryFolder.Root, "examples", "Sales", "bin", RepositoryFolder.Configuration, "net10.0", "Sales"),
                 [
-                    $"--ConnectionStrings:kafka={bootstrap}",
+                    $"--ConnectionStrings:kafka={_bootstrap}",
                     $"--Streams:StateDirectory={StateOf(instance)}",
                     $"--Streams:Threads={instance + 1}",
                     "--Streams:Standbys=1",

@@ -27,10 +27,26 @@ public sealed class ShopKillRoundsTests
     [Fact]
     public Task Results_are_exact_while_instances_and_nodes_of_Apache_Kafka_are_killed() => RunAsync(Client.RequirePeer());
 
-    private async Task RunAsync(NodeProgram program)
+    /// <summary><c>MOLDAU_EARLIER_SALES</c> names the program of examples/Sales in a build of an earlier release.</summary>
+    [Fact]
+    public async Task An_application_of_an_earlier_release_is_killed_and_continued_with_exact_results()
     {
+        string? earlier = Environment.GetEnvironmentVariable("MOLDAU_EARLIER_SALES");
+        Assert.SkipWhen(earlier is null, "an earlier release is not on this machine: set MOLDAU_EARLIER_SALES");
         CancellationToken token = TestContext.Current.CancellationToken;
-        await using var cluster = new MovingCluster(
+        await using MovingCluster cluster = NewCluster();
+        await cluster.StartAsync(_moldau, token);
+        await ShopLedger.CreateTopicsAsync(cluster.Client);
+        await using var shop = new RunningShop(cluster.Client, cluster.Bootstrap, token, earlier);
+        await shop.ProgressAsync("the earlier release starts");
+        await shop.ProgressAsync("the earlier release runs");
+        await shop.UpgradeAsync();
+        await shop.ProgressAsync("after the upgrade");
+        TestContext.Current.TestOutputHelper?.WriteLine(await shop.StopAndCheckAsync());
+    }
+
+    private MovingCluster NewCluster() =>
+        new(
             _moldau,
             ("transaction.state.log.num.partitions", "3"),
             // The orders are years old.
@@ -40,6 +56,11 @@ public sealed class ShopKillRoundsTests
             ("broker.heartbeat.interval.ms", "1000"),
             ("transaction.abort.timed.out.transaction.cleanup.interval.ms", "1000")
         );
+
+    private async Task RunAsync(NodeProgram program)
+    {
+        CancellationToken token = TestContext.Current.CancellationToken;
+        await using MovingCluster cluster = NewCluster();
         await cluster.StartAsync(program, token);
         await ShopLedger.CreateTopicsAsync(cluster.Client);
         await using var shop = new RunningShop(cluster.Client, cluster.Bootstrap, token);
