@@ -10,6 +10,7 @@ namespace Moldau.Streams.Formats;
     "IL2075",
     Justification = "Trimming removes only fields that nothing uses. Native code is not inspected."
 )]
+[UnconditionalSuppressMessage("Trimming", "IL2070", Justification = "As for IL2075.")]
 internal static class Mutability
 {
     private const BindingFlags OwnFields = BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.DeclaredOnly;
