@@ -16,18 +16,8 @@ internal sealed class ForeignKeyJoin<TKey, TLeft, TForeignKey, TRight, TResult>
 {
     private static readonly FixedChoice<ReadOnlyMemory<byte>> Raw = new(Serdes.Memory);
 
-    private readonly TableDefinition<TKey, TLeft> left;
     private readonly TableDefinition<TForeignKey, TRight> right;
-    private readonly Func<TKey, TLeft, TForeignKey?> foreignKeyOf;
-    private readonly Func<TLeft, TRight, TResult> joiner;
-    private readonly bool isLeftJoin;
-    private readonly string requestTopic;
     private readonly string answerTopic;
-    private readonly BoundSerde<TKey> keys;
-    private readonly BoundSerde<TLeft> leftRows;
-    private readonly BoundSerde<TForeignKey> foreignKeys;
-    private readonly BoundSerde<TRight> rightRows;
-    private readonly StoredTable<TKey, TResult> results;
 
     public ForeignKeyJoin(
         TableDefinition<TKey, TLeft> left,
@@ -38,34 +28,54 @@ internal sealed class ForeignKeyJoin<TKey, TLeft, TForeignKey, TRight, TResult>
         string name
     )
     {
-        (this.left, this.right, this.foreignKeyOf, this.joiner, isLeftJoin) = (left, right, foreignKeyOf, joiner, kind == JoinKind.Left);
+        (Left, this.right, ForeignKeyOf, Joiner, IsLeftJoin) = (left, right, foreignKeyOf, joiner, kind == JoinKind.Left);
         Graph graph = left.Graph;
         left.RequireExactOld($"the join '{name}'");
-        requestTopic = graph.RepartitionTopic(name, Graph.RequestSuffix);
+        RequestTopic = graph.RepartitionTopic(name, Graph.RequestSuffix);
         answerTopic = graph.RepartitionTopic(name, Graph.AnswerSuffix);
-        keys = graph.Bind(left.Keys, $"{requestTopic}-pk", RecordPart.Key, isInternal: true);
-        leftRows = graph.Bind(left.Values, $"{requestTopic}-vh", RecordPart.Value, isInternal: true);
-        foreignKeys = graph.Bind(right.Keys, $"{requestTopic}-fk", RecordPart.Key, isInternal: true);
-        rightRows = graph.Bind(right.Values, answerTopic, RecordPart.Value, isInternal: true);
+        Keys = graph.Bind(left.Keys, $"{RequestTopic}-pk", RecordPart.Key, isInternal: true);
+        LeftRows = graph.Bind(left.Values, $"{RequestTopic}-vh", RecordPart.Value, isInternal: true);
+        ForeignKeys = graph.Bind(right.Keys, $"{RequestTopic}-fk", RecordPart.Key, isInternal: true);
+        RightRows = graph.Bind(right.Values, answerTopic, RecordPart.Value, isInternal: true);
         AddForeignSide(graph, name);
 
         var answers = graph.Source(answerTopic, Raw, Raw);
         Step step = graph.Add("join-by-foreign-key", name, left.Step, answers.Step);
-        step.SinkTopic = requestTopic;
-        results = StoredTable<TKey, TResult>.ByKey(step, name, left.Keys, new SerdeChoice<TResult>());
+        step.SinkTopic = RequestTopic;
+        Results = StoredTable<TKey, TResult>.ByKey(step, name, left.Keys, new SerdeChoice<TResult>());
         step.Wire = node =>
         {
-            var side = new OwnSide(this, node);
+            var side = new ForeignKeySubscriber<TKey, TLeft, TForeignKey, TRight, TResult>(this, node);
             node.Listen(left.Updates, side.Subscribe);
             node.Listen(answers, side.TakeAnswer);
         };
     }
 
-    public TableDefinition<TKey, TResult> Table => results.Table;
+    public TableDefinition<TKey, TLeft> Left { get; }
+
+    public Func<TKey, TLeft, TForeignKey?> ForeignKeyOf { get; }
+
+    public Func<TLeft, TRight, TResult> Joiner { get; }
+
+    public bool IsLeftJoin { get; }
+
+    public string RequestTopic { get; }
+
+    public BoundSerde<TKey> Keys { get; }
+
+    public BoundSerde<TLeft> LeftRows { get; }
+
+    public BoundSerde<TForeignKey> ForeignKeys { get; }
+
+    public BoundSerde<TRight> RightRows { get; }
+
+    public StoredTable<TKey, TResult> Results { get; }
+
+    public TableDefinition<TKey, TResult> Table => Results.Table;
 
     private void AddForeignSide(Graph graph, string name)
     {
-        var requests = graph.Source(requestTopic, Raw, Raw);
+        var requests = graph.Source(RequestTopic, Raw, Raw);
         Step step = graph.Add("subscriptions", name, right.Step, requests.Step);
         StoreDefinition store = graph.Store($"{name}-subscription-store", KeyValueLayout.Instance, "subscriptions to foreign keys");
         step.Stores.Add(store);
@@ -79,143 +89,6 @@ internal sealed class ForeignKeyJoin<TKey, TLeft, TForeignKey, TRight, TResult>
         };
     }
 
-    private sealed class OwnSide(ForeignKeyJoin<TKey, TLeft, TForeignKey, TRight, TResult> join, Node node)
-    {
-        private const int RememberedKeysMax = 10_000;
-
-        // The latest rows that have subscribed with this version. Their outdated answers need no new subscription.
-        private readonly HashSet<UInt128> subscribed = [];
-        private readonly RowCache<TKey, TResult> results = join.results.Rows(node.Task);
-        private readonly Func<TKey, ByteWriter> resultKey = join.results.NewKeyWriter();
-        private readonly Func<TKey, Row<TLeft>> find = join.left.Lookup(node.Task, TableView.PassedOn);
-        private readonly StateCodec<TKey> keys = new(join.keys, node.Name);
-        private readonly StateCodec<TLeft> leftRows = new(join.leftRows, node.Name);
-        private readonly StateCodec<TRight> rightRows = new(join.rightRows, node.Name);
-        private readonly StateCodec<TForeignKey> oldKeys = new(join.foreignKeys, node.Name);
-        private readonly StateCodec<TForeignKey> newKeys = new(join.foreignKeys, node.Name);
-        private readonly int partitions = node.Task.Host.PartitionCount(join.requestTopic);
-        private readonly ByteWriter buffer = new();
-
-        public void Subscribe(Update<TKey, TLeft> update)
-        {
-            if (!update.New.HasValue && !update.Old.HasValue)
-                return;
-            NullableBytes before = ForeignKey(update.Key, update.Old, oldKeys, isNew: false);
-            NullableBytes now = ForeignKey(update.Key, update.New, newKeys, isNew: true);
-            Subscription request = Request(update.Key, update.New);
-            if (join.isLeftJoin || now.HasValue)
-            {
-                bool moves = before.HasValue && before != now;
-                if (moves)
-                    Send(request, before, SubscriptionAction.Remove, update.TimeMs);
-                Send(
-                    request,
-                    now,
-                    moves || join.isLeftJoin ? SubscriptionAction.AddAndAnswer : SubscriptionAction.AddAndAnswerIfFound,
-                    update.TimeMs
-                );
-            }
-            else if (before.HasValue)
-            {
-                Send(request, before, SubscriptionAction.RemoveAndAnswer, update.TimeMs);
-            }
-            else
-            {
-                // This change outdates an answer that may be on its way to remove the result.
-                RemoveIfJoined(update.Key, update.TimeMs);
-            }
-        }
-
-        public void TakeAnswer(Message<ReadOnlyMemory<byte>, ReadOnlyMemory<byte>> message)
-        {
-            var answer = SubscriptionAnswer.Read(message.Value.Value);
-            TKey key = keys.Read(message.Key.Value);
-            Maybe<TLeft> row = find(key).Value;
-            if (answer.Hash != Hash(row))
-            {
-                if (row.HasValue && !subscribed.Contains(Murmur3.Hash(message.Key.Value.Span)))
-                    Renew(key, row, message.TimeMs);
-                return;
-            }
-
-            if (answer.OnlyIfJoined)
-            {
-                RemoveIfJoined(key, message.TimeMs);
-                return;
-            }
-
-            Maybe<TResult> result = default;
-            if (row.HasValue && (answer.Row is not null || join.isLeftJoin))
-            {
-                TRight other = answer.Row is { } bytes ? rightRows.Read(bytes) : default!;
-                result = node.MapRow(
-                    (join.joiner, row.Value, other),
-                    static pair => new Maybe<TResult>(pair.joiner(pair.Value, pair.other)),
-                    isNew: true
-                );
-            }
-
-            results.WriteThrough(resultKey(key).Memory, key, result, message.TimeMs);
-        }
-
-        private void Renew(TKey key, Maybe<TLeft> row, long timeMs)
-        {
-            NullableBytes foreignKey = ForeignKey(key, row, newKeys, isNew: false);
-            if (foreignKey.HasValue || join.isLeftJoin)
-                Send(
-                    Request(key, row),
-                    foreignKey,
-                    join.isLeftJoin ? SubscriptionAction.AddAndAnswer : SubscriptionAction.AddAndAnswerIfFound,
-                    timeMs
-                );
-            else
-                RemoveIfJoined(key, timeMs);
-        }
-
-        private Subscription Request(TKey key, Maybe<TLeft> row)
-        {
-            var request = new Subscription(default, Hash(row), keys.Write(key).Memory, node.Task.Id.Partition);
-            if (subscribed.Count == RememberedKeysMax)
-                subscribed.Clear();
-            subscribed.Add(Murmur3.Hash(request.Key.Span));
-            return request;
-        }
-
-        private void Send(Subscription request, NullableBytes foreignKey, SubscriptionAction action, long timeMs)
-        {
-            int partition = foreignKey.HasValue
-                ? join.foreignKeys.PartitionOf(foreignKey.Span, partitions)
-                : node.Task.Id.Partition % partitions;
-            node.Task.Produce(
-                join.requestTopic,
-                partition,
-                foreignKey,
-                (request with { Action = action }).WriteTo(buffer.Reset()).Memory,
-                timeMs
-            );
-        }
-
-        private void RemoveIfJoined(TKey key, long timeMs)
-        {
-            ByteWriter bytes = resultKey(key);
-            if (results.Store.TryGet(bytes.Span, out _))
-                results.WriteThrough(bytes.Memory, key, default, timeMs);
-        }
-
-        private UInt128? Hash(Maybe<TLeft> row) => row.HasValue ? Murmur3.Hash(leftRows.Write(row.Value).Span) : null;
-
-        private NullableBytes ForeignKey(TKey key, Maybe<TLeft> row, StateCodec<TForeignKey> codec, bool isNew) =>
-            row.HasValue
-                ? codec.WriteOrNull(
-                    node.MapRow(
-                        (join.foreignKeyOf, key, row.Value),
-                        static each => new Maybe<TForeignKey>(each.foreignKeyOf(each.key, each.Value)),
-                        isNew
-                    )
-                )
-                : NullableBytes.Null;
-    }
-
     /// <summary>
     /// Keeps the subscriptions under the length of the foreign key, the foreign key, and the key of the row. A change that has not reached all
     /// subscribers yet is kept under the length -1 and its foreign key, with the next subscription.
@@ -227,8 +100,8 @@ internal sealed class ForeignKeyJoin<TKey, TLeft, TForeignKey, TRight, TResult>
 
         private readonly LoggedStore store = new(node.Task, definition);
         private readonly Func<TForeignKey, Row<TRight>> find = join.right.Lookup(node.Task, TableView.PassedOn);
-        private readonly StateCodec<TForeignKey> foreignKeys = new(join.foreignKeys, node.Name);
-        private readonly StateCodec<TRight> rightRows = new(join.rightRows, node.Name);
+        private readonly StateCodec<TForeignKey> foreignKeys = new(join.ForeignKeys, node.Name);
+        private readonly StateCodec<TRight> rightRows = new(join.RightRows, node.Name);
         private readonly int partitions = node.Task.Host.PartitionCount(join.answerTopic);
         private readonly ByteWriter buffer = new();
 
@@ -296,7 +169,7 @@ internal sealed class ForeignKeyJoin<TKey, TLeft, TForeignKey, TRight, TResult>
 
         private void Answer(Subscription subscription, SubscriptionAnswer answer, long timeMs)
         {
-            int partition = subscription.Partition ?? join.keys.PartitionOf(subscription.Key.Span, partitions);
+            int partition = subscription.Partition ?? join.Keys.PartitionOf(subscription.Key.Span, partitions);
             node.Task.Produce(join.answerTopic, partition, subscription.Key, answer.WriteTo(buffer.Reset()).Memory, timeMs);
         }
     }
