@@ -105,8 +105,7 @@ internal static class LogRecovery
 
     // Such a segment stands in for one that retention may have removed, so that the segments after it are no torn tail.
     private static bool IsBeforeFirstFile(LogState log, LogSegment segment) =>
-        log.Damage.Opening is { DoubtfulStart: >= 0 }
-        && log.Segments.TakeWhile(each => each != segment).All(static each => each.Size == 0);
+        log.Damage.Opening is { DoubtfulStart: >= 0 } && log.Segments.TakeWhile(each => each != segment).All(static each => each.Size == 0);
 
     // Returns the offset after the last one that the time index names. Recovery rebuilds the index, and with it this evidence is gone.
     private static long IndexedEnd(LogSegment segment) => segment.Times.Last is { TimestampMs: > 0 } last ? last.Offset + 1 : -1;

@@ -22,7 +22,11 @@ internal static class LostSegments
         foreach (long offset in OffsetsOf(names, SegmentNames.TimeIndex).Except(logs))
         {
             // Nothing may prove that the first segments were flushed, and their loss would still move the log start.
-            if (offset < Math.Max(checkpoints.ProvenEnd, logs.FirstOrDefault()) && !WasRemoved(names, offset, wasCleaning) && IsLost(log, logs, offset, checkpoints))
+            if (
+                offset < Math.Max(checkpoints.ProvenEnd, logs.FirstOrDefault())
+                && !WasRemoved(names, offset, wasCleaning)
+                && IsLost(log, logs, offset, checkpoints)
+            )
                 lost.Add(offset);
         }
 

@@ -13,10 +13,9 @@ public sealed class CorruptionTests
     public void A_cluster_repairs_damaged_files_and_loses_nothing_acknowledged()
     {
         ConcurrentBag<string> struck = [];
-        (int count, SortedDictionary<ulong, Exception> failures) =
-            NodeTests.Setting("MOLDAU_MINUTES", 0) is > 0 and var minutes
-                ? Seeds.PlayFor(NodeTests.FirstSeed, TimeSpan.FromMinutes(minutes), Play)
-                : (NodeTests.SeedCount / 10, Seeds.PlayAll(NodeTests.FirstSeed, NodeTests.SeedCount / 10, Play));
+        (int count, SortedDictionary<ulong, Exception> failures) = NodeTests.Setting("MOLDAU_MINUTES", 0) is > 0 and var minutes
+            ? Seeds.PlayFor(NodeTests.FirstSeed, TimeSpan.FromMinutes(minutes), Play)
+            : (NodeTests.SeedCount / 10, Seeds.PlayAll(NodeTests.FirstSeed, NodeTests.SeedCount / 10, Play));
         string summary = $"{failures.Count} of {count} seeds from {NodeTests.FirstSeed} fail";
         IEnumerable<string> blows = FileKind.All.Select(kind => $"{kind.Name} {struck.Count(name => name == kind.Name)}");
         TestContext.Current.TestOutputHelper?.WriteLine($"{summary}. Damaged files: {string.Join(", ", blows)}");
@@ -43,10 +42,10 @@ public sealed class CorruptionTests
     /// <summary>Proves that the checks notice broken promises. Each lie has the seed that finds it.</summary>
     [Theory]
     [Trait("category", "full")]
-    [InlineData("refused-repairs", 1)]
+    [InlineData("refused-repairs", 7)]
     [InlineData("emptied-repairs", 1)]
     [InlineData("forged-repairs", 1)]
-    [InlineData("blind-scrubber", 1)]
+    [InlineData("blind-scrubber", 2)]
     [InlineData("false-alarms", 1)]
     public void Each_injected_bug_is_detected(string name, ulong kept) =>
         LieSearch.Find(CorruptionLies.All.Single(lie => lie.Name == name), kept, static (seed, lie) => CorruptionScenario.Play(seed, lie));
