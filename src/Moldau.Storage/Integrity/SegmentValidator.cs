@@ -15,6 +15,11 @@ namespace Moldau.Storage.Integrity;
 /// </remarks>
 public sealed class SegmentValidator : IDisposable
 {
+    private const int SectorBytes = 512;
+
+    // More zeros than the last record of a batch usually ends with.
+    private const int ZerosMin = 16;
+
     private readonly BatchReader reader;
     private readonly SegmentBounds bounds;
     private readonly byte[] header = new byte[RecordBatchLayout.HeaderBytes];
@@ -136,12 +141,20 @@ public sealed class SegmentValidator : IDisposable
         PlacedBatch? next = reader.ReadHeader(batch.End, out PlacedBatch found) is null && !found.IsLegacy ? found : null;
         if (expected >= 0)
             return Contradicts(previous) || Contradicts(next);
+        if (next is null && FallsBack(batch))
+            return false;
         return previous is not { IsLegacy: false, Epoch: var before }
             || next is not { Epoch: var after }
             || before > after
             || (batch.Epoch >= before && batch.Epoch <= after)
             || reader.Verify(found) is not null;
     }
+
+    // Epochs fall only when those of the cluster start over, and then the table has the new one before its first batch is flushed.
+    private bool FallsBack(in PlacedBatch batch) =>
+        bounds.Epochs is { Count: > 0 } all
+        && EpochTable.EpochAt(all, batch.BaseOffset).Value > batch.Epoch
+        && (previous?.Epoch ?? EpochAt(Math.Min(batch.BaseOffset, bounds.EpochsEnd) - 1)) > batch.Epoch;
 
     private bool Contradicts(PlacedBatch? neighbour) =>
         neighbour is { IsLegacy: false } batch && EpochAt(batch.BaseOffset) is >= 0 and var expected && expected != batch.Epoch;
@@ -184,6 +197,13 @@ public sealed class SegmentValidator : IDisposable
         return null;
     }
 
+    // A zeroed sector may end within the base offset of a batch whose checksum it leaves intact.
+    private bool MayHaveZeroedOffset(in PlacedBatch batch) =>
+        batch.Position % SectorBytes >= SectorBytes - sizeof(long)
+        && reader.Window(batch.Position - ZerosMin, ZerosMin) is { Length: >= ZerosMin } before
+        && !before[..ZerosMin].ContainsAnyExcept((byte)0)
+        && (reader.ReadHeader(batch.End, out PlacedBatch next) is not null || next.BaseOffset != batch.LastOffset + 1);
+
     // Returns whether intact batches follow from a position on. A few that lie between two damaged places do not count: they may be the
     // content of a block that was meant for another file. Those that a search has found must also meet the index, if there is one.
     private bool BeginsRun(int position, bool isAnnounced, out PlacedBatch first, out int end)
@@ -193,7 +213,7 @@ public sealed class SegmentValidator : IDisposable
         first = default;
         for (end = position; reader.ReadHeader(end, out PlacedBatch batch) is null && IsInOrder(batch, lowest); )
         {
-            if (reader.Verify(batch) is not null)
+            if (reader.Verify(batch) is not null || (end == position && MayHaveZeroedOffset(batch)))
                 break;
             first = end == position ? batch : first;
             indexed = indexed == end ? -1 : indexed;
