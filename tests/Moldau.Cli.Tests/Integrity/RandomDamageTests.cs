@@ -59,7 +59,7 @@ public sealed partial class RandomDamageTests(MoldauCli cli, ITestOutputHelper o
     private static string KindOf(string path) =>
         (path.Contains("__cluster_metadata", StringComparison.Ordinal) ? "metadata " : "") + Varying().Replace(Path.GetFileName(path), "");
 
-    [GeneratedRegex(@"\d+|[\w-]{22}$")]
+    [GeneratedRegex(@"\+.*|\d+|[\w-]{22}$")]
     private static partial Regex Varying();
 
     private async Task RunRoundsAsync(DamagedCluster cluster, Random random)
