@@ -65,6 +65,9 @@ internal sealed class PartitionRepair(HostedPartition partition, RepairServices 
         (DueMs, retryMs) = (long.MaxValue, Math.Min(2 * retryMs, LongestRetryMs));
         try
         {
+            // The loop would hang with the disk, and repair no other directory.
+            if (Log.IsBlocked || partition.IsHanging)
+                throw new LogUnavailableException(partition.Name, new IOException("the disk does not answer"));
             foreach (long segment in Log.Damage.Select(static range => range.SegmentBase).Distinct().ToArray())
                 await RepairAsync(segment, accepted, mayMix: false, cancellation);
             await services.Scheduler.RunBlockingOn(Log.Directory.Path, Log.FinishRepairs);

@@ -62,13 +62,7 @@ internal sealed class ReplicaRepairSource(LeaderConnection connection, Func<Host
             ErrorCode.OffsetOutOfRange => RepairRead.Absent($"its log does not have offset {offset}"),
             ErrorCode.OffsetMovedToTieredStorage => RepairRead.Absent($"it has offset {offset} only in the tier"),
             ErrorCode.CorruptMessage => RepairRead.Absent("its copy is damaged too") with { ResumesAt = found.DamageEnd },
-            ErrorCode.NotLeaderOrFollower
-            or ErrorCode.InconsistentTopicId
-            or ErrorCode.UnknownTopicId
-            or ErrorCode.UnknownTopicOrPartition => RepairRead.Absent("it has no log of the partition") with
-            {
-                ResumesAt = long.MaxValue,
-            },
+            // Also a broker without the log: it may be starting or stopping.
             _ => RepairRead.Unreachable($"it has answered {found.Error.KafkaName()}"),
         };
 }

@@ -39,6 +39,8 @@ public sealed class SuspensionTests
             await CreateAsync(cluster);
             foreach (SimulatedHost machine in cluster.Machines)
                 machine.Disk.CapacityBytes = 8 * 1024 * 1024;
+            // Until the nodes have measured their volumes again, and keep a reserve.
+            await cluster.World.Driver.Scheduler.Delay(TimeSpan.FromMinutes(1));
             for (int i = 0; i < 100; i++)
                 await TryProduceAsync(cluster, i % Partitions);
             await cluster.World.Driver.Scheduler.Delay(TimeSpan.FromMinutes(1));

@@ -69,11 +69,11 @@ public sealed class ColdFetchTests
             Array.ForEach(tiers, static tier => tier.Latency = TimeSpan.FromMilliseconds(200));
             int batch = Batches.Of(world.Now(), "a").Length;
             FetchRequest request = Fetch(3);
-            request.MaxBytes = 3 * batch;
+            request.MinBytes = request.MaxBytes = 3 * batch;
             (FetchResponse response, double ms) = await TimeAsync(world, client, request);
             Assert.Equal(["a", "a", "a"], ValuesOf(response));
             Assert.InRange(ms, 199, 250);
-            request.MaxBytes = batch / 2;
+            request.MinBytes = request.MaxBytes = batch / 2;
             Assert.Equal(["a", "", ""], ValuesOf(await client.AskAsync(request, 12)));
         });
 
