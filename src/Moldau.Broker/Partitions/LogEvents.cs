@@ -44,7 +44,6 @@ internal sealed class LogEvents(
     /// <summary>Gets or sets an action that is called while writes to a log directory hang, and once after that.</summary>
     public Action<LogDirectory>? DirectoryBlocked { get; set; }
 
-
     /// <summary>Gets or sets an action that is called when a log has new damage.</summary>
     public Action? LogDamaged { get; set; }
 

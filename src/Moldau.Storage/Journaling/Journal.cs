@@ -88,7 +88,13 @@ internal sealed class Journal
     {
         LogMark end = log.End;
         return log
-                is { Flush.HasNewNames: false, Flush.HasNewTopicId: false, Epochs.Dirty: false, Active.IndexesUnflushed: false, Closed: false }
+                is {
+                    Flush.HasNewNames: false,
+                    Flush.HasNewTopicId: false,
+                    Epochs.Dirty: false,
+                    Active.IndexesUnflushed: false,
+                    Closed: false
+                }
             && log.Flush.InPlace.SegmentBase == end.SegmentBase
             && end.Position - log.Flush.Durable.Position <= Limits.JournalEntryBytesMax;
     }

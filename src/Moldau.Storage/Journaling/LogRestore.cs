@@ -86,7 +86,8 @@ internal sealed class LogRestore(IFileSystem files, string folder, bool rewrites
     private static bool HasOtherBatch(IFile file, int position, RecordBatchHeader batch)
     {
         using var reader = new BatchReader(file, SizeOf(file), Limits.WalkWindowBytes);
-        return reader.TryRead(position, out _) && new RecordBatchHeader(reader.Window(position, RecordBatchLayout.HeaderBytes)).Crc != batch.Crc;
+        return reader.TryRead(position, out _)
+            && new RecordBatchHeader(reader.Window(position, RecordBatchLayout.HeaderBytes)).Crc != batch.Crc;
     }
 
     // The entries of another log need not begin where batches do. Returns the position of one that differs from intact batches.
