@@ -2,6 +2,7 @@ using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using Moldau.Client;
 using Moldau.Client.Consuming;
+using Moldau.Simulation.Tests.Lies;
 using Moldau.Simulation.Tests.Nodes;
 
 namespace Moldau.Simulation.Tests.Clients;
@@ -17,7 +18,12 @@ internal static class ManagedClient
     /// <summary>The address of the node in scenarios that have a single one.</summary>
     public static readonly IReadOnlyList<string> OneNode = [$"{SimulatedNode.Name}:{SimulatedNode.Port}"];
 
-    public static KafkaClient On(SimulatedProcess process, IReadOnlyList<string>? servers = null, ILoggerFactory? log = null) =>
+    public static KafkaClient On(
+        SimulatedProcess process,
+        IReadOnlyList<string>? servers = null,
+        ILoggerFactory? log = null,
+        MessageLie? lie = null
+    ) =>
         new(
             new ClientOptions
             {
@@ -26,7 +32,7 @@ internal static class ManagedClient
                 OperationTimeout = Patience,
                 LoggerFactory = log ?? NullLoggerFactory.Instance,
             },
-            process.Transport,
+            lie is null ? process.Transport : new LyingTransport(process.Transport, lie),
             process.Scheduler
         );
 

@@ -40,11 +40,11 @@ public sealed class CorruptionTests
     }
 
     [Fact]
-    [Trait("category", "full")]
+    [Trait("category", "long")]
     public void A_lowered_epoch_in_the_last_batch_truncates_no_committed_record() => CorruptionScenario.Play(111, Lie.None);
 
     [Fact]
-    [Trait("category", "full")]
+    [Trait("category", "long")]
     public void A_batch_whose_base_offset_is_in_a_zeroed_sector_is_not_served() => CorruptionScenario.Play(128, Lie.None);
 
     /// <summary>Proves that the checks notice broken promises. Each lie has the seed that finds it.</summary>

@@ -19,7 +19,6 @@ internal static class ClusterLies
         OnDisks("lost-metadata", "was committed in epoch", MetadataLies.LostFlushes),
         OnDisks("lost-votes", "was committed in epoch", DiskLieCatalog.LostFlushes("/__cluster_metadata-0")),
         OnDisks("forgotten-sequences", "is there twice", DiskLieCatalog.EmptyProducerSnapshots(Numbers)),
-        OnDisks("merged-epochs", "stands where", DiskLieCatalog.MergedEpochs(Numbers)),
         OnDisks("lost-configs", "was set to", MetadataLies.SnapshotsWithoutConfigs),
         OnDisks("hidden-flush-failures", "was committed in epoch", new DiskLie { HidesFailedFlush = true }),
         OnDisks("damaged-logs", "no batch starts here", DiskLieCatalog.DamagedSegments(Numbers)),

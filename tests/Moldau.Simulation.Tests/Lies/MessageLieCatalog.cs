@@ -58,6 +58,17 @@ internal static class MessageLieCatalog
             },
         };
 
+    /// <summary>A search by time begins a second too late.</summary>
+    public static MessageLie LateSearches() =>
+        new(ApiKey.ListOffsets)
+        {
+            Asked = static request =>
+            {
+                foreach (var partition in ((ListOffsetsRequest)request).Topics.SelectMany(static topic => topic.Partitions))
+                    partition.Timestamp += partition.Timestamp < 0 ? 0 : 1000;
+            },
+        };
+
     /// <summary>The controller gives the same producer ids to several brokers.</summary>
     public static MessageLie SharedProducerIds() =>
         new(ApiKey.AllocateProducerIds) { Answered = static (_, response) => ((AllocateProducerIdsResponse)response).ProducerIdStart = 0 };

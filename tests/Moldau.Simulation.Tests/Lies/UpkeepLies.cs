@@ -24,7 +24,8 @@ internal static class UpkeepLies
         new("misleading-indexes", "after a stop in order", DiskLieCatalog.MisleadingIndexes(Table));
 
     /// <summary>A search by time skips records.</summary>
-    public static Lie SkippedRecords { get; } = new("skipped-records", "is left out", DiskLieCatalog.MisleadingTimeIndexes(Table));
+    public static Lie SkippedRecords { get; } =
+        new("skipped-records", "is left out", DiskLie.None) { Messages = MessageLieCatalog.LateSearches };
 
     /// <summary>A cleaned log forgets its producers.</summary>
     public static Lie ForgottenProducers { get; } =

@@ -16,7 +16,7 @@ public sealed class UpkeepLieTests
     public void Index_entries_that_lead_to_other_batches_are_found() => Find(UpkeepLies.MisleadingIndexes, 1);
 
     [Fact]
-    public void Records_that_a_search_by_time_skips_are_found() => Find(UpkeepLies.SkippedRecords, 19);
+    public void Records_that_a_search_by_time_skips_are_found() => Find(UpkeepLies.SkippedRecords, 1);
 
     [Fact]
     public void Producers_that_a_cleaned_log_forgets_are_found() => Find(UpkeepLies.ForgottenProducers, 201);
@@ -46,7 +46,7 @@ public sealed class UpkeepLieTests
     public void Records_of_a_deleted_topic_in_its_successor_are_found() => Find(UpkeepLies.RevivedLogs, 201);
 
     [Fact]
-    public void Committed_metadata_that_is_not_durable_is_found() => Find(UpkeepLies.LostMetadata, 3);
+    public void Committed_metadata_that_is_not_durable_is_found() => Find(UpkeepLies.LostMetadata, 32);
 
     private static void Find(Lie lie, ulong kept) => LieSearch.Find(lie, kept, static (seed, lie) => UpkeepScenario.Play(seed, lie));
 }

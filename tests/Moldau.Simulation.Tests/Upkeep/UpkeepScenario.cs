@@ -195,7 +195,7 @@ internal sealed class UpkeepScenario
 
     private async Task CompareAsync(int partitions)
     {
-        await using KafkaClient client = ManagedClient.On(world.Driver);
+        await using KafkaClient client = ManagedClient.On(world.Driver, lie: lie.Messages?.Invoke());
         var reader = new TableReader(world.Driver, Table, tables) { MayRestart = static () => false };
         for (int i = 0; i < partitions; i++)
         {
