@@ -15,7 +15,7 @@ public sealed class ClusterLieTests
     [InlineData("lost-configs", 220)]
     [InlineData("hidden-flush-failures", 35)]
     [InlineData("damaged-logs", 5)]
-    [InlineData("granted-votes", 208)]
+    [InlineData("granted-votes", 6)]
     [InlineData("early-metadata", 509)]
     [InlineData("early-records", 202)]
     [InlineData("strayed-metadata", 7)]

@@ -31,7 +31,7 @@ public sealed class UpkeepLieTests
     public void A_moved_log_that_is_not_durable_is_found() => Find(UpkeepLies.LostMoves, 15);
 
     [Fact]
-    public void A_failed_flush_that_counts_as_done_is_found() => Find(UpkeepLies.HiddenFlushFailures, 379);
+    public void A_failed_flush_that_counts_as_done_is_found() => Find(UpkeepLies.HiddenFlushFailures, 30);
 
     [Fact]
     public void Deleted_records_that_come_back_are_found() => Find(UpkeepLies.ForgottenDeletions, 201);
