@@ -24,7 +24,8 @@ internal static class UpkeepLies
         new("misleading-indexes", "after a stop in order", DiskLieCatalog.MisleadingIndexes(Table));
 
     /// <summary>A search by time skips records.</summary>
-    public static Lie SkippedRecords { get; } = new("skipped-records", "is left out", DiskLieCatalog.MisleadingTimeIndexes(Table));
+    public static Lie SkippedRecords { get; } =
+        new("skipped-records", "is left out", DiskLie.None) { Messages = MessageLieCatalog.LateSearches };
 
     /// <summary>A cleaned log forgets its producers.</summary>
     public static Lie ForgottenProducers { get; } =
@@ -43,7 +44,7 @@ internal static class UpkeepLies
 
     /// <summary>A flush that fails counts as done.</summary>
     public static Lie HiddenFlushFailures { get; } =
-        new("hidden-flush-failures", "acknowledged at offset", new DiskLie { HidesFailedFlush = true });
+        new("hidden-flush-failures", "reports a damaged log", new DiskLie { HidesFailedFlush = true });
 
     /// <summary>A restart brings deleted records back.</summary>
     public static Lie ForgottenDeletions { get; } =
