@@ -146,7 +146,8 @@ internal sealed class PartitionCheck(IFileSystem files, string folder, List<RawF
 
     private void CheckFile(string name, long[] segments)
     {
-        if (JournalMark.HasName(name) || TopicIdMark.HasName(name) || name is TransactionChecksums.Name or DamageFile.Name)
+        // Marks, checksums and the promises of a voter, which the start checks.
+        if (JournalMark.HasName(name) || name.StartsWith("moldau.", StringComparison.Ordinal))
             return;
         string path = Path.Join(folder, name);
         DataFileKind kind = DataFileNames.KindOf(name);
