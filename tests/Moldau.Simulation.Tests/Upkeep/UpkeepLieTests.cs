@@ -7,7 +7,7 @@ namespace Moldau.Simulation.Tests.Upkeep;
 public sealed class UpkeepLieTests
 {
     [Fact]
-    public void Cleaned_segments_that_are_not_durable_are_found() => Find(UpkeepLies.LostCleanedSegments, 203);
+    public void Cleaned_segments_that_are_not_durable_are_found() => Find(UpkeepLies.LostCleanedSegments, 3);
 
     [Fact]
     public void Tombstones_that_are_removed_early_are_found() => Find(UpkeepLies.EarlyTombstoneRemoval, 5);
@@ -19,7 +19,7 @@ public sealed class UpkeepLieTests
     public void Records_that_a_search_by_time_skips_are_found() => Find(UpkeepLies.SkippedRecords, 1);
 
     [Fact]
-    public void Producers_that_a_cleaned_log_forgets_are_found() => Find(UpkeepLies.ForgottenProducers, 201);
+    public void Producers_that_a_cleaned_log_forgets_are_found() => Find(UpkeepLies.ForgottenProducers, 1);
 
     [Fact]
     public void A_recovery_point_above_durable_records_is_found() => Find(UpkeepLies.EarlyRecoveryPoint, 201);
@@ -43,7 +43,7 @@ public sealed class UpkeepLieTests
     public void Metadata_snapshots_without_configurations_are_found() => Find(UpkeepLies.LostConfigs, 6);
 
     [Fact]
-    public void Records_of_a_deleted_topic_in_its_successor_are_found() => Find(UpkeepLies.RevivedLogs, 201);
+    public void Records_of_a_deleted_topic_in_its_successor_are_found() => Find(UpkeepLies.RevivedLogs, 216);
 
     [Fact]
     public void Committed_metadata_that_is_not_durable_is_found() => Find(UpkeepLies.LostMetadata, 32);
