@@ -269,4 +269,11 @@ internal static partial class LogMessages
         "{Partition} is in none of the log directories, except for the copy of an interrupted move, which has become the log {Folder}. Its last records may be missing"
     )]
     public static partial void IncompleteCopyPromoted(ILogger logger, TopicPartition partition, string folder);
+
+    [LoggerMessage(
+        909,
+        LogLevel.Warning,
+        "The log of {Partition} is missing, or shorter than when the node stopped. The node registers as one that may have lost records, and copies them from other replicas if there are any"
+    )]
+    public static partial void LogVanished(ILogger logger, TopicPartition partition);
 }

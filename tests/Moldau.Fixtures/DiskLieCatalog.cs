@@ -60,10 +60,6 @@ public static class DiskLieCatalog
     public static DiskLie MisleadingIndexes(string folder = "") =>
         new() { Restarted = disk => Change(disk, Find(disk, ".index", folder), static index => ShiftTargets(index, entryBytes: 8)) };
 
-    /// <summary>Returns the same for time indexes.</summary>
-    public static DiskLie MisleadingTimeIndexes(string folder = "") =>
-        new() { Restarted = disk => Change(disk, Find(disk, ".timeindex", folder), static index => ShiftTargets(index, entryBytes: 12)) };
-
     /// <summary>Returns a disk that has lost the second half of each first segment after a restart: it reads as zeros.</summary>
     public static DiskLie DamagedSegments(string folder) =>
         new() { Restarted = disk => Change(disk, Find(disk, Log, folder).GroupBy(Folder).Select(static log => log.First()), static bytes =>
@@ -71,10 +67,6 @@ public static class DiskLieCatalog
                     bytes.AsSpan(bytes.Length / 2).Clear();
                     return bytes;
                 }) };
-
-    /// <summary>Returns a disk on which logs take all their records for those of the latest leader epoch after a restart.</summary>
-    public static DiskLie MergedEpochs(string folder = "") =>
-        new() { Restarted = disk => Change(disk, Find(disk, "leader-epoch-checkpoint", folder), static text => Merge(text)) };
 
     /// <summary>Returns the paths of all files with this suffix in folders that match the pattern, in order.</summary>
     public static IReadOnlyList<string> Find(IFileSystem disk, string suffix, string folder = "", string from = "/")
@@ -135,13 +127,6 @@ public static class DiskLieCatalog
     }
 
     // Version and count stand above lines of epoch and first offset.
-    private static byte[] Merge(byte[] checkpoint)
-    {
-        string[] lines = Encoding.UTF8.GetString(checkpoint).Split('\n', StringSplitOptions.RemoveEmptyEntries);
-        return lines.Length <= 2 ? checkpoint : Encoding.UTF8.GetBytes($"{lines[0]}\n1\n{lines[^1].Split(' ')[0]} 0\n");
-    }
-
-    // Version, CRC-32C of what follows, entries.
     private static byte[] EmptySnapshot()
     {
         const short version = 1;

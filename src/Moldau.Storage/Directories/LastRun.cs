@@ -39,9 +39,11 @@ internal sealed class LastRun
 
     /// <summary>Returns the last registration if nothing is missing; otherwise null. Called when all logs are open.</summary>
     public BrokerEpochFile? Find(LogStore store) =>
-        store.AbandonedCopies.Count == 0 && committed.TrueForAll(each => IsThere(store, each.Key, each.Value))
-            ? Newest(store.Directories)
-            : null;
+        store.AbandonedCopies.Count == 0 && FindIncomplete(store) is null ? Newest(store.Directories) : null;
+
+    /// <summary>Returns a partition whose log is missing, or ends below its high watermark; null if there is none.</summary>
+    public TopicPartition? FindIncomplete(LogStore store) =>
+        committed.FindIndex(each => !IsThere(store, each.Key, each.Value)) is >= 0 and var index ? committed[index].Key : null;
 
     /// <summary>Returns what to store before a run registers.</summary>
     public static BrokerEpochFile Begin(BrokerEpochFile? last, Uuid run, IReadOnlyList<LogDirectory> directories) =>

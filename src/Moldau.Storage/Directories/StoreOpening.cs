@@ -47,6 +47,7 @@ internal sealed class StoreOpening(LogStore store, IProgress<RecoveryProgress>? 
         RewriteClosedLogs();
         await Task.WhenAll(Directories.Select(OpenAllAsync));
         NoteOffline();
+        DoubtCleanStop();
         store.LastRegistration = store.MayHaveLostRecords ? null : lastRun.Find(store);
         // Durable before the other signs of the loss disappear: this run may end before it registers.
         if (store.LastRegistration is null)
@@ -63,6 +64,19 @@ internal sealed class StoreOpening(LogStore store, IProgress<RecoveryProgress>? 
                     : directory.IsNew ? "in a new directory"
                     : "after an unclean stop"
             );
+    }
+
+    // The marker of a clean stop does not vouch for a log that has vanished since. With an empty one, the node could lead and have the
+    // other replicas truncated.
+    private void DoubtCleanStop()
+    {
+        if (
+            !Directories.TrueForAll(static each => each is { WasClean: true, IsOffline: false })
+            || lastRun.FindIncomplete(store) is not { } partition
+        )
+            return;
+        LogMessages.LogVanished(store.Logger, partition);
+        Directories.ForEach(static directory => directory.MayHaveLostRecords = true);
     }
 
     private async Task<JournalReplay[]> ReplayJournalsAsync()

@@ -19,7 +19,11 @@ internal static class TopicIdCheck
         // The file of a log without records may not have been flushed yet.
         bool isTorn = stored is null && Array.TrueForAll(log.Segments, static segment => segment.Size == 0);
         if (known is null && damage is not null && !isTorn)
+        {
+            // The log may be put aside, and the node must not lead with an empty one.
+            log.Directory.MayHaveLostRecords = true;
             log.Directory.Report(new DamagedFile(damage.Path, damage.Reason, false, "the topic of the log is unknown"));
+        }
         else if (known is null && stored is { } id && !names.Any(TopicIdMark.HasName))
             Mark(log, id);
         else if (known is not null && isTorn)

@@ -111,6 +111,27 @@ public sealed class ReplicaRepairTests
         });
 
     [Fact]
+    public void A_node_that_has_lost_the_folder_of_a_log_after_a_clean_stop_does_not_lead() =>
+        DamagedCluster.Run(
+            async cluster =>
+            {
+                await cluster.CreateAsync(1, 2);
+                byte[] intact = cluster.Stored(1);
+                await cluster.World.StopAsync(2);
+                await cluster.World.StopAsync(1);
+                cluster.World.Machines[0].Disk.DeleteDirectory("/data/t-0");
+
+                await cluster.World.StartAsync(1);
+                await cluster.PassAsync(5);
+                await cluster.World.StartAsync(2);
+
+                await cluster.AssertEqualAsync(2, 1);
+                Assert.Equal(intact, cluster.Stored(2));
+            },
+            ("min.insync.replicas", "2")
+        );
+
+    [Fact]
     public void Replicas_whose_damage_overlaps_all_heal() =>
         DamagedCluster.Run(async cluster =>
         {
