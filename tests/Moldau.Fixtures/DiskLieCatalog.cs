@@ -126,7 +126,7 @@ public static class DiskLieCatalog
         return Encoding.UTF8.GetBytes(string.Join('\n', lines));
     }
 
-    // Version and count stand above lines of epoch and first offset.
+    // Version, CRC-32C of what follows, entries.
     private static byte[] EmptySnapshot()
     {
         const short version = 1;
