@@ -137,8 +137,11 @@ public sealed class TopicTests
                 var input = app.Stream<string, string>("in")
                     .GroupByKey()
                     .Window(Windowing.Tumbling(TimeSpan.FromMinutes(1), TimeSpan.Zero));
-                foreach (char letter in "abcdef")
-                    input.Count(new string(letter, 200));
+
+                // Random names, which cannot be compressed.
+                var random = new Random(1);
+                for (int i = 0; i < 30; i++)
+                    input.Count(random.GetString("abcdefghijklmnopqrstuvwxyz0123456789", 200));
             }) { Options = new() { Guarantee = guarantee } };
             Mentions(await one.Start().FailsAsync<TopologyException>(), "raise their offset.metadata.max.bytes");
         });
