@@ -36,7 +36,7 @@ internal static class JsonLosses
 
     private static IEnumerable<Type> PartsOf(JsonTypeInfo type) =>
         Written(type)
-            .Where(static property => property.CustomConverter is null)
+            .Where(property => property.CustomConverter is null && !IsComputed(type, property))
             .Select(static property => property.PropertyType)
             .Concat(type.PolymorphismOptions?.DerivedTypes.Select(static derived => derived.DerivedType) ?? [])
             .Append(type.ElementType ?? Nullable.GetUnderlyingType(type.Type))
@@ -70,6 +70,10 @@ internal static class JsonLosses
         || (property.ObjectCreationHandling ?? type.PreferredPropertyObjectCreationHandling ?? type.Options.PreferredObjectCreationHandling)
             == JsonObjectCreationHandling.Populate;
 
+    // Other members have the content of such a property, so nothing is lost with it.
+    private static bool IsComputed(JsonTypeInfo type, JsonPropertyInfo property) =>
+        !IsRead(type, property) && property.AttributeProvider is PropertyInfo { SetMethod: null } member && !HasField(member);
+
     // A get-only number or text is a constant, or is computed from other members.
     private static bool HoldsState(JsonPropertyInfo property)
     {
@@ -79,10 +83,13 @@ internal static class JsonLosses
             return true;
         return property.Options.TryGetTypeInfo(member.PropertyType, out JsonTypeInfo? value)
             && (value.Kind is JsonTypeInfoKind.Enumerable or JsonTypeInfoKind.Dictionary || Written(value).Any(IsSettable))
-            && Array.Exists(member.DeclaringType!.GetFields(Hidden), field => Backs(field, member));
+            && HasField(member);
 
         static bool IsSettable(JsonPropertyInfo inner) => inner is { Set: not null, AssociatedParameter: null };
     }
+
+    private static bool HasField(PropertyInfo property) =>
+        Array.Exists(property.DeclaringType!.GetFields(Hidden), field => Backs(field, property));
 
     private static bool Backs(FieldInfo field, PropertyInfo property) =>
         field.Name == $"<{property.Name}>k__BackingField"
