@@ -26,6 +26,15 @@ public sealed class StateObjectTests
     }
 
     [Fact]
+    public async Task A_type_is_not_refused_for_the_content_of_its_computed_properties()
+    {
+        var driver = new TopologyDriver(Json(static app => app.Table<string, Trip>("in")));
+        await driver.WriteAsync("in", "a", new Trip(3, 5));
+        await driver.RestartAsync();
+        Assert.Equal((3, 5), driver.ReadStore<string, Trip>("in")["a"].Ends);
+    }
+
+    [Fact]
     public async Task Tuples_work_as_keys_and_results_with_IncludeFields()
     {
         var driver = new TopologyDriver(
@@ -102,6 +111,51 @@ public sealed class StateObjectTests
         Assert.InRange(rows.Count, 1, 4);
     }
 
+    [Fact]
+    public async Task A_materialized_table_of_final_results_keeps_them()
+    {
+        TopologyDriver driver = Drive(static app =>
+            app.Stream<string, string>("in")
+                .GroupByKey()
+                .Window(Windowing.Tumbling(Seconds(60), TimeSpan.Zero))
+                .Count("n")
+                .WhenClosed()
+                .ToTable("finals")
+                .Select(static n => 2 * n)
+                .Materialize("doubled")
+        );
+        await driver.SendAsync([.. Enumerable.Range(0, 11).Select(static minute => $"in a x {60 * minute}")]);
+        Assert.Equal(10, driver.ReadStore<Windowed<string>, long>("doubled").Count);
+    }
+
+    [Theory, InlineData(0), InlineData(1 << 20)]
+    public async Task A_processor_that_grows_its_state_in_place_loses_only_the_record_that_makes_it_too_large(long cacheBytes)
+    {
+        TopologyDriver driver = Drive(
+            static app =>
+                app.DeadLetters("failed")
+                    .Stream<string, string>("in")
+                    .Process<List<string>, string>("lists", static (value, context) =>
+                    {
+                        List<string> list = context.State ?? [];
+                        list.Add(value);
+                        context.State = list;
+                    }),
+            Cached with
+            {
+                CacheBytes = cacheBytes,
+                RecordBytesMax = 2000,
+            }
+        );
+        string large = $"in a {new string('x', 2000)}";
+        driver.Stop();
+        await driver.SendAsync("in a 1", large, "in a 2");
+        await driver.RestartAsync();
+        await driver.SendAsync(large, "in a 3");
+        Assert.Equal(["1", "2", "3"], driver.ReadStore<string, List<string>>("lists")["a"]);
+        Assert.Equal(2, driver.Application.Topics.Of("failed").Count);
+    }
+
     private static Topology Json(Action<TopologyBuilder> define, bool includesFields = false)
     {
         var options = new JsonSerializerOptions { TypeInfoResolver = new DefaultJsonTypeInfoResolver(), IncludeFields = includesFields };
@@ -113,6 +167,13 @@ public sealed class StateObjectTests
     private sealed record Line(string Product);
 
     private sealed record NotedLine(string Product, string? Note = null);
+
+    private sealed record Trip(int From, int To)
+    {
+        public (int From, int To) Ends => (From, To);
+
+        public Basket Stops => new() { Items = { $"{From}", $"{To}" } };
+    }
 
     private sealed class Basket
     {

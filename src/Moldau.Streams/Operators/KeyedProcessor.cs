@@ -137,8 +137,8 @@ internal sealed class KeyedProcessor<TKey, TState, TResult> : IWaitsForTime, IAl
     {
         var row = Find(key);
         // Only dead letters need to know that now. The next flush would stop the task.
-        if (node.Task.HasDeadLetters && rows.Store.Refusal(row.Bytes, rows.Values.WriteOrNull(state).Length) is { } refusal)
-            throw refusal;
+        if (node.Task.HasDeadLetters)
+            rows.CheckSize(row, state);
         if (state.HasValue || row.Value.HasValue)
             rows.Set(row, state, EventTimeMs);
     }

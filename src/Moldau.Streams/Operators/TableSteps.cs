@@ -21,13 +21,14 @@ internal static class TableSteps
         Step step = input.Graph.Add("table", name, input.Step);
         var stored = StoredTable<TKey, TValue>.ByKey(step, name, keys, values, roots);
         stored.CanKeepHistory = true;
-        step.HasClock = roots is not null && keys.Expiry is not null;
+
+        // Rows expire only with those that they are copies of. ToTable and aggregates without windows keep theirs, whatever their keys are.
+        step.HasClock = keys.Expiry is not null && roots is not null && roots.All(static root => root.HasClock);
         step.Wire = node =>
         {
             (RowCache<TKey, TValue> rows, Func<TKey, ByteWriter> write) = (stored.Rows(node.Task), stored.NewKeyWriter());
             TableHistory? history = stored.History(node.Task);
-            WindowSweep<TKey, TValue>? sweep =
-                roots is not null && keys.Expiry is { } expiry ? new(node, rows, stored.KeyCodec!(), expiry) : null;
+            WindowSweep<TKey, TValue>? sweep = step.HasClock ? new(node, rows, stored.KeyCodec!(), keys.Expiry!.Value) : null;
             node.Listen(input, message =>
             {
                 if (!message.Key.HasValue)

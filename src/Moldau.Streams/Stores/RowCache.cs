@@ -99,6 +99,20 @@ internal sealed class RowCache<TKey, TValue> : ICache
         task.NeedsFlush |= changed.Count >= ChangedRowsMax && updates is { IsUsed: true };
     }
 
+    /// <summary>Checks that the changelog takes a value. A caller that uses this calls it before each <see cref="Set"/>.</summary>
+    /// <exception cref="RecordTooLargeException">It does not. The row has its previous value, also if that was changed in place.</exception>
+    public void CheckSize(CachedRow row, Maybe<TValue> value)
+    {
+        NullableBytes serialized = Values.WriteOrNull(value);
+        if (Store.Refusal(row.Bytes, serialized.Length) is { } refusal)
+        {
+            row.Value = row.IsChanged ? Values.ReadOrNull(row.Checked) : ReadStored(row.Bytes).Value;
+            throw refusal;
+        }
+
+        row.Checked = serialized.ToArray();
+    }
+
     /// <summary>Changes a row and passes it on at once. A row that nobody has read does not enter the cache.</summary>
     /// <exception cref="RecordTooLargeException">The changelog does not take the value. Nothing has changed.</exception>
     public void WriteThrough(ReadOnlyMemory<byte> bytes, TKey key, Maybe<TValue> value, long timeMs)
@@ -194,7 +208,7 @@ internal sealed class RowCache<TKey, TValue> : ICache
             value = Values.WriteOrNull(row.Value);
         }
 
-        row.Journal = null;
+        (row.Journal, row.Checked) = (null, null);
 
         // The key alone can be too large.
         if (value.HasValue || Store.Refusal(row.Bytes, 0) is null)
@@ -253,6 +267,9 @@ internal sealed class RowCache<TKey, TValue> : ICache
 
         /// <summary>Gets or sets the changes of an aggregate since the row was written, if they may have to be taken back.</summary>
         public IRowJournal? Journal { get; set; }
+
+        /// <summary>Gets or sets the last value that <see cref="CheckSize"/> has accepted since the row was written.</summary>
+        public byte[]? Checked { get; set; }
     }
 }
 
