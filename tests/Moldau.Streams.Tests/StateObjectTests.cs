@@ -16,6 +16,8 @@ public sealed class StateObjectTests
         Refused("IncludeFields", static input => input.GroupBy(static value => (value, value.Length), "pairs").Count("n"));
         Refused("IncludeFields", static input => input.GroupByKey().Aggregate("mean", (Sum: 0, Count: 0), static (mean, _) => mean));
         Refused("Basket.Items", static input => input.GroupByKey().Aggregate("basket", new Basket(), static (basket, _) => basket));
+        Refused("Account.Balance", static input => input.GroupByKey().Aggregate("n", new Account("a"), static (account, _) => account));
+        Refused("Cart.Items", static input => input.GroupByKey().Aggregate("n", new Cart("a"), static (cart, _) => cart));
 
         static void Refused(string reason, Action<RecordStream<string, string>> define) =>
             Assert.Contains(
@@ -32,6 +34,15 @@ public sealed class StateObjectTests
         await driver.WriteAsync("in", "a", new Trip(3, 5));
         await driver.RestartAsync();
         Assert.Equal((3, 5), driver.ReadStore<string, Trip>("in")["a"].Ends);
+    }
+
+    [Fact]
+    public async Task A_property_with_a_private_setter_is_accepted_if_only_the_constructor_computes_it()
+    {
+        var driver = new TopologyDriver(Json(static app => app.Table<string, Position>("in")));
+        await driver.WriteAsync("in", "a", new Position(3, 5));
+        await driver.RestartAsync();
+        Assert.Equal(15, driver.ReadStore<string, Position>("in")["a"].Total);
     }
 
     [Fact]
@@ -173,6 +184,23 @@ public sealed class StateObjectTests
         public (int From, int To) Ends => (From, To);
 
         public Basket Stops => new() { Items = { $"{From}", $"{To}" } };
+    }
+
+    private sealed record Position(int Quantity, int Price)
+    {
+        public int Total { get; private set; } = Quantity * Price;
+    }
+
+    private sealed record Account(string Id)
+    {
+        public int Balance { get; private set; }
+
+        public void Deposit(int amount) => Balance += amount;
+    }
+
+    private sealed record Cart(string Id)
+    {
+        public List<string> Items { get; private set; } = [];
     }
 
     private sealed class Basket

@@ -59,7 +59,7 @@ internal static class JsonLosses
     {
         if (LostFields(type).FirstOrDefault() is { } field)
             return $"JSON leaves out the field {type.Type}.{field.Name}: make it a property, mark it [JsonIgnore], or {IncludeFields}";
-        return Written(type).FirstOrDefault(property => !IsRead(type, property) && HoldsState(property)) is { } lost
+        return Written(type).FirstOrDefault(property => !IsRead(type, property) && HoldsState(type, property)) is { } lost
             ? $"JSON writes {type.Type}.{NameOf(lost)}, but does not read it back: give it a public setter or a constructor parameter, or mark it [JsonIgnore] if it is computed"
             : null;
     }
@@ -75,11 +75,11 @@ internal static class JsonLosses
         !IsRead(type, property) && property.AttributeProvider is PropertyInfo { SetMethod: null } member && !HasField(member);
 
     // A get-only number or text is a constant, or is computed from other members.
-    private static bool HoldsState(JsonPropertyInfo property)
+    private static bool HoldsState(JsonTypeInfo type, JsonPropertyInfo property)
     {
         if (property.AttributeProvider is not PropertyInfo member)
             return false;
-        if (member.SetMethod is not null)
+        if (member.SetMethod is not null && !IsSetOnlyByConstructor(type, member))
             return true;
         return property.Options.TryGetTypeInfo(member.PropertyType, out JsonTypeInfo? value)
             && (value.Kind is JsonTypeInfoKind.Enumerable or JsonTypeInfoKind.Dictionary || Written(value).Any(IsSettable))
@@ -87,6 +87,24 @@ internal static class JsonLosses
 
         static bool IsSettable(JsonPropertyInfo inner) => inner is { Set: not null, AssociatedParameter: null };
     }
+
+    // Reading runs the constructor again with its parameters. A method or another constructor might call the setter too.
+    private static bool IsSetOnlyByConstructor(JsonTypeInfo type, PropertyInfo property) =>
+        property.SetMethod!.IsPrivate
+        && type.Properties.Any(static each => each.AssociatedParameter is not null)
+        && property.DeclaringType!.GetConstructors(Hidden | BindingFlags.Public).Count(IsHandwritten) <= 1
+        && !Array.Exists(
+            property.DeclaringType.GetMethods(Hidden | BindingFlags.Public | BindingFlags.Static | BindingFlags.DeclaredOnly),
+            static method => IsHandwritten(method) && MayChangeObject(method)
+        );
+
+    private static bool IsHandwritten(MethodBase method) => !method.IsDefined(typeof(CompilerGeneratedAttribute));
+
+    // Explicit implementations of interfaces are private and virtual. Accessors and operators have special names.
+    private static bool MayChangeObject(MethodInfo method) =>
+        (!method.IsPrivate || method.IsVirtual)
+        && !method.IsSpecialName
+        && method.Name is not (nameof(ToString) or nameof(Equals) or nameof(GetHashCode) or nameof(IComparable.CompareTo));
 
     private static bool HasField(PropertyInfo property) =>
         Array.Exists(property.DeclaringType!.GetFields(Hidden), field => Backs(field, property));
