@@ -33,8 +33,8 @@ public sealed class CallPolicy
 
     /// <summary>
     /// Names exceptions that mean that a dependency has failed, and not the record. The calls pause, and one is tried at intervals that grow
-    /// from 1 s to 30 s. Failed connections, the HTTP statuses 429, 502, 503 and 504, and transient errors of databases and of Kafka pause by
-    /// default.
+    /// from 1 s to 30 s. By default only retriable errors of Kafka and of a schema registry pause. Name no exception that a single record
+    /// can cause: that record would be tried for ever.
     /// </summary>
     /// <typeparam name="TException">
     /// The type of the exceptions, or a base type. Inner exceptions count too. If several named types match, the most derived one applies.

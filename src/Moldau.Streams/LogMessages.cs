@@ -95,4 +95,11 @@ internal static partial class LogMessages
 
     [LoggerMessage(616, LogLevel.Information, "Changed {Keys} of the internal topic {Topic}")]
     public static partial void TopicConfigured(this ILogger logger, string keys, string topic);
+
+    [LoggerMessage(
+        617,
+        LogLevel.Warning,
+        "{Application}: runs without its checkpoint topic {Topic}, which it may not create or describe ({Error}). If its offsets expire or are moved, records can count twice. Stop all instances, create the topic with one partition and cleanup.policy=compact, and allow Read and Write on it"
+    )]
+    public static partial void CheckpointsMissing(this ILogger logger, string application, string topic, ErrorCode error);
 }

@@ -26,6 +26,24 @@ public sealed class BadRecordTests
     }
 
     [Fact]
+    public async Task A_row_that_only_the_content_of_its_group_refuses_stops_the_task()
+    {
+        TopologyDriver driver = RegroupedSum(static sum => sum <= 100);
+        await driver.SendAsync("in a 60");
+        var failure = await Assert.ThrowsAsync<ProcessingException>(() => driver.SendAsync("in b 70"));
+        Assert.Contains("would later be subtracted", failure.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_row_that_the_seed_refuses_is_neither_added_nor_subtracted()
+    {
+        TopologyDriver driver = RegroupedSum(static sum => sum >= 0);
+        await driver.SendAsync("in a 60", "in b -10", "in b 5");
+        Assert.Equal(65, driver.ReadStore<string, long>("sum")["all"]);
+        Assert.Single(driver.Application.Topics.Of("failed"));
+    }
+
+    [Fact]
     public async Task A_bad_partner_costs_only_its_own_pair()
     {
         TopologyDriver driver = Tolerant(static app =>
@@ -102,6 +120,19 @@ public sealed class BadRecordTests
         Assert.Equal(["b ~"], await driver.TakeAsync("failed"));
         Assert.Equal(("1", $"value ({Huge.Length - 100} bytes)"), (Header(driver, "offset"), Header(driver, "omitted")));
     }
+
+    private static TopologyDriver RegroupedSum(Func<long, bool> isValid) =>
+        Tolerant(app =>
+            app.Table<string, string>("in")
+                .Select(static text => long.Parse(text))
+                .GroupBy(static _ => "all", "all")
+                .Aggregate(
+                    "sum",
+                    0L,
+                    (sum, value) => isValid(sum + value) ? sum + value : throw new OverflowException(),
+                    static (sum, value) => sum - value
+                )
+        );
 
     private static void Repeats(TopologyBuilder app) =>
         app.Stream<string, string>("in").Select(static text => text == "huge" ? Huge : text).To("out");

@@ -1,3 +1,5 @@
+using Moldau.Client;
+using Moldau.Protocol;
 using Moldau.Streams.Testing;
 
 namespace Moldau.Streams.Tests;
@@ -26,6 +28,19 @@ public sealed class CallPolicyTests
         Assert.Equal(1, attempts);
     }
 
+    [Theory, InlineData(false), InlineData(true)]
+    public async Task A_record_that_names_a_dead_host_fails_and_pauses_nothing(bool hasBreaker)
+    {
+        TopologyDriver driver = Calling(
+            static host => host == "dead" ? new HttpRequestException("refused") : null,
+            calls => hasBreaker ? calls.PauseWhenMostFail() : calls
+        );
+        await driver.SendAsync("in a dead", "in a alive");
+        Assert.Equal(["a dead"], await driver.TakeAsync("failed"));
+        Assert.Equal(["a alive"], await driver.TakeAsync());
+        Assert.Empty(driver.Problems);
+    }
+
     [Theory, InlineData("default"), InlineData("named"), InlineData("breaker")]
     public async Task An_outage_pauses_the_calls_and_costs_no_record(string rule)
     {
@@ -33,7 +48,7 @@ public sealed class CallPolicyTests
         TopologyDriver driver = Calling(
             _ =>
                 !isDown ? null
-                : rule == "default" ? new HttpRequestException("refused")
+                : rule == "default" ? new KafkaException(ErrorCode.RequestTimedOut, "refused")
                 : new InvalidOperationException("refused"),
             calls =>
                 rule switch

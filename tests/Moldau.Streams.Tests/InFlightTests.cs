@@ -51,6 +51,25 @@ public sealed class InFlightTests
         Assert.Equal(Enumerable.Range(0, 100).Select(static i => $"tea {i}:{i}"), await driver.TakeAsync());
     }
 
+    [Theory, InlineData(false), InlineData(true)]
+    public async Task An_order_that_is_older_than_its_customer_is_reported_unless_the_rows_are_timeless(bool isTimeless)
+    {
+        TopologyDriver driver = Drive(
+            app =>
+                app.Stream<string, string>("orders")
+                    .KeyBy(static customer => customer, "by-customer")
+                    .Join(
+                        app.Table<string, string>("customers", time: isTimeless ? static _ => DateTimeOffset.UnixEpoch : null),
+                        static (_, region) => region
+                    )
+                    .To("out"),
+            OnePartition
+        );
+        await CatchUpAsync(driver, ["customers bob south 1", "customers ada north 98", "orders 1 ada 95", "orders 2 nobody 96"]);
+        Assert.Equal(isTimeless ? ["ada north"] : [], await driver.TakeAsync());
+        Assert.Equal(isTimeless ? [] : ["OlderThanRow"], driver.Warnings.Select(static warning => warning.Split(' ')[0]));
+    }
+
     [Theory, InlineData(4), InlineData(1)]
     public async Task Windows_after_a_repartition_wait_for_the_slowest_task_but_not_for_an_idle_one(int keys)
     {

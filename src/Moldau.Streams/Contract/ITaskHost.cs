@@ -66,6 +66,9 @@ internal enum IncidentKind
 
     /// <summary>A record was not processed, because the options name it.</summary>
     Skipped,
+
+    /// <summary>A delayed record has found no partner in a table, because the row of its key has a later time.</summary>
+    OlderThanRow,
 }
 
 /// <summary>Describes what happened to a record. Has neither its key nor its value.</summary>

@@ -25,12 +25,22 @@ internal static class ApplicationReset
         string[] topics =
         [
             .. TopicSetup.InternalTopicsOf(topology).Keys.Union(await FindFormerTopicsAsync(client, topology, cancellation)),
-            new CheckpointTopic(topology).Name,
+            .. await FindCheckpointsAsync(client, topology, cancellation),
         ];
         await DeleteTopicsAsync(client, topics, cancellation);
         if (await client.Admin.Groups.DeleteAsync(topology.ApplicationId, cancellation) is { Error: not ErrorCode.GroupIdNotFound } deleted)
             deleted.ThrowIfFailed();
     }
+
+    // An application that may not describe the topic runs without it.
+    private static async Task<IEnumerable<string>> FindCheckpointsAsync(
+        KafkaClient client,
+        Topology topology,
+        CancellationToken cancellation
+    ) =>
+        (await client.Admin.Topics.DescribeAsync([new CheckpointTopic(topology).Name], cancellation))
+            .Where(static topic => topic.Error != ErrorCode.TopicAuthorizationFailed)
+            .Select(static topic => topic.Name);
 
     // By the names in the committed offsets. The prefix of the application would also match the topics of "shop-eu" for "shop".
     private static async Task<IEnumerable<string>> FindFormerTopicsAsync(

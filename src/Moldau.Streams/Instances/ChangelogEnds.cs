@@ -21,7 +21,9 @@ internal sealed class ChangelogEnds(InstanceContext context)
         if (end >= committed)
             return;
         string loss = $"the changelog {changelog} ends at offset {end}, but state was committed up to offset {committed}";
-        if (!context.Topology.Forgotten.Contains(store) && ++shortLogs < ShortLogAttempts)
+
+        // Also with Forget, which would otherwise restore the store only up to an end that is about to rise.
+        if (++shortLogs < ShortLogAttempts)
             throw new KafkaException(ErrorCode.OffsetNotAvailable, loss);
         RefuseLoss(store, $"{loss}: it was deleted or has lost records");
     }

@@ -57,7 +57,7 @@ internal sealed class StoreAudit(InstanceContext context, SessionTopics topics, 
         return start > 0 && (reason is not null || progress == 0) && MayLackOpenWindows(store, committed)
             ? new(
                 reason,
-                $"the retention.ms of {changelog} has deleted records that open windows of '{store.Description.Name}' may need, and this instance lacks them. Set it to -1, and start the instance that has run task {task} last"
+                $"the retention.ms of {changelog} has deleted records that open windows of '{store.Description.Name}' may need, and this instance lacks them. Set it to -1, and start the instance that has run task {task} last. If that one is gone, -1 lets any other continue with the records that are left"
             )
             : new(reason);
     }

@@ -70,7 +70,7 @@ internal sealed class ThreadCommit(ThreadParts thread, TaskSet tasks, ThreadOutp
     {
         try
         {
-            if (context.Checkpoints.IsNeeded)
+            if (thread.Session.Topics.ByName.ContainsKey(context.Checkpoints.Name))
             {
                 foreach (CommittedOffset offset in offsets)
                     thread.Outbox.Add(context.Checkpoints.RecordOf(offset, thread.Session.Topics.ByName[offset.Partition.Topic].Id), null);

@@ -33,6 +33,7 @@ internal sealed class TopicSetup(InstanceContext context)
     private readonly Topology topology = context.Topology;
     private readonly AdminClient admin = context.Client.Admin;
     private readonly StartCheck check = new(context);
+    private bool lacksCheckpoints;
 
     /// <summary>Returns the changelogs and repartition topics, with the configuration that they need.</summary>
     public static Dictionary<string, IReadOnlyDictionary<string, string>> InternalTopicsOf(Topology topology) =>
@@ -71,11 +72,13 @@ internal sealed class TopicSetup(InstanceContext context)
             // Requests retry for a minute before they report a wrong address.
             await context.Client.ConnectAsync(cancellation);
             Dictionary<string, IReadOnlyDictionary<string, string>> internals = InternalTopicsOf(topology);
-            if (context.Checkpoints.IsNeeded)
+            if (context.Checkpoints.IsNeeded && !lacksCheckpoints)
                 internals[context.Checkpoints.Name] = context.Checkpoints.Configs;
             string[] inputs = [.. topology.ExternalSourceTopics.Union(topology.GlobalStores.Select(static store => store.Topic))],
                 outputs = [.. topology.OutputTopics];
             Dictionary<string, TopicMetadata> found = await DescribeAsync([.. inputs.Union(outputs).Union(internals.Keys)], cancellation);
+            if (lacksCheckpoints)
+                internals.Remove(context.Checkpoints.Name);
             if (!await HasOwnTopicsAsync([.. inputs.Except(found.Keys)], [.. outputs.Except(found.Keys)], cancellation))
                 return null;
             TaskLayout layout = topology.Layout(found.ToDictionary(static each => each.Key, static each => each.Value.Partitions.Count));
@@ -137,9 +140,32 @@ internal sealed class TopicSetup(InstanceContext context)
     {
         IReadOnlyList<TopicMetadata> found = await admin.Topics.DescribeAsync(topics, cancellation);
         foreach (TopicMetadata topic in found.Where(static topic => topic.Error != ErrorCode.UnknownTopicOrPartition))
-            new ItemResult($"topic '{topic.Name}'", topic.Error, null).ThrowIfFailed();
+        {
+            if (!TryGoWithout(topic.Name, topic.Error))
+                new ItemResult($"topic '{topic.Name}'", topic.Error, null).ThrowIfFailed();
+        }
+
         return found.Where(static topic => topic.Error == ErrorCode.None).ToDictionary(static topic => topic.Name);
     }
+
+    private static bool IsForbidden(ErrorCode error) =>
+        error is ErrorCode.TopicAuthorizationFailed or ErrorCode.ClusterAuthorizationFailed or ErrorCode.PolicyViolation;
+
+    // An application whose topics an administrator has created for an earlier release has no checkpoint topic, and must still start.
+    private bool TryGoWithout(string topic, ErrorCode error)
+    {
+        if (topic != context.Checkpoints.Name || !IsForbidden(error))
+            return false;
+        lacksCheckpoints = true;
+        context.Logger.CheckpointsMissing(context.ApplicationId, topic, error);
+        return true;
+    }
+
+    private static KafkaException Forbidden(NewTopic topic, TopicCreation result) =>
+        new(
+            result.Error,
+            $"the application may not create its internal topic '{topic.Name}' ({result.Message ?? $"{result.Error}"}): create it with {topic.Partitions} partitions and {string.Join(", ", topic.Configs.Select(static entry => $"{entry.Key}={entry.Value}"))}"
+        );
 
     // Inputs are never created: their partitions decide those of the state for ever.
     private async Task<bool> HasOwnTopicsAsync(string[] missingInputs, string[] missingOutputs, CancellationToken cancellation)
@@ -181,8 +207,10 @@ internal sealed class TopicSetup(InstanceContext context)
                     this,
                     $"waiting for brokers for the replicas of {result.Name} (StreamsOptions.ReplicationFactor): {result.Message}"
                 );
-            else
+            else if (!IsForbidden(result.Error))
                 result.ThrowIfFailed();
+            else if (!TryGoWithout(result.Name, result.Error))
+                throw Forbidden(topics.First(topic => topic.Name == result.Name), result);
             if (result.Error == ErrorCode.None)
                 context.Logger.TopicCreated(result.Name, topics.First(topic => topic.Name == result.Name).Partitions);
         }

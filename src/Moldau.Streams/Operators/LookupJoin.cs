@@ -25,8 +25,10 @@ internal static class LookupJoin
                     return;
                 }
 
-                node.Task.LookupTimeMs = message.TimeMs;
+                (node.Task.LookupTimeMs, node.Task.HasMissedNewerRow) = (message.TimeMs, false);
                 Maybe<TRow> row = key.HasValue ? find(key.Value).Value : default;
+                if (!row.HasValue && node.Task.HasMissedNewerRow)
+                    node.Report(IncidentKind.OlderThanRow);
                 if (row.HasValue || kind == JoinKind.Left)
                     output.Send(message.With(joiner(message.Value.Value, row.Value)));
             };

@@ -5,6 +5,10 @@ using Moldau.Streams.Tasks;
 namespace Moldau.Streams.Operators;
 
 /// <summary>Applies the changes of a regrouped table to its groups. The old and the new value of a change fail independently.</summary>
+/// <remarks>
+/// Nothing stores which rows were added. A row is left out if it cannot be added to the seed, which gives the same answer when the row leaves.
+/// Any other failure stops the task.
+/// </remarks>
 internal sealed class RowAggregate<TKey, TValue, TResult>(
     Node node,
     RowCache<TKey, TResult> rows,
@@ -27,34 +31,31 @@ internal sealed class RowAggregate<TKey, TValue, TResult>(
 
     public void Apply(RowCache<TKey, TResult>.CachedRow row, Change<TValue> change, long timeMs)
     {
-        bool leaves = change.Old.HasValue && row.Value.HasValue && WasAdded(change.Old.Value);
+        bool leaves = change.Old.HasValue && row.Value.HasValue && Counts(change.Old.Value, isNew: false);
         if (leaves)
-            Subtract(row, change.Old);
-        try
-        {
-            if (change.New.HasValue)
-                accumulator.Add(row, new(change.New, default));
-        }
-        catch (Exception e) when (leaves && node.Task.Tolerates(e))
-        {
-            node.Task.Fail(node.Name, e);
-        }
-
-        rows.Set(row, row.Value, timeMs);
+            Update(row, new(default, change.Old), " (a row that was added has to be subtracted, or its group would stay wrong)");
+        bool joins = change.New.HasValue && Counts(change.New.Value, isNew: true);
+        if (joins)
+            Update(
+                row,
+                new(change.New, default),
+                " (add takes this row for an empty group, so it would later be subtracted: it cannot be a dead letter)"
+            );
+        if (leaves || joins || !change.New.HasValue)
+            rows.Set(row, row.Value, timeMs);
     }
 
-    // The delegate is deterministic, so a row that fails now has become a dead letter when it came.
-    private bool WasAdded(TValue old) => !node.Task.HasDeadLetters || node.MapRow(old, addToSeed, isNew: false).HasValue;
+    private bool Counts(TValue value, bool isNew) => !node.Task.HasDeadLetters || node.MapRow(value, addToSeed, isNew).HasValue;
 
-    private void Subtract(RowCache<TKey, TResult>.CachedRow row, Maybe<TValue> old)
+    private void Update(RowCache<TKey, TResult>.CachedRow row, Change<TValue> half, string whyFatal)
     {
         try
         {
-            accumulator.Add(row, new(default, old));
+            accumulator.Add(row, half);
         }
         catch (Exception e) when (node.Task.Tolerates(e))
         {
-            throw node.Task.Fatal(node.Name, e, " (a row that was added has to be subtracted, or its group would stay wrong)");
+            throw node.Task.Fatal(node.Name, e, whyFatal);
         }
     }
 }

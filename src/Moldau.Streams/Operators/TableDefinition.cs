@@ -134,9 +134,10 @@ internal sealed class StoredTable<TKey, TValue>
                     ByteWriter bytes = write(key);
                     Row<TValue> row = rows.Get(bytes.Span, key, view);
                     bool isCurrent = row.Value.HasValue && row.TimeMs <= task.LookupTimeMs;
-                    return isCurrent || !replaced.TryFind(bytes.Span, out var old)
-                        ? row
-                        : new(rows.Values.ReadOrNull(old), task.LookupTimeMs);
+                    if (isCurrent || !replaced.TryFind(bytes.Span, out var old))
+                        return row;
+                    task.HasMissedNewerRow |= row.Value.HasValue && !old.HasValue;
+                    return new(rows.Values.ReadOrNull(old), task.LookupTimeMs);
                 };
             },
             RequestOld = () => sendsOld = true,

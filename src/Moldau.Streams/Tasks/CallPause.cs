@@ -1,6 +1,3 @@
-using System.Data.Common;
-using System.Net;
-using System.Net.Sockets;
 using Moldau.Client.Hosting.Workers;
 
 namespace Moldau.Streams.Tasks;
@@ -9,19 +6,6 @@ namespace Moldau.Streams.Tasks;
 internal sealed class CallPause(string name, FailurePolicy policy)
 {
     private const int WatchedRecords = 20;
-
-    private static readonly FailureRules Outages = new FailurePolicy()
-        .WithRule<SocketException>(null, FailureKind.Outage)
-        .WithRule<DbException>(static e => e.IsTransient, FailureKind.Outage)
-        .WithRule<HttpRequestException>(
-            static e =>
-                e.StatusCode
-                    is null
-                        or HttpStatusCode.TooManyRequests
-                        or (>= HttpStatusCode.BadGateway and <= HttpStatusCode.GatewayTimeout),
-            FailureKind.Outage
-        )
-        .Rules;
 
     // Without PauseWhenMostFail it only reports.
     private readonly FailureBreaker breaker = new(policy.BreakerRecords ?? WatchedRecords);
@@ -57,7 +41,7 @@ internal sealed class CallPause(string name, FailurePolicy policy)
     public FailureKind Fail(Exception failure, bool isFirstAttempt, bool isProbe)
     {
         cause = $"{failure.GetType()}: {failure.Message}";
-        FailureKind kind = policy.Rules.KindOf(failure) is var named and not FailureKind.Retriable ? named : Outages.KindOf(failure);
+        FailureKind kind = policy.Rules.KindOf(failure);
         if (kind != FailureKind.Outage && isFirstAttempt)
             breaker.Count(hasFailed: true);
         if (kind == FailureKind.Outage || TriesOthers)

@@ -76,6 +76,9 @@ internal sealed class TaskContext(Topology topology, TaskStart start, ITaskHost 
     /// <summary>Gets or sets the time of the record that is being joined with a table.</summary>
     public long LookupTimeMs { get; set; }
 
+    /// <summary>Gets or sets whether the key of that record has a row now, but had none at its time.</summary>
+    public bool HasMissedNewerRow { get; set; }
+
     public List<Backlog> Backlogs { get; } = [];
 
     public bool IsPaused => Pausables.Count > 0 && Pausables.Exists(static each => each.IsPaused);

@@ -38,7 +38,7 @@ public sealed class TopologyDriver
     /// <summary>Gets the wall time.</summary>
     public DateTimeOffset Now => Application.Now;
 
-    /// <summary>Gets a line for each record that was late, dropped, from the future, in the wrong partition or a dead letter.</summary>
+    /// <summary>Gets a line for each record that was late, dropped, from the future, in the wrong partition, older than its row or a dead letter.</summary>
     public IReadOnlyList<string> Warnings =>
         Application.Incidents.ConvertAll(static incident =>
             $"{incident.Kind} in '{incident.Operator}'{(incident.Offset < 0 ? "" : $": {incident.Partition}, offset {incident.Offset}")}"

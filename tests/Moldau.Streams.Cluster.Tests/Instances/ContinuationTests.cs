@@ -1,6 +1,9 @@
+using Moldau.Client;
 using Moldau.Client.Admin;
 using Moldau.Client.Producing;
 using Moldau.Protocol;
+using Moldau.Security;
+using Moldau.Streams.Instances;
 using Moldau.Testing;
 using static Moldau.Streams.Cluster.Tests.Instances.Scenes;
 
@@ -38,6 +41,97 @@ public sealed class ContinuationTests
                 "start the instance that has run task"
             );
             Assert.Equal("0=11", (await one.Start().OutputAsync("out", before + 1))[^1]);
+        });
+
+    [Fact]
+    public Task A_fresh_disk_that_is_refused_for_retention_continues_once_the_changelog_has_none() =>
+        PlayAsync(async kafka =>
+        {
+            await kafka.CreateTopicAsync(
+                Minutes,
+                1,
+                new Dictionary<string, string> { ["cleanup.policy"] = "compact,delete", ["retention.ms"] = "86460000" }
+            );
+            Machine one = new(kafka, "one", static app => Write(PerMinute(app).WhenClosed())) { Options = EachUpdate };
+            await SendAsync(kafka, [("x", 0), ("x", 600)]);
+            await one.Start().OutputAsync("out", 1);
+            await one.StopAsync();
+            await kafka.Client.Admin.Partitions.DeleteRecordsAsync(new Dictionary<TopicPartition, long> { [new(Minutes, 0)] = 1 });
+            await SendAsync(kafka, [("x", 601), ("x", 660)]);
+            Machine two = new(kafka, "two", one.Build);
+            Mentions(await two.Start().FailsAsync<TopologyException>(), "-1 lets any other continue");
+            await kafka.Client.Admin.Configs.AlterAsync(
+                new ConfigResource(ConfigResourceType.Topic, Minutes),
+                [new ConfigChange("retention.ms", ConfigOperation.Set, "-1")]
+            );
+            Assert.Equal(["0=1", "10=2"], await two.Start().OutputAsync("out", 2));
+        });
+
+    [Fact]
+    public Task An_application_begins_anew_after_the_steps_of_Kafkas_reset_tool() =>
+        PlayAsync(async kafka =>
+        {
+            Machine one = await CountTenAsync(kafka);
+            await MoveAsync(kafka, 0);
+            IEnumerable<string> topics = (await kafka.Client.Admin.Topics.ListAsync()).Select(static topic => topic.Name);
+            await kafka.Client.Admin.Topics.DeleteAsync([
+                .. topics.Where(static name => name.Split('-') is ["app", .., "changelog" or "repartition"]),
+            ]);
+            Assert.Equal(Enumerable.Range(1, 10).Select(static count => $"x={count}"), (await one.Start().OutputAsync("out", 20))[10..]);
+        });
+
+    [Fact]
+    public Task Without_the_permission_to_create_topics_only_the_checkpoint_topic_may_be_missing() =>
+        PlayAsync(async kafka =>
+        {
+            Machine one = kafka.Counter("one");
+            kafka.FailNext(ApiKey.CreateTopics, ErrorCode.TopicAuthorizationFailed);
+            Assert.Matches($"{Changelog}.*1 partitions.*cleanup.policy=compact", await one.Start().FailsAsync<KafkaException>());
+            await kafka.CreateTopicAsync(Changelog, 1, new Dictionary<string, string> { ["cleanup.policy"] = "compact" });
+            kafka.FailNext(ApiKey.CreateTopics, ErrorCode.TopicAuthorizationFailed);
+            await kafka.SendAsync("a", "a");
+            Assert.Equal(["a=1", "a=2"], await one.Start().OutputAsync("out", 2));
+            Assert.True(one.HasLogged(617));
+            Assert.DoesNotContain(await kafka.Client.Admin.Topics.ListAsync(), static topic => topic.Name == Checkpoints);
+        });
+
+    [Fact]
+    public Task An_application_that_may_not_describe_its_checkpoint_topic_runs_and_is_reset_without_it() =>
+        SimulatedKafka.RunAsync(
+            seed: 1,
+            static async kafka =>
+            {
+                await kafka.CreateTopicAsync("in");
+                await kafka.CreateTopicAsync("out");
+                await kafka.Client.Admin.Acls.CreateAsync([
+                    new AclEntry(ResourceType.Topic, Checkpoints, "User:other", AclOperation.Write),
+                ]);
+                await kafka.WaitAsync(1);
+                Machine one = await CountTenAsync(kafka);
+                Assert.True(one.HasLogged(617));
+                await StreamsInstance.ResetAsync(kafka.Client, one.Topology());
+                Assert.Equal("x=10", (await one.Start().OutputAsync("out", 20))[^1]);
+            },
+            new SimulatedKafkaOptions
+            {
+                Nodes = 1,
+                LosesConnections = false,
+                Configuration = new Dictionary<string, string>
+                {
+                    ["authorizer.class.name"] = "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
+                    ["allow.everyone.if.no.acl.found"] = "true",
+                },
+            }
+        );
+
+    [Fact]
+    public Task Forget_does_not_take_a_high_watermark_that_is_briefly_low_for_a_loss() =>
+        PlayAsync(static kafka =>
+        {
+            Machine one = new(kafka, "one", static app => Words(app.Forget("counts")));
+            var ends = new ChangelogEnds(new InstanceContext(kafka.Client, one.Topology(), new StreamsOptions(), null));
+            Assert.True(Assert.Throws<KafkaException>(() => ends.Check("counts", new(Changelog, 0), end: 5, committed: 10)).IsRetriable);
+            return Task.CompletedTask;
         });
 
     [Theory, InlineData(true), InlineData(false)]
@@ -82,12 +176,7 @@ public sealed class ContinuationTests
         });
 
     [Theory]
-    [
-        InlineData(Changelog),
-        InlineData(Repartition),
-        InlineData(Changelog, Repartition),
-        InlineData(Changelog, Repartition, "app-moldau-checkpoints")
-    ]
+    [InlineData(Changelog), InlineData(Repartition), InlineData(Changelog, Repartition), InlineData(Changelog, Repartition, Checkpoints)]
     public Task Deleted_internal_topics_are_refused_before_a_topic_or_a_file_is_changed(params string[] topics) =>
         PlayAsync(async kafka =>
         {

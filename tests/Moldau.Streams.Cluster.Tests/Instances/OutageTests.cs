@@ -16,6 +16,7 @@ public sealed class OutageTests
                 app.DeadLetters("failed")
                     .Stream<string, string>("in")
                     .SelectAsync((value, _) => isDown ? throw new HttpRequestException("refused") : Task.FromResult(value), parallel: 8)
+                    .OnFailure(static calls => calls.PauseOn<HttpRequestException>())
                     .To("out")
             );
             await kafka.SendAsync(Keys(600));

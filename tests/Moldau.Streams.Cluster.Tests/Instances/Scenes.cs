@@ -11,6 +11,8 @@ internal static class Scenes
 {
     public const string Changelog = "app-counts-changelog";
 
+    public const string Checkpoints = "app-moldau-checkpoints-changelog";
+
     /// <summary>Options with which the output has every count, so that a gap or a repetition shows.</summary>
     public static readonly StreamsOptions EachUpdate = new() { CombineUpdates = false };
 

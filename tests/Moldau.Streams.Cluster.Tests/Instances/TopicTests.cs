@@ -154,10 +154,7 @@ public sealed class TopicTests
             await kafka
                 .Counter("one", new() { TopicConfigs = new Dictionary<string, string> { ["max.message.bytes"] = "5000000" } })
                 .RunAsync();
-            var configs = await kafka.Client.Admin.Configs.DescribeTopicsAsync(
-                [Changelog, "app-moldau-checkpoints"],
-                ["max.message.bytes"]
-            );
+            var configs = await kafka.Client.Admin.Configs.DescribeTopicsAsync([Changelog, Checkpoints], ["max.message.bytes"]);
             Assert.Equal(["5000000", "5000000"], configs.Values.Select(static entries => Assert.Single(entries).Value));
         });
 

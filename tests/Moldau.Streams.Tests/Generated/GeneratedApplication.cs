@@ -131,7 +131,11 @@ internal sealed class GeneratedApplication
             },
             parallel: random.Next(1, 33)
         );
-        return flow with { Stream = results.OnFailure(static calls => calls.SkipRetriesOn<FormatException>()), Model = Good(flow.Model) };
+        return flow with
+        {
+            Stream = results.OnFailure(static calls => calls.PauseOn<HttpRequestException>().SkipRetriesOn<FormatException>()),
+            Model = Good(flow.Model),
+        };
     }
 
     private Flow Rekey(Flow flow)
