@@ -113,7 +113,8 @@ public sealed class WorkerTests
             stopping.Cancel();
             await running;
             Assert.Equal([(7, "orders"), (8, "orders"), (7, "orders.later")], handled.Select(static each => (each.Number, each.Topic)));
-            Assert.InRange(handled[2].Time - handled[0].Time, TimeSpan.FromMinutes(3), TimeSpan.FromMinutes(3.1));
+            // The time of a record is in whole milliseconds.
+            Assert.InRange((handled[2].Time - handled[0].Time).TotalMilliseconds, 179_999, 186_000);
             Assert.Equal("orders"u8, dead.Headers.ToArray().Single(static header => header.KeyText == "__dlq.errors.topic").Value.Span);
         });
 

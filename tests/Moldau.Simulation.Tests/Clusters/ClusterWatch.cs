@@ -55,7 +55,10 @@ internal sealed class ClusterWatch(SimulatedWorld world, SimulatedCluster cluste
             if (epoch == LeaderEpoch.None || partition.Name.Topic == UncleanTopic)
                 continue;
             if (!partitions.TryGetValue((partition.TopicId, partition.Name.Partition), out EpochLedger? ledger))
-                partitions.Add((partition.TopicId, partition.Name.Partition), ledger = new EpochLedger(partition.Name.ToString()));
+                partitions.Add(
+                    (partition.TopicId, partition.Name.Partition),
+                    ledger = new EpochLedger(partition.Name.ToString(), partition.Config.Compact)
+                );
             long end = partition.Log.LogEndOffset.Value;
             ledger.Seen(new(id, node.Boots, leader.Value, epoch.Value, partition.HighWatermark, leader.Value == id ? end : null));
         }

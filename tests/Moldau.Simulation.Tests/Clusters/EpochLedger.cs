@@ -10,7 +10,9 @@ namespace Moldau.Simulation.Tests.Clusters;
 internal readonly record struct ReplicaView(int Node, int Boot, int Leader, int Epoch, long HighWatermark, long? LeaderEnd);
 
 /// <summary>What the replicas of one log have believed so far.</summary>
-internal sealed class EpochLedger(string name)
+/// <param name="name">The name of the log.</param>
+/// <param name="isCompacted">Whether a follower that is far behind may drop its log and copy it again (docs/adr/0017).</param>
+internal sealed class EpochLedger(string name, bool isCompacted = false)
 {
     private readonly SortedDictionary<int, int> leaders = [];
     private readonly SortedDictionary<int, long> committed = []; // the highest high watermark that a replica has shown in an epoch
@@ -23,7 +25,8 @@ internal sealed class EpochLedger(string name)
         {
             if (before == view)
                 return;
-            if (before.Boot == view.Boot && before.Epoch == view.Epoch && view.HighWatermark < before.HighWatermark)
+            bool mayGoBack = isCompacted && view.LeaderEnd is null;
+            if (before.Boot == view.Boot && before.Epoch == view.Epoch && view.HighWatermark < before.HighWatermark && !mayGoBack)
                 throw new BrokenPromiseException(
                     $"{name}: the high watermark of node {view.Node} goes back from {before.HighWatermark} to {view.HighWatermark} in epoch {view.Epoch}"
                 );

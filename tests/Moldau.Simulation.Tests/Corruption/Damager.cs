@@ -102,7 +102,11 @@ internal sealed class Damager
             FileKind kind = random.Pick(present);
             string path = PickFile([.. files[kind]]);
             Blow blow = Blow.Draw(random, disk, path, random.Chance(700) ? [.. files[kind]] : all);
-            if (IsForgery(disk, kind, path, blow, all) || !Premise.TryAdd(Losses(node, kind, path, blow, all)))
+            if (
+                IsForgery(disk, kind, path, blow, all)
+                || IsOtherSnapshot(disk, path, blow)
+                || !Premise.TryAdd(Losses(node, kind, path, blow, all))
+            )
                 continue;
             bool evicts = !isRunning || random.Chance(700);
             world.Driver.Note(
@@ -119,6 +123,14 @@ internal sealed class Damager
             return;
         }
     }
+
+    // The checksum of a producer snapshot does not cover its offset.
+    private static bool IsOtherSnapshot(DiskDamage disk, string path, Blow blow) =>
+        path.EndsWith(".snapshot", StringComparison.Ordinal)
+        && blow.Written.Length > 0
+        && blow.Overwrite(disk.Read(path)) is var after
+        && disk.ListFiles()
+            .Any(other => other != path && other.EndsWith(".snapshot", StringComparison.Ordinal) && disk.Read(other).SequenceEqual(after));
 
     private static bool IsForgery(DiskDamage disk, FileKind kind, string path, Blow blow, IReadOnlyList<string> all) =>
         kind.Stake == Stake.Batches
