@@ -147,6 +147,9 @@ public sealed class PartitionLog
     /// <summary>Gets the ranges that are known to be damaged, in order. Reads end before them, and fail within them.</summary>
     public IReadOnlyList<DamagedRange> Damage => log.Damage.Ranges;
 
+    /// <summary>Gets whether the state of the producers lacks batches that were damaged when it was built.</summary>
+    public bool HasIncompleteProducers => log.Damage.Unapplied is not null;
+
     /// <summary>Gets the number of segments.</summary>
     public int SegmentCount => log.Segments.Length;
 

@@ -289,15 +289,9 @@ internal sealed class HostedPartition : IPartition
     public AppendResult Append(Memory<byte> records, in AppendContext context)
     {
         if (context.LeaderEpoch < 0 || Volatile.Read(ref leadingEpoch) != context.LeaderEpoch)
-            return new AppendResult
-            {
-                Error = ErrorCode.NotLeaderOrFollower,
-                BaseOffset = Offset.None,
-                LastOffset = Offset.None,
-                LogAppendTimeMs = -1,
-                LogStartOffset = Offset.None,
-                RecordErrors = [],
-            };
+            return Refusal(ErrorCode.NotLeaderOrFollower);
+        if (context.Origin == AppendOrigin.Client && Damage.MustWait(records.Span))
+            return Refusal(ErrorCode.KafkaStorageError);
         AppendResult result = Log.AppendAsLeader(records, context);
         Traffic.Appended(records.Length, result);
         return result;
@@ -527,6 +521,17 @@ internal sealed class HostedPartition : IPartition
         Watchers.Wake();
         FollowerWatchers.Wake();
     }
+
+    private static AppendResult Refusal(ErrorCode error) =>
+        new()
+        {
+            Error = error,
+            BaseOffset = Offset.None,
+            LastOffset = Offset.None,
+            LogAppendTimeMs = -1,
+            LogStartOffset = Offset.None,
+            RecordErrors = [],
+        };
 
     // Another node may have led in an epoch that was skipped. The entry into the ISR cannot wait for the leader's next response: an idle
     // partition has none.

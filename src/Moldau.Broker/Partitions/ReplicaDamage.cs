@@ -1,4 +1,5 @@
 using Moldau.Protocol;
+using Moldau.Protocol.Batches;
 using Moldau.Storage;
 using Moldau.Storage.Integrity;
 
@@ -36,6 +37,18 @@ internal sealed class ReplicaDamage(PartitionLog log)
         return next is not null && Array.Exists(lost, range => range.Overlaps(next.From, next.To))
             ? ErrorCode.CorruptMessage
             : ErrorCode.KafkaStorageError;
+    }
+
+    /// <summary>
+    /// Returns whether a batch of a client has to wait for a repair, because its sequence number cannot be checked before. It could be
+    /// appended twice, or be refused for good.
+    /// </summary>
+    public bool MustWait(ReadOnlySpan<byte> records)
+    {
+        if (!log.HasIncompleteProducers || lost.Length > 0)
+            return false;
+        var batches = new RecordBatchEnumerator(records);
+        return batches.MoveNext() && batches.Current.HasProducerId;
     }
 
     /// <summary>Called when a follower is sent records from an offset on.</summary>

@@ -37,11 +37,14 @@ internal static class FetchedRecords
     }
 
     /// <summary>
-    /// Returns where the epochs after the leader's begin in a log, if earlier records precede them and none of theirs is known to be
-    /// committed. Damage to the epoch of the last batch leaves that, and must not cost the whole log.
+    /// Returns where the last epoch of a log begins, if it alone is later than the leader's, earlier records precede it, and none of its own
+    /// is known to be committed. Damage to the epoch of the last batch leaves that, and must not cost the whole log.
     /// </summary>
     public static Offset? UncommittedAfter(PartitionLog log, LeaderEpoch epoch, long highWatermark) =>
-        log.EndOffsetForEpoch(epoch) is { StartOffset: var start } && start >= highWatermark && start > log.LogStartOffset
+        log.Epochs is [.., var before, { StartOffset: var start }]
+        && before.Epoch <= epoch
+        && start >= highWatermark
+        && start > log.LogStartOffset
             ? (Offset)start
             : null;
 

@@ -20,10 +20,9 @@ public sealed class SuspensionTests
     [InlineData(2)]
     [InlineData(3)]
     public void A_node_whose_disk_is_full_gives_up_its_replicas_until_there_is_space(int full) =>
-        ClusterWorld.Run((ulong)full, async cluster =>
+        ClusterWorld.Run((ulong)full, 3, 0, async cluster =>
         {
-            await CreateAsync(cluster);
-            cluster.Machines[full - 1].Disk.CapacityBytes = 8 * 1024 * 1024;
+            await StartWithSmallDisksAsync(cluster, full);
             for (int i = 0; i < 100; i++)
                 Assert.InRange(await ProduceAsync(cluster, i % Partitions), TimeSpan.Zero, TimeSpan.FromSeconds(8));
             await UntilAsync(cluster, partition => !partition.Isr.Contains(full) && partition.Leader != full);
@@ -34,13 +33,9 @@ public sealed class SuspensionTests
         });
 
     [Fact]
-    public void If_all_disks_are_full_the_replicas_stay_in_sync() => ClusterWorld.Run(4, async cluster =>
+    public void If_all_disks_are_full_the_replicas_stay_in_sync() => ClusterWorld.Run(4, 3, 0, async cluster =>
         {
-            await CreateAsync(cluster);
-            foreach (SimulatedHost machine in cluster.Machines)
-                machine.Disk.CapacityBytes = 8 * 1024 * 1024;
-            // Until the nodes have measured their volumes again, and keep a reserve.
-            await cluster.World.Driver.Scheduler.Delay(TimeSpan.FromMinutes(1));
+            await StartWithSmallDisksAsync(cluster, 1, 2, 3);
             for (int i = 0; i < 100; i++)
                 await TryProduceAsync(cluster, i % Partitions);
             await cluster.World.Driver.Scheduler.Delay(TimeSpan.FromMinutes(1));
@@ -164,6 +159,15 @@ public sealed class SuspensionTests
         }
 
         return scheduler.Time.GetElapsedTime(start);
+    }
+
+    // Before the start, at which a node measures its volume and so learns what to reserve.
+    private static async Task StartWithSmallDisksAsync(ClusterWorld cluster, params int[] nodes)
+    {
+        foreach (int node in nodes)
+            cluster.Machines[node - 1].Disk.CapacityBytes = 8 * 1024 * 1024;
+        await cluster.StartAllAsync(1, 2, 3);
+        await CreateAsync(cluster);
     }
 
     private static async Task<ErrorCode> TryProduceAsync(ClusterWorld cluster, int partition)

@@ -24,6 +24,7 @@ public sealed class NodePartsTests
                 typeof(PartitionsPart),
                 typeof(ReplicationPart),
                 typeof(SuspensionPart),
+                typeof(RepairPart),
                 typeof(CoordinatorsPart),
                 typeof(TelemetryPart),
                 typeof(SharingPart),

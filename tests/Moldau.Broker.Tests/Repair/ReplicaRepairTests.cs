@@ -221,6 +221,43 @@ public sealed class ReplicaRepairTests
         });
 
     [Fact]
+    public void A_batch_that_is_sent_again_while_its_first_copy_is_damaged_is_not_appended_twice() =>
+        DamagedCluster.Run(async cluster =>
+        {
+            await cluster.World.CreateTopicAsync(
+                "t",
+                [
+                    [1, 2],
+                ]
+            );
+            await cluster.World.StopAsync(2);
+            await cluster.WriteAsync(1);
+            var options = new RecordBatchOptions
+            {
+                ProducerId = new ProducerId(7),
+                ProducerEpoch = 0,
+                BaseSequence = 0,
+            };
+            await cluster.WriteAsync(Batches.Of(options, cluster.NowMs, "001"));
+            await cluster.WriteAsync(1);
+            await cluster.World.StartAsync(2);
+            await cluster.AssertEqualAsync(1, 2);
+            await cluster.World.StopAsync(2);
+            await cluster.RestartAsync(1, () => cluster.Flip(1, 1), isKilled: true);
+            await cluster.World.UntilAsync(() => cluster.Registration.Leader == 1);
+            ProduceRequest again = Batches.Produce("t", 0, Batches.Of(options, cluster.NowMs, "001"));
+
+            Assert.Equal(
+                (short)ErrorCode.KafkaStorageError,
+                (await cluster.World.AskAsync(1, again, 9)).Responses[0].PartitionResponses[0].ErrorCode
+            );
+            await cluster.World.StartAsync(2);
+            await cluster.AssertEqualAsync(1, 2);
+            await cluster.PassAsync(1);
+            Assert.Equal(1, (await cluster.World.AskAsync(1, again, 9)).Responses[0].PartitionResponses[0].BaseOffset);
+        });
+
+    [Fact]
     public void A_coordinator_does_not_load_a_changed_offset() =>
         DamagedCluster.Run(
             async cluster =>
