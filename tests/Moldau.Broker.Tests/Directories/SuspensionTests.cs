@@ -22,7 +22,10 @@ public sealed class SuspensionTests
     public void A_node_whose_disk_is_full_gives_up_its_replicas_until_there_is_space(int full) =>
         ClusterWorld.Run((ulong)full, 3, 0, async cluster =>
         {
-            await StartWithSmallDisksAsync(cluster, full);
+            // Before the start, at which a node measures its volume and so learns what to reserve.
+            cluster.Machines[full - 1].Disk.CapacityBytes = 8 * 1024 * 1024;
+            await cluster.StartAllAsync(1, 2, 3);
+            await CreateAsync(cluster);
             for (int i = 0; i < 100; i++)
                 Assert.InRange(await ProduceAsync(cluster, i % Partitions), TimeSpan.Zero, TimeSpan.FromSeconds(8));
             await UntilAsync(cluster, partition => !partition.Isr.Contains(full) && partition.Leader != full);
@@ -33,9 +36,12 @@ public sealed class SuspensionTests
         });
 
     [Fact]
-    public void If_all_disks_are_full_the_replicas_stay_in_sync() => ClusterWorld.Run(4, 3, 0, async cluster =>
+    public void If_all_disks_are_full_the_replicas_stay_in_sync() => ClusterWorld.Run(4, async cluster =>
         {
-            await StartWithSmallDisksAsync(cluster, 1, 2, 3);
+            await CreateAsync(cluster);
+            // Unnoticed, so that all nodes overrun their reserves with the same batch. What is left then suffices for the metadata.
+            foreach (SimulatedHost machine in cluster.Machines)
+                machine.Disk.CapacityBytes = (8 * 1024 * 1024) + (40 * 1024);
             for (int i = 0; i < 100; i++)
                 await TryProduceAsync(cluster, i % Partitions);
             await cluster.World.Driver.Scheduler.Delay(TimeSpan.FromMinutes(1));
@@ -159,15 +165,6 @@ public sealed class SuspensionTests
         }
 
         return scheduler.Time.GetElapsedTime(start);
-    }
-
-    // Before the start, at which a node measures its volume and so learns what to reserve.
-    private static async Task StartWithSmallDisksAsync(ClusterWorld cluster, params int[] nodes)
-    {
-        foreach (int node in nodes)
-            cluster.Machines[node - 1].Disk.CapacityBytes = 8 * 1024 * 1024;
-        await cluster.StartAllAsync(1, 2, 3);
-        await CreateAsync(cluster);
     }
 
     private static async Task<ErrorCode> TryProduceAsync(ClusterWorld cluster, int partition)
