@@ -4,6 +4,7 @@ using Moldau.Simulation.Disk;
 using Moldau.Storage.Checkpoints;
 using Moldau.Storage.Files;
 using Moldau.Storage.Producers;
+using Moldau.Storage.Repairs;
 using Moldau.Storage.Tests.Crash;
 
 namespace Moldau.Storage.Tests.Cleaning;
@@ -141,6 +142,9 @@ public sealed class CleaningCrashTests
                 Assert.True(log is not null || promise.Acknowledged == 0, "the log is gone");
                 if (log is null)
                     return;
+                // As a node does once no other replica has the segment whose removal was cut short.
+                log.DropDoubtfulStart();
+                log.FinishRepairs();
                 CleaningAudit.AssertAll(log, promise);
                 // The same holds after another cleaning, and after a restart that reads everything.
                 log.Roll();

@@ -167,7 +167,7 @@ public sealed class StoreLifeTests
     [InlineData("lost journal", "acknowledged")]
     [InlineData("lost cleaned segments", nameof(CleaningAudit))]
     [InlineData("lost moves", "acknowledged")]
-    [InlineData("lost segments", "promised from")]
+    [InlineData("lost segments", "CorruptMessage")]
     [InlineData("forgotten deletions", "deleted up to")]
     public async Task A_broken_promise_is_found(string promise, string finding)
     {

@@ -55,18 +55,18 @@ public sealed class GroupTests
         });
 
     [Fact]
-    public Task A_new_topology_takes_over_when_the_old_one_has_stopped_and_one_that_loses_state_is_refused() =>
+    public Task A_topology_that_would_lose_state_is_refused_and_the_old_one_goes_on() =>
         PlayAsync(async kafka =>
         {
             Machine old = await kafka.Counter("old").RunAsync(),
                 next =
                     new(kafka, "next", static app => app.Stream<string, string>("in").GroupByKey().Count("renamed").ToStream().To("out"));
-            await next.Start().UntilProblemAsync("another topology");
             await kafka.SendAsync("a");
             Assert.Equal(["a=1"], await old.OutputAsync("out", 1));
             next.MayFail = true;
-            await old.StopAsync();
-            Mentions(await next.FailsAsync<TopologyException>(), "counts");
+            Mentions(await next.Start().FailsAsync<TopologyException>(), "counts");
+            await kafka.SendAsync("a");
+            Assert.Equal(["a=1", "a=2"], await old.OutputAsync("out", 2));
         });
 
     [Fact]
