@@ -20,7 +20,7 @@ internal static class TopicIdCheck
         bool isTorn = stored is null && Array.TrueForAll(log.Segments, static segment => segment.Size == 0);
         if (known is null && damage is not null && !isTorn)
         {
-            // The log may be put aside, and the node must not lead with an empty one.
+            // The log may be renamed to -stray, and the node must not lead with an empty one.
             log.Directory.MayHaveLostRecords = true;
             log.Directory.Report(new DamagedFile(damage.Path, damage.Reason, false, "the topic of the log is unknown"));
         }

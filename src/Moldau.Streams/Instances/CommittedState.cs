@@ -74,7 +74,7 @@ internal sealed record CommittedState(IReadOnlyList<TaskOffset> Offsets, IReadOn
         TaskOffset last = copy.Offset;
         if (copy.TopicId != $"{topicId}")
         {
-            // A repartition topic that was deleted on purpose begins anew, together with the stores behind it.
+            // A repartition topic that was deleted on purpose starts empty, together with the stores behind it.
             bool continues =
                 !topology.Graph.RepartitionNames.TryGetValue(last.Partition.Topic, out string? name) || topology.Forgotten.Contains(name);
             return continues ? (last with { Offset = moved ?? 0 }, "was deleted with its topic") : null;

@@ -10,7 +10,7 @@ using Moldau.Tables.Writing;
 
 namespace Moldau.Tables.Replay;
 
-/// <summary>Specifies what becomes of an error row.</summary>
+/// <summary>Specifies how an error row is handled.</summary>
 internal enum Verdict
 {
     Replay,
