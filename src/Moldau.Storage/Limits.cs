@@ -81,7 +81,7 @@ internal static class Limits
     /// <summary>The number of files in the quarantine of a directory.</summary>
     public const int QuarantineFilesMax = 100;
 
-    /// <summary>Bytes that an uncached read fetches at a time: the system does not read ahead for it.</summary>
+    /// <summary>Bytes that an uncached read fetches at a time, one huge page: the system does not read ahead for it.</summary>
     public const int UncachedReadBytes = 2 * 1024 * 1024;
 
     /// <summary>Unreadable blocks of one file that count as damage of that file. With more, the disk has failed.</summary>

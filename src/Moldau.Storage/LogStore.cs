@@ -11,7 +11,6 @@ using Moldau.Storage.Integrity;
 using Moldau.Storage.Logs;
 using Moldau.Storage.Recovery;
 using Moldau.Storage.Scrubbing;
-using Moldau.Storage.Segments;
 
 namespace Moldau.Storage;
 
@@ -397,7 +396,11 @@ public sealed class LogStore
         // The next log of this name may belong to another topic.
         interrupted.TryRemove(partition, out _);
         if (Untouched.Take(partition) is { } untouched)
-            return Remove(untouched, name, isStray);
+            {
+ LogRemoval.Run(this, untouched, name, isStray);
+ return true;
+ }
+
         if (!logs.TryRemove(partition, out PartitionLog? log))
             return false;
         log.Directory.CountLog(partition, -1);
@@ -405,77 +408,9 @@ public sealed class LogStore
         log.Directory.HighWatermarksChanged = true;
         // A new log of the name waits until the folder is free.
         if (log.State.IsBlocked)
-            _ = log.Directory.RunBlocking(() => Remove(log, name, isStray));
+            _ = log.Directory.RunBlocking(() => LogRemoval.Run(log, name, isStray));
         else
-            Remove(log, name, isStray);
-        return true;
-    }
-
-    private void Remove(PartitionLog log, string name, bool isStray)
-    {
-        LogState state = log.State;
-        try
-        {
-            // Its folder is kept for its records, and no journal is replayed into it.
-            if (isStray && state.Flush.Durable != state.Flush.InPlace)
-                LogFlush.Run(state, FlushScope.All);
-            lock (state.SwapGate)
-                lock (state.Gate)
-                {
-                    state.Closed = true;
-                    string folder = Path.Join(state.Directory.Path, name);
-                    foreach (LogSegment segment in state.Segments)
-                    {
-                        segment.Log.Retire();
-                        segment.Transactions.Abandon();
-                    }
-
-                    Files.Rename(state.Folder, folder);
-                    state.Folder = folder;
-                }
-
-            state.Directory.NameRemoved();
-            if (!isStray)
-                state.Directory.Quarantine.Forget(log.Partition);
-            if (!isStray)
-                state.Directory.DeleteLater(state.Folder, state.Config.FileDeleteDelayMs, isFolder: true);
-        }
-        catch (DiskException held) when (held.Failure == DiskFailure.InUse)
-        {
-            // Another program holds a file of the log (Windows). The folder keeps its name until it can be deleted, and is not opened again.
-            state.Directory.StaysOnlineAfter(held);
-            if (!isStray)
-                state.Directory.DeleteLater(state.Folder, state.Config.FileDeleteDelayMs, isFolder: true);
-        }
-        catch (IOException broken)
-        {
-            state.Directory.Fail(broken);
-        }
-
-        if (isStray)
-            LogMessages.PutAside(Logger, log.Partition, state.Folder);
-        else
-            LogMessages.LogDeleted(Logger, log.Partition);
-    }
-
-    private bool Remove(in FoundLog log, string name, bool isStray)
-    {
-        string folder = Path.Join(log.Directory.Path, name);
-        try
-        {
-            Files.Rename(log.Folder, folder);
-            log.Directory.NameRemoved();
-            if (isStray)
-                LogMessages.PutAside(Logger, log.Partition, folder);
-            else
-                log.Directory.DeleteLater(folder, Options.DefaultConfig.FileDeleteDelayMs, isFolder: true);
-        }
-        catch (IOException broken)
-        {
-            if (!log.Directory.StaysOnlineAfter(broken))
-                log.Directory.Fail(broken);
-        }
-
+            LogRemoval.Run(log, name, isStray);
         return true;
     }
 

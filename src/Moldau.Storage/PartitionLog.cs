@@ -19,7 +19,7 @@ public sealed class PartitionLog
 {
     // Replaced when the log is moved to another directory, with the locks of both states held.
     private volatile LogState log;
-    private readonly SpaceUse spaceUse;
+    
     private ValidationRules? rules;
     private volatile bool hasReplicaOutOfSync;
     private long keptForReplicas;
@@ -27,7 +27,7 @@ public sealed class PartitionLog
     internal PartitionLog(LogState log)
     {
         this.log = log;
-        spaceUse = WellKnown.SpaceUseOf(log.Partition);
+        SpaceUse = WellKnown.SpaceUseOf(log.Partition);
         log.Flush.IsOnAppend = log.Directory.FlushPolicy == FlushPolicy.Fsync;
         log.Ticket = new FlushTicket(log, this);
     }
@@ -169,52 +169,15 @@ public sealed class PartitionLog
 
     internal LogState State => log;
 
+    internal SpaceUse SpaceUse { get; }
+
     /// <summary>
     /// Appends the batch of a Produce request or a coordinator. The batch is validated outside the lock. Offset, leader epoch and append
     /// time are written into it in place, and it is written with one write.
     /// </summary>
     /// <remarks>Errors: those of <see cref="ProduceValidator"/>, OUT_OF_ORDER_SEQUENCE_NUMBER, INVALID_PRODUCER_EPOCH, INVALID_TXN_STATE,
     /// TRANSACTION_COORDINATOR_FENCED, NOT_LEADER_OR_FOLLOWER when the log was closed, KAFKA_STORAGE_ERROR.</remarks>
-    public AppendResult AppendAsLeader(Memory<byte> records, in AppendContext context)
-    {
-        if (!MayAppend(records.Length, context.Origin == AppendOrigin.Client ? SpaceUse.Records : SpaceUse.OwnTopics))
-            return Refuse();
-        ProduceFailure? failure = ProduceValidator.Validate(
-            records,
-            RulesOf(log.Config),
-            context.ProduceVersion,
-            context.Origin,
-            log.Directory.NowMs,
-            out ValidatedBatch batch
-        );
-        if (failure is not null)
-            return AppendResult.Fail(failure, LogStartOffset);
-        AppendResult result;
-        bool rolled;
-        using (batch)
-        {
-            try
-            {
-                FirstAppend.Prepare(log);
-                LogState used;
-                // If the log was moved meanwhile its old state is closed, and the batch goes to the new one.
-                do result = LeaderAppend.Append(used = log, batch, context, out rolled);
-                while (result.Error == ErrorCode.NotLeaderOrFollower && used != log);
-            }
-            catch (RecordFormatException damaged)
-            {
-                return AppendResult.Fail(ErrorCode.InvalidRecord, damaged.Message, LogStartOffset);
-            }
-            catch (IOException broken)
-            {
-                return Refuse(broken);
-            }
-        }
-
-        if (result.Error == ErrorCode.None && !result.IsDuplicate)
-            AfterAppend(rolled);
-        return result;
-    }
+    public AppendResult AppendAsLeader(Memory<byte> records, in AppendContext context) => GuardedAppends.AsLeader(this, records, context);
 
     /// <summary>
     /// Appends batches that have offsets and epochs: records that a follower has fetched, or those of the metadata quorum. Several batches
@@ -228,29 +191,8 @@ public sealed class PartitionLog
     /// </param>
     /// <exception cref="RecordFormatException">A batch is damaged, or offsets do not rise. Nothing was appended.</exception>
     /// <exception cref="UnexpectedAppendOffsetException">The first offset is below the log end. Nothing was appended.</exception>
-    public AppendResult AppendAsFollower(ReadOnlyMemory<byte> records, int leaderEpoch = int.MaxValue)
-    {
-        if (!MayAppend(records.Length, spaceUse))
-            return Refuse();
-        ReplicatedRecords found = ReplicatedRecords.Scan(records.Span, leaderEpoch);
-        AppendResult result;
-        bool rolled;
-        try
-        {
-            FirstAppend.Prepare(log);
-            LogState used;
-            do result = FollowerAppend.Append(used = log, records[..found.ValidBytes], found, leaderEpoch, out rolled);
-            while (result.Error == ErrorCode.NotLeaderOrFollower && used != log);
-        }
-        catch (IOException broken) when (broken is not UnexpectedAppendOffsetException and not RecordFormatException)
-        {
-            return Refuse(broken);
-        }
-
-        if (result.Error == ErrorCode.None && found.BatchCount > 0)
-            AfterAppend(rolled);
-        return result;
-    }
+    public AppendResult AppendAsFollower(ReadOnlyMemory<byte> records, int leaderEpoch = int.MaxValue) =>
+        GuardedAppends.AsFollower(this, records, leaderEpoch);
 
     /// <summary>Returns batches from an offset up to an upper bound: the high watermark, the last stable offset, or the log end.</summary>
     /// <param name="from">The first offset. The batch that contains it is returned completely.</param>
@@ -433,8 +375,11 @@ public sealed class PartitionLog
         {
             log.Directory.SaveLogStarts();
             // The offset is written first: a crash in between leaves files that the next start knows to be below the log start.
+            int removed;
             using (HeldLog _ = HoldSegments())
-                Locked(_ => log.Retention.RemoveBelowStart());
+                removed = Locked(_ => log.Retention.RemoveBelowStart());
+            if (removed > 0)
+                FlushRemovals();
             return ErrorCode.None;
         }
         catch (LogUnavailableException)
@@ -480,7 +425,7 @@ public sealed class PartitionLog
     public void Roll() => Locked(now => LogRoll.Roll(log, log.End.Offset, now));
 
     /// <summary>Requests a flush of everything appended so far. <see cref="ILogListener.Flushed"/> is called when it is done.</summary>
-    public void RequestFlush() => Request(log, FlushScope.All);
+    public void RequestFlush() => LogFlush.Request(log, FlushScope.All);
 
     /// <summary>Gets the number of active producers. Takes no lock.</summary>
     public int ProducerCount => log.Producers.Count;
@@ -528,26 +473,8 @@ public sealed class PartitionLog
 
     public override string ToString() => log.Partition.ToString();
 
-    private void AfterAppend(bool rolled)
-    {
-        RequestFlushAfterAppend(rolled);
-        log.Directory.Listener.Appended(this);
-    }
-
-    private void RequestFlushAfterAppend(bool rolled)
-    {
-        LogState now = log;
-        if (now.Flush.IsOnAppend || now.End.Offset - now.Flush.InPlace.Offset >= now.Config.FlushMessages)
-            Request(now, FlushScope.All);
-        else if (rolled)
-            Request(now, FlushScope.Rolled);
-    }
-
-    private static void Request(LogState log, FlushScope scope)
-    {
-        if (scope != FlushScope.All || !log.Directory.JournalRounds.TryRequest(log))
-            log.Directory.Commits.Request(log.Ticket, scope);
-    }
+    /// <summary>Requests a flush after the first segments were removed: until then, the files that name them suggest a loss.</summary>
+    internal void FlushRemovals() => LogFlush.Request(log, FlushScope.Rolled);
 
     // The state is replaced when the log is moved.
     internal HeldLog Hold() => Hold(static state => state.Gate);
@@ -596,7 +523,7 @@ public sealed class PartitionLog
         log = next;
     }
 
-    private ProduceValidationOptions RulesOf(LogConfig config)
+    internal ProduceValidationOptions RulesOf(LogConfig config)
     {
         ValidationRules? known = rules;
         if (known is null || !ReferenceEquals(known.Config, config))
@@ -604,32 +531,9 @@ public sealed class PartitionLog
         return known.Options;
     }
 
-    // A thread that writes to a disk that hangs cannot be freed. The node cannot do without its metadata log.
-    private bool MayAppend(int bytes, SpaceUse use)
-    {
-        LogState now = log;
-        now.Directory.Watch.Wake();
-        return use == SpaceUse.MetadataLog || (!now.IsBlocked && now.Directory.HasRoomFor(bytes, use));
-    }
-
-    private AppendResult Refuse() =>
-        AppendResult.Fail(
-            ErrorCode.KafkaStorageError,
-            log.IsBlocked
-                ? $"the disk of log directory {log.WaitsFor ?? log.Directory} does not answer"
-                : $"the volume of log directory {log.Directory} is full; records are accepted again once there is space",
-            LogStartOffset
-        );
-
-    private AppendResult Refuse(IOException broken)
-    {
-        HandleFailure(broken);
-        return AppendResult.Fail(ErrorCode.KafkaStorageError, broken.Message, LogStartOffset);
-    }
-
     // The only place that handles a failed change: the directory goes offline, unless only resources were missing and the log is
     // consistent. Without its metadata log a node cannot continue.
-    private void HandleFailure(IOException broken)
+    internal void HandleFailure(IOException broken)
     {
         LogState now = log;
         bool isConsistent;

@@ -10,7 +10,10 @@ internal sealed record ScrubOptions
     public long Bytes { get; init; } = 10_000_000_000;
 
     /// <summary>Gets how long each measurement of latencies takes.</summary>
-    public TimeSpan LatencyTime { get; init; } = TimeSpan.FromSeconds(6);
+    public TimeSpan LatencyTime { get; init; } = TimeSpan.FromSeconds(5);
+
+    /// <summary>Gets the number of these measurements, half of them with scrubbing.</summary>
+    public int LatencyIntervals { get; init; } = 12;
 
     /// <summary>Gets the executable to measure; null to publish one.</summary>
     public string? Executable { get; init; }
@@ -28,7 +31,7 @@ internal sealed record ScrubOptions
             string Value() => i + 1 < args.Length ? args[++i] : throw new LoadUsageException($"{option} needs a value");
             options = option switch
             {
-                "--quick" => options with { Bytes = 20_000_000, LatencyTime = TimeSpan.FromSeconds(0.2) },
+                "--quick" => options with { Bytes = 20_000_000, LatencyTime = TimeSpan.FromSeconds(0.2), LatencyIntervals = 2 },
                 "--gb" => options with { Bytes = Gigabytes(Value()) },
                 "--node" => options with { Executable = Value() },
                 "--results" => options with { Results = Value() },

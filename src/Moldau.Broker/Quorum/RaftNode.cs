@@ -331,7 +331,7 @@ public sealed class RaftNode
     private void CheckFiles()
     {
         suspicions.RaisePromiseCheck();
-        if (log.Damage.Count > 0 || snapshots.All.Any(snapshot => !snapshots.IsIntact(snapshot.Id)))
+        if (log.Damage.Count > 0 || snapshots.All.Any(snapshot => !snapshots.IsIntact(snapshot.Id, isUncached: true)))
             SuspectDamage();
     }
 

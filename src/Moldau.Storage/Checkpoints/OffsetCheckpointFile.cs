@@ -17,6 +17,9 @@ internal static class OffsetCheckpointFile
 {
     private const string ChecksumPrefix = "moldau:crc32c:";
 
+    // Version, count and the prefix.
+    private const int HeadBytes = 32;
+
     /// <summary>Everything below the offset is durable. Recovery starts there.</summary>
     public const string RecoveryPoint = "recovery-point-offset-checkpoint";
 
@@ -49,6 +52,17 @@ internal static class OffsetCheckpointFile
     /// <exception cref="CheckpointException">The file is damaged.</exception>
     public static Dictionary<TopicPartition, long> Read(IFileSystem files, string directory, string name) =>
         Parse(Path.Join(directory, name), AtomicFile.Read(files, directory, name, Limits.CheckpointBytesMax));
+
+    /// <summary>Returns whether the file exists without a checksum, as other programs write it.</summary>
+    public static bool IsForeign(IFileSystem files, string directory, string name)
+    {
+        string path = Path.Join(directory, name);
+        if (!files.FileExists(path))
+            return false;
+        using IFile file = files.Open(path, FileOpen.Read);
+        Span<byte> head = stackalloc byte[HeadBytes];
+        return !head[..file.Read(0, head)].Contains((byte)':');
+    }
 
     /// <summary>Parses the content of a file.</summary>
     /// <exception cref="CheckpointException">The content is damaged.</exception>

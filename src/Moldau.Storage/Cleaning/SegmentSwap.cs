@@ -35,19 +35,39 @@ internal sealed class SegmentSwap(LogState log, LogSegment[] old, LogSegment[] c
         {
             int at = Find();
             lock (log.Flush.Gate)
+            {
                 log.Directory.Journal.Leave(log);
-            Prepare();
-            IsCommitted = true;
-            lock (log.Gate)
-                Commit(at);
+                log.SegmentList.Withdraw();
+            }
+
             try
             {
-                log.Files.FlushDirectory(log.Folder);
+                Replace(at);
             }
-            catch (DiskException missing) when (log.Directory.StaysOnlineAfter(missing))
+            finally
             {
-                // The log's next flush covers the final names. A crash before that finds the .swap names, which are durable.
+                lock (log.Flush.Gate)
+                    log.SegmentList.Resume();
             }
+
+            lock (log.Flush.Gate)
+                log.SegmentList.Save();
+        }
+    }
+
+    private void Replace(int at)
+    {
+        Prepare();
+        IsCommitted = true;
+        lock (log.Gate)
+            Commit(at);
+        try
+        {
+            log.Files.FlushDirectory(log.Folder);
+        }
+        catch (DiskException missing) when (log.Directory.StaysOnlineAfter(missing))
+        {
+            // The log's next flush covers the final names. A crash before that finds the .swap names, which are durable.
         }
     }
 

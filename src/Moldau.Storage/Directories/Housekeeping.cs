@@ -246,8 +246,10 @@ internal sealed class Housekeeping
                 removed = state.Closed ? 0 : state.Retention.Run(nowMs);
         }
 
-        if (removed > 0)
-            LogMessages.Retained(logger, log.Partition, removed);
+        if (removed == 0)
+            return;
+        log.FlushRemovals();
+        LogMessages.Retained(logger, log.Partition, removed);
     }
 
     /// <summary>Removes idle producers from the logs of the directory.</summary>

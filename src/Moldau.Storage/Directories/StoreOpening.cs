@@ -302,11 +302,7 @@ internal sealed class StoreOpening(LogStore store, IProgress<RecoveryProgress>? 
             directory.NameRemoved();
         }
 
-        Dictionary<TopicPartition, long> recoveryPoints = CheckpointCheck.Open(directory, OffsetCheckpointFile.RecoveryPoint);
-        Dictionary<TopicPartition, long> starts = CheckpointCheck.Open(directory, OffsetCheckpointFile.LogStart);
-        Dictionary<TopicPartition, long> watermarks = CheckpointCheck.Open(directory, OffsetCheckpointFile.HighWatermark);
-        Dictionary<TopicPartition, long> cleaned = CheckpointCheck.Open(directory, OffsetCheckpointFile.Cleaner);
-        lastRun.AddCommitted(watermarks);
+        Func<TopicPartition, LogCheckpoints> checkpointsOf = ReadCheckpoints(directory);
         foreach (string name in store.Files.ListDirectories(directory.Path))
         {
             string folder = Path.Join(directory.Path, name);
@@ -319,23 +315,7 @@ internal sealed class StoreOpening(LogStore store, IProgress<RecoveryProgress>? 
             else if (name.EndsWith(FolderNames.StraySuffix, StringComparison.Ordinal))
                 LogMessages.StrayLeft(store.Logger, folder);
             else if (FolderNames.TryParseFuture(name, out TopicPartition partition) || FolderNames.TryParse(name, out partition))
-                work.Add(
-                    new FoundLog(
-                        directory,
-                        partition,
-                        folder,
-                        new LogCheckpoints(
-                            directory.WasClean,
-                            recoveryPoints.GetValueOrDefault(partition),
-                            starts.GetValueOrDefault(partition),
-                            watermarks.GetValueOrDefault(partition),
-                            cleaned.GetValueOrDefault(partition, -1)
-                        )
-                        {
-                            ProvenEnd = directory.HasDurableWatermarks ? watermarks.GetValueOrDefault(partition) : 0,
-                        }
-                    )
-                );
+                work.Add(new FoundLog(directory, partition, folder, checkpointsOf(partition)));
             else if (name != LogDirectory.TierCacheFolder)
                 LogMessages.ForeignFolder(store.Logger, folder);
         }
@@ -346,6 +326,29 @@ internal sealed class StoreOpening(LogStore store, IProgress<RecoveryProgress>? 
         directory.Space.Measure();
         if (directory.Space.IsLow)
             ReclaimSpace(directory, own);
+    }
+
+    private Func<TopicPartition, LogCheckpoints> ReadCheckpoints(LogDirectory directory)
+    {
+        bool isForeign =
+            OffsetCheckpointFile.IsForeign(store.Files, directory.Path, OffsetCheckpointFile.RecoveryPoint)
+            || OffsetCheckpointFile.IsForeign(store.Files, directory.Path, OffsetCheckpointFile.HighWatermark);
+        Dictionary<TopicPartition, long> recoveryPoints = CheckpointCheck.Open(directory, OffsetCheckpointFile.RecoveryPoint);
+        Dictionary<TopicPartition, long> starts = CheckpointCheck.Open(directory, OffsetCheckpointFile.LogStart);
+        Dictionary<TopicPartition, long> watermarks = CheckpointCheck.Open(directory, OffsetCheckpointFile.HighWatermark);
+        Dictionary<TopicPartition, long> cleaned = CheckpointCheck.Open(directory, OffsetCheckpointFile.Cleaner);
+        lastRun.AddCommitted(watermarks);
+        return partition => new LogCheckpoints(
+            directory.WasClean,
+            recoveryPoints.GetValueOrDefault(partition),
+            starts.GetValueOrDefault(partition),
+            watermarks.GetValueOrDefault(partition),
+            cleaned.GetValueOrDefault(partition, -1)
+        )
+        {
+            ProvenEnd = directory.HasDurableWatermarks ? watermarks.GetValueOrDefault(partition) : 0,
+            IsForeign = isForeign,
+        };
     }
 
     private bool HasSegments(FoundLog log) =>

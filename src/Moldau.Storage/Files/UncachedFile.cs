@@ -23,7 +23,11 @@ internal sealed unsafe class UncachedFile : IFile
     {
         (this.file, Length) = (file, length);
         capacity = (int)RoundUp(Math.Clamp(length, 1, Limits.UncachedReadBytes));
-        buffer = (byte*)NativeMemory.AlignedAlloc((nuint)capacity, Alignment);
+        // A virtual disk fills one huge page up to three times as fast as the same bytes in scattered small ones.
+        bool isHuge = capacity == Limits.UncachedReadBytes && OperatingSystem.IsLinux();
+        buffer = (byte*)NativeMemory.AlignedAlloc((nuint)capacity, (nuint)(isHuge ? capacity : Alignment));
+        if (isHuge)
+            UnixFiles.PreferHugePages((nint)buffer, (nuint)capacity);
     }
 
     public long Length { get; }

@@ -17,6 +17,7 @@ internal static partial class UnixFiles
     private const int DirectArm = 0x10000;
     private const int NoCacheMac = 48; // F_NOCACHE
     private const int NoReuse = 5; // POSIX_FADV_NOREUSE
+    private const int HugePage = 14; // MADV_HUGEPAGE
     private const short WriteLock = 1; // F_WRLCK
 
     /// <summary>Makes the names in a folder durable.</summary>
@@ -49,6 +50,9 @@ internal static partial class UnixFiles
         return false;
     }
 
+    /// <summary>Asks Linux for huge pages for memory that has not been used yet. Nothing changes if it has none.</summary>
+    public static void PreferHugePages(nint address, nuint bytes) => _ = madvise(address, bytes, HugePage);
+
     private static int Retry(Func<int> call)
     {
         while (true)
@@ -76,6 +80,9 @@ internal static partial class UnixFiles
 
     [LibraryImport("libc")]
     private static partial int posix_fadvise(SafeFileHandle handle, long position, long length, int advice);
+
+    [LibraryImport("libc")]
+    private static partial int madvise(nint address, nuint length, int advice);
 
     private sealed class FolderCalls : IFolderCalls
     {

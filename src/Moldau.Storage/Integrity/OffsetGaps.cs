@@ -23,7 +23,7 @@ internal static class OffsetGaps
             return null;
         DamageKind? kind =
             log.Damage.Opening?.DoubtfulStart == segment.BaseOffset ? DamageKind.Start
-            : IsIndexed(segment, from, to) || WasDamaged(log, from, to) ? DamageKind.Missing
+            : IsIndexed(segment, from, to) || WasDamaged(log, from, to) || log.Damage.Opening?.IsShort(segment) == true ? DamageKind.Missing
             // The configuration of a log that is being opened is not known yet.
             : log.Damage.Opening is not null || segment == log.Active || MayBeCompacted(log, from) ? null
             : DamageKind.Gap;

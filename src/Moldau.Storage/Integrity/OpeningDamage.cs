@@ -13,7 +13,13 @@ internal sealed class OpeningDamage(IReadOnlyList<OffsetRange> remembered)
     /// <summary>Gets or sets the base offset of an empty segment that stands in for first segments that retention may have removed.</summary>
     public long DoubtfulStart { get; set; } = -1;
 
-    /// <summary>Inspects the segments that are empty or were damaged, and ends the opening. Blocking.</summary>
+    /// <summary>Gets or sets the sizes that <see cref="SegmentList"/> has, by base offset.</summary>
+    public Dictionary<long, int> Listed { get; set; } = [];
+
+    /// <summary>Returns whether a segment is shorter than it was when it was closed.</summary>
+    public bool IsShort(LogSegment segment) => segment.Size < Listed.GetValueOrDefault(segment.BaseOffset);
+
+    /// <summary>Inspects the segments that are empty or short or were damaged, and ends the opening. Blocking.</summary>
     public void Finish(LogState log)
     {
         LogDamage damage = log.Damage;
@@ -22,7 +28,7 @@ internal sealed class OpeningDamage(IReadOnlyList<OffsetRange> remembered)
             long next = log.NextOffsetOf(segment);
             bool wasDamaged = remembered.Append(damage.Unapplied).Any(range => range?.From < next && segment.BaseOffset < range.To);
             segment.HasFullIndexes &= !wasDamaged;
-            if (wasDamaged || (segment.Size == 0 && next > segment.BaseOffset))
+            if (wasDamaged || IsShort(segment) || (segment.Size == 0 && next > segment.BaseOffset))
                 SegmentInspection.Run(log, segment);
         }
 

@@ -56,6 +56,9 @@ internal static class GuardedTruncation
                 log.Locked(static _ => true, beforehand: state.Directory.WriteCleanedOffsets);
             }
 
+            // No flush can write the list again before the lock is released.
+            if (leaderEpoch >= state.Fence && offset < state.Active.BaseOffset)
+                log.Locked(static _ => true, beforehand: state.SegmentList.Delete);
             bool isStartToSave = false;
             ErrorCode error = log.Locked(now =>
             {
@@ -73,6 +76,7 @@ internal static class GuardedTruncation
             // Without the lock, so that nothing else waits for the disk.
             if (error == ErrorCode.None)
                 log.Locked(_ => state.Flush.IsCut = false, beforehand: () => CutFlush.Run(state));
+            log.Locked(static _ => true, beforehand: state.SegmentList.Save);
             return error;
         }
     }

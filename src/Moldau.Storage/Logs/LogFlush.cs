@@ -22,6 +22,13 @@ internal enum FlushScope
 /// </summary>
 internal static class LogFlush
 {
+    /// <summary>Requests a flush, through the journal if that suffices. Never blocks.</summary>
+    public static void Request(LogState log, FlushScope scope)
+    {
+        if (scope != FlushScope.All || !log.Directory.JournalRounds.TryRequest(log))
+            log.Directory.Commits.Request(log.Ticket, scope);
+    }
+
     /// <summary>Flushes a log. Blocking. The group commit notifies the appends that wait for the flushed offset.</summary>
     /// <exception cref="IOException">The flush failed. What it covered may be lost.</exception>
     public static void Run(LogState log, FlushScope scope)
@@ -31,24 +38,9 @@ internal static class LogFlush
         {
             try
             {
-                for (int attempt = 0; attempt < Limits.FlushRetries; attempt++)
-                {
-                    Plan? plan = Collect(log, scope);
-                    if (plan is null)
-                        return;
-                    try
-                    {
-                        Execute(log, plan);
-                    }
-                    catch (IOException)
-                    {
-                        Restore(log, plan);
-                        throw;
-                    }
+                for (int attempt = 0; attempt < Limits.FlushRetries && !TryRun(log, scope); attempt++) { }
 
-                    if (TryFinish(log, plan))
-                        return;
-                }
+                log.SegmentList.Save();
             }
             catch (IOException) when (log.Closed)
             {
@@ -67,6 +59,23 @@ internal static class LogFlush
         Run(log, FlushScope.All);
         if (log.Flush.HasNewRemovals)
             Run(log, FlushScope.All);
+    }
+
+    private static bool TryRun(LogState log, FlushScope scope)
+    {
+        if (Collect(log, scope) is not { } plan)
+            return true;
+        try
+        {
+            Execute(log, plan);
+        }
+        catch (IOException)
+        {
+            Restore(log, plan);
+            throw;
+        }
+
+        return TryFinish(log, plan);
     }
 
     private static void Execute(LogState log, Plan plan)

@@ -27,7 +27,8 @@ internal sealed class LogState
     public LogState(LogDirectory directory, TopicPartition partition, Uuid topicId, string folder, LogConfig config)
     {
         (Directory, Partition, TopicId, Folder, this.config) = (directory, partition, topicId, folder, config);
-        (Flush, Recovery, Retention, Damage, TransactionChecksums) = (new(this), new(this), new(this), new(this), new(this));
+        (Flush, Recovery, Retention) = (new(this), new(this), new(this));
+        (Damage, TransactionChecksums, SegmentList) = (new(this), new(this), new(this));
     }
 
     /// <summary>Gets how much of the log is durable.</summary>
@@ -44,6 +45,9 @@ internal sealed class LogState
 
     /// <summary>Gets the checksums of the transaction indexes.</summary>
     public TransactionChecksums TransactionChecksums { get; }
+
+    /// <summary>Gets the record of the closed segments.</summary>
+    public SegmentList SegmentList { get; }
 
     /// <summary>Gets the lock for changes.</summary>
     public Lock Gate { get; } = new();

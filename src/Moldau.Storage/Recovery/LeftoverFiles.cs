@@ -78,6 +78,9 @@ internal static class LeftoverFiles
         string[] swaps = [.. log.Files.ListFiles(log.Folder).Where(name => name.EndsWith(SegmentNames.Swap, StringComparison.Ordinal))];
         if (swaps.Length == 0)
             return;
+        // Only another program leaves a list beside these files.
+        log.SegmentList.Delete();
+        log.Damage.Opening!.Listed.Clear();
         (long first, long end) = Range(log, swaps, nowMs);
         RemoveWhere(log, names, name =>
             !name.EndsWith(SegmentNames.Swap, StringComparison.Ordinal)

@@ -23,6 +23,9 @@ internal readonly record struct LogCheckpoints(bool Clean, long RecoveryPoint, l
         get => Math.Max(field, RecoveryPoint);
         init;
     }
+
+    /// <summary>Gets whether the last run was one of Apache Kafka or an earlier release, which do not keep <see cref="SegmentList"/>.</summary>
+    public bool IsForeign { get; init; }
 }
 
 /// <summary>
@@ -48,6 +51,7 @@ internal static class LogLoader
             CleanedTo = checkpoints.CleanedTo,
         };
         OpeningDamage damage = log.Damage.BeginOpening();
+        damage.Listed = log.SegmentList.Open(isCurrent: !checkpoints.IsForeign);
         string? epochProblem = EpochCheck.Load(log);
         bool hadEpochs = log.Epochs.Entries.Length > 0;
         IReadOnlyList<string> names = LeftoverFiles.Clear(log, checkpoints, nowMs);

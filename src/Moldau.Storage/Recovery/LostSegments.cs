@@ -8,7 +8,8 @@ namespace Moldau.Storage.Recovery;
 
 /// <summary>
 /// Finds log files that are gone although nothing has removed them, and creates empty ones in their place, which then count as damaged.
-/// Otherwise the loss of the first segment would pass for retention, and the other replicas would follow the new log start.
+/// Otherwise the loss of the first segment would pass for retention, and the other replicas would follow the new log start. The evidence is
+/// a time index without its log file, the <see cref="SegmentList"/>, and the leader epochs.
 /// </summary>
 internal static class LostSegments
 {
@@ -18,23 +19,25 @@ internal static class LostSegments
         if (log.Partition == WellKnown.ClusterMetadata)
             return false;
         List<long> logs = OffsetsOf(names, SegmentNames.Log);
-        List<long> lost = [];
-        foreach (long offset in OffsetsOf(names, SegmentNames.TimeIndex).Except(logs))
-        {
-            // Nothing may prove that the first segments were flushed, and their loss would still move the log start.
-            if (
-                offset < Math.Max(checkpoints.ProvenEnd, logs.FirstOrDefault())
-                && !WasRemoved(names, offset, wasCleaning)
-                && IsLost(log, logs, offset, checkpoints)
-            )
-                lost.Add(offset);
-        }
+        long first = logs.FirstOrDefault();
+        // Nothing may prove that the first segments were flushed, and their loss would still move the log start.
+        long end = Math.Max(checkpoints.ProvenEnd, first),
+            start = checkpoints.LogStartOffset;
+        List<long> lost =
+        [
+            .. OffsetsOf(names, SegmentNames.TimeIndex)
+                .Union(log.Damage.Opening!.Listed.Keys)
+                .Except(logs)
+                .Where(offset => offset < end && !WasRemoved(names, offset, wasCleaning) && IsLost(log, logs, offset, start))
+                .Order(),
+        ];
 
         // Retention renames the files of a segment one by one, and a crash may keep any of these renames.
-        if (lost is [var orphan, ..] && logs is [var first, ..] && orphan < first && !checkpoints.Clean)
-            log.Damage.Opening!.DoubtfulStart = orphan;
-        else if (lost.Count == 0 && logs is [var start, ..] && EpochsBegin(log, checkpoints) is { } begin && begin < start)
-            lost.Add(log.Damage.Opening!.DoubtfulStart = begin);
+        long begin = Math.Min(lost.FirstOrDefault(long.MaxValue), RecordedBegin(log, names, first, checkpoints));
+        if (!checkpoints.Clean)
+            lost.RemoveAll(offset => offset < first);
+        if (begin < first && !lost.Contains(begin))
+            lost.Add(log.Damage.Opening.DoubtfulStart = begin);
         foreach (long offset in lost)
         {
             log.Files.Open(Path.Join(log.Folder, SegmentNames.File(offset, SegmentNames.Log)), FileOpen.CreateEmpty).Dispose();
@@ -54,11 +57,20 @@ internal static class LostSegments
         return offset;
     }
 
-    // After a clean stop the epochs begin with the log. After a crash they may be older than the last retention.
-    private static long? EpochsBegin(LogState log, in LogCheckpoints checkpoints) =>
-        checkpoints.Clean && !log.Config.IsTiered && log.Epochs.Entries is [var first, ..]
-            ? Math.Max(first.StartOffset, checkpoints.LogStartOffset)
-            : null;
+    // Returns the first offset according to the epochs and the list of segments. A crash may have come between retention and their flush,
+    // and has then left the renamed files.
+    private static long RecordedBegin(LogState log, IReadOnlyList<string> names, long first, in LogCheckpoints checkpoints)
+    {
+        IEnumerable<long> offsets = log.Damage.Opening!.Listed.Keys;
+        if ((checkpoints.Clean || !checkpoints.IsForeign) && !log.Config.IsTiered && log.Epochs.Entries is [var epoch, ..])
+            offsets = offsets.Append(epoch.StartOffset);
+        long start = checkpoints.LogStartOffset,
+            removed = OffsetsOf(names, SegmentNames.Log + SegmentNames.Deleted)
+                .LastOrDefault(offset => offset < first, -1);
+        if (removed >= 0 && !checkpoints.Clean)
+            offsets = log.Damage.Opening.Listed.Keys.Where(offset => offset > removed);
+        return Math.Max(start, offsets.Append(long.MaxValue).Min());
+    }
 
     // A removed log file that has a removed time index beside it is that of a predecessor, which the cleaner or a repair has replaced.
     private static bool WasRemoved(IReadOnlyList<string> names, long offset, bool wasCleaning) =>
@@ -66,12 +78,13 @@ internal static class LostSegments
         && (wasCleaning || !names.Contains(SegmentNames.File(offset, SegmentNames.TimeIndex + SegmentNames.Deleted)));
 
     // The time index of a segment with records has an entry. The cleaner merges segments into the first one of their group.
-    private static bool IsLost(LogState log, List<long> logs, long offset, in LogCheckpoints checkpoints)
+    private static bool IsLost(LogState log, List<long> logs, long offset, long start)
     {
         int after = ~logs.BinarySearch(offset);
         long next = after < logs.Count ? logs[after] : long.MaxValue;
         var segment = new LogSegment(log.Directory.Handles, log.Folder, offset, 0);
-        return OffsetGaps.IsIndexed(segment, Math.Max(offset, checkpoints.LogStartOffset), next)
+        bool isListed = (after > 0 || logs.Count == 0) && next > start && log.Damage.Opening!.Listed.ContainsKey(offset);
+        return (isListed || OffsetGaps.IsIndexed(segment, Math.Max(offset, start), next))
             && (after == 0 || NextOffset(log, SegmentNames.File(logs[after - 1], SegmentNames.Log), logs[after - 1]) <= offset);
     }
 

@@ -15,11 +15,18 @@ internal sealed class LogScrub(ScrubPass pass, LogState log)
         yield return Check(TopicIdCheck.Scrub) + Check(EpochCheck.Scrub);
         Check(DamageFile.Scrub);
         Check(static log => log.TransactionChecksums.Scrub());
+        Check(ScrubSegmentList);
         long[] snapshots;
         lock (log.Gate)
             snapshots = [.. log.Recovery.Snapshots];
         foreach (long offset in snapshots)
             yield return Check(log => SnapshotCheck.Scrub(log, offset));
+    }
+
+    private static void ScrubSegmentList(LogState log)
+    {
+        lock (log.Flush.Gate)
+            log.SegmentList.Scrub();
     }
 
     // The lock keeps the folder and the segments in place.

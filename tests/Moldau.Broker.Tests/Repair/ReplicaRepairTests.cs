@@ -110,6 +110,26 @@ public sealed class ReplicaRepairTests
             await cluster.AssertEqualAsync(1, 3);
         });
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_first_segment_that_is_lost_with_all_its_files_does_not_move_the_log_start(bool isKilled) =>
+        DamagedCluster.Run(async cluster =>
+        {
+            await cluster.CreateAsync(1, 2);
+            string stem = cluster.PlaceOf(1, 0).Path[..^"log".Length];
+            await cluster.RestartAsync(1, Lose, isKilled);
+
+            await cluster.AssertEqualAsync(2, 1);
+            Assert.Equal(DamagedCluster.Values(0, 40), await cluster.ConsumeAsync());
+
+            void Lose()
+            {
+                foreach (string path in cluster.Disk(1).ListFiles().Where(path => path.StartsWith(stem, StringComparison.Ordinal)))
+                    cluster.Disk(1).Lose(path);
+            }
+        });
+
     [Fact]
     public void A_node_that_has_lost_the_folder_of_a_log_after_a_clean_stop_does_not_lead() =>
         DamagedCluster.Run(

@@ -52,8 +52,8 @@ internal sealed class CheckedLoad(KafkaClient client) : IAsyncDisposable
         NewTopic[] topics = [new(Plain, Partitions, 3) { Configs = configs }, new(Transactional, Partitions, 3) { Configs = configs }];
         Assert.All(await client.Admin.Topics.CreateAsync(topics, cancellation: Token), static created => created.ThrowIfFailed());
         writing = Task.WhenAll(KeepWritingAsync(null), KeepWritingAsync("checkout"));
-        await CommitOffsetAsync();
         await Diagnosing.Visit.UntilAsync(() => Task.FromResult(writing.IsCompleted || Acknowledged > 2 * RecordsPerSegment));
+        await CommitOffsetAsync();
     }
 
     /// <summary>Stops after the writes in progress.</summary>
@@ -113,10 +113,16 @@ internal sealed class CheckedLoad(KafkaClient client) : IAsyncDisposable
         return value;
     }
 
-    private async Task CommitOffsetAsync()
+    // The coordinator may not know the topic yet.
+    private Task CommitOffsetAsync()
     {
         CommittedOffset[] offsets = [new(new TopicPartition(Plain, 0), ++committedOffset)];
-        Assert.Equal(ErrorCode.None, Assert.Single(await client.Admin.Groups.AlterOffsetsAsync(Group, offsets, Token)).Error);
+        return Diagnosing.Visit.UntilAsync(async () =>
+        {
+            ErrorCode error = Assert.Single(await client.Admin.Groups.AlterOffsetsAsync(Group, offsets, Token)).Error;
+            Assert.True(error is ErrorCode.None or ErrorCode.UnknownTopicOrPartition, $"{error}");
+            return error == ErrorCode.None;
+        });
     }
 
     private async Task KeepWritingAsync(string? transactionalId)

@@ -70,6 +70,7 @@ internal sealed record FileKind(string Name, string Pattern, Stake Stake = Stake
         new("clean shutdown", @"/\.kafka_cleanshutdown"),
         new("journal", @"/moldau\.journal-[01]", Stake.Tails, 3),
         new("journal mark", @"\.moldau-journal\.cleaned|/moldau\.(replay-required|proven-ends)", Stake.Tails),
+        new("segment list", @"/moldau\.segments"),
         new("damage list", @"/moldau\.damage", Weight: 4),
         new("scrub progress", @"/moldau\.scrub"),
         new("tier cache", @"\.cold\.tmp", Weight: 2),

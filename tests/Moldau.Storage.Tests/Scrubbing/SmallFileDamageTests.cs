@@ -32,6 +32,7 @@ public sealed class SmallFileDamageTests : ILogListener
         "t-0/" + LeaderEpochCheckpointFile.Name,
         "t-0/" + PartitionMetadataFile.Name,
         "t-0/" + TransactionChecksums.Name,
+        "t-0/" + SegmentList.Name,
         Closed + ".index",
         Closed + ".timeindex",
         Closed + ".txnindex",
@@ -204,7 +205,7 @@ public sealed class SmallFileDamageTests : ILogListener
             && Path.GetExtension(file) switch
             {
                 ".index" => damage is "halved" or "emptied",
-                ".snapshot" => damage == "lost",
+                ".snapshot" or ".segments" => damage == "lost",
                 ".aborted" => damage is "zeroed" or "emptied" or "lost",
                 _ => file.EndsWith("offset-checkpoint", StringComparison.Ordinal)
                     && file != OffsetCheckpointFile.LogStart

@@ -11,11 +11,14 @@ internal static class SnapshotCheck
     /// Returns the flaw of a snapshot; null if it is intact. With <see cref="FlawKind.Header"/> nothing else is wrong, and
     /// <see cref="Mend"/> restores it.
     /// </summary>
-    public static Flaw? Run(IFileSystem files, string path)
+    /// <param name="files">The file system.</param>
+    /// <param name="path">The snapshot.</param>
+    /// <param name="isUncached">Whether to read the device, whose damage an intact copy in the page cache would hide.</param>
+    public static Flaw? Run(IFileSystem files, string path, bool isUncached = false)
     {
         try
         {
-            using IFile file = files.Open(path, FileOpen.Read);
+            using IFile file = isUncached ? files.OpenUncached(path) : files.Open(path, FileOpen.Read);
             return Run(file, path);
         }
         catch (FileNotFoundException)

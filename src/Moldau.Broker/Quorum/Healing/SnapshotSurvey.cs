@@ -10,12 +10,12 @@ internal sealed class SnapshotSurvey
     private readonly IFileSystem files;
     private readonly List<Flaw> flaws = [];
 
-    public SnapshotSurvey(IFileSystem files, string folder, IEnumerable<OffsetAndEpoch> ids)
+    public SnapshotSurvey(IFileSystem files, string folder, IEnumerable<OffsetAndEpoch> ids, bool isUncached = false)
     {
         this.files = files;
         foreach (OffsetAndEpoch id in ids.OrderBy(static id => id.Offset))
         {
-            Flaw? flaw = SnapshotCheck.Run(files, Path.Join(folder, SnapshotNames.Of(id)));
+            Flaw? flaw = SnapshotCheck.Run(files, Path.Join(folder, SnapshotNames.Of(id)), isUncached);
             if (flaw is not null)
                 flaws.Add(flaw with { To = id.Offset });
             if (flaw is null or { Kind: FlawKind.Header })

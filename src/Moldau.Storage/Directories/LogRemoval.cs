@@ -1,0 +1,77 @@
+using Moldau.Storage.Files;
+using Moldau.Storage.Logs;
+using Moldau.Storage.Segments;
+
+namespace Moldau.Storage.Directories;
+
+/// <summary>Takes a log off the node: its folder is renamed, and then deleted after a delay or kept as a stray one. Blocking.</summary>
+internal static class LogRemoval
+{
+    /// <summary>Closes a log, and gives its folder another name.</summary>
+    public static void Run(PartitionLog log, string name, bool isStray)
+    {
+        LogState state = log.State;
+        try
+        {
+            // Its folder is kept for its records, and no journal is replayed into it.
+            if (isStray && state.Flush.Durable != state.Flush.InPlace)
+                LogFlush.Run(state, FlushScope.All);
+            lock (state.SwapGate)
+                lock (state.Gate)
+                {
+                    state.Closed = true;
+                    string folder = Path.Join(state.Directory.Path, name);
+                    foreach (LogSegment segment in state.Segments)
+                    {
+                        segment.Log.Retire();
+                        segment.Transactions.Abandon();
+                    }
+
+                    state.Files.Rename(state.Folder, folder);
+                    state.Folder = folder;
+                }
+
+            state.Directory.NameRemoved();
+            if (!isStray)
+                state.Directory.Quarantine.Forget(log.Partition);
+            if (!isStray)
+                state.Directory.DeleteLater(state.Folder, state.Config.FileDeleteDelayMs, isFolder: true);
+        }
+        catch (DiskException held) when (held.Failure == DiskFailure.InUse)
+        {
+            // Another program holds a file of the log (Windows). The folder keeps its name until it can be deleted, and is not opened again.
+            state.Directory.StaysOnlineAfter(held);
+            if (!isStray)
+                state.Directory.DeleteLater(state.Folder, state.Config.FileDeleteDelayMs, isFolder: true);
+        }
+        catch (IOException broken)
+        {
+            state.Directory.Fail(broken);
+        }
+
+        if (isStray)
+            LogMessages.PutAside(log.Directory.Logger, log.Partition, state.Folder);
+        else
+            LogMessages.LogDeleted(log.Directory.Logger, log.Partition);
+    }
+
+    /// <summary>Gives the folder of a log that is not open another name.</summary>
+    public static void Run(LogStore store, in FoundLog log, string name, bool isStray)
+    {
+        string folder = Path.Join(log.Directory.Path, name);
+        try
+        {
+            store.Files.Rename(log.Folder, folder);
+            log.Directory.NameRemoved();
+            if (isStray)
+                LogMessages.PutAside(log.Directory.Logger, log.Partition, folder);
+            else
+                log.Directory.DeleteLater(folder, store.Options.DefaultConfig.FileDeleteDelayMs, isFolder: true);
+        }
+        catch (IOException broken)
+        {
+            if (!log.Directory.StaysOnlineAfter(broken))
+                log.Directory.Fail(broken);
+        }
+    }
+}

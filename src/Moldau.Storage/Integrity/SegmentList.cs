@@ -1,0 +1,125 @@
+using System.Globalization;
+using Moldau.Storage.Checkpoints;
+using Moldau.Storage.Directories;
+using Moldau.Storage.Files;
+using Moldau.Storage.Logs;
+using Moldau.Storage.Segments;
+
+namespace Moldau.Storage.Integrity;
+
+/// <summary>
+/// Represents <c>moldau.segments</c> in the folder of a log, which Apache Kafka ignores: the base offset and size of each closed segment
+/// that is flushed. Without it, a segment that is lost with all its files would pass for the work of retention or of the cleaner.
+/// </summary>
+/// <remarks>
+/// The file may lack the latest segments, and still have the oldest ones for a moment after retention. Whatever else removes or shortens
+/// a closed segment removes the file first. Blocking. Called with <see cref="FlushState.Gate"/> held, or before the log is in use.
+/// </remarks>
+internal sealed class SegmentList(LogState log)
+{
+    public const string Name = "moldau.segments";
+
+    private const string Damaged = "the file is missing or has a wrong checksum";
+
+    // The lines that the file has: empty without a file, and null if they are not known.
+    private string? saved = "";
+
+    // The segments for which the file is complete, so that most flushes compare one reference.
+    private LogSegment[]? covered;
+    private bool isWithdrawn;
+
+    private string PathOfFile => Path.Join(log.Folder, Name);
+
+    /// <summary>Returns the sizes of the listed segments by base offset.</summary>
+    /// <param name="isCurrent">Whether this program ran last. Another one has changed the segments and not the file.</param>
+    public Dictionary<long, int> Open(bool isCurrent)
+    {
+        if (FileHealing.ReadStoredText(log.Files, PathOfFile) is not { } content)
+            return [];
+        saved = TextChecksum.Unseal(log.Partition.ToString(), content);
+        if (saved is null)
+            FileHealing.Run(log, PathOfFile, Damaged, "written again by the next flush or scrub", Delete);
+        else if (!isCurrent)
+            Delete();
+        return (saved ?? "")
+            .Split('\n', StringSplitOptions.RemoveEmptyEntries)
+            .Select(static line => line.Split(' '))
+            .ToDictionary(
+                static words => long.Parse(words[0], CultureInfo.InvariantCulture),
+                static words => int.Parse(words[1], CultureInfo.InvariantCulture)
+            );
+    }
+
+    /// <summary>Writes the file if the flushed segments have changed.</summary>
+    public void Save()
+    {
+        LogSegment[] segments = log.Segments;
+        if (segments == covered || isWithdrawn || log.Closed || log.Partition == WellKnown.ClusterMetadata)
+            return;
+        int flushed = LogState.Floor(segments, log.Flush.InPlace.Offset);
+        string lines = string.Concat(
+            segments
+                .Take(flushed)
+                .Where(static segment => segment.Size > 0)
+                .Select(static segment => string.Create(CultureInfo.InvariantCulture, $"{segment.BaseOffset} {segment.Size}\n"))
+        );
+        try
+        {
+            Write(lines);
+            covered = flushed == segments.Length - 1 ? segments : null;
+        }
+        catch (DiskException shortage) when (log.Directory.StaysOnlineAfter(shortage))
+        {
+            // The records are durable without it, and the next flush tries again.
+        }
+    }
+
+    /// <summary>Removes the file durably.</summary>
+    public void Delete()
+    {
+        if (saved is "")
+            return;
+        (saved, covered) = (null, null);
+        log.Files.DeleteFile(PathOfFile);
+        log.Files.FlushDirectory(log.Folder);
+        saved = "";
+    }
+
+    /// <summary>Removes the file, and keeps it away until <see cref="Resume"/>.</summary>
+    public void Withdraw()
+    {
+        Delete();
+        isWithdrawn = true;
+    }
+
+    /// <summary>Lets the next <see cref="Save"/> write the file again.</summary>
+    public void Resume() => isWithdrawn = false;
+
+    /// <summary>Rewrites the file if it is damaged, or was never written.</summary>
+    public void Scrub()
+    {
+        Save();
+        if (saved is not { Length: > 0 })
+            return;
+        if (TextChecksum.Unseal(log.Partition.ToString(), FileHealing.ReadStoredText(log.Files, PathOfFile)) == saved)
+            return;
+        (saved, covered) = (null, null);
+        FileHealing.Run(log, PathOfFile, Damaged, "rewritten", Save);
+    }
+
+    private void Write(string lines)
+    {
+        if (lines == saved)
+            return;
+        if (lines.Length == 0)
+        {
+            Delete();
+            return;
+        }
+
+        saved = null;
+        AtomicFile.Write(log.Files, log.Folder, Name, TextChecksum.Seal(log.Partition.ToString(), lines));
+        saved = lines;
+    }
+
+    }

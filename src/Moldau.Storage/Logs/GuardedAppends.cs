@@ -1,0 +1,108 @@
+using Moldau.Protocol;
+using Moldau.Protocol.Batches;
+using Moldau.Storage.Directories;
+
+namespace Moldau.Storage.Logs;
+
+/// <summary>Runs appends while the disk may be full, hang or fail, and a move may replace the state of the log.</summary>
+internal static class GuardedAppends
+{
+    /// <summary>See <see cref="PartitionLog.AppendAsLeader"/>.</summary>
+    public static AppendResult AsLeader(PartitionLog log, Memory<byte> records, in AppendContext context)
+    {
+        if (!MayAppend(log.State, records.Length, context.Origin == AppendOrigin.Client ? SpaceUse.Records : SpaceUse.OwnTopics))
+            return Refuse(log.State);
+        ProduceFailure? failure = ProduceValidator.Validate(
+            records,
+            log.RulesOf(log.Config),
+            context.ProduceVersion,
+            context.Origin,
+            log.Directory.NowMs,
+            out ValidatedBatch batch
+        );
+        if (failure is not null)
+            return AppendResult.Fail(failure, log.LogStartOffset);
+        AppendResult result;
+        bool rolled;
+        using (batch)
+        {
+            try
+            {
+                FirstAppend.Prepare(log.State);
+                LogState used;
+                // If the log was moved meanwhile its old state is closed, and the batch goes to the new one.
+                do result = LeaderAppend.Append(used = log.State, batch, context, out rolled);
+                while (result.Error == ErrorCode.NotLeaderOrFollower && used != log.State);
+            }
+            catch (RecordFormatException damaged)
+            {
+                return AppendResult.Fail(ErrorCode.InvalidRecord, damaged.Message, log.LogStartOffset);
+            }
+            catch (IOException broken)
+            {
+                return Refuse(log, broken);
+            }
+        }
+
+        if (result.Error == ErrorCode.None && !result.IsDuplicate)
+            AfterAppend(log, rolled);
+        return result;
+    }
+
+    /// <summary>See <see cref="PartitionLog.AppendAsFollower"/>.</summary>
+    public static AppendResult AsFollower(PartitionLog log, ReadOnlyMemory<byte> records, int leaderEpoch)
+    {
+        if (!MayAppend(log.State, records.Length, log.SpaceUse))
+            return Refuse(log.State);
+        ReplicatedRecords found = ReplicatedRecords.Scan(records.Span, leaderEpoch);
+        AppendResult result;
+        bool rolled;
+        try
+        {
+            FirstAppend.Prepare(log.State);
+            LogState used;
+            do result = FollowerAppend.Append(used = log.State, records[..found.ValidBytes], found, leaderEpoch, out rolled);
+            while (result.Error == ErrorCode.NotLeaderOrFollower && used != log.State);
+        }
+        catch (IOException broken) when (broken is not UnexpectedAppendOffsetException and not RecordFormatException)
+        {
+            return Refuse(log, broken);
+        }
+
+        if (result.Error == ErrorCode.None && found.BatchCount > 0)
+            AfterAppend(log, rolled);
+        return result;
+    }
+
+    private static void AfterAppend(PartitionLog log, bool rolled)
+    {
+        LogState now = log.State;
+        if (now.Flush.IsOnAppend || now.End.Offset - now.Flush.InPlace.Offset >= now.Config.FlushMessages)
+            LogFlush.Request(now, FlushScope.All);
+        else if (rolled)
+            LogFlush.Request(now, FlushScope.Rolled);
+        log.Directory.Listener.Appended(log);
+    }
+
+    // A thread that writes to a disk that hangs cannot be freed. The node cannot do without its metadata log.
+    private static bool MayAppend(LogState log, int bytes, SpaceUse use)
+    {
+        log.Directory.Watch.Wake();
+        return use == SpaceUse.MetadataLog || (!log.IsBlocked && log.Directory.HasRoomFor(bytes, use));
+    }
+
+    private static AppendResult Refuse(LogState log) =>
+        AppendResult.Fail(
+            ErrorCode.KafkaStorageError,
+            log.IsBlocked
+                ? $"the disk of log directory {log.WaitsFor ?? log.Directory} does not answer"
+                : $"the volume of log directory {log.Directory} is full; records are accepted again once there is space",
+            (Offset)log.LogStartOffset
+        );
+
+    private static AppendResult Refuse(PartitionLog log, IOException broken)
+    {
+        log.HandleFailure(broken);
+        return AppendResult.Fail(ErrorCode.KafkaStorageError, broken.Message, log.LogStartOffset);
+    }
+}

@@ -1,0 +1,125 @@
+using Moldau.Simulation.Disk;
+using Moldau.Storage.Checkpoints;
+using Moldau.Storage.Integrity;
+using Moldau.Storage.Segments;
+using Moldau.Storage.Tests.Cleaning;
+
+namespace Moldau.Storage.Tests.Logs;
+
+/// <summary>Tests that a segment that is lost with its indexes is told from one that retention or the cleaner has removed.</summary>
+public sealed class LostSegmentTests
+{
+    // Each segment is a group of its own for the cleaner.
+    private static readonly LogConfig Compacted = CompactedLog.Config with { SegmentBytes = 200 };
+
+    private readonly SimulatedDisk disk = new(1);
+
+    [Theory]
+    [InlineData(false, 0, DamageKind.Start)]
+    [InlineData(true, 0, DamageKind.Start)]
+    [InlineData(false, 2, DamageKind.Missing)]
+    [InlineData(true, 2, DamageKind.Missing)]
+    public async Task A_compacted_segment_that_is_lost_with_all_its_files_is_damage(bool clean, long first, DamageKind kind)
+    {
+        CompactedLog log = await WriteCleanedAsync();
+        await log.Store.Close(clean);
+        Lose(first, "");
+
+        Assert.Equal([(first, first + 2, kind)], await DamageAsync(Compacted));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_compacted_segment_that_has_lost_its_last_batch_and_its_indexes_is_damage(bool clean)
+    {
+        CompactedLog log = await WriteCleanedAsync();
+        int half = log.Log.State.Segments[1].Size / 2;
+        await log.Store.Close(clean);
+        Lose(2, "index");
+        disk.Damage.Shorten($"/data/t-0/{SegmentNames.File(2, SegmentNames.Log)}", half);
+
+        Assert.Equal([(3, 4, DamageKind.Missing)], await DamageAsync(Compacted));
+    }
+
+    [Fact]
+    public async Task The_first_local_segment_of_a_tiered_log_is_missed_after_a_crash()
+    {
+        LogConfig tiered = Compacted with { Compact = false, IsTiered = true };
+        CompactedLog log = await WriteAsync(tiered);
+        await log.Store.Close(clean: false);
+        Lose(0, "");
+
+        Assert.Equal([(0, 2, DamageKind.Start)], await DamageAsync(tiered));
+    }
+
+    [Fact]
+    public async Task What_another_program_has_cleaned_is_no_damage()
+    {
+        CompactedLog log = await WriteCleanedAsync();
+        await log.Store.Close();
+        Lose(2, "");
+        AtomicFile.Write(disk, "/data", OffsetCheckpointFile.HighWatermark, "0\n1\nt 0 8\n");
+
+        Assert.Empty(await DamageAsync(Compacted));
+        Assert.Empty(await DamageAsync(Compacted));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task What_retention_has_removed_is_no_damage_after_a_power_cut(bool isFlushed)
+    {
+        LogConfig config = Compacted with { Compact = false, Delete = true, RetentionBytes = 200 };
+        CompactedLog log = await WriteAsync(config);
+        Assert.True(log.Log.DeleteOldSegments() > 0);
+        if (isFlushed)
+        {
+            log.Log.FlushRemovals();
+            log.Log.Directory.Deletions.Run(long.MaxValue);
+        }
+
+        disk.FlushDirectory("/data/t-0");
+        await log.Store.Close(clean: false);
+        disk.PowerCut();
+
+        Assert.Empty(await DamageAsync(config));
+    }
+
+    private async Task<CompactedLog> WriteCleanedAsync()
+    {
+        CompactedLog log = await WriteAsync(Compacted);
+        Assert.Equal(1, await log.Store.Clean());
+        log.Log.Directory.Deletions.Run(long.MaxValue);
+        return log;
+    }
+
+    // Four closed segments with two batches each.
+    private async Task<CompactedLog> WriteAsync(LogConfig config)
+    {
+        CompactedLog log = await CompactedLog.New(disk, config);
+        for (int i = 0; i < 8; i += 2)
+        {
+            log.Write(($"k{i}", "1"));
+            log.Write(($"k{i + 1}", "1"));
+            log.Roll();
+        }
+
+        return log;
+    }
+
+    private void Lose(long first, string ending)
+    {
+        foreach (string name in disk.ListFiles("/data/t-0"))
+        {
+            if (name.StartsWith(SegmentNames.File(first, "."), StringComparison.Ordinal) && name.EndsWith(ending, StringComparison.Ordinal))
+                disk.Damage.Lose($"/data/t-0/{name}");
+        }
+    }
+
+    private async Task<(long, long, DamageKind)[]> DamageAsync(LogConfig config)
+    {
+        await using TestStore store = await TestStore.Open(disk, "/data", config);
+        return [.. store["t", 0].Damage.Select(static range => (range.From, range.To, range.Kind))];
+    }
+}
