@@ -51,6 +51,7 @@ public sealed class LogStore
         cleaner = new LogCleaner(this);
         cleanerOptions = options.Cleaner;
         Scrubber = new Scrubber(this);
+        Vanished = new VanishedLogs(this);
     }
 
     /// <summary>Gets the log directories for partitions in the order of the configuration, including offline ones.</summary>
@@ -139,6 +140,9 @@ public sealed class LogStore
 
     /// <summary>Gets the producers that logs have forgotten because they had too many.</summary>
     public Producers.ForgottenProducers ForgottenProducers { get; } = new();
+
+    /// <summary>Gets the logs whose folders were missing at the start.</summary>
+    public VanishedLogs Vanished { get; }
 
     /// <summary>Gets the logs that this node leaves as they are.</summary>
     internal UntouchedLogs Untouched { get; } = new();
@@ -396,10 +400,10 @@ public sealed class LogStore
         // The next log of this name may belong to another topic.
         interrupted.TryRemove(partition, out _);
         if (Untouched.Take(partition) is { } untouched)
-            {
- LogRemoval.Run(this, untouched, name, isStray);
- return true;
- }
+        {
+            LogRemoval.Run(this, untouched, name, isStray);
+            return true;
+        }
 
         if (!logs.TryRemove(partition, out PartitionLog? log))
             return false;

@@ -19,7 +19,7 @@ public sealed class PartitionLog
 {
     // Replaced when the log is moved to another directory, with the locks of both states held.
     private volatile LogState log;
-    
+
     private ValidationRules? rules;
     private volatile bool hasReplicaOutOfSync;
     private long keptForReplicas;
@@ -375,11 +375,7 @@ public sealed class PartitionLog
         {
             log.Directory.SaveLogStarts();
             // The offset is written first: a crash in between leaves files that the next start knows to be below the log start.
-            int removed;
-            using (HeldLog _ = HoldSegments())
-                removed = Locked(_ => log.Retention.RemoveBelowStart());
-            if (removed > 0)
-                FlushRemovals();
+            RemoveFirst(_ => log.Retention.RemoveBelowStart());
             return ErrorCode.None;
         }
         catch (LogUnavailableException)
@@ -415,11 +411,7 @@ public sealed class PartitionLog
         GuardedTruncation.Run(this, Offset.Zero, leaderEpoch, LogTruncation.TruncateFully, offset);
 
     /// <summary>Removes segments that are due for retention. Returns their number.</summary>
-    public int DeleteOldSegments()
-    {
-        using HeldLog held = HoldSegments();
-        return Locked(now => log.Retention.Run(now));
-    }
+    public int DeleteOldSegments() => RemoveFirst(now => log.Retention.Run(now));
 
     /// <summary>Starts a new segment, unless the active one is empty.</summary>
     public void Roll() => Locked(now => LogRoll.Roll(log, log.End.Offset, now));
@@ -473,8 +465,15 @@ public sealed class PartitionLog
 
     public override string ToString() => log.Partition.ToString();
 
-    /// <summary>Requests a flush after the first segments were removed: until then, the files that name them suggest a loss.</summary>
-    internal void FlushRemovals() => LogFlush.Request(log, FlushScope.Rolled);
+    /// <summary>Runs a change that removes the first segments and returns their number. Blocking.</summary>
+    internal int RemoveFirst(Func<long, int> remove)
+    {
+        using HeldLog held = HoldSegments();
+        int removed = Locked(remove);
+        if (removed > 0)
+            Locked(static _ => true, beforehand: held.State.SegmentList.Update);
+        return removed;
+    }
 
     // The state is replaced when the log is moved.
     internal HeldLog Hold() => Hold(static state => state.Gate);
@@ -531,15 +530,17 @@ public sealed class PartitionLog
         return known.Options;
     }
 
-    // The only place that handles a failed change: the directory goes offline, unless only resources were missing and the log is
-    // consistent. Without its metadata log a node cannot continue.
+    // The only place that handles a failed change: the directory goes offline, unless the log is consistent, and only resources were
+    // missing or the change has read damaged batches. Without its metadata log a node cannot continue.
     internal void HandleFailure(IOException broken)
     {
         LogState now = log;
-        bool isConsistent;
+        bool mayGoOn;
         lock (now.Gate)
-            isConsistent = now.IsConsistent;
-        if (!isConsistent || Partition == Directories.WellKnown.ClusterMetadata || !now.Directory.StaysOnlineAfter(broken))
+            mayGoOn = now.IsConsistent && Partition != WellKnown.ClusterMetadata;
+        if (mayGoOn && broken is IndexException or EndOfStreamException)
+            Recovery.IndexRebuild.Begin(now, now.Active, isForced: true);
+        else if (!mayGoOn || !now.Directory.StaysOnlineAfter(broken))
             now.Directory.Fail(broken);
     }
 

@@ -110,8 +110,14 @@ internal sealed class ScrubBench(ScrubOptions options, MoldauProgram program, No
         Dictionary<string, string> configs = new() { ["min.insync.replicas"] = "1" };
         int[][] two =
 
-            [[1, 2]],
- one = [[1]];
+            [
+                [1, 2],
+            ],
+            one =
+
+            [
+                [1],
+            ];
         await client.Admin.Topics.CreateAsync([
             new NewTopic(Large) { Assignment = two, Configs = configs },
             new NewTopic(Hot) { Assignment = one, Configs = configs },
@@ -183,9 +189,7 @@ internal sealed class ScrubBench(ScrubOptions options, MoldauProgram program, No
 
         Disk.Settle();
         Disk.Forget([.. Segments, .. Directory.EnumerateFiles(Path.Join(nodes[1].Setup.DataFolder, $"{Large}-0"), "*.log")]);
-        Row(
-            "One bad batch on the leader, from detection to repair (s)",
-            $"{(await BetweenAsync(DamageSeen, Repaired)).TotalSeconds:0.00}");
+        Row("One bad batch on the leader, from detection to repair (s)", $"{(await BetweenAsync(DamageSeen, Repaired)).TotalSeconds:0.00}");
     }
 
     // Starts a pass without a limit, and returns the time between two lines of node 1.

@@ -7,6 +7,7 @@ using Moldau.Protocol;
 using Moldau.Protocol.Transport;
 using Moldau.Storage;
 using Moldau.Storage.Files;
+using Moldau.Storage.Repairs;
 
 namespace Moldau.Broker.Partitions;
 
@@ -326,10 +327,13 @@ internal sealed class PartitionApplier(
                     return Unserved(change);
                 }
 
-                log = creations.Create((change.TopicId, change.Partition), () => Create(name, change, config));
+                log = isStarted ? null : store.Vanished.Replace(name, change.TopicId, config, change.After!.Replicas.Length == 1);
+                log ??= creations.Create((change.TopicId, change.Partition), () => Create(name, change, config));
             }
 
             log.Config = config;
+            if (!isStarted)
+                log.CheckLatestEpoch((LeaderEpoch)change.After!.LeaderEpoch);
             postponed.Remove((change.TopicId, change.Partition));
             return new HostedPartition(
                 name,
@@ -385,7 +389,7 @@ internal sealed class PartitionApplier(
     // the records of this topic elsewhere. Returns false if the cluster counts on this replica, which may be the only one with them.
     private bool TryIdentify(PartitionChange change, ref PartitionLog? log)
     {
-        if (log!.LogEndOffset == Offset.Zero)
+        if (log!.LogEndOffset == Offset.Zero || (log.SizeInBytes == 0 && log.Damage.Count > 0))
         {
             log.AssignTopicId(change.TopicId);
             return true;

@@ -11,8 +11,10 @@ internal static class RecoveryPointAdvance
     /// <summary>Writes the recovery points if the one on disk is below an offset. Blocking.</summary>
     public static void Ensure(LogState log, long offset)
     {
-        if (log.Recovery.ConfirmedPoint < offset)
-            log.Directory.WriteRecoveryPoints();
+        if (log.Recovery.ConfirmedPoint >= offset)
+            return;
+        log.TransactionChecksums.Save();
+        log.Directory.WriteRecoveryPoints();
         if (log.Recovery.ConfirmedPoint < offset)
             throw new CleaningAbandonedException(log.Partition);
     }

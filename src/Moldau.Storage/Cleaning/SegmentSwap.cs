@@ -50,8 +50,7 @@ internal sealed class SegmentSwap(LogState log, LogSegment[] old, LogSegment[] c
                     log.SegmentList.Resume();
             }
 
-            lock (log.Flush.Gate)
-                log.SegmentList.Save();
+            log.SegmentList.Update();
         }
     }
 

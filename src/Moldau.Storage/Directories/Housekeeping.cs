@@ -240,16 +240,24 @@ internal sealed class Housekeeping
         using (HeldLog held = log.HoldSegments())
         {
             LogState state = held.State;
+            Segments.LogSegment first = state.Segments[0];
             if (!state.Closed)
                 state.Retention.Prepare(nowMs);
-            lock (state.Gate)
-                removed = state.Closed ? 0 : state.Retention.Run(nowMs);
+            try
+            {
+                lock (state.Gate)
+                    removed = state.Closed ? 0 : state.Retention.Run(nowMs);
+            }
+            finally
+            {
+                // Before the renamed files are deleted, which show until then that the segments were not lost.
+                if (state.Segments[0] != first && !state.Directory.IsOffline)
+                    state.SegmentList.Update();
+            }
         }
 
-        if (removed == 0)
-            return;
-        log.FlushRemovals();
-        LogMessages.Retained(logger, log.Partition, removed);
+        if (removed > 0)
+            LogMessages.Retained(logger, log.Partition, removed);
     }
 
     /// <summary>Removes idle producers from the logs of the directory.</summary>

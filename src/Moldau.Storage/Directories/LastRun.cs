@@ -34,6 +34,9 @@ internal sealed class LastRun
             removed.Add(folder[..dot]);
     }
 
+    /// <summary>Returns whether the node itself has removed a log.</summary>
+    public bool WasRemoved(TopicPartition partition) => removed.Contains(partition.ToString());
+
     /// <summary>Called with a log that was not closed cleanly and may be served later, but stays closed: its end is not known.</summary>
     public void AddUnread(TopicPartition partition) => unread.Add(partition);
 
@@ -93,7 +96,7 @@ internal sealed class LastRun
     private bool IsThere(LogStore store, TopicPartition partition, long highWatermark) =>
         store.Find(partition) is { } log
             ? log.LogEndOffset.Value >= highWatermark
-            : !unread.Contains(partition) && (removed.Contains(partition.ToString()) || store.UntouchedPartitions.Contains(partition));
+            : !unread.Contains(partition) && (WasRemoved(partition) || store.UntouchedPartitions.Contains(partition));
 
     private static BrokerEpochFile? Newest(IReadOnlyList<LogDirectory> directories)
     {

@@ -14,6 +14,9 @@ internal static class MetaPropertiesCopy
 {
     public const string Name = "moldau.meta";
 
+    // Two random cluster ids differ in some sixty bits.
+    private const int FlippedBitsMax = 4;
+
     /// <summary>Returns the properties in the copy; null if it is absent, damaged or outdated.</summary>
     public static MetaProperties? Read(IFileSystem files, string directory)
     {
@@ -23,7 +26,7 @@ internal static class MetaPropertiesCopy
         MetaProperties copy = MetaProperties.Parse(path, text);
         bool isOutdated =
             ReadOriginal(files, Path.Join(directory, MetaProperties.FileName), out _) is { } stored
-            && (IsEdit(copy.ClusterId, stored.ClusterId) || IsEdit(copy.NodeId.ToString(), stored.NodeId.ToString()));
+            && (IsEdit(copy.ClusterId, stored.ClusterId, FlippedBitsMax) || IsEdit(copy.NodeId.ToString(), stored.NodeId.ToString(), 1));
         return isOutdated ? null : copy;
     }
 
@@ -53,10 +56,10 @@ internal static class MetaPropertiesCopy
             );
     }
 
-    // Damage flips a bit, cuts a value short, or joins it with the next line.
-    private static bool IsEdit(string before, string after) =>
+    // Damage flips bits, cuts a value short, or joins it with the next line.
+    private static bool IsEdit(string before, string after, int flippedMax) =>
         !after.Any(char.IsControl)
-        && before.Zip(after, static (a, b) => BitOperations.PopCount((uint)(a ^ b))).Sum() > 1
+        && before.Zip(after, static (a, b) => BitOperations.PopCount((uint)(a ^ b))).Sum() > flippedMax
         && !after.Contains('\uFFFD', StringComparison.Ordinal);
 
     private static void Copy(LogDirectory directory, MetaProperties? stored)

@@ -29,21 +29,27 @@ internal static class OffsetCheckpoints
         PartitionLog[] own = [.. store.LogsWhere(log => log.Directory == directory)];
         if (directory.FlushPolicy == FlushPolicy.Fsync)
             Save(own);
-        WriteRecoveryPointFile(directory, store);
+        WriteGuardedRecoveryPoints(directory, store);
         foreach (PartitionLog log in own)
         {
             LogState state = log.State;
             lock (state.Gate)
             {
-                if (state.Closed)
-                    continue;
-                StraySnapshots.Clear(state, state.Flush.InPlace.Offset);
-                state.TransactionChecksums.Save();
+                if (!state.Closed)
+                    StraySnapshots.Clear(state, state.Recovery.ConfirmedPoint);
             }
         }
 
         // A recovery point covers only what is flushed in place. The next checkpoint then has what is in the journal now.
         directory.Journal.Turn();
+    }
+
+    /// <summary>Writes the recovery points, after the checksums that let them pass aborted transactions. No lock of a log is held.</summary>
+    public static void WriteGuardedRecoveryPoints(LogDirectory directory, LogStore store)
+    {
+        foreach (PartitionLog log in store.LogsWhere(log => log.Directory == directory))
+            log.State.TransactionChecksums.Save();
+        WriteRecoveryPointFile(directory, store);
     }
 
     /// <summary>Writes the start offsets of tiered logs, and of those that do not start with their first segment.</summary>
@@ -178,7 +184,9 @@ internal static class OffsetCheckpoints
         long point;
         do
         {
-            log.Recovery.CheckpointedPoint = point = log.Flush.InPlace.Offset;
+            long flushed = log.Flush.InPlace.Offset;
+            point = Math.Clamp(log.Recovery.ConfirmedPoint, log.TransactionChecksums.Limit(flushed), flushed);
+            log.Recovery.CheckpointedPoint = point;
             Interlocked.MemoryBarrier();
         } while (log.Flush.InPlace.Offset < point);
         return point;

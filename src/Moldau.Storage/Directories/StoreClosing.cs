@@ -55,9 +55,7 @@ internal static class StoreClosing
 
                 log.Active.FlushIndexes();
                 LogFlush.Run(log, FlushScope.All);
-                lock (log.Gate)
-                    log.TransactionChecksums.Save();
-                log.TransactionChecksums.Flush();
+                log.TransactionChecksums.Save();
             }
         }
         catch (IOException broken)

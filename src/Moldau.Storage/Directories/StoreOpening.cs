@@ -16,6 +16,7 @@ internal sealed class StoreOpening(LogStore store, IProgress<RecoveryProgress>? 
     private readonly List<FoundLog> work = [];
     private readonly List<FoundLog> closed = [];
     private readonly LastRun lastRun = new();
+    private readonly List<(LogDirectory, Func<TopicPartition, LogCheckpoints>)> checkpoints = [];
     private int opened;
 
     /// <summary>Gets all directories. Failed ones are offline.</summary>
@@ -38,6 +39,7 @@ internal sealed class StoreOpening(LogStore store, IProgress<RecoveryProgress>? 
 
         if (store.Options.MetadataDirectory is { } metadata)
             Directories.Add(Prepare(metadata, hasMetadataOnly: true));
+        NoteVanished();
         await InspectAsync();
         JournalReplay[] replays = await ReplayJournalsAsync();
         NoteOffline();
@@ -64,6 +66,20 @@ internal sealed class StoreOpening(LogStore store, IProgress<RecoveryProgress>? 
                     : directory.IsNew ? "in a new directory"
                     : "after an unclean stop"
             );
+    }
+
+    // A directory that is offline may have any log.
+    private void NoteVanished()
+    {
+        if (Directories.Exists(static directory => directory.IsOffline))
+            return;
+        HashSet<TopicPartition> found = [.. work.Select(static log => log.Partition)];
+        foreach ((LogDirectory directory, Func<TopicPartition, LogCheckpoints> checkpointsOf) in checkpoints)
+        foreach (TopicPartition partition in directory.Checkpointed[OffsetCheckpointFile.HighWatermark])
+        {
+            if (!found.Contains(partition) && !lastRun.WasRemoved(partition) && checkpointsOf(partition) is { HighWatermark: > 0 } stored)
+                store.Vanished.Add(new FoundLog(directory, partition, Path.Join(directory.Path, partition.ToString()), stored));
+        }
     }
 
     // The marker of a clean stop does not vouch for a log that has vanished since. With an empty one, the node could lead and have the
@@ -106,7 +122,7 @@ internal sealed class StoreOpening(LogStore store, IProgress<RecoveryProgress>? 
             try
             {
                 if (directory.MayHaveLostRecords && replay.Ends.Count > 0)
-                    OffsetCheckpoints.WriteRecoveryPointFile(directory, store);
+                    OffsetCheckpoints.WriteGuardedRecoveryPoints(directory, store);
             }
             catch (IOException broken)
             {
@@ -303,6 +319,7 @@ internal sealed class StoreOpening(LogStore store, IProgress<RecoveryProgress>? 
         }
 
         Func<TopicPartition, LogCheckpoints> checkpointsOf = ReadCheckpoints(directory);
+        checkpoints.Add((directory, checkpointsOf));
         foreach (string name in store.Files.ListDirectories(directory.Path))
         {
             string folder = Path.Join(directory.Path, name);

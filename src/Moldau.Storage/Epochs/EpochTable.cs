@@ -88,13 +88,18 @@ internal sealed class EpochTable(EpochStart[] entries, bool dirty = false)
         return low == 0 ? LeaderEpoch.None : all[low - 1].Epoch;
     }
 
-    /// <summary>Sets the epoch of a batch in the middle of the log. Returns false, without an effect, if the order does not allow it.</summary>
+    /// <summary>
+    /// Sets the epoch of a batch in the middle of the log, and drops the entries that contradict it. Before the first entry the order may
+    /// not allow it, since epochs may have started over: the result is then false, without an effect.
+    /// </summary>
     public bool TryCorrect(LeaderEpoch epoch, long from, long to, long logEnd)
     {
         List<EpochStart> all = [.. entries.Where(entry => entry.StartOffset < from), new EpochStart(epoch, from)];
         if (to < logEnd && EpochAt(to).Value >= 0)
             all.Add(new EpochStart(EpochAt(to), to));
         all.AddRange(entries.Where(entry => entry.StartOffset > to || (entry.StartOffset == to && to >= logEnd)));
+        if (EpochAt(from).Value >= 0)
+            all.RemoveAll(entry => entry.StartOffset < from ? entry.Epoch.Value > epoch.Value : entry.Epoch.Value < epoch.Value);
         EpochStart[] next = [.. all.Where((entry, i) => i == 0 || entry.Epoch != all[i - 1].Epoch)];
         if (Ordered(next))
             Replace(next);

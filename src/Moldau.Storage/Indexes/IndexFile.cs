@@ -44,6 +44,15 @@ internal sealed class IndexFile(IFileSystem files, IndexPageCache cache, string 
     /// <summary>Gets whether the file exists and contains complete entries only.</summary>
     public bool IsConsistent => files.FileExists(path) && files.FileLength(path) % entryBytes == 0;
 
+    /// <summary>Removes the part of an entry with which a crash or damage has left the file. Before the index is in use.</summary>
+    public void DropPartialEntry()
+    {
+        if (!Current.Exists || IsConsistent)
+            return;
+        using IFile file = files.Open(path, FileOpen.ReadWrite);
+        file.SetLength(file.Length / entryBytes * entryBytes);
+    }
+
     /// <summary>Adds an entry.</summary>
     public void Append(ReadOnlySpan<byte> entry)
     {

@@ -7,30 +7,39 @@ namespace Moldau.Storage.Integrity;
 
 /// <summary>
 /// Represents <c>moldau.damage</c> in the folder of a damaged log, which Apache Kafka ignores. Its first line is the CRC-32C of the others,
-/// which are <c>damaged FROM TO</c> or <c>unapplied FROM TO</c>. It has no positions: the next start inspects the segments again.
+/// which are <c>damaged FROM TO</c> or <c>unapplied FROM TO</c>. It has no positions: the next start inspects the segments again. It
+/// has a copy, because the disk that has damaged the log is likely to damage more, and a lost range may have no other evidence.
 /// </summary>
 internal static class DamageFile
 {
-    public const string Name = "moldau.damage";
+    public const string Name = "moldau.damage",
+        Copy = Name + "-copy";
 
     private const string Damaged = "damaged",
         Unapplied = "unapplied";
 
-    /// <summary>Reads the file. One that is damaged itself stands for all offsets. Blocking.</summary>
-    public static (IReadOnlyList<OffsetRange> Damaged, OffsetRange? Unapplied) Read(LogState log, out bool exists)
+    /// <summary>Reads the file. If it is damaged together with its copy, it stands for all offsets. Blocking.</summary>
+    public static (IReadOnlyList<OffsetRange> Damaged, OffsetRange? Unapplied) Read(
+        LogState log,
+        IReadOnlyList<string> names,
+        out bool exists
+    )
     {
         string path = Path.Join(log.Folder, Name);
-        string? text = FileHealing.ReadStoredText(log.Files, path);
-        exists = text is not null;
-        if (text is null)
-            return ([], null);
-        if (TextChecksum.Unseal(log.Partition.ToString(), text) is not { } lines)
+        string? text = names.Contains(Name) ? FileHealing.ReadStoredText(log.Files, path) : null;
+        string? lines = TextChecksum.Unseal(log.Partition.ToString(), text);
+        bool isDamaged = text is not null && lines is null;
+        if (lines is null && names.Contains(Copy))
+            lines = Stored(log, Copy);
+        exists = text is not null || names.Contains(Copy);
+        if (isDamaged)
         {
             FileHealing.Keep(log.Directory, log.Partition, path);
             log.Directory.Report(new DamagedFile(path, "the checksum is wrong", true, "the log is inspected again"));
-            return ([], new OffsetRange(0, long.MaxValue));
         }
 
+        if (lines is null)
+            return ([], exists ? new OffsetRange(0, long.MaxValue) : null);
         ILookup<string, OffsetRange> ranges = lines
             .Split('\n', StringSplitOptions.RemoveEmptyEntries)
             .Select(static line => line.Split(' '))
@@ -43,14 +52,16 @@ internal static class DamageFile
     {
         if (!log.Damage.StopsCleaning)
             return;
-        string path = Path.Join(log.Folder, Name);
         lock (log.Gate)
         {
-            if (
-                log.Damage.StopsCleaning
-                && TextChecksum.Unseal(log.Partition.ToString(), FileHealing.ReadStoredText(log.Files, path)) is null
-            )
-                FileHealing.Run(log, path, "the file is missing or has a wrong checksum", "rewritten", log.Damage.Rewrite);
+            if (log.Damage.StopsCleaning && Array.Find([Name, Copy], name => Stored(log, name) is null) is { } damaged)
+                FileHealing.Run(
+                    log,
+                    Path.Join(log.Folder, damaged),
+                    "the file is missing or has a wrong checksum",
+                    "rewritten",
+                    log.Damage.Rewrite
+                );
         }
     }
 
@@ -64,14 +75,16 @@ internal static class DamageFile
     {
         try
         {
-            if (lines.Length > 0)
-                AtomicFile.Write(log.Files, log.Folder, Name, TextChecksum.Seal(log.Partition.ToString(), lines));
-            else
+            foreach (string name in (string[])[Name, Copy])
             {
-                log.Files.DeleteFile(Path.Join(log.Folder, Name));
-                log.Files.FlushDirectory(log.Folder);
+                if (lines.Length > 0)
+                    AtomicFile.Write(log.Files, log.Folder, name, TextChecksum.Seal(log.Partition.ToString(), lines));
+                else
+                    log.Files.DeleteFile(Path.Join(log.Folder, name));
             }
 
+            if (lines.Length == 0)
+                log.Files.FlushDirectory(log.Folder);
             return true;
         }
         catch (DiskException missing) when (log.Directory.StaysOnlineAfter(missing))
@@ -79,6 +92,9 @@ internal static class DamageFile
             return false;
         }
     }
+
+    private static string? Stored(LogState log, string name) =>
+        TextChecksum.Unseal(log.Partition.ToString(), FileHealing.ReadStoredText(log.Files, Path.Join(log.Folder, name)));
 
     private static string Line(string kind, long from, long to) => string.Create(CultureInfo.InvariantCulture, $"{kind} {from} {to}\n");
 

@@ -21,7 +21,7 @@ public enum DamageKind
     /// <summary>A segment ends before the next one begins, and nothing shows that the log was ever compacted.</summary>
     Gap,
 
-    /// <summary>The leader epochs or the list of segments begin before the first segment. Retention can leave that too, which only other replicas can tell.</summary>
+    /// <summary>The leader epochs begin before the first segment. Retention can leave that too, which only other replicas can tell.</summary>
     Start,
 
     /// <summary>The batches are intact, and other copies have different ones: a write for another log has landed here.</summary>

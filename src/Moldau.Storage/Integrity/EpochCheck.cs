@@ -56,6 +56,31 @@ internal static class EpochCheck
         }
     }
 
+    /// <summary>
+    /// Judges the epoch of the last batch if recovery has learnt it from that batch alone. No successor confirms it, and one that the
+    /// partition has not reached is damage.
+    /// </summary>
+    public static void CheckLatest(LogState log, LeaderEpoch current)
+    {
+        if (!log.Recovery.HasNewEpoch || log.Epochs.Entries is not [.., var latest] entries || latest.Epoch.Value <= current.Value)
+            return;
+        LogSegment segment = log.Segments[LogState.Floor(log.Segments, latest.StartOffset)];
+        LeaderEpoch before = entries is [.., var previous, _] ? previous.Epoch : current;
+        if (
+            before.Value > current.Value
+            || !segment.Find(latest.StartOffset, out BatchPlace batch)
+            || batch.LastOffset + 1 != log.End.Offset
+        )
+            return;
+        lock (log.Gate)
+        {
+            log.Epochs.TruncateFromEnd(latest.StartOffset);
+            log.Epochs.AssignFromLog(before, latest.StartOffset);
+        }
+
+        SegmentInspection.Run(log, segment);
+    }
+
     /// <summary>Compares the file of an open log with its epochs. Called with <see cref="LogState.SwapGate"/> held.</summary>
     public static void Scrub(LogState log)
     {
@@ -138,11 +163,16 @@ internal static class EpochCheck
             return false;
         LeaderEpoch expected = log.Epochs.EpochAt(Math.Max(batch.BaseOffset, log.LocalStartOffset));
         return expected.Value >= 0
-            ? expected != batch.LeaderEpoch
+            ? expected != batch.LeaderEpoch || IsSplit(log, batch)
             : log.Epochs.Entries is not [var first, ..] || batch.LeaderEpoch.Value <= first.Epoch.Value;
     }
 
-    // Collects two contradictions at most.
+    // No epoch begins within a batch.
+    private static bool IsSplit(LogState log, in RecordBatchHeader batch) =>
+        log.Epochs.EpochAt(Math.Max(batch.BaseOffset, log.LocalStartOffset)) is { Value: >= 0 } first
+        && first != log.Epochs.EpochAt(batch.LastOffset);
+
+    // Collects few contradictions: two show that the table is wrong, and a split batch counts twice.
     private static void Read(LogState log, LogSegment segment, EpochTable built, List<long> contradictions)
     {
         if (segment.Size == 0)
@@ -157,8 +187,9 @@ internal static class EpochCheck
                     continue;
                 long offset = Math.Max(batches.Header.BaseOffset, log.LocalStartOffset);
                 if (contradictions.Count < 2 && Contradicts(log, batches.Header))
-                    contradictions.Add(offset);
+                    contradictions.AddRange(Enumerable.Repeat(offset, IsSplit(log, batches.Header) ? 2 : 1));
                 built.AssignFromLog(batches.Header.LeaderEpoch, offset);
+                built.AssignFromLog(batches.Header.LeaderEpoch, batches.Header.LastOffset);
             }
         }
         finally

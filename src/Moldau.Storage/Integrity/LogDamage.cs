@@ -55,9 +55,9 @@ internal sealed class LogDamage(LogState log)
     public OffsetRange? Undecided => undecided;
 
     /// <summary>Reads what the last run knew, before the segments are opened.</summary>
-    public OpeningDamage BeginOpening()
+    public OpeningDamage BeginOpening(IReadOnlyList<string> names)
     {
-        (IReadOnlyList<OffsetRange> ranges, OffsetRange? missed) = DamageFile.Read(log, out bool hasFile);
+        (IReadOnlyList<OffsetRange> ranges, OffsetRange? missed) = DamageFile.Read(log, names, out bool hasFile);
         saved = hasFile ? null : "";
         if (missed is not null)
             Miss(missed);

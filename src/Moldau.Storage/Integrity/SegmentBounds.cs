@@ -19,6 +19,12 @@ public readonly record struct SegmentBounds(long BaseOffset, long NextOffset, in
     /// </summary>
     public long GapsEnd { get; init; } = long.MaxValue;
 
+    /// <summary>Gets whether the log may be compacted. Otherwise a first gap does not pass before a batch that is followed by damage.</summary>
+    public bool IsCompacted { get; init; } = true;
+
+    /// <summary>Gets the ends of known damage, at which a batch may follow a gap in any case; null if there is none.</summary>
+    public IReadOnlyList<long>? DamageEnds { get; init; }
+
     /// <summary>Gets a function that returns the position of the first index entry at or after a position, or -1; null without an index.</summary>
     public Func<int, int>? IndexedPosition { get; init; }
 }

@@ -12,7 +12,7 @@ namespace Moldau.Storage.Integrity;
 /// that is flushed. Without it, a segment that is lost with all its files would pass for the work of retention or of the cleaner.
 /// </summary>
 /// <remarks>
-/// The file may lack the latest segments, and still have the oldest ones for a moment after retention. Whatever else removes or shortens
+/// The file may lack the latest segments, and has those that retention removes only while their renamed files exist. Whatever else removes or shortens
 /// a closed segment removes the file first. Blocking. Called with <see cref="FlushState.Gate"/> held, or before the log is in use.
 /// </remarks>
 internal sealed class SegmentList(LogState log)
@@ -50,6 +50,13 @@ internal sealed class SegmentList(LogState log)
             );
     }
 
+    /// <summary>Calls <see cref="Save"/> for a caller that does not hold the lock.</summary>
+    public void Update()
+    {
+        lock (log.Flush.Gate)
+            Save();
+    }
+
     /// <summary>Writes the file if the flushed segments have changed.</summary>
     public void Save()
     {
@@ -70,7 +77,9 @@ internal sealed class SegmentList(LogState log)
         }
         catch (DiskException shortage) when (log.Directory.StaysOnlineAfter(shortage))
         {
-            // The records are durable without it, and the next flush tries again.
+            // An old file would name what retention has removed. The next flush tries again.
+            (saved, covered) = (null, null);
+            TryDelete();
         }
     }
 
@@ -107,6 +116,18 @@ internal sealed class SegmentList(LogState log)
         FileHealing.Run(log, PathOfFile, Damaged, "rewritten", Save);
     }
 
+    private void TryDelete()
+    {
+        try
+        {
+            Delete();
+        }
+        catch (DiskException shortage) when (log.Directory.StaysOnlineAfter(shortage))
+        {
+            // The next flush of the folder makes the removal durable.
+        }
+    }
+
     private void Write(string lines)
     {
         if (lines == saved)
@@ -121,5 +142,4 @@ internal sealed class SegmentList(LogState log)
         AtomicFile.Write(log.Files, log.Folder, Name, TextChecksum.Seal(log.Partition.ToString(), lines));
         saved = lines;
     }
-
-    }
+}

@@ -125,13 +125,17 @@ public sealed class SegmentValidator : IDisposable
     private bool IsGapConfirmed(in PlacedBatch batch)
     {
         if (reader.ReadHeader(batch.End, out PlacedBatch next) is not null)
-            return batch.IsLegacy || hasGaps || batch.LastOffset < bounds.GapsEnd;
-        return next.BaseOffset > batch.LastOffset || next.BaseOffset < EndIfMovedDown(batch) || reader.Verify(next) is not null;
+            return batch.IsLegacy
+                || hasGaps
+                || bounds.DamageEnds?.Contains(batch.BaseOffset) == true
+                || (batch.LastOffset < bounds.GapsEnd && (bounds.IsCompacted || batch.End >= bounds.Size));
+        long end = EndIfMovedDown(batch);
+        return next.BaseOffset > batch.LastOffset || next.BaseOffset < end || (next.BaseOffset > end && reader.Verify(next) is not null);
     }
 
     private long EndIfMovedDown(in PlacedBatch batch) => NextOffset + (batch.LastOffset - batch.BaseOffset) + 1;
 
-    // Only a single batch that stands out is damaged. Where several contradict the table, the table is wrong, or the epochs of the cluster
+    // Only a single batch that stands out is damaged. Where neighbours with one epoch contradict the table, the table is wrong, or the epochs of the cluster
     // have started over after the loss of its metadata.
     private bool HasRightEpoch(in PlacedBatch batch)
     {
@@ -140,7 +144,7 @@ public sealed class SegmentValidator : IDisposable
             return true;
         PlacedBatch? next = reader.ReadHeader(batch.End, out PlacedBatch found) is null && !found.IsLegacy ? found : null;
         if (expected >= 0)
-            return Contradicts(previous) || Contradicts(next);
+            return Seconds(previous, batch) || Seconds(next, batch);
         if (next is null && FallsBack(batch))
             return false;
         return previous is not { IsLegacy: false, Epoch: var before }
@@ -156,8 +160,11 @@ public sealed class SegmentValidator : IDisposable
         && EpochTable.EpochAt(all, batch.BaseOffset).Value > batch.Epoch
         && (previous?.Epoch ?? EpochAt(Math.Min(batch.BaseOffset, bounds.EpochsEnd) - 1)) > batch.Epoch;
 
-    private bool Contradicts(PlacedBatch? neighbour) =>
-        neighbour is { IsLegacy: false } batch && EpochAt(batch.BaseOffset) is >= 0 and var expected && expected != batch.Epoch;
+    private bool Seconds(PlacedBatch? neighbour, in PlacedBatch batch) =>
+        neighbour is { IsLegacy: false } other
+        && other.Epoch == batch.Epoch
+        && EpochAt(other.BaseOffset) is >= 0 and var expected
+        && expected != other.Epoch;
 
     private int EpochAt(long offset) => bounds.Epochs is { } all && offset < bounds.EpochsEnd ? EpochTable.EpochAt(all, offset) : -1;
 
@@ -186,16 +193,22 @@ public sealed class SegmentValidator : IDisposable
         // The length field is tried first, since the value of a record may itself look like a batch.
         int announced = kind == DamageKind.Checksum ? damaged.End : from;
         if (BeginsRun(announced, isAnnounced: announced > Position + 1, out PlacedBatch found, out _))
-            return found;
+            return Confirmed(found);
         long highest = Math.Min(bounds.NextOffset - 1, NextOffset + (long)int.MaxValue);
         for (int at = reader.Search(from, NextOffset, highest); at >= 0; at = reader.Search(at, NextOffset, highest))
         {
             if (BeginsRun(at, isAnnounced: false, out found, out at))
-                return found;
+                return Confirmed(found);
         }
 
         return null;
     }
+
+    // A lowered base offset of the first batch after damage would pass for a gap behind that batch.
+    private PlacedBatch Confirmed(in PlacedBatch first) =>
+        !hasGaps && !first.IsLegacy && reader.TryRead(first.End, out PlacedBatch second) && IsInOrder(second, first.LastOffset + 2)
+            ? second
+            : first;
 
     // A zeroed sector may end within the base offset of a batch whose checksum it leaves intact.
     private bool MayHaveZeroedOffset(in PlacedBatch batch) =>

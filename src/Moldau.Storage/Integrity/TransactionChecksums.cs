@@ -1,5 +1,4 @@
 using System.Globalization;
-using System.Text;
 using Moldau.Protocol.Batches;
 using Moldau.Storage.Checkpoints;
 using Moldau.Storage.Files;
@@ -13,42 +12,42 @@ namespace Moldau.Storage.Integrity;
 /// <summary>
 /// Represents <c>moldau.aborted</c> in the folder of a log with aborted transactions, which Apache Kafka ignores. A transaction index has
 /// no checksum, and a lost one looks like that of a segment without aborts. This file has an offset, and for each segment the CRC-32C of
-/// its entries below that offset. A difference only makes a start read the segment, so the file may be stale, and only a clean stop flushes it.
+/// its entries below that offset. A difference only makes a start read the segment, so the file may be stale. The recovery
+/// point does not pass an entry that the file lacks (<see cref="Limit"/>), so that a start checks or rebuilds each one.
 /// </summary>
 internal sealed class TransactionChecksums(LogState log)
 {
     public const string Name = "moldau.aborted";
 
     // What the file has; empty without a file, and null if it is damaged.
-    private string? saved = "";
+    private volatile string? saved = "";
+
+    private long guardedEnd;
 
     private string PathOfFile => Path.Join(log.Folder, Name);
 
     /// <summary>Rebuilds the indexes that differ from their checksums. Called when the end of a log that is being opened is known.</summary>
-    public void Open(IReadOnlyList<string> names, bool isClean)
+    public void Open(IReadOnlyList<string> names, in LogCheckpoints checkpoints)
     {
-        if (names.Contains(Name) && Load()?.Split('\n', StringSplitOptions.RemoveEmptyEntries) is [var first, .. var lines])
+        string[] lines = (names.Contains(Name) ? Load() : null)?.Split('\n', StringSplitOptions.RemoveEmptyEntries) ?? [];
+        long end = lines is [var first, ..] ? long.Parse(first, CultureInfo.InvariantCulture) : 0,
+            complete = checkpoints.IsForeign ? 0 : checkpoints.RecoveryPoint;
+        Dictionary<string, string> expected = lines.Skip(1).ToDictionary(static line => line.Split(' ')[0], StringComparer.Ordinal);
+        var rebuild = new TransactionIndexRebuild(log);
+        foreach (LogSegment segment in log.Segments)
         {
-            long end = long.Parse(first, CultureInfo.InvariantCulture);
-            Dictionary<string, string> expected = lines.ToDictionary(static line => line.Split(' ')[0], StringComparer.Ordinal);
-            var rebuild = new TransactionIndexRebuild(log);
-            foreach (LogSegment segment in log.Segments)
-            {
-                if (LineOf(segment, end) != expected.GetValueOrDefault(segment.BaseOffset.ToString(CultureInfo.InvariantCulture)))
-                    rebuild.Correct(segment, isDamage: !MayDiffer(segment, isClean));
-            }
+            bool isUnlisted = Below(segment, complete).Length > Below(segment, end).Length;
+            if (isUnlisted || LineOf(segment, end) != expected.GetValueOrDefault(segment.BaseOffset.ToString(CultureInfo.InvariantCulture)))
+                rebuild.Correct(segment, isDamage: !MayDiffer(segment, checkpoints.Clean));
         }
 
-        lock (log.Gate)
-            Save();
+        Save();
     }
 
     /// <summary>Checks the file of an open log. Called with <see cref="LogState.SwapGate"/> held.</summary>
     public void Scrub()
     {
-        if (saved is not { Length: > 0 } || IsStored())
-            return;
-        lock (log.Gate)
+        lock (log.Flush.Gate)
         {
             if (saved is not { Length: > 0 } || IsStored())
                 return;
@@ -57,36 +56,42 @@ internal sealed class TransactionChecksums(LogState log)
         }
     }
 
-    /// <summary>Writes the checksums of the flushed entries if they have changed. Called with the lock held.</summary>
-    public void Save()
+    /// <summary>Returns an offset, or the marker of the first aborted transaction below it that the file lacks. Takes no lock.</summary>
+    public long Limit(long offset)
     {
-        long end = 0;
-        foreach (LogSegment segment in log.Segments)
+        LogSegment[] segments = log.Segments;
+        long guarded = Volatile.Read(ref guardedEnd);
+        for (int i = LogState.Floor(segments, guarded); i < segments.Length; i++)
         {
-            if (Below(segment, log.Flush.InPlace.Offset) is [.., var last])
-                end = last.LastOffset + 1;
+            ReadOnlySpan<AbortedTransaction> entries = segments[i].LoadedTransactions;
+            if (Below(segments[i], guarded).Length is var known && known < entries.Length)
+                return Math.Min(offset, entries[known].LastOffset);
         }
 
-        string text = end == 0 ? "" : Format(end);
-        if (text == saved || log.Closed)
-            return;
-        try
-        {
-            (saved, log.Touched) = (null, true);
-            Write(text);
-            saved = text;
-        }
-        catch (DiskException shortage) when (log.Directory.StaysOnlineAfter(shortage))
-        {
-            // The next checkpoint tries again.
-        }
+        return offset;
     }
 
-    /// <summary>Makes the file durable. Called without the lock.</summary>
-    public void Flush()
+    /// <summary>Writes the checksums of the flushed entries durably if they have changed. Blocking.</summary>
+    public void Save()
     {
-        if (saved is not "")
-            log.Files.FlushIfPresent(PathOfFile);
+        // Most logs have nothing to write, and need not wait for a flush.
+        if (saved is "" && Limit(long.MaxValue) == long.MaxValue)
+            return;
+        lock (log.Flush.Gate)
+        {
+            long end = log.Segments.Max(each => Below(each, log.Flush.InPlace.Offset) is [.., var last] ? last.LastOffset + 1 : 0);
+            string text = end == 0 ? "" : Format(end);
+            try
+            {
+                if (text != saved && !log.Closed)
+                    Write(text);
+                Volatile.Write(ref guardedEnd, end);
+            }
+            catch (IOException failure) when (log.Closed || log.Directory.StaysOnlineAfter(failure))
+            {
+                // The next checkpoint tries again.
+            }
+        }
     }
 
     // A replay does not yield the same entries after compaction or retention, and a crash may interrupt the removal of a segment's files.
@@ -118,23 +123,19 @@ internal sealed class TransactionChecksums(LogState log)
 
     private string? Load()
     {
-        string? content = FileHealing.ReadStoredText(log.Files, PathOfFile);
-        saved = TextChecksum.Unseal(log.Partition.ToString(), content);
-        // A power cut may leave it short or with zeros.
-        if (saved is null && log.Directory.WasClean && content.AsSpan().ContainsAnyExcept('\0'))
+        saved = TextChecksum.Unseal(log.Partition.ToString(), FileHealing.ReadStoredText(log.Files, PathOfFile));
+        if (saved is null)
             FileHealing.Run(log, PathOfFile, "the checksum is wrong", "rewritten", () => log.Files.DeleteFile(PathOfFile));
         return saved;
     }
 
     private void Write(string text)
     {
+        saved = null;
         if (text.Length == 0)
-        {
             log.Files.DeleteFile(PathOfFile);
-            return;
-        }
-
-        using IFile file = log.Files.Open(PathOfFile, FileOpen.CreateEmpty);
-        file.Write(0, Encoding.ASCII.GetBytes(TextChecksum.Seal(log.Partition.ToString(), text)));
+        else
+            AtomicFile.Write(log.Files, log.Folder, Name, TextChecksum.Seal(log.Partition.ToString(), text));
+        saved = text;
     }
 }

@@ -77,6 +77,7 @@ internal static class GuardedTruncation
             if (error == ErrorCode.None)
                 log.Locked(_ => state.Flush.IsCut = false, beforehand: () => CutFlush.Run(state));
             log.Locked(static _ => true, beforehand: state.SegmentList.Save);
+            log.Locked(static _ => true, beforehand: state.TransactionChecksums.Save);
             return error;
         }
     }

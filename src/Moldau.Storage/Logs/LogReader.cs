@@ -56,7 +56,8 @@ internal static class LogReader
     /// <summary>Validates the batches and the indexes that a search for an offset uses. Blocking.</summary>
     public static void Prepare(LogState log, long offset)
     {
-        IndexRebuild.Ensure(log, log.Segments[LogState.Floor(log.Segments, offset)]);
+        LogSegment segment = log.Segments[LogState.Floor(log.Segments, offset)];
+        IndexRebuild.Ensure(log, segment);
         try
         {
             ReadStored(log, new SegmentRead(offset, 0, long.MaxValue, AtLeastOneBatch: true, MayWait: true)).Records.Region?.File.Release();
@@ -64,6 +65,16 @@ internal static class LogReader
         catch (DamagedRangeException)
         {
             // Searches pass over damage that is known.
+        }
+
+        try
+        {
+            // A read at the log end has not looked at the file.
+            segment.Find(offset, out _);
+        }
+        catch (IOException misfit) when (SegmentRead.IsMisfit(misfit))
+        {
+            IndexRebuild.Rebuild(log, segment);
         }
     }
 

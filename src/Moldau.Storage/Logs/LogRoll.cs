@@ -39,7 +39,7 @@ internal static class LogRoll
         log.Producers.EndOffset = baseOffset;
         Snapshot(log);
         LogSegment next = Begin(log, baseOffset, nowMs);
-        log.Flush.HasNewNames = true;
+        log.Flush.HasNewNames = log.Touched = true;
         log.Segments = active.Size == 0 && active.BaseOffset > baseOffset ? [.. log.Segments[..^1], next] : [.. log.Segments, next];
         log.End = new LogMark(baseOffset, baseOffset, 0);
         log.Verify();

@@ -105,6 +105,7 @@ internal static class LogSwap
         LogState target = copy.State;
         LogFlush.Run(target, FlushScope.All);
         Invariant.That(target.Flush.InPlace.Offset == target.End.Offset);
+        target.TransactionChecksums.Save();
         OffsetCheckpoints.WriteIncoming(target.Directory, store, copy);
         MoveCompleteFile.Write(target.Files, target.Folder);
     }

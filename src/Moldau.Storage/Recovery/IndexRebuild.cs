@@ -67,8 +67,9 @@ internal static class IndexRebuild
 
     /// <summary>
     /// Rebuilds the indexes of a segment on the threads of the directory, for an operation that cannot wait for them and is retried.
+    /// With <paramref name="isForced"/> the segment is inspected even if they seem to fit.
     /// </summary>
-    public static void Begin(LogState log, LogSegment segment)
+    public static void Begin(LogState log, LogSegment segment, bool isForced = false)
     {
         if (segment.IsRebuilding)
             return;
@@ -79,7 +80,10 @@ internal static class IndexRebuild
                 log.Ticket.Owner,
                 _ =>
                 {
-                    Ensure(log, segment);
+                    if (isForced)
+                        Rebuild(log, segment);
+                    else
+                        Ensure(log, segment);
                     return true;
                 },
                 false

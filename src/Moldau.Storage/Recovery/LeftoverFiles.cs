@@ -17,9 +17,8 @@ internal static class LeftoverFiles
     /// Resolves the files before the segments are opened. Returns the names in the folder in ordinal order. Those of log files, their indexes
     /// and snapshots are current; others may have been deleted.
     /// </summary>
-    public static IReadOnlyList<string> Clear(LogState log, in LogCheckpoints checkpoints, long nowMs)
+    public static IReadOnlyList<string> Clear(LogState log, IReadOnlyList<string> names, in LogCheckpoints checkpoints, long nowMs)
     {
-        IReadOnlyList<string> names = log.Files.ListFiles(log.Folder);
         bool swaps = false,
             strays = false;
         foreach (string name in names)

@@ -40,7 +40,7 @@ internal static class LogLoader
         TopicPartition partition,
         string folder,
         LogConfig config,
-        in LogCheckpoints checkpoints,
+        LogCheckpoints checkpoints,
         long nowMs
     )
     {
@@ -50,11 +50,14 @@ internal static class LogLoader
             Recovery = { CheckpointedPoint = checkpoints.RecoveryPoint, ConfirmedPoint = checkpoints.RecoveryPoint },
             CleanedTo = checkpoints.CleanedTo,
         };
-        OpeningDamage damage = log.Damage.BeginOpening();
-        damage.Listed = log.SegmentList.Open(isCurrent: !checkpoints.IsForeign);
+        IReadOnlyList<string> names = log.Files.ListFiles(folder);
+        OpeningDamage damage = log.Damage.BeginOpening(names);
+        if (names.Contains(SegmentList.Name))
+            damage.Listed = log.SegmentList.Open(isCurrent: !checkpoints.IsForeign);
         string? epochProblem = EpochCheck.Load(log);
-        bool hadEpochs = log.Epochs.Entries.Length > 0;
-        IReadOnlyList<string> names = LeftoverFiles.Clear(log, checkpoints, nowMs);
+        LeaderEpoch storedEpoch = log.Epochs.Latest;
+        names = LeftoverFiles.Clear(log, names, checkpoints, nowMs);
+        checkpoints = checkpoints with { ProvenEnd = Math.Max(checkpoints.ProvenEnd, LostSegments.ListedEnd(log, names)) };
         bool complete = OpenSegments(log, names, checkpoints, nowMs);
         TopicIdCheck.Open(log, names);
         if (log.Segments.Length == 0)
@@ -64,8 +67,9 @@ internal static class LogLoader
         bool isRecovered = FindEnd(log, checkpoints, complete, nowMs);
         if (log.End.Offset < log.LogStartOffset)
             StartOver(log, nowMs);
-        EpochCheck.Open(log, epochProblem, hadEpochs);
-        log.TransactionChecksums.Open(names, checkpoints.Clean);
+        EpochCheck.Open(log, epochProblem, hadEpochs: storedEpoch.Value >= 0);
+        log.Recovery.HasNewEpoch = log.Epochs.Latest.Value > storedEpoch.Value;
+        log.TransactionChecksums.Open(names, checkpoints);
         SettleOffsets(log, checkpoints);
         damage.Finish(log);
         if (isRecovered)
@@ -100,7 +104,9 @@ internal static class LogLoader
     // The active segment is not as a clean stop leaves it. If its batches turn out to be intact, its indexes were to blame.
     private static void RecoverActive(LogState log, in LogCheckpoints checkpoints, long nowMs)
     {
-        bool isMisfit = log.Active.Size > 0 && !IndexRebuild.Fits(log.Active);
+        // Apache Kafka does not trim the indexes of its metadata log.
+        bool isMisfit =
+            log.Active.Size > 0 && !IndexRebuild.Fits(log.Active) && !(checkpoints.IsForeign && log.Active.Offsets.HasPreallocatedTail);
         if (isMisfit)
             IndexRebuild.Quarantine(log, log.Active);
         LogRecovery.Run(log, checkpoints, log.Active.BaseOffset, nowMs);

@@ -130,6 +130,8 @@ internal static class LogRecovery
             return;
         }
 
+        segment.Offsets.File.DropPartialEntry();
+        segment.Times.File.DropPartialEntry();
         segment.Offsets.TruncateAfter(start.Position);
         segment.Times.TruncateTo(start.TimesFrom);
         segment.BeginRecovery(start.LargestBefore);

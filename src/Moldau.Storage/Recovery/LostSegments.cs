@@ -19,25 +19,27 @@ internal static class LostSegments
         if (log.Partition == WellKnown.ClusterMetadata)
             return false;
         List<long> logs = OffsetsOf(names, SegmentNames.Log);
-        long first = logs.FirstOrDefault();
-        // Nothing may prove that the first segments were flushed, and their loss would still move the log start.
-        long end = Math.Max(checkpoints.ProvenEnd, first),
+        long first = logs.FirstOrDefault(),
             start = checkpoints.LogStartOffset;
+        // Nothing may prove that the first segments were flushed, and their loss would still move the log start.
+        long end = Math.Max(checkpoints.ProvenEnd, first);
+        HashSet<long> listed = Listed(log, names, first, checkpoints.Clean);
         List<long> lost =
         [
-            .. OffsetsOf(names, SegmentNames.TimeIndex)
-                .Union(log.Damage.Opening!.Listed.Keys)
-                .Except(logs)
-                .Where(offset => offset < end && !WasRemoved(names, offset, wasCleaning) && IsLost(log, logs, offset, start))
-                .Order(),
+            .. from offset in OffsetsOf(names, SegmentNames.TimeIndex).Union(listed).Except(logs)
+            where
+                (offset < end || listed.Contains(offset))
+                && !WasRemoved(names, offset, wasCleaning)
+                && IsLost(log, logs, offset, start, listed.Contains(offset))
+            orderby offset
+            select offset,
         ];
 
         // Retention renames the files of a segment one by one, and a crash may keep any of these renames.
-        long begin = Math.Min(lost.FirstOrDefault(long.MaxValue), RecordedBegin(log, names, first, checkpoints));
-        if (!checkpoints.Clean)
-            lost.RemoveAll(offset => offset < first);
-        if (begin < first && !lost.Contains(begin))
-            lost.Add(log.Damage.Opening.DoubtfulStart = begin);
+        if (lost is [var orphan, ..] && orphan < first && !checkpoints.Clean && !listed.Contains(orphan))
+            log.Damage.Opening!.DoubtfulStart = orphan;
+        else if (lost.Count == 0 && EpochsBegin(log, checkpoints) is { } begin && begin < first)
+            lost.Add(log.Damage.Opening!.DoubtfulStart = begin);
         foreach (long offset in lost)
         {
             log.Files.Open(Path.Join(log.Folder, SegmentNames.File(offset, SegmentNames.Log)), FileOpen.CreateEmpty).Dispose();
@@ -46,6 +48,12 @@ internal static class LostSegments
 
         return lost.Count > 0;
     }
+
+    /// <summary>Returns the offset below which the list of segments proves that the log was flushed.</summary>
+    public static long ListedEnd(LogState log, IReadOnlyList<string> names) =>
+        log.Damage.Opening!.Listed.Keys.DefaultIfEmpty(-1).Max() is >= 0 and var last
+            ? OffsetsOf(names, SegmentNames.Log).FirstOrDefault(offset => offset > last, last + 1)
+            : 0;
 
     /// <summary>Returns the offset after the last batch in a log file; its base offset if it has none.</summary>
     public static long NextOffset(LogState log, string name, long offset)
@@ -57,20 +65,18 @@ internal static class LostSegments
         return offset;
     }
 
-    // Returns the first offset according to the epochs and the list of segments. A crash may have come between retention and their flush,
-    // and has then left the renamed files.
-    private static long RecordedBegin(LogState log, IReadOnlyList<string> names, long first, in LogCheckpoints checkpoints)
+    // A crash may come between retention and the update of the list, and then leaves the renamed files.
+    private static HashSet<long> Listed(LogState log, IReadOnlyList<string> names, long first, bool isClean)
     {
-        IEnumerable<long> offsets = log.Damage.Opening!.Listed.Keys;
-        if ((checkpoints.Clean || !checkpoints.IsForeign) && !log.Config.IsTiered && log.Epochs.Entries is [var epoch, ..])
-            offsets = offsets.Append(epoch.StartOffset);
-        long start = checkpoints.LogStartOffset,
-            removed = OffsetsOf(names, SegmentNames.Log + SegmentNames.Deleted)
-                .LastOrDefault(offset => offset < first, -1);
-        if (removed >= 0 && !checkpoints.Clean)
-            offsets = log.Damage.Opening.Listed.Keys.Where(offset => offset > removed);
-        return Math.Max(start, offsets.Append(long.MaxValue).Min());
+        long removed = isClean ? -1 : OffsetsOf(names, SegmentNames.Log + SegmentNames.Deleted).LastOrDefault(each => each < first, -1);
+        return [.. log.Damage.Opening!.Listed.Keys.Where(offset => offset > removed)];
     }
+
+    // After a clean stop the epochs begin with the log. After a crash they may be older than the last retention.
+    private static long? EpochsBegin(LogState log, in LogCheckpoints checkpoints) =>
+        checkpoints.Clean && !log.Config.IsTiered && log.Epochs.Entries is [var first, ..]
+            ? Math.Max(first.StartOffset, checkpoints.LogStartOffset)
+            : null;
 
     // A removed log file that has a removed time index beside it is that of a predecessor, which the cleaner or a repair has replaced.
     private static bool WasRemoved(IReadOnlyList<string> names, long offset, bool wasCleaning) =>
@@ -78,13 +84,12 @@ internal static class LostSegments
         && (wasCleaning || !names.Contains(SegmentNames.File(offset, SegmentNames.TimeIndex + SegmentNames.Deleted)));
 
     // The time index of a segment with records has an entry. The cleaner merges segments into the first one of their group.
-    private static bool IsLost(LogState log, List<long> logs, long offset, long start)
+    private static bool IsLost(LogState log, List<long> logs, long offset, long start, bool isListed)
     {
         int after = ~logs.BinarySearch(offset);
         long next = after < logs.Count ? logs[after] : long.MaxValue;
         var segment = new LogSegment(log.Directory.Handles, log.Folder, offset, 0);
-        bool isListed = (after > 0 || logs.Count == 0) && next > start && log.Damage.Opening!.Listed.ContainsKey(offset);
-        return (isListed || OffsetGaps.IsIndexed(segment, Math.Max(offset, start), next))
+        return (isListed ? next > start : OffsetGaps.IsIndexed(segment, Math.Max(offset, start), next))
             && (after == 0 || NextOffset(log, SegmentNames.File(logs[after - 1], SegmentNames.Log), logs[after - 1]) <= offset);
     }
 

@@ -95,13 +95,14 @@ internal sealed class SegmentRecovery(LogState log, LogCheckpoints checkpoints, 
     {
         // A segment whose offsets an index cannot hold may overlap the next one, into which it was being split.
         long bound = segment != log.Active && segment.Reaches(log.NextOffsetOf(segment) - 1) ? log.NextOffsetOf(segment) : long.MaxValue;
-        // Batches that were appended after a missing tail follow a gap.
-        bool mayEndAfterGap = segment != log.Active || OffsetGaps.WasDamaged(log, segment.BaseOffset, long.MaxValue);
         return new SegmentBounds(segment.BaseOffset, bound, segment.Size)
         {
             Epochs = storedEpochs,
+            IsCompacted = checkpoints.IsForeign || checkpoints.CleanedTo >= 0,
+            // Batches that were appended after a missing tail follow a gap.
+            DamageEnds = [.. log.Damage.Opening!.Remembered.Select(static range => range.To)],
             EpochsEnd = checkpoints.ProvenEnd,
-            GapsEnd = mayEndAfterGap ? long.MaxValue : Math.Max(checkpoints.ProvenEnd, checkpoints.HighWatermark),
+            GapsEnd = segment != log.Active ? long.MaxValue : Math.Max(checkpoints.ProvenEnd, checkpoints.HighWatermark),
         };
     }
 

@@ -1,3 +1,4 @@
+using Moldau.Protocol;
 using Moldau.Storage.Integrity;
 using Moldau.Storage.Logs;
 
@@ -8,6 +9,18 @@ public static class LogRepairs
 {
     /// <summary>Returns whether a log has damage, or a repair is not finished.</summary>
     public static bool NeedsRepair(this PartitionLog log) => log.State.Damage.StopsCleaning;
+
+    /// <summary>Marks the last batch as damaged if it has an epoch that the partition has not reached. Called once, after a start.</summary>
+    public static void CheckLatestEpoch(this PartitionLog log, LeaderEpoch current) =>
+        GuardedReads.Run(
+            log,
+            state =>
+            {
+                EpochCheck.CheckLatest(state, current);
+                return true;
+            },
+            false
+        );
 
     /// <summary>Brings the state of the producers and the transaction indexes up to date with what was repaired or removed.</summary>
     public static void FinishRepairs(this PartitionLog log)
@@ -23,21 +36,19 @@ public static class LogRepairs
     }
 
     /// <summary>Removes the empty first segment that stands for a range of <see cref="DamageKind.Start"/>.</summary>
-    public static void DropDoubtfulStart(this PartitionLog log)
-    {
-        using HeldLog held = log.HoldSegments();
-        LogState state = held.State;
-        log.Locked(_ =>
+    public static void DropDoubtfulStart(this PartitionLog log) =>
+        log.RemoveFirst(_ =>
         {
+            LogState state = log.State;
             if (state.Segments is not [{ Size: 0, Damage: [{ Kind: DamageKind.Start }] }, var next, ..])
-                return false;
+                return 0;
             if (!state.Config.IsTiered)
                 state.Retention.RaiseStart(next.BaseOffset);
             LogDeletion.Delete(state, state.Segments.AsSpan(0, 1));
             state.Segments = state.Segments[1..];
-            return state.Touched = true;
+            state.Touched = true;
+            return 1;
         });
-    }
 
     /// <summary>Returns the base offsets of the segments that have offsets below one.</summary>
     public static long[] SegmentsBelow(this PartitionLog log, long end) =>
@@ -50,7 +61,7 @@ public static class LogRepairs
     public static void ForgetCleaning(this PartitionLog log)
     {
         LogState state = log.State;
-        if (!state.Config.Compact || state.CleanedTo <= 0)
+        if (!state.Config.Compact || state.CleanedTo == 0)
             return;
         state.CleanedTo = 0;
         log.Locked(static _ => true, beforehand: state.Directory.WriteCleanedOffsets);

@@ -40,11 +40,13 @@ internal sealed class SalvagedBatches(LogState log, LogSegment segment, DamagedR
     /// <summary>Returns whether an intact batch ends at or after an offset.</summary>
     public bool HasIntact(long offset) => Find(offset) is not null;
 
-    /// <summary>Returns whether the range is a batch with a wrong epoch and a given checksum.</summary>
-    public bool HasChecksum(uint crc) =>
+    /// <summary>Returns whether the range is a batch that only contradicts the table of epochs, and equals another one.</summary>
+    public bool Has(in RecordBatchHeader other) =>
         range.Kind == DamageKind.Epoch
         && Read(range.Position, RecordBatchLayout.HeaderBytes) is { } head
-        && new RecordBatchHeader(head).Crc == crc;
+        && new RecordBatchHeader(head) is var own
+        && own.Crc == other.Crc
+        && own.LeaderEpoch == other.LeaderEpoch;
 
     private byte[]? Mend()
     {

@@ -7,15 +7,15 @@ using Moldau.Storage.Segments;
 namespace Moldau.Storage.Repairs;
 
 /// <summary>
-/// Represents the batches before damage in the first block of a segment. They may belong to the damage: the first block of another log
-/// with the same base offset begins with batches that pass every check. Only other copies can tell.
+/// Represents the first batches of a segment that is damaged in its first block or at its end. They may belong to the damage: the first
+/// block or the whole file of another log with the same base offset begins with batches that pass every check. Only other copies can tell.
 /// </summary>
 public sealed class SegmentHead
 {
     private readonly PartitionLog log;
     private readonly LogSegment segment;
     private readonly DamagedRange damage;
-    private readonly byte[] bytes;
+    private readonly List<byte[]> headers = [];
     private readonly bool mayBeCompacted;
 
     private SegmentHead(PartitionLog log, LogSegment segment, DamagedRange damage)
@@ -25,7 +25,9 @@ public sealed class SegmentHead
         OpenFile file = segment.Log.Acquire();
         try
         {
-            bytes = new FileRegion(file, 0, (int)Math.Min(damage.Position, file.File.Length)).ReadAll();
+            var walk = new BatchWalker(file, 0, (int)Math.Min(damage.Position, file.File.Length), stackalloc byte[Limits.WalkWindowBytes]);
+            while (walk.MoveNext() && walk.Position < Limits.BlockBytes)
+                headers.Add(new FileRegion(file, walk.Position, Math.Min(walk.Size, RecordBatchLayout.HeaderBytes)).ReadAll());
         }
         finally
         {
@@ -33,11 +35,11 @@ public sealed class SegmentHead
         }
     }
 
-    /// <summary>Reads the head of the segment with a base offset. Returns null unless damage begins within its first block. Blocking.</summary>
+    /// <summary>Reads the head of the segment with a base offset. Returns null if its damage casts no doubt on it. Blocking.</summary>
     public static SegmentHead? Read(PartitionLog log, long segmentBase) =>
         log.Locked(_ =>
-            Array.Find(log.State.Segments, segment => segment.BaseOffset == segmentBase)
-                is { Damage: [{ Position: > 0 and <= Limits.BlockBytes } damage, ..] } found
+            Array.Find(log.State.Segments, segment => segment.BaseOffset == segmentBase) is { Damage: [{ Position: > 0 } damage, ..] } found
+            && (damage.Position <= Limits.BlockBytes || damage.EndPosition >= found.Size)
                 ? new SegmentHead(log, found, damage)
                 : null
         );
@@ -45,12 +47,13 @@ public sealed class SegmentHead
     /// <summary>Returns whether another copy has the same batch at the first offset that both have; null if there is no such offset.</summary>
     public bool? Matches(ReadOnlySpan<byte> copy)
     {
-        for (RecordBatchEnumerator own = new(bytes); own.MoveNext(); )
+        foreach (byte[] header in headers)
         {
-            for (RecordBatchEnumerator other = new(copy); other.MoveNext() && other.Current.BaseOffset <= own.Current.LastOffset; )
+            var own = new RecordBatchHeader(header);
+            for (RecordBatchEnumerator other = new(copy); other.MoveNext() && other.Current.BaseOffset <= own.LastOffset; )
             {
-                if (AreComparable(own.Current, other.Current) && RecordBatch.IsValid(other.CurrentBytes))
-                    return AreSame(own.Current, other.Current);
+                if (AreComparable(own, other.Current) && RecordBatch.IsValid(other.CurrentBytes))
+                    return AreSame(own, other.Current);
             }
         }
 

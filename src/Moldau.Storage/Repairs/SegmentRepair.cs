@@ -173,7 +173,7 @@ public sealed class SegmentRepair : IDisposable
         if (batch.BaseOffset >= part.Range.To)
             return batch.BaseOffset < committedEnd;
         // If the batch here is the same, the table of epochs is wrong and not the batch.
-        if (own.Value >= 0 ? !Salvaged.HasChecksum(batch.Crc) : committedEnd >= 0 && batch.LastOffset >= committedEnd)
+        if (own.Value >= 0 ? !Salvaged.Has(batch) : committedEnd >= 0 && batch.LastOffset >= committedEnd)
             return false;
         replacement.CorrectEpoch(batch.LeaderEpoch, batch.BaseOffset, batch.LastOffset + 1);
         return true;

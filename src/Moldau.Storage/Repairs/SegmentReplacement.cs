@@ -69,16 +69,22 @@ internal static class SegmentReplacement
         try
         {
             DateTimeOffset modified = log.Files.LastModified(segment.Log.Path);
+            // Another program may have renamed a different file over the one that is open.
+            using IFile named = log.Files.Open(segment.Log.Path, FileOpen.ReadWrite);
             lock (log.Gate)
             {
                 foreach (ReplacementPart part in replacement.Parts.Where(static part => part.HasProgress))
+                {
                     FileCopy.Run(replacement.BatchesOf(part), file.File, part.Range.Position);
+                    FileCopy.Run(replacement.BatchesOf(part), named, part.Range.Position);
+                }
+
                 // The age of records without timestamps counts from this time.
                 if (segment != log.Active)
                     log.Files.SetLastModified(segment.Log.Path, modified);
             }
 
-            file.File.Flush();
+            named.Flush();
         }
         finally
         {

@@ -46,19 +46,23 @@ internal sealed class IndexScrub
             Comparison.Add(batch.Header, batch.Position);
     }
 
-    /// <summary>Replaces what is wrong, after the last batch of a segment that has not changed.</summary>
-    public void Finish(SegmentInspection inspection)
+    /// <summary>Replaces what is wrong, after the last batch. Returns false if the segment has changed.</summary>
+    public bool Finish(SegmentInspection inspection)
     {
         Comparison.Finish(isClosed && times.Pending == 0);
         damage ??= Comparison.OffsetDamage ?? Comparison.TimeDamage;
         lock (log.SwapGate)
         {
             if (!inspection.IsCurrent)
-                return;
+                return false;
             // The indexes of a damaged segment tell what it has lost.
             if (damage is not null && segment.Damage.Length == 0 && segment.IndexRebuilds == rebuilds)
                 IndexRebuild.Heal(log, segment, damage);
+            // The repair then writes new ones.
+            else if (damage is not null)
+                segment.HasFullIndexes &= segment.Damage.Length == 0;
             HealTransactions();
+            return true;
         }
     }
 

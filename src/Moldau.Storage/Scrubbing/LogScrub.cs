@@ -12,6 +12,7 @@ internal sealed class LogScrub(ScrubPass pass, LogState log)
 
     private IEnumerable<long> SmallFiles()
     {
+        Check(ReplaceLostFolder);
         yield return Check(TopicIdCheck.Scrub) + Check(EpochCheck.Scrub);
         Check(DamageFile.Scrub);
         Check(static log => log.TransactionChecksums.Scrub());
@@ -21,6 +22,16 @@ internal sealed class LogScrub(ScrubPass pass, LogState log)
             snapshots = [.. log.Recovery.Snapshots];
         foreach (long offset in snapshots)
             yield return Check(log => SnapshotCheck.Scrub(log, offset));
+    }
+
+    // The other checks then find each of its files missing.
+    private static void ReplaceLostFolder(LogState log)
+    {
+        if (log.Files.DirectoryExists(log.Folder) || !log.Files.DirectoryExists(log.Directory.Path))
+            return;
+        log.Files.CreateDirectory(log.Folder);
+        log.Files.FlushDirectory(log.Directory.Path);
+        log.Directory.Report(new DamagedFile(log.Folder, "the folder is missing", true, "created again"));
     }
 
     private static void ScrubSegmentList(LogState log)

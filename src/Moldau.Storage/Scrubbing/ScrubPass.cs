@@ -12,6 +12,8 @@ namespace Moldau.Storage.Scrubbing;
 /// <param name="before">What the pass has done up to there.</param>
 internal sealed class ScrubPass(LogStore store, LogDirectory directory, ScrubPosition start, ScrubProgress before) : IDisposable
 {
+    private const string Denied = "the rest of the log is not checked. Give the user of the node permission to read and write the file";
+
     private IEnumerator<long>? steps;
 
     /// <summary>Gets or sets the place at which the pass would continue after a restart; null when it has ended.</summary>
@@ -83,6 +85,8 @@ internal sealed class ScrubPass(LogStore store, LogDirectory directory, ScrubPos
                 return false;
             if (broken is DiskException { Failure: not DiskFailure.Denied } && !directory.StaysOnlineAfter(broken))
                 directory.Fail(broken);
+            else if (broken is DiskException { Failure: DiskFailure.Denied } denied)
+                directory.Report(new Integrity.DamagedFile(denied.Path, "the node may not read it", false, Denied));
             else
                 LogMessages.ScrubSkipped(store.Logger, log?.Folder ?? directory.Path, broken.Message);
             return false;

@@ -54,7 +54,7 @@ internal sealed class SegmentScrub : IDisposable
             if (hasMore || !(IsComplete = inspection.IsCurrent))
                 return true;
             pass.Findings += segment.Damage.Length;
-            indexes.Finish(inspection);
+            IsComplete = indexes.Finish(inspection);
             bytes += indexes.Bytes;
             return true;
         }

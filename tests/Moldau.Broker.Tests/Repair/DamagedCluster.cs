@@ -7,6 +7,7 @@ using Moldau.Protocol.Batches;
 using Moldau.Protocol.Messages;
 using Moldau.Simulation.Disk;
 using Moldau.Storage;
+using Moldau.Storage.Scrubbing;
 
 namespace Moldau.Broker.Tests.Repair;
 
@@ -114,6 +115,13 @@ internal sealed class DamagedCluster(ClusterWorld cluster)
 
     /// <summary>Has a node look at a segment, as its scrubber would.</summary>
     public Task InspectAsync(int node, long offset) => OnNodeAsync(node, () => Log(node).Inspect((Offset)offset));
+
+    public async Task ScrubAsync(int node)
+    {
+        Scrubber scrubber = cluster.Node(node).Part<StoragePart>().Store.Scrubber;
+        scrubber.StartPass();
+        await cluster.UntilAsync(() => !scrubber.Progress.Any(static each => each.IsRunning));
+    }
 
     public async Task<FetchResponse.PartitionData> FetchAsync(long offset, bool isCommitted = false)
     {

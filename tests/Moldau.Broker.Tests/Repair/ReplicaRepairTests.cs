@@ -58,6 +58,133 @@ public sealed class ReplicaRepairTests
         });
 
     [Fact]
+    public void The_shorter_file_of_another_log_is_replaced_as_a_whole() =>
+        DamagedCluster.Run(async cluster =>
+        {
+            await cluster.CreateAsync(1, 2, 3);
+            byte[] intact = cluster.Stored(2),
+                foreign = Batches.Of(cluster.NowMs, new string('x', 5000));
+            RecordBatch.SetLeaderEpoch(foreign, cluster.Log(1).LatestEpoch);
+            string path = cluster.PlaceOf(1, 0).Path;
+            await cluster.RestartAsync(1, () =>
+            {
+                using IFile file = cluster.World.Machines[0].Disk.Open(path, FileOpen.CreateEmpty);
+                file.Write(0, foreign);
+            });
+
+            await cluster.InspectAsync(1, 0);
+
+            await cluster.AssertEqualAsync(2, 1);
+            Assert.Equal(intact, cluster.Stored(1));
+        });
+
+    [Fact]
+    public void A_file_that_has_replaced_the_open_one_is_repaired() =>
+        DamagedCluster.Run(async cluster =>
+        {
+            await cluster.CreateAsync(1, 2);
+            (string path, int position) = cluster.PlaceOf(1, 15);
+            byte[] copy = cluster.Disk(1).Read(path);
+            copy[position + Value] ^= 1;
+            await cluster.OnNodeAsync(1, () =>
+            {
+                using (IFile file = cluster.World.Machines[0].Disk.Open(path + ".new", FileOpen.CreateEmpty))
+                    file.Write(0, copy);
+                cluster.World.Machines[0].Disk.Rename(path + ".new", path);
+            });
+
+            await cluster.ScrubAsync(1);
+
+            await cluster.AssertEqualAsync(2, 1);
+        });
+
+    [Fact]
+    public void A_folder_that_is_lost_while_the_node_runs_is_filled_again() =>
+        DamagedCluster.Run(async cluster =>
+        {
+            await cluster.CreateAsync(1, 2);
+            cluster.World.Machines[0].Disk.DeleteDirectory("/data/t-0");
+
+            await cluster.ScrubAsync(1);
+
+            await cluster.AssertEqualAsync(2, 1);
+        });
+
+    [Theory]
+    [InlineData("/data/t-0", false, 40)]
+    [InlineData("/data/t-0", true, 40)]
+    [InlineData("/data/t-0/", false, 40)]
+    [InlineData("/data/t-0/00000000000000000000.", false, 10)]
+    [InlineData("/data/t-0/00000000000000000000.log", true, 10)]
+    public void What_the_only_replica_has_lost_is_an_error_and_its_offsets_are_not_used_again(string lost, bool isKilled, int end) =>
+        DamagedCluster.Run(async cluster =>
+        {
+            await cluster.CreateAsync(1);
+            await cluster.PassAsync(6);
+            await cluster.RestartAsync(1, Lose, isKilled);
+            await cluster.World.UntilAsync(() => cluster.Registration.Leader == 1 && cluster.Open(1) is [{ State: DamageState.Lost }]);
+
+            Assert.Equal((0, end), (cluster.Open(1)[0].Range.From, cluster.Open(1)[0].Range.To));
+            Assert.Equal((short)ErrorCode.CorruptMessage, (await cluster.FetchAsync(0)).ErrorCode);
+            await cluster.WriteAsync(1);
+            Assert.Equal(DamagedCluster.Values(end, 41), await cluster.ConsumeAsync(end));
+
+            void Lose()
+            {
+                foreach (string path in cluster.Disk(1).ListFiles().Where(path => path.StartsWith(lost, StringComparison.Ordinal)))
+                    cluster.Disk(1).Lose(path);
+                if (lost == "/data/t-0")
+                    cluster.World.Machines[0].Disk.DeleteDirectory(lost);
+            }
+        });
+
+    [Theory]
+    [InlineData(11, 12)]
+    [InlineData(13, 12)]
+    public void A_changed_base_offset_beside_other_damage_is_no_gap(int moved, int damaged) =>
+        DamagedCluster.Run(async cluster =>
+        {
+            await cluster.CreateAsync(1, 2);
+            cluster.Flip(1, damaged);
+            // 11 becomes 15, and 13 becomes 12.
+            (string path, int position) = cluster.PlaceOf(1, moved);
+            cluster.Disk(1).FlipBit(path, position + RecordBatchLayout.Length - 1, moved < damaged ? 2 : 0);
+            cluster.Disk(1).Evict(path);
+
+            await cluster.InspectAsync(1, 10);
+
+            await cluster.AssertEqualAsync(2, 1);
+        });
+
+    [Fact]
+    public void An_epoch_that_the_partition_has_not_reached_is_repaired_after_a_crash() =>
+        DamagedCluster.Run(async cluster =>
+        {
+            await cluster.CreateAsync(1, 2);
+            await cluster.WriteAsync(2);
+            await cluster.RestartAsync(2, () => cluster.Flip(2, 41, RecordBatchLayout.LeaderEpoch + 2), isKilled: true);
+
+            await cluster.WriteAsync(1);
+
+            await cluster.AssertEqualAsync(1, 2);
+        });
+
+    [Fact]
+    public void A_follower_whose_active_segment_is_emptied_stays_online() =>
+        DamagedCluster.Run(async cluster =>
+        {
+            await cluster.CreateAsync(1, 2);
+            await cluster.WriteAsync(2);
+            await cluster.RestartAsync(2, static () => { });
+            cluster.Disk(2).Shorten(cluster.PlaceOf(2, 40).Path, 0);
+
+            await cluster.WriteAsync(1);
+            await cluster.ScrubAsync(2);
+
+            await cluster.AssertEqualAsync(1, 2);
+        });
+
+    [Fact]
     public void A_block_of_another_segment_does_not_get_the_offsets_of_its_place() =>
         DamagedCluster.Run(async cluster =>
         {

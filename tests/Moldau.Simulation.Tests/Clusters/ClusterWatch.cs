@@ -16,11 +16,14 @@ internal sealed class ClusterWatch(SimulatedWorld world, SimulatedCluster cluste
 {
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(50);
 
-    private readonly EpochLedger quorum = new("the metadata quorum");
+    private EpochLedger? quorum;
     private readonly SortedDictionary<(Uuid Topic, int Partition), EpochLedger> partitions = [];
 
     /// <summary>Gets the topic whose leaders may be elected without having everything; null if there is none.</summary>
     public string? UncleanTopic { get; init; }
+
+    /// <summary>Gets whether files are damaged, so that a voter may discard its log.</summary>
+    public bool DamagesFiles { get; init; }
 
     /// <summary>Looks for good.</summary>
     public async Task RunAsync()
@@ -42,9 +45,10 @@ internal sealed class ClusterWatch(SimulatedWorld world, SimulatedCluster cluste
         int id = int.Parse(node.Properties["node.id"], CultureInfo.InvariantCulture);
         if (running.Part<QuorumPart>().Raft is { Status: { Epoch: > 0 } status } raft)
         {
-            quorum.Seen(
-                new(id, node.Boots, status.LeaderId, status.Epoch, status.HighWatermark, status.LeaderId == id ? raft.LogEndOffset : null)
-            );
+            quorum ??= new EpochLedger("the metadata quorum", DamagesFiles);
+            // The status is that of the last step, and the current one may have discarded a damaged log.
+            bool leads = status.LeaderId == id && !(DamagesFiles && raft.LogEndOffset < status.HighWatermark);
+            quorum.Seen(new(id, node.Boots, status.LeaderId, status.Epoch, status.HighWatermark, leads ? raft.LogEndOffset : null));
         }
 
         if (!node.IsServing)

@@ -11,8 +11,10 @@ internal readonly record struct ReplicaView(int Node, int Boot, int Leader, int 
 
 /// <summary>What the replicas of one log have believed so far.</summary>
 /// <param name="name">The name of the log.</param>
-/// <param name="isCompacted">Whether a follower that is far behind may drop its log and copy it again (docs/adr/0017).</param>
-internal sealed class EpochLedger(string name, bool isCompacted = false)
+/// <param name="isDroppable">
+/// Whether a follower may drop its log and copy it again: a compacted one if it is far behind (docs/adr/0017), or a damaged metadata log.
+/// </param>
+internal sealed class EpochLedger(string name, bool isDroppable = false)
 {
     private readonly SortedDictionary<int, int> leaders = [];
     private readonly SortedDictionary<int, long> committed = []; // the highest high watermark that a replica has shown in an epoch
@@ -25,7 +27,7 @@ internal sealed class EpochLedger(string name, bool isCompacted = false)
         {
             if (before == view)
                 return;
-            bool mayGoBack = isCompacted && view.LeaderEnd is null;
+            bool mayGoBack = isDroppable && view.LeaderEnd is null;
             if (before.Boot == view.Boot && before.Epoch == view.Epoch && view.HighWatermark < before.HighWatermark && !mayGoBack)
                 throw new BrokenPromiseException(
                     $"{name}: the high watermark of node {view.Node} goes back from {before.HighWatermark} to {view.HighWatermark} in epoch {view.Epoch}"

@@ -33,7 +33,7 @@ internal sealed class CorruptionScenario
         SimulatedCluster.PreferWholeMessages(world);
         workload = new Workload(world, cluster, plan);
         damager = new Damager(world, cluster) { IsSecret = lie.HidesDamage };
-        healing = new Healing(world, cluster);
+        healing = new Healing(world, cluster, workload.Checks);
         SimulatedObjectStore? store = plan.IsTiered ? new(world.Driver.Scheduler, world.Random.Next()) : null;
         foreach (SimulatedNode node in cluster.Nodes)
             (node.Store, node.Host.Disk.Lie) = (store, lie.Disk);
@@ -55,7 +55,7 @@ internal sealed class CorruptionScenario
     {
         world.Driver.Note($"plans: {plan}");
         Task supervising = cluster.SuperviseAsync();
-        _ = world.Driver.Scheduler.Start("watch", new ClusterWatch(world, cluster).RunAsync);
+        _ = world.Driver.Scheduler.Start("watch", new ClusterWatch(world, cluster) { DamagesFiles = true }.RunAsync);
         await CreateTopicsAsync();
         workload.Start(damager.Exposure);
         string aim = world.Random.Pick(CorruptionPlan.Lasting).Topic;

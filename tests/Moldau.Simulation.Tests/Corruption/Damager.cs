@@ -104,7 +104,8 @@ internal sealed class Damager
             Blow blow = Blow.Draw(random, disk, path, random.Chance(700) ? [.. files[kind]] : all);
             if (
                 IsForgery(disk, kind, path, blow, all)
-                || IsOtherSnapshot(disk, path, blow)
+                || IsOtherFile(disk, path, blow)
+                || IsPlausibleEpoch(disk, kind, path, blow)
                 || !Premise.TryAdd(Losses(node, kind, path, blow, all))
             )
                 continue;
@@ -124,13 +125,19 @@ internal sealed class Damager
         }
     }
 
-    // The checksum of a producer snapshot does not cover its offset.
-    private static bool IsOtherSnapshot(DiskDamage disk, string path, Blow blow) =>
-        path.EndsWith(".snapshot", StringComparison.Ordinal)
+    // The checksum of a producer snapshot does not cover its offset, nor that of moldau.meta its directory.
+    private static bool IsOtherFile(DiskDamage disk, string path, Blow blow) =>
+        Path.GetExtension(path) is ".snapshot" or ".meta"
         && blow.Written.Length > 0
         && blow.Overwrite(disk.Read(path)) is var after
         && disk.ListFiles()
-            .Any(other => other != path && other.EndsWith(".snapshot", StringComparison.Ordinal) && disk.Read(other).SequenceEqual(after));
+            .Any(other => other != path && Path.GetExtension(other) == Path.GetExtension(path) && disk.Read(other).SequenceEqual(after));
+
+    private static bool IsPlausibleEpoch(DiskDamage disk, FileKind kind, string path, Blow blow) =>
+        kind.Stake == Stake.Batches
+        && blow.Written.Length > 0
+        && disk.Read(path) is var content
+        && StoredBatches.HasPlausibleEpoch(content, blow.Overwrite(content));
 
     private static bool IsForgery(DiskDamage disk, FileKind kind, string path, Blow blow, IReadOnlyList<string> all) =>
         kind.Stake == Stake.Batches
@@ -154,7 +161,7 @@ internal sealed class Damager
             Stake.Batches when ChangesEpoch(node, path, blow) =>
             [
                 LostBatches(node, path, blow, all),
-                new(kind.Name, $"{name}{FolderOf(path)} {FileKind.Epochs}", 0, 1),
+                new($"{kind.Name} {Struck.Count}", $"{name}{FolderOf(path)} {FileKind.Epochs}", 0, 1),
             ],
             Stake.Batches => [LostBatches(node, path, blow, all)],
             Stake.Snapshot => [new(name, LogOf(path)!, 0, Math.Max(1, StoredBatches.OffsetIn(path)!.Value))],

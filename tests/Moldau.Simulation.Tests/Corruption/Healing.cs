@@ -1,16 +1,24 @@
 using Moldau.Broker.Node.Parts;
 using Moldau.Broker.Partitions;
+using Moldau.Broker.Repair;
+using Moldau.Protocol;
 using Moldau.Simulation.Tests.Clusters;
 using Moldau.Simulation.Tests.Nodes;
+using Moldau.Storage.Integrity;
 using Moldau.Storage.Repairs;
 using Moldau.Storage.Scrubbing;
 
 namespace Moldau.Simulation.Tests.Corruption;
 
-/// <summary>Waits for a cluster to heal by itself. The operator only starts a scrub pass.</summary>
-internal sealed class Healing(SimulatedWorld world, SimulatedCluster cluster)
+/// <summary>Waits for a cluster to heal by itself. The operator only starts a scrub pass, and gives up records that were never replicated.</summary>
+internal sealed class Healing(SimulatedWorld world, SimulatedCluster cluster, RecordChecks checks)
 {
+    // More offsets than the clients of a seed write.
+    private const int UnreplicatedMax = 1000;
+
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(2);
+
+    private readonly HashSet<(SimulatedNode, int, Uuid, long)> accepted = [];
 
     /// <summary>Returns the replicas on the nodes that serve.</summary>
     public static IEnumerable<(SimulatedNode Node, HostedPartition Replica)> Replicas(SimulatedCluster cluster) =>
@@ -65,7 +73,30 @@ internal sealed class Healing(SimulatedWorld world, SimulatedCluster cluster)
         {
             if (world.NowTicks > end)
                 throw new BrokenPromiseException($"{(limit ?? Limit).TotalMinutes} minutes after the last fault, {trouble}");
+            AcceptUnreplicated();
             await world.Driver.Scheduler.Delay(TimeSpan.FromMilliseconds(100));
+        }
+    }
+
+    // Followers cannot fetch past such records of a leader that is alone in the ISR. The ledger would miss any that were acknowledged.
+    private void AcceptUnreplicated()
+    {
+        foreach (
+            (SimulatedNode node, HostedPartition replica) in Replicas(cluster).Where(static each => each.Replica.Damage.Lost.Length > 0)
+        )
+        {
+            DamagedRange lost = replica.Damage.Lost[0];
+            if (
+                Replicas(cluster)
+                    .Any(other =>
+                        other.Node != node && other.Replica.TopicId == replica.TopicId && other.Replica.Log.LogEndOffset > lost.From
+                    )
+            )
+                continue;
+            if (lost.To - lost.From > UnreplicatedMax || !accepted.Add((node, node.Boots, replica.TopicId, lost.From)))
+                continue;
+            checks.Accepted.Add((replica.Name.Topic, lost.From, lost.To));
+            _ = node.Running!.Part<RepairPart>().Repair.AcceptAsync(replica.Name, new AcceptedGap(lost.From, lost.To, IsForced: false));
         }
     }
 

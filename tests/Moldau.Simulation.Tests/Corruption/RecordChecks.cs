@@ -14,6 +14,9 @@ internal sealed class RecordChecks(CorruptionPlan plan, ClusterLedger produced)
 
     public KeyLedger Table { get; } = new(CorruptionPlan.Table, plan.KeepsTombstones);
 
+    /// <summary>Gets the offsets that the operator has given up.</summary>
+    public List<(string Topic, long From, long To)> Accepted { get; } = [];
+
     /// <summary>Gets or sets the writes to the last life of <see cref="CorruptionPlan.Passing"/>.</summary>
     public KeyLedger? Passing { get; set; }
 
@@ -35,6 +38,8 @@ internal sealed class RecordChecks(CorruptionPlan plan, ClusterLedger produced)
     /// <summary>Checks offsets that a consumer has passed without getting a record.</summary>
     public void Skipped(Partition partition, long from, long to)
     {
+        foreach (var gap in Accepted.Where(gap => gap.Topic == partition.Topic).OrderBy(static gap => gap.From))
+            from = gap.From <= from ? Math.Max(from, gap.To) : from;
         if (from >= to)
             return;
         if (partition != CorruptionPlan.Table)

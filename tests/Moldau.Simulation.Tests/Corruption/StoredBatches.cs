@@ -49,6 +49,26 @@ internal static class StoredBatches
         return isCompacted && next < long.MaxValue ? first <= next : first == original[^1].NextOffset;
     }
 
+    /// <summary>
+    /// Returns whether damage has given the last batch of an epoch, or of the file, an epoch that may have followed. After a crash nothing
+    /// contradicts that, and the records are right.
+    /// </summary>
+    public static bool HasPlausibleEpoch(byte[] before, byte[] after)
+    {
+        const int EpochsOfSeed = 32;
+        List<StoredBatch> batches = Of(after);
+        return batches
+            .Index()
+            .Any(each =>
+                EpochOf(after, each.Item) is var epoch
+                && epoch > EpochOf(before, each.Item)
+                && epoch <= (each.Index + 1 < batches.Count ? EpochOf(after, batches[each.Index + 1]) : EpochsOfSeed)
+            );
+
+        static int EpochOf(byte[] file, StoredBatch batch) =>
+            BinaryPrimitives.ReadInt32BigEndian(file.AsSpan(batch.Position + RecordBatchLayout.LeaderEpoch));
+    }
+
     /// <summary>Returns the offset with which the name of a file begins; null if it has none.</summary>
     public static long? OffsetIn(string path) =>
         path[(path.LastIndexOf('/') + 1)..] is { Length: > OffsetDigits } name

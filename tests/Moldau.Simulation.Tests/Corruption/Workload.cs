@@ -31,6 +31,8 @@ internal sealed class Workload
 
     public ClusterLedger Ledger { get; }
 
+    public RecordChecks Checks => checks;
+
     public List<SimulatedHost> Clients { get; } = [];
 
     /// <summary>Gets or sets whether the clients are to come to their end.</summary>

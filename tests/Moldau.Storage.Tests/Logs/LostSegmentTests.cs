@@ -15,17 +15,17 @@ public sealed class LostSegmentTests
     private readonly SimulatedDisk disk = new(1);
 
     [Theory]
-    [InlineData(false, 0, DamageKind.Start)]
-    [InlineData(true, 0, DamageKind.Start)]
-    [InlineData(false, 2, DamageKind.Missing)]
-    [InlineData(true, 2, DamageKind.Missing)]
-    public async Task A_compacted_segment_that_is_lost_with_all_its_files_is_damage(bool clean, long first, DamageKind kind)
+    [InlineData(false, 0)]
+    [InlineData(true, 0)]
+    [InlineData(false, 2)]
+    [InlineData(true, 2)]
+    public async Task A_compacted_segment_that_is_lost_with_all_its_files_is_damage(bool clean, long first)
     {
         CompactedLog log = await WriteCleanedAsync();
         await log.Store.Close(clean);
         Lose(first, "");
 
-        Assert.Equal([(first, first + 2, kind)], await DamageAsync(Compacted));
+        Assert.Equal([(first, first + 2, DamageKind.Missing)], await DamageAsync(Compacted));
     }
 
     [Theory]
@@ -50,7 +50,7 @@ public sealed class LostSegmentTests
         await log.Store.Close(clean: false);
         Lose(0, "");
 
-        Assert.Equal([(0, 2, DamageKind.Start)], await DamageAsync(tiered));
+        Assert.Equal([(0, 2, DamageKind.Missing)], await DamageAsync(tiered));
     }
 
     [Fact]
@@ -68,17 +68,17 @@ public sealed class LostSegmentTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task What_retention_has_removed_is_no_damage_after_a_power_cut(bool isFlushed)
+    public async Task What_retention_has_removed_is_no_damage_after_a_power_cut(bool isListed)
     {
         LogConfig config = Compacted with { Compact = false, Delete = true, RetentionBytes = 200 };
         CompactedLog log = await WriteAsync(config);
-        Assert.True(log.Log.DeleteOldSegments() > 0);
-        if (isFlushed)
+        if (isListed)
         {
-            log.Log.FlushRemovals();
+            Assert.True(log.Log.DeleteOldSegments() > 0);
             log.Log.Directory.Deletions.Run(long.MaxValue);
         }
-
+        else
+            Assert.True(log.Log.Locked(log.Log.State.Retention.Run) > 0);
         disk.FlushDirectory("/data/t-0");
         await log.Store.Close(clean: false);
         disk.PowerCut();

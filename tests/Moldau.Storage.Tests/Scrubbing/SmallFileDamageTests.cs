@@ -95,6 +95,51 @@ public sealed class SmallFileDamageTests : ILogListener
     }
 
     [Fact]
+    public async Task An_epoch_that_begins_within_a_batch_is_wrong()
+    {
+        var disk = new SimulatedDisk(1);
+        TestStore written = await OpenAsync(disk);
+        PartitionLog log = written.Create("t", Config);
+        log.AppendAsFollower(TestBatch.At(0, 0, NowMs, "a", "b", "c"));
+        log.AppendAsFollower(TestBatch.At(3, 0, NowMs, "d"));
+        await written.Close();
+        disk.DeleteFile("/data/" + CleanShutdownFile.Name);
+        Change(disk, "/data/t-0/" + LeaderEpochCheckpointFile.Name, static _ => "0\n2\n0 0\n7 2\n"u8.ToArray());
+
+        await using TestStore store = await OpenAsync(disk);
+
+        Assert.Equal(0, Assert.Single(store["t", 0].Epochs).Epoch.Value);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_transaction_index_that_is_lost_with_a_power_cut_is_rebuilt(bool isPeriodic)
+    {
+        var disk = new SimulatedDisk(1);
+        TestStore written = await OpenAsync(disk);
+        PartitionLog log = written.Create("t", Config);
+        log.AppendAsLeader(
+            TestBatch.Idempotent(1, 0, 0, 1, transactional: true, timestampMs: NowMs),
+            new AppendContext(default, AppendOrigin.Client)
+        );
+        log.AppendAsLeader(TestBatch.Marker(1, 0, commit: false, timestampMs: NowMs), new AppendContext(default, AppendOrigin.Coordinator));
+        log.Roll();
+        log.RequestFlush();
+        if (isPeriodic)
+            OffsetCheckpoints.WriteRecoveryPoints(log.Directory, written.Logs);
+        else
+            log.Directory.WriteRecoveryPoints();
+        await written.Close(clean: false);
+        disk.PowerCut();
+        disk.DeleteFile("/data/t-0/00000000000000000000.txnindex");
+
+        await using TestStore store = await OpenAsync(disk);
+
+        Assert.Single(store["t", 0].AbortedTransactions(Offset.Zero, (Offset)2));
+    }
+
+    [Fact]
     public async Task The_damaged_bytes_are_kept_in_the_quarantine()
     {
         (SimulatedDisk disk, _) = await WriteAsync();
@@ -194,11 +239,7 @@ public sealed class SmallFileDamageTests : ILogListener
         || (file == Active + ".index" && damage is "halved" or "emptied")
         || (
             moment == "killed"
-            && (
-                file.StartsWith(Active, StringComparison.Ordinal)
-                || file.EndsWith("60.snapshot", StringComparison.Ordinal)
-                || file.EndsWith(TransactionChecksums.Name, StringComparison.Ordinal)
-            )
+            && (file.StartsWith(Active, StringComparison.Ordinal) || file.EndsWith("60.snapshot", StringComparison.Ordinal))
         )
         || (
             moment != "running"
@@ -206,7 +247,7 @@ public sealed class SmallFileDamageTests : ILogListener
             {
                 ".index" => damage is "halved" or "emptied",
                 ".snapshot" or ".segments" => damage == "lost",
-                ".aborted" => damage is "zeroed" or "emptied" or "lost",
+                ".aborted" => damage == "lost",
                 _ => file.EndsWith("offset-checkpoint", StringComparison.Ordinal)
                     && file != OffsetCheckpointFile.LogStart
                     && damage is "emptied" or "lost",

@@ -54,7 +54,12 @@ internal sealed class TailRecovery(
                 .Distinct()
                 .Select(broker => new TailSource(broker, () => new ReplicaReader(connect((BrokerId)broker)), node.Scheduler)),
         ];
-        var comparison = new TailComparison(node, tails, sources, store.MayHaveLostRecords);
+        // An earlier start may have found the damage, and ended before it registered.
+        bool isDamaged =
+            store.MayHaveLostRecords
+            || (node.Options.Durability == FlushPolicy.Fsync && store.PreviousBrokerEpoch < 0 && store.UnansweredRuns.Count == 0)
+            || Array.Exists(tails, static tail => tail.Log.Damage.Count > 0);
+        var comparison = new TailComparison(node, tails, sources, isDamaged);
         try
         {
             await comparison.RunAsync(cancellation);

@@ -212,7 +212,7 @@ internal sealed class MetadataInspection
     }
 
     private static bool IsDerivedFromLog(string name) =>
-        name == "moldau.damage"
+        name.StartsWith("moldau.damage", StringComparison.Ordinal)
         || DataFileNames.KindOf(name)
             is DataFileKind.OffsetIndex
                 or DataFileKind.TimeIndex

@@ -84,7 +84,12 @@ internal sealed class MetadataRepair(
     private Findings Examine(Suspicion suspicion)
     {
         string folder = replica.Snapshots.Folder;
-        var snapshots = new SnapshotSurvey(replica.Files, folder, replica.Snapshots.All.Select(static snapshot => snapshot.Id), isUncached: true);
+        var snapshots = new SnapshotSurvey(
+            replica.Files,
+            folder,
+            replica.Snapshots.All.Select(static snapshot => snapshot.Id),
+            isUncached: true
+        );
         LogSurvey log = LogSurvey.OfSegments(replica.Files, folder, new EpochWitnesses(replica.Log.Epochs, [core.Log.End]));
         List<Flaw> flaws = [.. log.Flaws];
         if (log.StartOffset > core.Log.StartOffset)

@@ -58,7 +58,8 @@ internal sealed class SnapshotStore(IFileSystem files, string folder)
     public SnapshotReader Open(OffsetAndEpoch id) => SnapshotReader.Open(files, folder, id);
 
     /// <summary>Reads a whole snapshot and returns whether it is intact. Blocking. Any thread.</summary>
-    public bool IsIntact(OffsetAndEpoch id, bool isUncached = false) => SnapshotCheck.Run(files, Path.Join(folder, SnapshotNames.Of(id)), isUncached) is null;
+    public bool IsIntact(OffsetAndEpoch id, bool isUncached = false) =>
+        SnapshotCheck.Run(files, Path.Join(folder, SnapshotNames.Of(id)), isUncached) is null;
 
     /// <summary>Deletes the snapshots that end below an offset.</summary>
     public void DeleteBefore(long offset) => DeleteWhere(id => id.Offset < offset);
