@@ -6,6 +6,9 @@ namespace Moldau.Streams;
 /// Defines what happens when an asynchronous call fails or hangs. The rules are those of the handlers of workers. Immutable: each method
 /// returns a changed copy.
 /// </summary>
+/// <remarks>
+/// With dead letters, records that have used up their retries wait for up to 10 minutes while the calls for all other records fail too.
+/// </remarks>
 public sealed class CallPolicy
 {
     private CallPolicy(FailurePolicy settings) => Settings = settings;

@@ -102,4 +102,25 @@ internal static partial class LogMessages
         "{Application}: runs without its checkpoint topic {Topic}, which it may not create or describe ({Error}). If its offsets expire or are moved, records can count twice. Stop all instances, create the topic with one partition and cleanup.policy=compact, and allow Read and Write on it"
     )]
     public static partial void CheckpointsMissing(this ILogger logger, string application, string topic, ErrorCode error);
+
+    [LoggerMessage(
+        618,
+        LogLevel.Warning,
+        "{Application}: runs without its changelog {Topic}, which it may not create or describe ({Error}). Delayed records are joined with the current rows, and not with those of their time. Create the topic with the partitions of the table, cleanup.policy=compact,delete and retention.ms=-1, allow Read, Write and Delete on it, and restart all instances"
+    )]
+    public static partial void ReplacedRowsMissing(this ILogger logger, string application, string topic, ErrorCode error);
+
+    [LoggerMessage(
+        619,
+        LogLevel.Warning,
+        "{Application}: the retention.ms of {Changelog} may have deleted windows that were still open. Its task continues, and stops if a record needs one of them. Set it to -1"
+    )]
+    public static partial void WindowsMayBeMissing(this ILogger logger, string application, TopicPartition changelog);
+
+    [LoggerMessage(
+        620,
+        LogLevel.Information,
+        "{Application}: windows and timers wait for {Partition}, which gets no records but has lagged or has pending results. IdlePartitionsAfter sets for how long"
+    )]
+    public static partial void InputAwaited(this ILogger logger, string application, TopicPartition partition);
 }

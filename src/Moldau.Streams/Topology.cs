@@ -57,6 +57,12 @@ public sealed class Topology
 
     internal long FutureToleranceMs { get; init; }
 
+    /// <summary>Gets the time without records after which an input partition is idle; null for the defaults.</summary>
+    internal long? IdlePartitionMs { get; init; }
+
+    /// <summary>Gets the changelogs of replaced rows. Earlier releases had none, and an application that may not create them runs without.</summary>
+    internal IEnumerable<string> OptionalTopics => Graph.Histories.Keys.Select(static store => store.Topic);
+
     /// <summary>Gets the topics that the sub-topologies read and that are not internal.</summary>
     internal IEnumerable<string> ExternalSourceTopics =>
         SubTopologies.SelectMany(static sub => sub.SourceTopics).Except(RepartitionTopics.Select(static topic => topic.Name));

@@ -15,6 +15,7 @@ public sealed class TopologyBuilder(string applicationId, SerdeSet? serdes = nul
     private readonly HashSet<string> forgotten = [];
     private string? deadLetterTopic;
     private long futureToleranceMs = 60_000;
+    private long? idlePartitionMs;
 
     /// <summary>Reads a topic as a stream.</summary>
     /// <param name="topic">The topic.</param>
@@ -73,6 +74,19 @@ public sealed class TopologyBuilder(string applicationId, SerdeSet? serdes = nul
     }
 
     /// <summary>
+    /// Sets after how long without a record an input partition stops holding back the windows and timers behind a repartition topic. If its
+    /// producer is only behind the others, its next records may then be late. By default 10 s, and 10 minutes for a partition whose records have
+    /// lagged, or whose own windows or timers are pending.
+    /// </summary>
+    /// <param name="time">The duration; with <see cref="Timeout.InfiniteTimeSpan"/> results wait for a record in each partition.</param>
+    public TopologyBuilder IdlePartitionsAfter(TimeSpan time)
+    {
+        graph.CheckOpen();
+        idlePartitionMs = time == Timeout.InfiniteTimeSpan ? EpochTime.MaxMs : EpochTime.ToMs(time, nameof(time));
+        return this;
+    }
+
+    /// <summary>
     /// Confirms that stores or repartition topics of an earlier version were removed or moved on purpose. Without it the application refuses
     /// to start, because a changed name loses state. Their topics stay until a reset. For a name that is still in use, confirms that the
     /// application may go on although its topic has lost or missed records.
@@ -95,6 +109,11 @@ public sealed class TopologyBuilder(string applicationId, SerdeSet? serdes = nul
                 $"the application reads its own dead letters, which could fail for ever: read '{deadLetterTopic}' in another"
             );
         graph.Seal();
-        return new Topology(graph, forgotten) { DeadLetterTopic = deadLetterTopic, FutureToleranceMs = futureToleranceMs };
+        return new Topology(graph, forgotten)
+        {
+            DeadLetterTopic = deadLetterTopic,
+            FutureToleranceMs = futureToleranceMs,
+            IdlePartitionMs = idlePartitionMs,
+        };
     }
 }

@@ -9,7 +9,6 @@ namespace Moldau.Streams;
 public sealed class WindowedTable<TKey, TValue> : Table<Windowed<TKey>, TValue>
 {
     private readonly WindowStep<TKey, TValue> step;
-    private bool hasFinalResults;
 
     internal WindowedTable(WindowStep<TKey, TValue> step)
         : base(step.Stored.Table) => this.step = step;
@@ -23,9 +22,9 @@ public sealed class WindowedTable<TKey, TValue> : Table<Windowed<TKey>, TValue>
     {
         Definition.Graph.CheckOpen();
         long? idleMs = EpochTime.ToIdleMs(idle);
-        if (hasFinalResults && idleMs != step.IdleMs)
+        if (step.Store.Definition.HasFinalResults && idleMs != step.IdleMs)
             throw new TopologyException($"'{Definition.Step.Name}' has one clock, so all calls of WhenClosed need the same idle time");
-        (hasFinalResults, step.IdleMs) = (true, idleMs);
+        (step.Store.Definition.HasFinalResults, step.IdleMs) = (true, idleMs);
         return new(step.Closed, Definition.Keys, Definition.Values);
     }
 }

@@ -7,6 +7,7 @@ namespace Moldau.Streams.Tests;
 /// <summary>Tests what happens to calls that fail. The tests of instances have the times.</summary>
 public sealed class CallPolicyTests
 {
+    private readonly List<string> succeeded = [];
     private int attempts;
 
     [Theory, InlineData(3, true), InlineData(4, false)]
@@ -70,6 +71,56 @@ public sealed class CallPolicyTests
         Assert.Empty(driver.Problems);
     }
 
+    [Theory, InlineData(30, 4), InlineData(30, 1), InlineData(1, 4), InlineData(3, 1)]
+    public async Task An_outage_that_no_rule_names_costs_no_record_and_keeps_the_order_of_each_key(int keys, int parallel)
+    {
+        bool isDown = true;
+        TopologyDriver driver = Calling(_ => isDown ? new InvalidOperationException("refused") : null, parallel: parallel);
+        string[] records = [.. Enumerable.Range(100, 90).Select(i => $"k{i % keys} {i}")];
+        await CatchUpAsync(driver, records);
+        Assert.Matches("are paused.*refused", Assert.Single(driver.Problems));
+        isDown = false;
+        await driver.AdvanceAsync(Seconds(1));
+        Assert.Empty(await driver.TakeAsync("failed"));
+        Assert.Equal(records, await driver.TakeAsync());
+        Assert.All(succeeded.GroupBy(value => int.Parse(value) % keys), static key => Assert.Equal(key.Order(StringComparer.Ordinal), key));
+        Assert.Empty(driver.Problems);
+    }
+
+    [Theory, InlineData(1, 1), InlineData(1, 4), InlineData(30, 1), InlineData(30, 4)]
+    public async Task A_bad_record_among_good_ones_gets_only_its_retries(int keys, int parallel)
+    {
+        TopologyDriver driver = Calling(static value => value == "7" ? new HttpRequestException("unknown") : null, parallel: parallel);
+        await CatchUpAsync(driver, Enumerable.Range(0, 30).Select(i => $"k{i % keys} {i}"));
+        Assert.Equal([$"k{7 % keys} 7"], await driver.TakeAsync("failed"));
+        Assert.Equal((29, 33), ((await driver.TakeAsync()).Length, attempts));
+    }
+
+    [Fact]
+    public async Task Runs_of_bad_records_become_dead_letters_and_cost_no_good_one()
+    {
+        for (int seed = 0; seed < 60; seed++)
+        {
+            var random = new Random(seed);
+            (int keys, int badOneIn) = (random.Next(1, 6), random.Next(1, 5));
+            string[] records =
+            [
+                .. Enumerable
+                    .Range(0, random.Next(1, 25))
+                    .Select(i => $"k{random.Next(keys)} {(random.Next(badOneIn) == 0 ? 'x' : 'o')}{i}"),
+            ];
+            TopologyDriver driver = Calling(static value => value[0] == 'x' ? new FormatException() : null, parallel: random.Next(1, 9));
+            await CatchUpAsync(driver, records);
+
+            // The driver returns to the test after 100 attempts of paused calls.
+            for (int i = 0; i < 5; i++)
+                await driver.AdvanceAsync(Seconds(1));
+            ILookup<bool, string> isBad = records.ToLookup(static record => record.Contains('x', StringComparison.Ordinal));
+            Assert.Equal(isBad[false], await driver.TakeAsync());
+            Assert.Equal(isBad[true].Order(StringComparer.Ordinal), (await driver.TakeAsync("failed")).Order(StringComparer.Ordinal));
+        }
+    }
+
     [Fact]
     public async Task Calls_that_keep_failing_are_a_problem_also_without_a_rule()
     {
@@ -87,7 +138,14 @@ public sealed class CallPolicyTests
         Assert.Throws<TopologyException>(() => input.OnFailure(static calls => calls));
     }
 
-    private TopologyDriver Calling(Func<string, Exception?> failureOf, Func<CallPolicy, CallPolicy>? policy = null) =>
+    private static async Task CatchUpAsync(TopologyDriver driver, IEnumerable<string> records)
+    {
+        driver.Stop();
+        await driver.SendAsync([.. records.Select(static record => $"in {record}")]);
+        await driver.RestartAsync();
+    }
+
+    private TopologyDriver Calling(Func<string, Exception?> failureOf, Func<CallPolicy, CallPolicy>? policy = null, int parallel = 4) =>
         Drive(
             app =>
                 app.DeadLetters("failed")
@@ -96,9 +154,10 @@ public sealed class CallPolicyTests
                         (value, _) =>
                         {
                             attempts++;
-                            return failureOf(value) is { } failure ? throw failure : Task.FromResult(value);
+                            succeeded.Add(failureOf(value) is { } failure ? throw failure : value);
+                            return Task.FromResult(value);
                         },
-                        parallel: 4
+                        parallel
                     )
                     .OnFailure(policy ?? (static calls => calls))
                     .To("out"),

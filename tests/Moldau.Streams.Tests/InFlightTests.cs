@@ -52,7 +52,7 @@ public sealed class InFlightTests
     }
 
     [Theory, InlineData(false), InlineData(true)]
-    public async Task An_order_that_is_older_than_its_customer_is_reported_unless_the_rows_are_timeless(bool isTimeless)
+    public async Task An_order_that_is_older_than_its_customer_is_joined_and_reported_unless_the_rows_are_timeless(bool isTimeless)
     {
         TopologyDriver driver = Drive(
             app =>
@@ -66,8 +66,29 @@ public sealed class InFlightTests
             OnePartition
         );
         await CatchUpAsync(driver, ["customers bob south 1", "customers ada north 98", "orders 1 ada 95", "orders 2 nobody 96"]);
-        Assert.Equal(isTimeless ? ["ada north"] : [], await driver.TakeAsync());
+        Assert.Equal(["ada north"], await driver.TakeAsync());
         Assert.Equal(isTimeless ? [] : ["OlderThanRow"], driver.Warnings.Select(static warning => warning.Split(' ')[0]));
+    }
+
+    [Fact]
+    public async Task A_left_join_takes_no_later_row_and_no_join_takes_one_for_a_deleted_row()
+    {
+        TopologyDriver driver = Drive(
+            static app =>
+            {
+                var prices = app.Table<string, string>("prices");
+                var orders = Checked(app.Stream<string, string>("orders"));
+                orders.Join(prices, static (_, price) => price).To("inner");
+                orders.LeftJoin(prices, static (_, price) => price ?? "none").To("out");
+            },
+            OnePartition
+        );
+        await CatchUpAsync(
+            driver,
+            ["orders salt x 1", "prices tea 1 2", "prices tea ~ 3", "orders tea x 4", "orders rum x 5", "prices tea 2 6", "prices rum 9 7"]
+        );
+        Assert.Equal(["rum 9"], await driver.TakeAsync("inner"));
+        Assert.Equal(["salt none", "tea none", "rum none"], await driver.TakeAsync());
     }
 
     [Theory, InlineData(4), InlineData(1)]

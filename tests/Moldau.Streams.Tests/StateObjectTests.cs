@@ -1,4 +1,5 @@
 using System.Text.Json;
+using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
 using Moldau.Client.Serialization;
 using Moldau.Streams.Testing;
@@ -15,9 +16,7 @@ public sealed class StateObjectTests
     {
         Refused("IncludeFields", static input => input.GroupBy(static value => (value, value.Length), "pairs").Count("n"));
         Refused("IncludeFields", static input => input.GroupByKey().Aggregate("mean", (Sum: 0, Count: 0), static (mean, _) => mean));
-        Refused("Basket.Items", static input => input.GroupByKey().Aggregate("basket", new Basket(), static (basket, _) => basket));
-        Refused("Account.Balance", static input => input.GroupByKey().Aggregate("n", new Account("a"), static (account, _) => account));
-        Refused("Cart.Items", static input => input.GroupByKey().Aggregate("n", new Cart("a"), static (cart, _) => cart));
+        Refused("Shelf.Items", static input => input.GroupByKey().Aggregate("shelf", new Shelf(), static (shelf, _) => shelf));
 
         static void Refused(string reason, Action<RecordStream<string, string>> define) =>
             Assert.Contains(
@@ -25,6 +24,23 @@ public sealed class StateObjectTests
                 Assert.Throws<TopologyException>(() => Json(app => define(app.Stream<string, string>("in")))).Message,
                 StringComparison.Ordinal
             );
+    }
+
+    [Theory, InlineData(false), InlineData(true)]
+    public async Task Properties_without_a_public_setter_are_read_from_topics_and_stores(bool isGenerated)
+    {
+        SerdeSet serdes = isGenerated
+            ? SerdeSet.Default.WithJson(LedgerJson.Default)
+            : SerdeSet.Default.WithJson(new JsonSerializerOptions { TypeInfoResolver = new DefaultJsonTypeInfoResolver() });
+        var app = new TopologyBuilder("app", serdes);
+        app.Stream<string, Ledger>("in").GroupByKey().Aggregate("all", new Ledger("all"), static (all, each) => all.Book(each.Amounts[0]));
+        var driver = new TopologyDriver(app.Build());
+        await driver.WriteAsync("in", "a", new Ledger("first").Book(3));
+        await driver.RestartAsync();
+        await driver.WriteAsync("in", "a", new Ledger("second").Book(4));
+        Ledger ledger = driver.ReadStore<string, Ledger>("all")["a"];
+        Assert.Equal(("all", 7, 2), (ledger.Id, ledger.Balance, ledger.Bookings));
+        Assert.Equal([3, 4], ledger.Amounts);
     }
 
     [Fact]
@@ -37,7 +53,7 @@ public sealed class StateObjectTests
     }
 
     [Fact]
-    public async Task A_property_with_a_private_setter_is_accepted_if_only_the_constructor_computes_it()
+    public async Task A_property_with_a_private_setter_that_the_constructor_computes_keeps_its_value()
     {
         var driver = new TopologyDriver(Json(static app => app.Table<string, Position>("in")));
         await driver.WriteAsync("in", "a", new Position(3, 5));
@@ -191,16 +207,11 @@ public sealed class StateObjectTests
         public int Total { get; private set; } = Quantity * Price;
     }
 
-    private sealed record Account(string Id)
+    private sealed class Shelf
     {
-        public int Balance { get; private set; }
+        private readonly List<string> items = [];
 
-        public void Deposit(int amount) => Balance += amount;
-    }
-
-    private sealed record Cart(string Id)
-    {
-        public List<string> Items { get; private set; } = [];
+        public IReadOnlyList<string> Items => items;
     }
 
     private sealed class Basket
@@ -227,3 +238,27 @@ public sealed class StateObjectTests
         }
     }
 }
+
+internal sealed class Ledger(string id)
+{
+    private int bookings;
+
+    public string Id { get; } = id;
+
+    public int Balance { get; private set; }
+
+    public int Bookings => bookings;
+
+    public List<int> Amounts { get; } = [];
+
+    public Ledger Book(int amount)
+    {
+        Balance += amount;
+        bookings++;
+        Amounts.Add(amount);
+        return this;
+    }
+}
+
+[JsonSerializable(typeof(Ledger))]
+internal sealed partial class LedgerJson : JsonSerializerContext;

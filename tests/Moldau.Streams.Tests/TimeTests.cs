@@ -271,6 +271,7 @@ public sealed class TimeTests
         task.Core.Process(int.MaxValue);
         await task.CommitAsync(default);
         Assert.InRange(sent, 1, hasCalls ? 4 : 1024);
+        Assert.True(BarsEarlierReleases(driver));
         task.Restart();
 
         // The next window closes, and the first one expires, while that is still being sent.
@@ -278,7 +279,12 @@ public sealed class TimeTests
         await driver.CommitAllAsync();
         string[] expected = [.. keys.Select(key => $"{key} 0-60 1"), "a 60-120 1"];
         Assert.Equal(expected, await driver.TakeWindowsAsync<long>());
+        Assert.False(BarsEarlierReleases(driver));
     }
+
+    // They refuse an offset that names a store which their topology lacks.
+    private static bool BarsEarlierReleases(TopologyDriver driver) =>
+        OffsetMetadata.Parse(driver.Application.Committed[new("in", 0)].Metadata).Entries.ContainsKey("s:moldau-unsent-final-results");
 
     private static void Minutes(TopologyBuilder app, int graceSeconds = 0, TimeSpan? idle = null) =>
         app.Stream<string, string>("in")

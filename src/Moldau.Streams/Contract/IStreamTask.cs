@@ -46,6 +46,9 @@ internal interface IStreamTask
     /// <summary>Gets the highest event time that was processed, in milliseconds since 1970; -1 before the first record.</summary>
     long StreamTimeMs { get; }
 
+    /// <summary>Gets the highest time that any operator has seen. Idle clocks and their timers can be ahead of <see cref="StreamTimeMs"/>.</summary>
+    long HighestTimeMs { get; }
+
     /// <summary>Gets whether offsets, clocks, state or output have changed since <see cref="TakeOffsets"/>, also by timers alone.</summary>
     bool NeedsCommit { get; }
 
@@ -63,6 +66,9 @@ internal interface IStreamTask
 
     /// <summary>Gets whether an operator has paused its calls. The task cannot be committed until a probe succeeds.</summary>
     bool HasPausedCalls { get; }
+
+    /// <summary>Gets whether the task is between two parts of final results. <see cref="Process"/> sends the next one.</summary>
+    bool HasUnsentResults { get; }
 
     /// <summary>Gets why calls are paused or keep failing.</summary>
     IEnumerable<string> Problems { get; }

@@ -67,7 +67,7 @@ internal enum IncidentKind
     /// <summary>A record was not processed, because the options name it.</summary>
     Skipped,
 
-    /// <summary>A delayed record has found no partner in a table, because the row of its key has a later time.</summary>
+    /// <summary>A delayed record is older than the row of its key. An inner join has taken that row, and a left join none.</summary>
     OlderThanRow,
 }
 

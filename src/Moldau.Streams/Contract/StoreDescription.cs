@@ -24,6 +24,9 @@ internal abstract class StoreDescription
     /// <summary>Gets for how much event time the store needs its windows; null if its entries do not expire.</summary>
     public abstract long? RetentionMs { get; }
 
+    /// <summary>Gets or sets whether each window has a result when it closes. Set only while the topology is built.</summary>
+    public bool HasFinalResults { get; set; }
+
     /// <summary>Gets the topic from which the store is restored: its changelog, or for a global store the topic of the application.</summary>
     public abstract string Topic { get; }
 
@@ -42,6 +45,9 @@ internal abstract class StoreDescription
     /// <param name="record">The record of the task, with its event time.</param>
     /// <param name="nowMs">About the time of the brokers.</param>
     public abstract ProducerRecord ProtectFromRetention(in ProducerRecord record, long nowMs);
+
+    /// <summary>Returns the time under which a key of the changelog keeps its window; null if it is not the key of a window.</summary>
+    public abstract long? WindowTimeOf(ReadOnlySpan<byte> key);
 
     /// <summary>Applies a record of <see cref="Topic"/>, for restoration, standbys and global stores. Only writes, and calls no serializer.</summary>
     /// <exception cref="InvalidDataException">The record is not in the format of this kind of store.</exception>

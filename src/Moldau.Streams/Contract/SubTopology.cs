@@ -35,6 +35,11 @@ internal sealed record RepartitionTopic(string Name, int? Partitions)
 /// <param name="Partitions">The partitions of each source, repartition and changelog topic.</param>
 internal sealed record TaskLayout(IReadOnlyList<int> Tasks, IReadOnlyDictionary<string, int> Partitions);
 
+/// <summary>Describes windows that a store may lack, because the retention of its changelog has deleted them.</summary>
+/// <param name="UntilMs">The highest time of a record that could need them.</param>
+/// <param name="Loss">The message with which such a record stops the task.</param>
+internal sealed record StateGap(long UntilMs, string Loss);
+
 /// <summary>Holds what a task needs at its start.</summary>
 /// <param name="Id">The task.</param>
 /// <param name="Committed">The committed offsets of those of its partitions that have one.</param>
@@ -57,6 +62,12 @@ internal sealed record TaskStart(TaskId Id, IReadOnlyList<TaskOffset> Committed,
 
     /// <summary>Gets the input records that are not processed.</summary>
     public IReadOnlyCollection<RecordPosition> Skipped { get; init; } = [];
+
+    /// <summary>Gets the stores of replaced rows that have no changelog. Their joins take the current rows.</summary>
+    public IReadOnlyCollection<StoreDescription> MissingStores { get; init; } = [];
+
+    /// <summary>Gets the latest gap in the stores; null if they are complete.</summary>
+    public StateGap? Gap { get; init; }
 
     /// <summary>Gets whether time ignores records in flight, as in Kafka Streams. Only the comparison with Kafka Streams sets this.</summary>
     public bool IgnoresWatermarks { get; init; }

@@ -113,6 +113,11 @@ internal sealed class ActiveTask : ITaskHost
         var start = new TaskStart(Id, origin!.Committed, context.WallTimeMs)
         {
             Skipped = context.Options.Skip,
+            MissingStores =
+            [
+                .. context.Topology.SubTopologies[Id.SubTopology].Stores.Except(Kept.Stores.Select(static store => store.Description)),
+            ],
+            Gap = RetentionGap.Find(Kept, context.Topology.Forgotten),
             CacheBytes = thread.Session.TaskCacheBytes,
             ResultsPerStep = context.Memory.ResultsPerStep,
             IsTransactional = context.Options.Guarantee == ProcessingGuarantee.ExactlyOnce,
@@ -177,8 +182,8 @@ internal sealed class ActiveTask : ITaskHost
         foreach (TaskStore store in Stores)
         {
             store.Writes.Commit(store.Kept.Disk.Checkpoint.With(0, store.End));
-            if (store.ExpiredMs is { } beforeMs && store.Kept.Topic.RetentionMs is null)
-                purge.Expired(store.Kept.Partitions[0], beforeMs);
+            if (store.Kept is { Description.RetentionMs: not null, Topic.RetentionMs: null })
+                purge.WindowsCommitted(store.Kept.Partitions[0], store.End, Core!.HighestTimeMs, store.ExpiredMs);
             store.ExpiredMs = null;
         }
 

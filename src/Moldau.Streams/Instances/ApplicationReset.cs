@@ -24,21 +24,24 @@ internal static class ApplicationReset
         // Topics first: offsets without their state are refused at the next start, and state without its offsets would count records twice.
         string[] topics =
         [
-            .. TopicSetup.InternalTopicsOf(topology).Keys.Union(await FindFormerTopicsAsync(client, topology, cancellation)),
-            .. await FindCheckpointsAsync(client, topology, cancellation),
+            .. TopicSetup
+                .InternalTopicsOf(topology)
+                .Keys.Except(topology.OptionalTopics)
+                .Union(await FindFormerTopicsAsync(client, topology, cancellation)),
+            .. await FindOptionalTopicsAsync(client, topology, cancellation),
         ];
         await DeleteTopicsAsync(client, topics, cancellation);
         if (await client.Admin.Groups.DeleteAsync(topology.ApplicationId, cancellation) is { Error: not ErrorCode.GroupIdNotFound } deleted)
             deleted.ThrowIfFailed();
     }
 
-    // An application that may not describe the topic runs without it.
-    private static async Task<IEnumerable<string>> FindCheckpointsAsync(
+    // An application that may not describe these topics runs without them.
+    private static async Task<IEnumerable<string>> FindOptionalTopicsAsync(
         KafkaClient client,
         Topology topology,
         CancellationToken cancellation
     ) =>
-        (await client.Admin.Topics.DescribeAsync([new CheckpointTopic(topology).Name], cancellation))
+        (await client.Admin.Topics.DescribeAsync([new CheckpointTopic(topology).Name, .. topology.OptionalTopics], cancellation))
             .Where(static topic => topic.Error != ErrorCode.TopicAuthorizationFailed)
             .Select(static topic => topic.Name);
 

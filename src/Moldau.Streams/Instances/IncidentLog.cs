@@ -38,7 +38,7 @@ internal sealed class IncidentLog(InstanceContext context)
             IncidentKind.CallRetried => "a call has failed, and is repeated",
             IncidentKind.Skipped => "the record was skipped, because StreamsOptions.Skip names it",
             IncidentKind.OlderThanRow =>
-                "a record is older than the row of its key in the table, so an inner join has dropped it, or a left join has given it no partner. To join with the current rows, read the table with time: _ => DateTimeOffset.UnixEpoch",
+                "a record is older than the row of its key in the table, so an inner join has taken that row, or a left join has given it no partner. To always join with the current rows, read the table with time: _ => DateTimeOffset.UnixEpoch",
             _ => $"{incident.Kind}",
         };
 }

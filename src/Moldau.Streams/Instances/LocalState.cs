@@ -42,7 +42,12 @@ internal sealed class LocalState
             static id => id,
             id => new KeptTask(
                 id,
-                [.. context.Topology.SubTopologies[id.SubTopology].Stores.Select(store => new KeptStore(store, id.Partition, topics, disk))]
+                [
+                    .. context
+                        .Topology.SubTopologies[id.SubTopology]
+                        .Stores.Where(store => topics.ByName.ContainsKey(store.Topic))
+                        .Select(store => new KeptStore(store, id.Partition, topics, disk)),
+                ]
             )
         );
     }

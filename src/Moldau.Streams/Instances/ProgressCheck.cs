@@ -1,6 +1,7 @@
 using Moldau.Client;
 using Moldau.Client.Admin;
 using Moldau.Client.Clusters;
+using Moldau.Client.Waiting;
 using Moldau.Protocol;
 using Moldau.Protocol.Transport;
 using Moldau.Streams.Contract;
@@ -18,7 +19,12 @@ internal sealed class ProgressCheck(ThreadParts thread, CancellationToken ending
         PauseMax = TimeSpan.FromMilliseconds(800);
 
     private readonly InstanceContext context = thread.Session.Context;
-    private readonly UpstreamProgress progress = new(thread.Session.Context.Topology, thread.Session.Topics.Layout);
+    private readonly UpstreamProgress progress = new(
+        thread.Session.Context.Topology,
+        thread.Session.Topics.Layout,
+        thread.Session.Context.Topology.IdlePartitionMs
+    );
+    private readonly LogThrottle log = new(thread.Session.Context.Time);
     private volatile Answer? answer;
     private volatile bool isRunning;
     private TimeSpan pause = PauseMin;
@@ -32,7 +38,9 @@ internal sealed class ProgressCheck(ThreadParts thread, CancellationToken ending
         if (answer is { } found)
         {
             answer = null;
-            progress.Update(found.Offsets, found.Ends);
+            progress.Update(found.Offsets, found.Ends, context.Time.GetUtcNow().ToUnixTimeMilliseconds());
+            if (progress.AwaitedInputs.Count > 0 && log.ShouldLog())
+                context.Logger.InputAwaited(context.ApplicationId, progress.AwaitedInputs.First());
             foreach (ActiveTask task in tasks)
                 task.Core!.Follow(progress);
         }

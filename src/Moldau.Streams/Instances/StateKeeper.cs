@@ -210,6 +210,12 @@ internal sealed class StateKeeper
             new ChangelogEnds(context).RefuseLoss(store.Description.Name, result.Loss);
         if (result.Rebuild is not null)
             await RebuildAsync(store, result.Rebuild);
+        if (result.GapMs is { } gapMs)
+        {
+            RetentionGap.Mark(store, gapMs);
+            context.Logger.WindowsMayBeMissing(context.ApplicationId, store.Partitions[0]);
+        }
+
         return true;
     }
 

@@ -1,4 +1,5 @@
 using Moldau.Client.Admin;
+using Moldau.Client.Consuming;
 using Moldau.Protocol;
 using Moldau.Streams.Assignment;
 using Moldau.Streams.Contract;
@@ -9,7 +10,8 @@ namespace Moldau.Streams.Instances;
 /// <summary>What has to happen to a store before it follows its changelog.</summary>
 /// <param name="Rebuild">Why it has to be emptied; null if it can continue.</param>
 /// <param name="Loss">What neither the store nor its changelog has any more; null if nothing is lost.</param>
-internal readonly record struct AuditResult(string? Rebuild = null, string? Loss = null);
+/// <param name="GapMs">The highest time of a record that could need a deleted window; null if none could.</param>
+internal readonly record struct AuditResult(string? Rebuild = null, string? Loss = null, long? GapMs = null);
 
 /// <summary>
 /// Judges a store whose changelog may have dropped records since its checkpoint. A store that has all committed records is kept, however long
@@ -54,20 +56,46 @@ internal sealed class StoreAudit(InstanceContext context, SessionTopics topics, 
             progress > 0 && progress < start ? $"{changelog} does not have offset {progress}, up to which it was read"
             : store.IsOlderThanTombstones(NowMs) ? "it was not updated for longer than the topic keeps tombstones (delete.retention.ms)"
             : null;
-        return start > 0 && (reason is not null || progress == 0) && MayLackOpenWindows(store, committed)
-            ? new(
-                reason,
-                $"the retention.ms of {changelog} has deleted records that open windows of '{store.Description.Name}' may need, and this instance lacks them. Set it to -1, and start the instance that has run task {task} last. If that one is gone, -1 lets any other continue with the records that are left"
-            )
-            : new(reason);
+        if (start == 0 || (reason is null && progress > 0) || await FindGapAsync(store, committed, cancellation) is not { } gapMs)
+            return new(reason);
+
+        // A window without a final result is missed only if another record comes for it.
+        return store.Description.HasFinalResults ? new(reason, RetentionGap.Describe(task, store)) : new(reason, GapMs: gapMs);
     }
 
-    // No record has a timestamp before its event time, so the brokers have deleted only windows before their retention.
-    private bool MayLackOpenWindows(KeptStore store, OffsetMetadata[] committed)
+    /// <summary>Returns the highest time of a record that could need an open window which the brokers have deleted; null if they have deleted none.</summary>
+    private async Task<long?> FindGapAsync(KeptStore store, OffsetMetadata[] committed, CancellationToken cancellation)
     {
         long timeMs = committed.Select(static metadata => metadata.PartitionTimeMs).Append(-1).Max();
         bool areAllClosed = committed.Any(metadata => metadata.Entries.GetValueOrDefault(store.Description.Name, -1) > timeMs);
-        return timeMs >= 0 && !areAllClosed && timeMs - store.Description.RetentionMs < NowMs - store.Topic.RetentionMs;
+        if (timeMs < 0 || areAllClosed || store.Description.RetentionMs is not { } neededMs || store.Topic.RetentionMs is not { } keptMs)
+            return null;
+
+        // No record has a timestamp before its event time, so the brokers have deleted only windows before their retention.
+        long deletedMs = Math.Min(timeMs, NowMs - keptMs);
+
+        // The first window that is left had not expired when it was written, which bounds the time of those that were written before it.
+        if (deletedMs > timeMs - neededMs && await ReadFirstTimeAsync(store, cancellation) is { } firstMs)
+            deletedMs = Math.Min(deletedMs, firstMs + neededMs);
+        return deletedMs > timeMs - neededMs ? deletedMs + neededMs : null;
+    }
+
+    private async Task<long?> ReadFirstTimeAsync(KeptStore store, CancellationToken cancellation)
+    {
+        TopicPartition changelog = store.Partitions[0];
+        long end = (await LogOffsets.FindAsync(context.Client, [changelog], OffsetSpec.Latest, IsolationLevel.ReadCommitted, cancellation))[
+            changelog
+        ];
+        await using var consumer = new Consumer(context.Client, context.Clients.Reader with { OffsetReset = OffsetReset.Earliest });
+        consumer.Assign([changelog]);
+        consumer.Seek(changelog, OffsetSpec.Earliest);
+        while (!(consumer.Position(changelog) >= end))
+        {
+            if (await consumer.PollAsync(InstanceContext.RetryPause / 20, cancellation) is [var first, ..])
+                return store.Description.WindowTimeOf(first.Key.Span);
+        }
+
+        return null;
     }
 
     private async Task<OffsetMetadata[]> ReadCommittedAsync(TaskId task, CancellationToken cancellation)

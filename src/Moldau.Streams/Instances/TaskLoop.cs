@@ -218,9 +218,13 @@ internal sealed class TaskLoop : IRebalanceListener
         return outcome;
     }
 
+    // Final results that have begun to leave are finished, so that an earlier release can take over.
     private async Task CommitLastAsync()
     {
-        if (await CommitAsync(TimeSpan.MaxValue) == CommitOutcome.AwaitsCalls)
+        CommitOutcome outcome;
+        do outcome = await CommitAsync(TimeSpan.MaxValue);
+        while (outcome == CommitOutcome.Committed && !abandon.IsCancellationRequested && tasks.SendUnsentResults());
+        if (outcome == CommitOutcome.AwaitsCalls)
             context.Logger.StepFailed(context.ApplicationId, "the last commit", "calls are paused");
     }
 

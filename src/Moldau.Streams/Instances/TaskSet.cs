@@ -127,6 +127,13 @@ internal sealed class TaskSet(ThreadParts thread, CancellationToken ending)
     /// <summary>Gives each task a turn. Returns whether one of them could go on at once.</summary>
     public bool Process() => thread.Watch.Run(this, static tasks => tasks.TakeTurns());
 
+    /// <summary>Sends the next part of the final results that tasks have begun to send. Returns whether a task had any.</summary>
+    public bool SendUnsentResults() => thread.Watch.Run(Running.FindAll(static task => task.Core!.HasUnsentResults), static tasks =>
+        {
+            tasks.ForEach(static task => task.Core!.Process(recordsMax: 0));
+            return tasks.Count > 0;
+        });
+
     /// <summary>Passes the calls that have ended to their tasks. Returns whether there were any.</summary>
     public bool CompleteCalls() => thread.Watch.Run(thread.Calls, static calls => calls.CompleteEnded());
 

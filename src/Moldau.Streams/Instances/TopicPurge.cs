@@ -8,9 +8,16 @@ namespace Moldau.Streams.Instances;
 /// <summary>Deletes the processed records of repartition topics, and expired windows in changelogs. Used by one thread.</summary>
 internal sealed class TopicPurge(InstanceContext context, CancellationToken ending)
 {
+    // The event time between two marks of a changelog.
+    private const long MarkIntervalMs = 3_600_000;
+
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(30);
 
     private readonly HashSet<string> topics = [.. context.Topology.RepartitionTopics.Select(static topic => topic.Name)];
+
+    // Offsets of each changelog, with a time that no window before them is above. The timestamps cannot tell that in a replay of old input:
+    // transaction markers and protected entries have the time of the replay.
+    private readonly Dictionary<TopicPartition, List<(long Offset, long TimeMs)>> marks = [];
     private Dictionary<TopicPartition, long> committed = [];
     private Dictionary<TopicPartition, long> expired = [];
     private Task running = Task.CompletedTask;
@@ -23,11 +30,24 @@ internal sealed class TopicPurge(InstanceContext context, CancellationToken endi
             committed[offset.Partition] = offset.Offset;
     }
 
-    /// <summary>Notes that the windows of a changelog before a time have expired, after the commit that says so.</summary>
-    public void Expired(TopicPartition changelog, long beforeMs)
+    /// <summary>Notes a commit of a store of windows, after it has succeeded.</summary>
+    /// <param name="changelog">Its changelog.</param>
+    /// <param name="end">The committed end.</param>
+    /// <param name="highestMs">A time that none of its windows is above.</param>
+    /// <param name="expiredMs">The time before which windows have expired since the last commit; null if none have.</param>
+    public void WindowsCommitted(TopicPartition changelog, long end, long highestMs, long? expiredMs)
     {
-        if (beforeMs > StoreDescription.AdditionalRetentionMs)
-            expired[changelog] = beforeMs - StoreDescription.AdditionalRetentionMs;
+        if (!marks.TryGetValue(changelog, out List<(long Offset, long TimeMs)>? known))
+            marks[changelog] = known = [];
+        if (end > 0 && (known.Count == 0 || highestMs - known[^1].TimeMs >= MarkIntervalMs))
+            known.Add((end, highestMs));
+        if (expiredMs - StoreDescription.AdditionalRetentionMs is not (> 0 and long beforeMs))
+            return;
+        expired[changelog] = beforeMs;
+        int passed = known.FindLastIndex(mark => mark.TimeMs < beforeMs);
+        if (passed >= 0)
+            committed[changelog] = known[passed].Offset;
+        known.RemoveRange(0, passed + 1);
     }
 
     public void BeginIfDue()
@@ -52,7 +72,7 @@ internal sealed class TopicPurge(InstanceContext context, CancellationToken endi
                     is > 0
                         and long offset
                 )
-                    before[changelog] = offset;
+                    before[changelog] = Math.Max(before.GetValueOrDefault(changelog), offset);
             }
 
             if (before.Count == 0)

@@ -33,7 +33,7 @@ internal sealed class TopicSetup(InstanceContext context)
     private readonly Topology topology = context.Topology;
     private readonly AdminClient admin = context.Client.Admin;
     private readonly StartCheck check = new(context);
-    private bool lacksCheckpoints;
+    private readonly HashSet<string> lacking = [];
 
     /// <summary>Returns the changelogs and repartition topics, with the configuration that they need.</summary>
     public static Dictionary<string, IReadOnlyDictionary<string, string>> InternalTopicsOf(Topology topology) =>
@@ -72,13 +72,15 @@ internal sealed class TopicSetup(InstanceContext context)
             // Requests retry for a minute before they report a wrong address.
             await context.Client.ConnectAsync(cancellation);
             Dictionary<string, IReadOnlyDictionary<string, string>> internals = InternalTopicsOf(topology);
-            if (context.Checkpoints.IsNeeded && !lacksCheckpoints)
+            if (context.Checkpoints.IsNeeded)
                 internals[context.Checkpoints.Name] = context.Checkpoints.Configs;
             string[] inputs = [.. topology.ExternalSourceTopics.Union(topology.GlobalStores.Select(static store => store.Topic))],
                 outputs = [.. topology.OutputTopics];
-            Dictionary<string, TopicMetadata> found = await DescribeAsync([.. inputs.Union(outputs).Union(internals.Keys)], cancellation);
-            if (lacksCheckpoints)
-                internals.Remove(context.Checkpoints.Name);
+            Dictionary<string, TopicMetadata> found = await DescribeAsync(
+                [.. inputs.Union(outputs).Union(internals.Keys).Except(lacking)],
+                cancellation
+            );
+            internals = internals.Where(topic => !lacking.Contains(topic.Key)).ToDictionary();
             if (!await HasOwnTopicsAsync([.. inputs.Except(found.Keys)], [.. outputs.Except(found.Keys)], cancellation))
                 return null;
             TaskLayout layout = topology.Layout(found.ToDictionary(static each => each.Key, static each => each.Value.Partitions.Count));
@@ -151,13 +153,16 @@ internal sealed class TopicSetup(InstanceContext context)
     private static bool IsForbidden(ErrorCode error) =>
         error is ErrorCode.TopicAuthorizationFailed or ErrorCode.ClusterAuthorizationFailed or ErrorCode.PolicyViolation;
 
-    // An application whose topics an administrator has created for an earlier release has no checkpoint topic, and must still start.
+    // An application whose topics an administrator has created for an earlier release lacks those that are new, and must still start.
     private bool TryGoWithout(string topic, ErrorCode error)
     {
-        if (topic != context.Checkpoints.Name || !IsForbidden(error))
+        if (!IsForbidden(error) || !topology.OptionalTopics.Append(context.Checkpoints.Name).Contains(topic))
             return false;
-        lacksCheckpoints = true;
-        context.Logger.CheckpointsMissing(context.ApplicationId, topic, error);
+        lacking.Add(topic);
+        if (topic == context.Checkpoints.Name)
+            context.Logger.CheckpointsMissing(context.ApplicationId, topic, error);
+        else
+            context.Logger.ReplacedRowsMissing(context.ApplicationId, topic, error);
         return true;
     }
 
@@ -239,23 +244,24 @@ internal sealed class TopicSetup(InstanceContext context)
         return new SessionTopics(
             (await admin.Cluster.DescribeAsync(cancellation)).ClusterId,
             layout,
-            found.ToDictionary(
-                static each => each.Key,
-                each => new KnownTopic(
-                    each.Value.Id,
-                    each.Value.Partitions.Count,
-                    NumberOf(ValueOf(each.Key, TombstoneRetention)) ?? DefaultTombstoneMs,
-                    ValueOf(each.Key, Policy)?.Contains("delete", StringComparison.Ordinal) == true
-                    && NumberOf(ValueOf(each.Key, Retention)) is >= 0 and long ms
-                        ? ms
-                        : null,
-                    context.Clients.RecordBytesMax(NumberOf(ValueOf(each.Key, BatchBytes)))
-                )
-            )
+            found.ToDictionary(static each => each.Key, each => Describe(each.Value, key => ValueOf(each.Key, key)))
         );
 
         // Null without the permission to describe the configuration.
         string? ValueOf(string topic, string key) => configs.GetValueOrDefault(topic)?.FirstOrDefault(entry => entry.Name == key)?.Value;
+    }
+
+    private KnownTopic Describe(TopicMetadata topic, Func<string, string?> valueOf)
+    {
+        bool deletes = valueOf(Policy)?.Contains("delete", StringComparison.Ordinal) == true;
+        long? retentionMs = deletes && NumberOf(valueOf(Retention)) is >= 0 and long ms ? ms : null;
+        return new KnownTopic(
+            topic.Id,
+            topic.Partitions.Count,
+            NumberOf(valueOf(TombstoneRetention)) ?? DefaultTombstoneMs,
+            retentionMs,
+            context.Clients.RecordBytesMax(NumberOf(valueOf(BatchBytes)))
+        );
     }
 
     private static void CheckPartitions(TopicMetadata topic, int needed)

@@ -35,7 +35,7 @@ internal sealed class AsyncSelect<TKey, TValue, TResult>
     // Lets other calls go on behind a slow one. A commit waits for all records here, so it is not much more.
     private const int RecordsPerCall = 4;
 
-    // How far an open breaker looks ahead for a record that succeeds.
+    // How far paused calls look ahead for a record that succeeds.
     private const int ProbedRecordsMax = 1000;
 
     private readonly Node node;
@@ -49,7 +49,14 @@ internal sealed class AsyncSelect<TKey, TValue, TResult>
     private readonly Queue<Call> ready = new();
     private readonly Queue<Call> postponed = new();
     private readonly Dictionary<int, Call> lastOfLane = [];
+    private readonly OutageCheck outage;
+
+    // Calls that have used up their retries, while no other one has shown that the service works. Each keeps its place among those that run.
+    private readonly List<Call> suspects = [];
     private Call? probe;
+
+    // The only call that runs while the suspects are examined. Its record keeps its place if it fails.
+    private OperatorCall? trial;
     private int running;
     private int behindTheirKey;
     private bool isFull;
@@ -59,6 +66,7 @@ internal sealed class AsyncSelect<TKey, TValue, TResult>
         (this.node, task, this.output, this.select, this.settings) = (node, node.Task, output, select, settings);
         policy = settings.Policy.Settings;
         pause = new CallPause(node.Name, policy);
+        outage = pause.Outage;
         task.CallPauses.Add(pause);
         node.Hold(EarliestMs);
     }
@@ -114,14 +122,110 @@ internal sealed class AsyncSelect<TKey, TValue, TResult>
         running--;
         if (call.Failure is ProcessingException fatal)
             throw fatal;
-        (bool isFirstAttempt, bool isProbe) = (++call.Attempts == 1, call == probe);
-        probe = isProbe ? null : probe;
+        (bool isFirstAttempt, bool isProbe, bool isTrial) = (++call.Attempts == 1, call == probe, call == trial);
+        (probe, trial) = (isProbe ? null : probe, null);
         task.Resume(call.Origin);
         if (call.Failure is null)
+        {
             pause.Succeed(isFirstAttempt, isProbe);
-        if (call.Failure is null || !TryRepeat(call, pause.Fail(call.Failure, isFirstAttempt, isProbe)))
+            JudgeSuspects(call);
             End(call);
+        }
+        else
+        {
+            Fail(call, pause.Fail(call.Failure, isFirstAttempt, isProbe), isTrial);
+        }
+
         Continue();
+    }
+
+    private void Fail(Call call, FailureKind kind, bool isTrial)
+    {
+        if (call.Attempts == 1)
+            call.FirstFailure = outage.Fail(call.Attempt, kind);
+        if (!isTrial && !TryRepeat(call, kind))
+        {
+            if (kind == FailureKind.Retriable && task.Tolerates(call.Failure!) && !outage.HasSucceededAfter(call.FirstFailure))
+                suspects.Add(call);
+            else
+                End(call);
+        }
+
+        if (!pause.IsActive)
+            return;
+        suspects.ForEach(postponed.Enqueue);
+        suspects.Clear();
+    }
+
+    private void JudgeSuspects(Call succeeded)
+    {
+        bool wasDown = outage.Succeed(succeeded.Attempt);
+        suspects.Remove(succeeded);
+        for (int i = 0; i < suspects.Count; i++)
+        {
+            Call suspect = suspects[i];
+            if (!outage.HasSucceededAfter(suspect.FirstFailure))
+                continue;
+            suspects.RemoveAt(i--);
+            if (suspect.Lane is not null && suspect.Lane == succeeded.Lane)
+            {
+                // Another attempt would break the order of the key.
+                for (Call earlier = suspect; earlier != succeeded; earlier = earlier.Next!)
+                    End(earlier);
+            }
+            else if (wasDown)
+            {
+                suspect.Retries = 0;
+                postponed.Enqueue(suspect);
+            }
+            else
+            {
+                End(suspect);
+            }
+        }
+    }
+
+    /// <summary>Tries another record, probes with a suspect, waits for further records, or gives the suspects up.</summary>
+    private void ExamineSuspects()
+    {
+        if (outage.IsPatient(inOrder.Count(static call => call.IsUntried)))
+        {
+            if (outage.TryOther() && FindOther() is { } other)
+            {
+                trial = other;
+                Start(other, null);
+                return;
+            }
+
+            suspects.Add(suspects[0]);
+            suspects.RemoveAt(0);
+            trial = suspects[^1];
+            Start(suspects[^1], outage.BeginProbe());
+        }
+        else if (task.HasUnreadRecords && outage.TryLookAhead())
+        {
+            task.Start(trial = new LookAhead(this));
+        }
+        else
+        {
+            suspects.ForEach(End);
+            suspects.Clear();
+            StartCalls();
+        }
+    }
+
+    /// <summary>Returns a record whose success would show that the service works.</summary>
+    private Call? FindOther()
+    {
+        // At first the next one, which keeps the order. Then the latest one, which is the most likely to be past a run of bad records.
+        IEnumerable<Call> untried = ready.Where(static call => call.IsUntried);
+        Call? other = outage.Probes == 0 ? untried.FirstOrDefault() : untried.LastOrDefault();
+        if (other is not null)
+            return other;
+        other = suspects[^1].Next;
+        while (other?.Attempts > policy.Retries)
+            other = other.Next;
+        return other;
     }
 
     private bool TryRepeat(Call call, FailureKind kind)
@@ -146,7 +250,13 @@ internal sealed class AsyncSelect<TKey, TValue, TResult>
 
         // At once, so that the next call for the key does not start if the task has to stop.
         if (call.Failure is not null)
+        {
+            Origin? current = task.Capture();
+            task.Resume(call.Origin);
             task.Fail(node.Name, call.Failure, call.Attempts);
+            task.Resume(current);
+        }
+
         if (call.Next is not null)
         {
             behindTheirKey--;
@@ -160,19 +270,37 @@ internal sealed class AsyncSelect<TKey, TValue, TResult>
 
     private void Start(Call call, Func<IScheduler, TimeSpan>? delay)
     {
-        (call.Wait, running) = (delay, running + 1);
+        (call.Wait, call.Attempt, running) = (delay, outage.Begin(), running + 1);
         task.Start(call);
     }
 
     private void StartCalls()
     {
-        while (!pause.IsActive && running < settings.Parallel && (postponed.TryDequeue(out Call? next) || ready.TryDequeue(out next)))
+        if (trial is not null)
+            return;
+        if (suspects.Count == 0)
+            outage.End();
+        while (!pause.IsActive && running + suspects.Count < settings.Parallel && (TakeFirst(postponed) ?? TakeFirst(ready)) is { } next)
             Start(next, null);
+        if (running == 0 && suspects.Count > 0)
+            ExamineSuspects();
         if (!pause.IsActive || probe is not null)
             return;
         int earlier = pause.FailedProbes;
-        probe = pause.TriesOthers && ready.Count > 0 ? ready.Dequeue() : postponed.Dequeue();
+        probe = (pause.TriesOthers ? TakeFirst(ready) : null) ?? postponed.Dequeue();
         Start(probe, scheduler => FailurePolicy.ProbeIntervals(scheduler).After(earlier));
+    }
+
+    // A call that has ended as a trial is still in its queue.
+    private static Call? TakeFirst(Queue<Call> calls)
+    {
+        while (calls.TryDequeue(out Call? call))
+        {
+            if (!call.IsDone)
+                return call;
+        }
+
+        return null;
     }
 
     private void Continue()
@@ -192,8 +320,24 @@ internal sealed class AsyncSelect<TKey, TValue, TResult>
         bool wasFull = isFull;
         isFull =
             (inOrder.Count / RecordsPerCall >= settings.Parallel || behindTheirKey >= settings.Parallel)
-            && !(pause.TriesOthers && inOrder.Count < ProbedRecordsMax);
+            && !((pause.TriesOthers || outage.IsProbing) && inOrder.Count < ProbedRecordsMax);
         task.FullOperators += (isFull ? 1 : 0) - (wasFull ? 1 : 0);
+    }
+
+    /// <summary>Gives the task the time to pass on further records.</summary>
+    private sealed class LookAhead(AsyncSelect<TKey, TValue, TResult> owner) : OperatorCall
+    {
+        public override string Operator => owner.node.Name;
+
+        public override TimeSpan Delay(IScheduler scheduler) => TimeSpan.FromMilliseconds(25);
+
+        public override Task RunAsync(IServiceProvider? services, TimeProvider clock, CancellationToken cancellation) => Task.CompletedTask;
+
+        public override void Finish()
+        {
+            owner.trial = null;
+            owner.Continue();
+        }
     }
 
     private sealed class Call(AsyncSelect<TKey, TValue, TResult> owner, Message<TKey, TValue> message, Origin? origin) : OperatorCall
@@ -214,6 +358,14 @@ internal sealed class AsyncSelect<TKey, TValue, TResult>
         public Func<IScheduler, TimeSpan>? Wait { get; set; }
 
         public int Attempts { get; set; }
+
+        public bool IsUntried => Attempts == 0 && !IsDone;
+
+        /// <summary>Gets or sets the number of the latest attempt, among those of all calls.</summary>
+        public long Attempt { get; set; }
+
+        /// <summary>Gets or sets the number of the last attempt of any call that had begun when this one failed for the first time.</summary>
+        public long FirstFailure { get; set; }
 
         /// <summary>Gets or sets the retries that the call has used up. Attempts in a pause do not count.</summary>
         public int Retries { get; set; }

@@ -1,4 +1,5 @@
 using Moldau.Streams.Contract;
+using Moldau.Streams.Formats;
 using Moldau.Streams.Tasks;
 using Moldau.Streams.Topologies;
 
@@ -28,7 +29,14 @@ internal static class LookupJoin
                 (node.Task.LookupTimeMs, node.Task.HasMissedNewerRow) = (message.TimeMs, false);
                 Maybe<TRow> row = key.HasValue ? find(key.Value).Value : default;
                 if (!row.HasValue && node.Task.HasMissedNewerRow)
+                {
                     node.Report(IncidentKind.OlderThanRow);
+
+                    // The row may have been written before the record, by a producer with another clock. An inner join would lose the record.
+                    node.Task.LookupTimeMs = EpochTime.MaxMs;
+                    row = kind == JoinKind.Inner ? find(key.Value).Value : row;
+                }
+
                 if (row.HasValue || kind == JoinKind.Left)
                     output.Send(message.With(joiner(message.Value.Value, row.Value)));
             };

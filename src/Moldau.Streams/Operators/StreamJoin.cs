@@ -17,6 +17,7 @@ internal sealed record StreamDefinition<TKey, TValue>(Port<Message<TKey, TValue>
 internal sealed class StreamJoin<TKey, TLeft, TRight, TResult> : IWaitsForTime, IPausable
 {
     private const int PartnersPerPage = 64;
+    private const long ExactRetentionMaxMs = 60_000;
 
     private readonly Node node;
     private readonly JoinWindow window;
@@ -52,7 +53,11 @@ internal sealed class StreamJoin<TKey, TLeft, TRight, TResult> : IWaitsForTime, 
         clock.WaitFor(backlog);
         node.Task.Pausables.Add(this);
         if (join.Unmatched is null)
+        {
+            // The clock of an inner join only expires records. They stay slightly longer, which saves most lookups of the progress.
+            clock.SlackMs = Math.Max(0, retentionMs - ExactRetentionMaxMs) / 16;
             return;
+        }
 
         unmatched = new UnmatchedStore(new LoggedStore(node.Task, join.Unmatched), window);
         unmatchedTopic = join.Unmatched.Topic;
@@ -75,7 +80,7 @@ internal sealed class StreamJoin<TKey, TLeft, TRight, TResult> : IWaitsForTime, 
     {
         Graph graph = streams.Left.Port.Graph;
         Step step = graph.Add("join-streams", Graph.CheckName(name, "the name of a join"), streams.Left.Port.Step, streams.Right.Port.Step);
-        (step.TakesNullKeys, step.HasClock) = (kind != JoinKind.Inner, true);
+        (step.TakesNullKeys, step.HasClock, step.GraceMs) = (kind != JoinKind.Inner, true, window.GraceMs);
         streams.Left.Keys.AgreeWith(streams.Right.Keys);
         var layout = new WindowLayout(WindowOrder.ByKey, isSession: false, window.RetentionMs);
         StoreDefinition own = graph.Store($"{name}{(kind == JoinKind.Outer ? "-outer" : "")}-this-join-store", layout, "records of a join");

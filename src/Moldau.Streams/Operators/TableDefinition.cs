@@ -136,7 +136,7 @@ internal sealed class StoredTable<TKey, TValue>
                     bool isCurrent = row.Value.HasValue && row.TimeMs <= task.LookupTimeMs;
                     if (isCurrent || !replaced.TryFind(bytes.Span, out var old))
                         return row;
-                    task.HasMissedNewerRow |= row.Value.HasValue && !old.HasValue;
+                    task.HasMissedNewerRow |= row.Value.HasValue && !old.HasValue && !replaced.HasChangedBefore(bytes.Span);
                     return new(rows.Values.ReadOrNull(old), task.LookupTimeMs);
                 };
             },
@@ -186,7 +186,8 @@ internal sealed class StoredTable<TKey, TValue>
     }
 
     /// <summary>Returns the replaced rows of a task; null if no join needs them.</summary>
-    public TableHistory? History(TaskContext task) => history is null ? null : task.Shared(history, () => new TableHistory(task, history));
+    public TableHistory? History(TaskContext task) =>
+        history is null || task.Lacks(history) ? null : task.Shared(history, () => new TableHistory(task, history));
 
     private void AddHistory(Step join)
     {

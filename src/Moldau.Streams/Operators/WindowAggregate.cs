@@ -53,6 +53,8 @@ internal abstract class WindowAggregate<TKey, TValue, TResult> : ICache, IWaitsF
 
     public bool IsPaused => closing is not null;
 
+    public bool HasUnsentResults => IsPaused && sent > 0;
+
     protected Node Node { get; }
 
     protected WindowDefinition Windows { get; }

@@ -18,7 +18,7 @@ internal sealed class WindowStep<TKey, TResult>
         {
             Expiry = (static key => key.End.ToUnixTimeMilliseconds(), windows.LagMs + windows.KeepMs + 1),
         };
-        step.HasClock = true;
+        (step.HasClock, step.GraceMs) = (true, windows.GraceMs);
         Stored = new(step, Store.Definition, (windowedKeys, results), Store.NewValueCodec, NewKeyWriter);
         Closed = new(step);
     }

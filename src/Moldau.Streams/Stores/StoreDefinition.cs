@@ -76,6 +76,9 @@ internal sealed class StoreDefinition(string name, string topic, StoreLayout ent
         return record with { Timestamp = EpochTime.ToTime(nowMs), Headers = headers };
     }
 
+    public override long? WindowTimeOf(ReadOnlySpan<byte> key) =>
+        entries is WindowLayout windows && key.Length >= windows.TailBytes ? windows.TimeOf(key) : null;
+
     public override void Restore(IOrderedStore store, in ConsumedRecord record)
     {
         if (!record.Key.HasValue)

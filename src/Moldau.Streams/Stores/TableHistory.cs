@@ -59,4 +59,12 @@ internal sealed class TableHistory
         row = found is [1, ..] ? found.AsMemory(1) : NullableBytes.Null;
         return found is not null;
     }
+
+    /// <summary>Returns whether a change of a key is kept from before the current lookup. If the key had no row then, that has deleted it.</summary>
+    public bool HasChangedBefore(ReadOnlySpan<byte> key)
+    {
+        found = null;
+        layout.ReadKey(store.Reader, key, (0, task.LookupTimeMs), this, static (self, _, _) => self.found = [], entriesMax: 1);
+        return found is not null;
+    }
 }

@@ -12,6 +12,9 @@ internal interface IPausable
 {
     bool IsPaused { get; }
 
+    /// <summary>Gets whether the operator has sent some of the final results of a close time, and not all.</summary>
+    bool HasUnsentResults => false;
+
     /// <summary>Goes on, until it has finished or has to pause again.</summary>
     void Resume();
 }

@@ -13,6 +13,9 @@ internal sealed class CallPause(string name, FailurePolicy policy)
 
     public bool IsActive { get; private set; }
 
+    /// <summary>Gets what judges the failures that no rule and no breaker takes for an outage.</summary>
+    public OutageCheck Outage { get; } = new();
+
     /// <summary>Gets whether the breaker has paused the calls. The records themselves may be bad then, so each probe takes another one.</summary>
     public bool TriesOthers => policy.BreakerRecords is not null && breaker.IsOpen;
 
@@ -20,7 +23,7 @@ internal sealed class CallPause(string name, FailurePolicy policy)
     public int FailedProbes { get; private set; }
 
     public string? Problem =>
-        IsActive ? $"the calls of '{name}' are paused: {cause}"
+        IsActive || Outage.IsProbing ? $"the calls of '{name}' are paused: {cause}"
         : breaker.IsOpen
             ? $"most of the last calls of '{name}' have failed, the last one with {cause}. PauseOn or PauseWhenMostFail would wait for its service"
         : null;

@@ -6,14 +6,16 @@ namespace Moldau.Streams.Tasks;
 /// <summary>The clock of an operator: the highest time of its records, but not beyond its <see cref="Watermark"/>.</summary>
 internal sealed class EventClock
 {
-    // An operator whose pending results hold back later ones follows the time of the other partitions after so long without a record.
-    private const long QuietMs = 30_000;
+    // An operator whose pending results hold back later ones follows the time of the other partitions after this time without a record,
+    // or after a longer one if that could make records of its own input partition late.
+    private const long QuietMinMs = 30_000;
 
     private readonly TaskContext task;
     private readonly Mark seen;
     private readonly Watermark? watermark;
     private Watermark? lead;
     private Func<bool> hasPending = static () => false;
+    private long quietMs;
     private long heldMs;
     private long observedAtMs;
 
@@ -42,9 +44,12 @@ internal sealed class EventClock
     /// <summary>Gets a time that the clocks of the single inputs of the operator must not pass.</summary>
     public long LimitMs => watermark is null ? long.MaxValue : heldMs;
 
-    public bool AwaitsProgress => (watermark is not null && heldMs < seen.Value && watermark.PromisedMs < seen.Value) || Follows;
+    /// <summary>Gets or sets how far the clock may stay behind its records before the task asks for the progress of the others.</summary>
+    public long SlackMs { get; set; }
 
-    private bool Follows => lead is not null && task.WallTimeMs - observedAtMs >= QuietMs && hasPending();
+    public bool AwaitsProgress => (watermark is not null && Math.Max(heldMs, watermark.PromisedMs) < seen.Value - SlackMs) || Follows;
+
+    private bool Follows => lead is not null && task.WallTimeMs - observedAtMs >= quietMs && hasPending();
 
     /// <summary>Holds the clock back for the records that wait at its own operator.</summary>
     public void WaitFor(Backlog backlog) => watermark?.OwnHolds.Add(backlog.EarliestMs);
@@ -52,8 +57,11 @@ internal sealed class EventClock
     /// <summary>Lets the clock follow the other partitions while the operator is idle and has pending results, if these hold back another one.</summary>
     public void FollowWhile(Step step, Func<bool> isPending)
     {
-        if (!task.IgnoresWatermarks && task.Time.LeadOf(step) is { } plan)
-            (lead, hasPending) = (new Watermark(task, plan), isPending);
+        if (task.IgnoresWatermarks || task.Time.LeadOf(step) is not { } plan)
+            return;
+        (lead, hasPending) = (new Watermark(task, plan), isPending);
+        bool readsInput = !plan.Sources.All(task.Time.Feeds.ContainsKey);
+        quietMs = readsInput ? Math.Max(QuietMinMs, task.IdlePartitionMs ?? InputActivity.LongIdleMs) : QuietMinMs;
     }
 
     /// <summary>Notes the time of a record.</summary>

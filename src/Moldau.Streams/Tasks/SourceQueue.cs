@@ -154,6 +154,8 @@ internal sealed class SourceQueue<TKey, TValue> : SourceQueue
                 task.Report(IncidentKind.WrongPartition, node.Name, expected);
         }
 
+        if (first.TimeMs <= task.GapMs)
+            task.CheckGap();
         TimeMs = Math.Max(TimeMs, first.TimeMs);
         output.Send(first);
     }

@@ -9,6 +9,12 @@ namespace Moldau.Streams.Tasks;
 /// </summary>
 internal sealed class StateCheck
 {
+    /// <summary>
+    /// The entry of a commit between two parts of final results. Releases that know no such commits would send the earlier parts again. They take
+    /// the entry for a store that they lack, and refuse to start.
+    /// </summary>
+    public const string UnsentResults = StorePrefix + "moldau-unsent-final-results";
+
     private const string StorePrefix = "s:";
     private const string RepartitionPrefix = "r:";
 
@@ -33,7 +39,8 @@ internal sealed class StateCheck
     public IEnumerable<string> Names => entries.Keys.Select(NameOf);
 
     public static bool IsEntry(string key) =>
-        key.StartsWith(StorePrefix, StringComparison.Ordinal) || key.StartsWith(RepartitionPrefix, StringComparison.Ordinal);
+        (key.StartsWith(StorePrefix, StringComparison.Ordinal) && key != UnsentResults)
+        || key.StartsWith(RepartitionPrefix, StringComparison.Ordinal);
 
     /// <summary>Returns the names of the stores and repartition topics that an offset lists.</summary>
     public static IEnumerable<string> NamesIn(OffsetMetadata committed) => committed.Entries.Keys.Where(IsEntry).Select(NameOf);

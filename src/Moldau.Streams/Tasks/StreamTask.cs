@@ -18,6 +18,7 @@ internal sealed class StreamTask : IStreamTask
     private readonly long cacheBytesMax;
     private readonly Dictionary<string, IReadOnlyDictionary<string, long>> stateEntries;
     private int partsOfCommit;
+    private bool seesLag;
 
     public StreamTask(Topology topology, TaskPlan plan, TaskStart start, ITaskHost host)
     {
@@ -31,6 +32,8 @@ internal sealed class StreamTask : IStreamTask
             step.Wire(new Node(task, step));
         foreach (Step sink in plan.Steps.Where(static step => step.IsRepartitionSink))
             PublishPending(sink);
+        memory.Note(StateCheck.UnsentResults, () => HasUnsentResults ? 0 : null);
+        seesLag = memory.Note(TaskMemory.LagKey, () => seesLag ? 0 : null) is not null;
         sources = [.. task.Sources.OrderByDescending(static source => source.IsTable)];
         Partitions = [.. sources.Select(static source => source.Partition)];
         foreach (TaskOffset committed in start.Committed)
@@ -45,6 +48,8 @@ internal sealed class StreamTask : IStreamTask
 
     public long StreamTimeMs => sources.Select(static source => source.TimeMs).Append(-1).Max();
 
+    public long HighestTimeMs => task.Clocks.Select(static clock => clock.SeenMs).Append(StreamTimeMs).Max();
+
     public bool NeedsCommit => task.NeedsCommit;
 
     public int RunningCalls => task.RunningCalls;
@@ -53,7 +58,9 @@ internal sealed class StreamTask : IStreamTask
 
     public bool AwaitsEnds { get; private set; }
 
-    public bool HasPausedCalls => task.CallPauses.Exists(static pause => pause.IsActive);
+    public bool HasPausedCalls => task.CallPauses.Exists(static pause => pause.IsActive || pause.Outage.IsWaiting);
+
+    public bool HasUnsentResults => task.Pausables.Exists(static each => each.HasUnsentResults);
 
     public IEnumerable<string> Problems => task.CallPauses.Select(static pause => pause.Problem).OfType<string>();
 
@@ -87,6 +94,8 @@ internal sealed class StreamTask : IStreamTask
     {
         foreach (EventClock clock in task.Clocks)
             clock.Follow(progress);
+        task.NeedsCommit |= seesLag != progress.HasLaggingInput;
+        seesLag = progress.HasLaggingInput;
         AdvanceClocks();
     }
 

@@ -81,6 +81,14 @@ internal sealed class TaskContext(Topology topology, TaskStart start, ITaskHost 
 
     public List<Backlog> Backlogs { get; } = [];
 
+    /// <inheritdoc cref="Topology.IdlePartitionMs"/>
+    public long? IdlePartitionMs => topology.IdlePartitionMs;
+
+    /// <summary>Gets the time up to which records may need windows that a store lacks; -1 if the stores are complete.</summary>
+    public long GapMs { get; } = start.Gap?.UntilMs ?? -1;
+
+    public bool HasUnreadRecords => !Sources.TrueForAll(static source => source is { IsAtEnd: true, Count: 0 });
+
     public bool IsPaused => Pausables.Count > 0 && Pausables.Exists(static each => each.IsPaused);
 
     /// <summary>Gets whether more records wait at a paused operator than a commit should save.</summary>
@@ -109,7 +117,7 @@ internal sealed class TaskContext(Topology topology, TaskStart start, ITaskHost 
     public int FullOperators { get; set; }
 
     /// <summary>Gets whether all records that the consumer knows of are processed.</summary>
-    public bool IsCaughtUp => RunningCalls == 0 && !IsPaused && Sources.TrueForAll(static source => source is { IsAtEnd: true, Count: 0 });
+    public bool IsCaughtUp => RunningCalls == 0 && !IsPaused && !HasUnreadRecords;
 
     /// <summary>Gets or sets the wall time up to which the brokers have confirmed that the task has got all its records.</summary>
     public long ReadUntilMs { get; set; } = -1;
@@ -129,6 +137,16 @@ internal sealed class TaskContext(Topology topology, TaskStart start, ITaskHost 
     }
 
     public Outlet<T> Outlet<T>(Port<T> port) => Shared(port, () => new Outlet<T>(this));
+
+    public bool Lacks(StoreDescription store) => start.MissingStores.Contains(store);
+
+    /// <summary>Checks a record whose time is up to <see cref="GapMs"/>.</summary>
+    /// <exception cref="TopologyException">The windows that a store lacks have not closed yet.</exception>
+    public void CheckGap()
+    {
+        if (Sources.TrueForAll(source => source.TimeMs <= GapMs) || Clocks.Exists(clock => clock.Value <= GapMs && clock.SeenMs > GapMs))
+            throw new TopologyException(start.Gap!.Loss);
+    }
 
     /// <summary>Makes a record the current one.</summary>
     public void Begin(in ConsumedRecord next)

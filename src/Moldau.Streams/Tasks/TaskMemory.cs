@@ -16,6 +16,9 @@ internal sealed class Mark(long value)
 /// <summary>Keeps the clocks of a task in the metadata of its offsets, so that they are committed and aborted with its state.</summary>
 internal sealed class TaskMemory
 {
+    /// <summary>The name of a number that is committed while an input partition lags, so that it gets its longer idle time after a restart too.</summary>
+    public const string LagKey = "l:";
+
     private readonly Dictionary<string, OffsetMetadata> committed;
     private readonly Dictionary<string, Mark> marks = [];
     private readonly Dictionary<string, Func<long?>> notes = [];

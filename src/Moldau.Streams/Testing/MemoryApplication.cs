@@ -45,7 +45,9 @@ internal sealed class MemoryApplication
     {
         DeployCheck.Verify(topology, Committed.Values, topic => Topics.Of(topic).Count > 0);
         Layout = topology.Layout(topology.ExternalSourceTopics.ToDictionary(static topic => topic, Configured));
-        (Topology, Progress) = (topology, new UpstreamProgress(topology, Layout));
+
+        // The clock of a test stands still, so the default idle times would hold back all results.
+        (Topology, Progress) = (topology, new UpstreamProgress(topology, Layout, topology.IdlePartitionMs ?? 0));
         GlobalStores = topology.GlobalStores.ToDictionary(static store => store, store => Restore(store, Topics.Of(store.Topic)));
         Tasks.Clear();
         foreach (SubTopology sub in topology.SubTopologies)
@@ -58,7 +60,11 @@ internal sealed class MemoryApplication
     /// <summary>Returns the progress of all tasks as of their last commits.</summary>
     public UpstreamProgress LookUpProgress()
     {
-        Progress.Update(Committed.Values, Progress.Partitions.ToDictionary(static each => each, each => (long)Topics.Of(each).Count));
+        Progress.Update(
+            Committed.Values,
+            Progress.Partitions.ToDictionary(static each => each, each => (long)Topics.Of(each).Count),
+            NowMs
+        );
         return Progress;
     }
 

@@ -45,6 +45,9 @@ internal sealed class Step(Graph graph, int id, string kind, string name, Step[]
     /// <summary>Gets or sets whether the operator closes windows or fires timers by event time.</summary>
     public bool HasClock { get; set; }
 
+    /// <summary>Gets or sets the grace period of its windows.</summary>
+    public long GraceMs { get; set; }
+
     /// <summary>Gets or sets the most asynchronous calls that the operator runs at a time; null if it has none.</summary>
     public int? Parallel { get; set; }
 

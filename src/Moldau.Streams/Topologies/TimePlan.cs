@@ -13,6 +13,9 @@ internal sealed class WatermarkPlan(Step[] holders, string[] sources, string[] t
     public IReadOnlyList<string> Sources => sources;
 
     public IReadOnlyList<string> Topics => topics;
+
+    /// <summary>Gets the longest grace period on the way to the operator; null if it needs its input in order across all partitions.</summary>
+    public long? GraceMs { get; init; }
 }
 
 /// <summary>Derives from the graph along which paths event time travels.</summary>
@@ -36,9 +39,13 @@ internal sealed class TimePlan
         foreach (Step step in clocks)
         {
             Step[] upstream = [.. step.Upstream()];
-            watermarks[step] = new(upstream, [.. SourcesOf(upstream).Where(writers.ContainsKey)], SourcesOf(before[step]));
+            long graceMs = before[step].Append(step).Max(static each => each.GraceMs);
+            watermarks[step] = new(upstream, [.. SourcesOf(upstream).Where(writers.ContainsKey)], SourcesOf(before[step]))
+            {
+                GraceMs = graceMs,
+            };
             if (Array.FindAll(clocks, later => before[later].Contains(step)) is { Length: > 0 } held)
-                leads[step] = new(upstream, SourcesOf(upstream), SourcesOf(AcrossTopics(held)));
+                leads[step] = new(upstream, SourcesOf(upstream), SourcesOf(AcrossTopics(held))) { GraceMs = graceMs };
         }
 
         foreach ((StoreDefinition history, List<Step> joins) in graph.Histories)

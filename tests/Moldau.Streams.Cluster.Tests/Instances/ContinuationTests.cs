@@ -67,8 +67,99 @@ public sealed class ContinuationTests
             Assert.Equal(["0=1", "10=2"], await two.Start().OutputAsync("out", 2));
         });
 
+    [Theory, InlineData(false), InlineData(true)]
+    public Task A_fresh_disk_continues_an_old_changelog_whose_deleted_windows_nothing_needs(bool hasFinalResults) =>
+        PlayAsync(async kafka =>
+        {
+            await kafka.CreateTopicAsync(
+                Minutes,
+                1,
+                new Dictionary<string, string> { ["cleanup.policy"] = "compact,delete", ["retention.ms"] = "86460000" }
+            );
+            Machine one = new(kafka, "one", app => Write(hasFinalResults ? PerMinute(app).WhenClosed() : PerMinute(app).ToStream()))
+            {
+                Options = EachUpdate,
+            };
+            await SendAsync(kafka, [("x", 0), ("x", 60), ("x", 600)]);
+            int before = (await one.Start().OutputAsync("out", 2)).Length;
+            await one.StopAsync();
+
+            // Either the open window is left, or it is gone and gets no further record.
+            long start = hasFinalResults ? 1 : await kafka.OffsetAsync(Minutes, OffsetSpec.Latest);
+            await kafka.Client.Admin.Partitions.DeleteRecordsAsync(new Dictionary<TopicPartition, long> { [new(Minutes, 0)] = start });
+            await SendAsync(kafka, [("x", 1200)]);
+            Machine two = new Machine(kafka, "two", one.Build).Start();
+            Assert.Equal(hasFinalResults ? "10=1" : "20=1", (await two.OutputAsync("out", before + 1))[^1]);
+            Assert.Equal(!hasFinalResults, two.HasLogged(619));
+        });
+
     [Fact]
-    public Task An_application_begins_anew_after_the_steps_of_Kafkas_reset_tool() =>
+    public Task A_replay_of_old_input_purges_its_repartition_topic_and_its_expired_windows() =>
+        PlayAsync(async kafka =>
+        {
+            Machine one = await new Machine(kafka, "one", static app =>
+                Write(PerMinute(app, repartition: "words").WhenClosed())
+            ).RunAsync();
+            for (int step = 0; step < 8; step++)
+            {
+                await SendAsync(kafka, [("x", 7 * 3600 * step)]);
+                await kafka.WaitAsync(1);
+            }
+
+            // Each window has an entry and a marker. The first four are more than a day before the last one.
+            await kafka.WaitAsync(61);
+            Assert.InRange(await kafka.OffsetAsync(Minutes, OffsetSpec.Earliest), 7, 8);
+            Assert.Equal(
+                await kafka.OffsetAsync(Repartition, OffsetSpec.Latest),
+                await kafka.OffsetAsync(Repartition, OffsetSpec.Earliest)
+            );
+        });
+
+    [Fact]
+    public Task A_stop_finishes_the_final_results_that_have_begun_to_leave() =>
+        PlayAsync(async kafka =>
+        {
+            Machine one = null!;
+            one = new(kafka, "one", app => Write(
+                    PerMinute(app)
+                        .WhenClosed()
+                        .SelectAsync(
+                            async (count, stop) =>
+                            {
+                                await Task.Delay(TimeSpan.FromMilliseconds(200), one.Service.Time, stop);
+                                return count;
+                            }
+                        )
+                ));
+            foreach (string key in Keys(40))
+                await kafka.ProduceAsync("in", key, "x 0");
+            await kafka.ProduceAsync("in", "last", "x 60");
+            Assert.InRange((await one.Start().OutputAsync("out", 1)).Length, 1, 20);
+            await one.StopAsync();
+            Assert.Equal(40, (await kafka.ReadAllAsync("out")).Count);
+        });
+
+    [Fact]
+    public Task An_application_that_may_not_create_the_changelog_of_replaced_rows_joins_with_the_current_rows() =>
+        PlayAsync(async kafka =>
+        {
+            await kafka.ProduceAsync("names", "x", "Anna");
+            await kafka.CreateTopicAsync(Repartition, 1, new Dictionary<string, string> { ["retention.ms"] = "-1" });
+            await kafka.CreateTopicAsync("app-names-changelog", 1, new Dictionary<string, string> { ["cleanup.policy"] = "compact" });
+            await kafka.SendAsync("a");
+            kafka.FailNext(ApiKey.CreateTopics, ErrorCode.TopicAuthorizationFailed);
+            Machine one = new(kafka, "one", static app =>
+                app.Stream<string, string>("in")
+                    .KeyBy(static word => word, "words")
+                    .Join(app.Table<string, string>("names"), static (_, name) => name)
+                    .To("out")
+            );
+            Assert.Equal(["x=Anna"], await one.Start().OutputAsync("out", 1));
+            Assert.True(one.HasLogged(618));
+        });
+
+    [Fact]
+    public Task An_application_starts_over_after_the_steps_of_Kafkas_reset_tool() =>
         PlayAsync(async kafka =>
         {
             Machine one = await CountTenAsync(kafka);
@@ -81,7 +172,7 @@ public sealed class ContinuationTests
         });
 
     [Fact]
-    public Task Without_the_permission_to_create_topics_only_the_checkpoint_topic_may_be_missing() =>
+    public Task Without_the_permission_to_create_topics_the_checkpoint_topic_may_be_missing_and_a_changelog_may_not() =>
         PlayAsync(async kafka =>
         {
             Machine one = kafka.Counter("one");
@@ -263,12 +354,17 @@ public sealed class ContinuationTests
             .Select(static count => $"{count}")
             .To("out");
 
-    private static WindowedTable<string, long> PerMinute(TopologyBuilder app) =>
-        app.Stream<string, string>("in", time: static value => DateTimeOffset.FromUnixTimeSeconds(long.Parse(value.Split(' ')[1])))
-            .Select(static value => value[0] == 'x' ? value : throw new FormatException(value))
+    private static WindowedTable<string, long> PerMinute(TopologyBuilder app, string? repartition = null)
+    {
+        RecordStream<string, string> input = app.Stream<string, string>("in", time: static value =>
+                DateTimeOffset.FromUnixTimeSeconds(long.Parse(value.Split(' ')[1]))
+            )
+            .Select(static value => value[0] == 'x' ? value : throw new FormatException(value));
+        return (repartition is null ? input : input.Repartition(repartition))
             .GroupByKey()
             .Window(Windowing.Tumbling(TimeSpan.FromMinutes(1), TimeSpan.Zero))
             .Count("minutes");
+    }
 
     private static void Write(RecordStream<Windowed<string>, long> counts) =>
         counts.Select(static count => $"{count}").KeyBy(static (window, _) => $"{window.Start.Minute}").To("out");

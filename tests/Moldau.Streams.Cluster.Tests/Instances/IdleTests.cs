@@ -67,6 +67,48 @@ public sealed class IdleTests
             Assert.Equal(["a=2"], await one.OutputAsync("out", 1));
         });
 
+    [Fact]
+    public Task A_partition_whose_producer_lags_holds_back_the_watermark_through_a_pause_and_a_restart_but_not_for_ever() =>
+        PlayAsync(partitions: 2, test: async kafka =>
+        {
+            long start = (kafka.Time.GetUtcNow().ToUnixTimeSeconds() / 100 * 100) - 2000;
+            Machine one = await new Machine(kafka, "one", app =>
+                app.Stream<string, string>("in")
+                    .GroupBy(static _ => "all", "all")
+                    .Window(Windowing.Tumbling(TimeSpan.FromSeconds(100), TimeSpan.Zero))
+                    .Count("windows")
+                    .WhenClosed()
+                    .Select(static count => $"{count}")
+                    .KeyBy((window, _) => $"{window.Start.ToUnixTimeSeconds() - start}")
+                    .To("out")
+            ).RunAsync();
+            await WriteAsync((0, 10), (0, 150), (0, 1000), (1, 20));
+            await kafka.WaitAsync(40);
+            await one.StopAsync();
+            await one.RunAsync();
+            await kafka.WaitAsync(40);
+            await WriteAsync((1, 30), (1, 160));
+            Assert.Equal(["0=3"], await one.OutputAsync("out", 1));
+            await kafka.WaitAsync(590);
+            Assert.Equal(["0=3", "100=2"], await one.OutputAsync("out", 2));
+            Assert.True(one.HasLogged(620) && !one.HasLogged(611));
+
+            async Task WriteAsync(params (int Partition, int Seconds)[] records)
+            {
+                foreach ((int partition, int seconds) in records)
+                {
+                    await kafka.ProduceAsync(
+                        Click with
+                        {
+                            Partition = partition,
+                            Timestamp = DateTimeOffset.FromUnixTimeSeconds(start + seconds),
+                        }
+                    );
+                    await kafka.WaitAsync(1);
+                }
+            }
+        });
+
     // A join waited for ever for the end of a quiet input, after its instance had lost its partitions and got them back.
     [Fact]
     public Task A_consumer_learns_the_end_of_a_quiet_partition_that_its_fetch_session_already_has() =>

@@ -7,8 +7,8 @@ namespace Moldau.Streams.Cluster.Tests.Instances;
 /// <summary>Tests services that are down or hang, and delegates that block.</summary>
 public sealed class OutageTests
 {
-    [Theory, InlineData(60), InlineData(400)]
-    public Task A_service_that_is_down_costs_no_record_and_shows_in_the_status(int seconds) =>
+    [Theory, InlineData(60, false), InlineData(400, false), InlineData(900, true)]
+    public Task A_service_that_is_down_costs_no_record_and_shows_in_the_status(int seconds, bool isNamed) =>
         PlayAsync(async kafka =>
         {
             bool isDown = true;
@@ -16,7 +16,7 @@ public sealed class OutageTests
                 app.DeadLetters("failed")
                     .Stream<string, string>("in")
                     .SelectAsync((value, _) => isDown ? throw new HttpRequestException("refused") : Task.FromResult(value), parallel: 8)
-                    .OnFailure(static calls => calls.PauseOn<HttpRequestException>())
+                    .OnFailure(calls => isNamed ? calls.PauseOn<HttpRequestException>() : calls)
                     .To("out")
             );
             await kafka.SendAsync(Keys(600));
@@ -29,6 +29,32 @@ public sealed class OutageTests
             Assert.DoesNotContain(one.Entries, static entry =>
                 entry.Text.Contains("go back to their last commit", StringComparison.Ordinal)
             );
+        });
+
+    [Fact]
+    public Task Records_that_arrive_during_an_outage_wait_for_its_end() =>
+        PlayAsync(async kafka =>
+        {
+            bool isDown = true;
+            Machine one = await Calling(kafka, _ => isDown).RunAsync();
+            foreach (string key in Keys(30))
+            {
+                await kafka.SendAsync(key);
+                await kafka.WaitAsync(2);
+            }
+
+            isDown = false;
+            Assert.Equal(Keys(30).Select(static key => $"{key}=x"), await one.OutputAsync("out", 30));
+        });
+
+    [Theory, InlineData(1, 5), InlineData(3, 60), InlineData(100, 750)]
+    public Task Bad_records_without_a_good_one_after_them_become_dead_letters_in_time(int count, int seconds) =>
+        PlayAsync(async kafka =>
+        {
+            await Calling(kafka, static _ => true).RunAsync();
+            await kafka.SendAsync(Keys(count));
+            await kafka.WaitAsync(seconds);
+            Assert.Equal(count, (await kafka.ReadAllAsync("failed")).Count);
         });
 
     [Fact]
@@ -88,4 +114,15 @@ public sealed class OutageTests
         await stopping.CancelAsync();
         await running;
     }
+
+    private static Machine Calling(SimulatedKafka kafka, Func<string, bool> fails) =>
+        new(kafka, "one", app =>
+            app.DeadLetters("failed")
+                .Stream<string, string>("in")
+                .SelectAsync(
+                    (value, _) => fails(value) ? throw new InvalidOperationException("refused") : Task.FromResult(value),
+                    parallel: 8
+                )
+                .To("out")
+        );
 }

@@ -49,12 +49,15 @@ public sealed class SameAnswerTests
 
         private MemoryApplication Application => driver.Application;
 
+        // Each partition is written after the one before it. Input with disorder has no joins with tables, which need an order across partitions.
+        private bool Lags => input.DisorderMs > 0 && seed % 2 == 1;
+
         public async Task<string> PlayAsync(bool isLive)
         {
             // An instance commits each task when it starts.
             await driver.CommitAllAsync();
             driver.Stop();
-            foreach (ProducerRecord record in input.Events.Select(GeneratedInput.RecordOf))
+            foreach (ProducerRecord record in input.Events.Select(GeneratedInput.RecordOf).OrderBy(each => Lags ? PartitionOf(each) : 0))
             {
                 await driver.WriteAsync(record);
                 await StepAsync(isLive ? random.Next(2 * Application.Tasks.Count) : 0);
@@ -66,6 +69,8 @@ public sealed class SameAnswerTests
             return differences + driver.Warnings.FirstOrDefault(static warning => warning.StartsWith("Late", StringComparison.Ordinal));
         }
 
+        private int PartitionOf(ProducerRecord record) => Murmur2.Partition(record.Key.Span, Application.Options.Partitions);
+
         private Topology Version()
         {
             var app = new TopologyBuilder("app", GeneratedApplication.Serdes);
@@ -73,6 +78,8 @@ public sealed class SameAnswerTests
                 random.Next(40) == 0 ? throw new HttpRequestException("down") : Task.CompletedTask
             );
             model.AddChangesOf(deploys, isRollback: true);
+            if (Lags)
+                app.IdlePartitionsAfter(Timeout.InfiniteTimeSpan);
             return app.Build();
         }
 
