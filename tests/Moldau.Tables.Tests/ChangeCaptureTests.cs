@@ -54,6 +54,52 @@ public sealed class ChangeCaptureTests
         });
 
     [Fact]
+    public Task A_snapshot_of_MySQL_without_a_time_is_not_taken_for_older_than_a_truncation() =>
+        RunAsync(async scene =>
+        {
+            await scene.BeginAsync(TableMode.Debezium, Read(1, at: 1000));
+            await scene.WriteAsync(RecordOf(null, "{'source':{'ts_ms':2000},'op':'t','ts_ms':2001}") with { Partition = 0 });
+            await scene.WriteAsync(Read(2, at: 3000));
+            await scene.AssertNumbersAsync(2);
+
+            static ProducerRecord Read(int id, int at) =>
+                Change(id, $"{{'after':{{'n':{id}}},'source':{{'ts_ms':0,'snapshot':'true'}},'op':'r','ts_ms':{at}}}") with
+                {
+                    Partition = 1,
+                };
+        });
+
+    [Theory]
+    [InlineData(
+        true,
+        "t: long, wide: string, t_time: long, wide_decimal: string",
+        "{'t':5,'wide':'B88='}",
+        "{'t_time':5000,'wide_decimal':'19.99'}"
+    )]
+    [InlineData(
+        false,
+        "t: long, wide: string, t_long: long, wide_string: string",
+        "{'t':5000,'wide':'19.99'}",
+        "{'t_long':5,'wide_string':'B88='}"
+    )]
+    public Task A_column_has_one_encoding_when_schemas_are_switched(bool isSwitchedOn, string columns, string first, string second) =>
+        RunAsync(async scene =>
+        {
+            const string Plain = "{'t':5,'wide':'B88='}",
+                Described =
+                    "{'schema':{'type':'struct','fields':[{'field':'t','type':'int32','name':'io.debezium.time.Time'},{'field':'wide','type':'bytes',"
+                    + "'name':'org.apache.kafka.connect.data.Decimal','parameters':{'scale':'2','connect.decimal.precision':'50'}}]},'payload':"
+                    + Plain
+                    + "}";
+            await scene.BeginAsync(isSwitchedOn ? Plain : Described);
+            await scene.WriteAsync(isSwitchedOn ? Described : Plain);
+            await scene.Admin.ResumeAsync("t");
+            await scene.WriteAsync(isSwitchedOn ? Plain : Described);
+            Assert.Equal(columns, await scene.ColumnsAsync());
+            Assert.Equal([first, second, first], await scene.ValuesAsync());
+        });
+
+    [Fact]
     public Task An_unchanged_TOAST_column_keeps_its_value() =>
         RunAsync(async scene =>
         {

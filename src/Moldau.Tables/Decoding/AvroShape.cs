@@ -69,7 +69,11 @@ internal sealed class AvroShape(AvroShape.Reading how, TypeKind kind, params Avr
         return (ConnectType.Find(name), schema.Type) switch
         {
             ({ IsText: true } type, AvroType.String) => new(Reading.TimeText, type.Kind),
-            ({ Unit: { } unit } type, AvroType.Int or AvroType.Long) => TimeOf(type.Kind, unit),
+            ({ Unit: { } unit } type, AvroType.Int or AvroType.Long) => new(Reading.Time, type.Kind)
+            {
+                Unit = unit,
+                IsLogical = type.IsTimeOfDay,
+            },
             ({ Kind: TypeKind.Date }, AvroType.Int) => new(Reading.Int, TypeKind.Date),
             _ => null,
         };

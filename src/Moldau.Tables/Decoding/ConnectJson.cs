@@ -95,7 +95,12 @@ internal static class ConnectJson
     {
         string? name = schema.FindText("name");
         if (ConnectType.Find(name) is { } time)
-            return new(time.Kind) { How = time.IsText ? Reading.Plain : Reading.Epoch, Unit = time.Unit ?? default };
+            return new(time.Kind)
+            {
+                How = time.IsText ? Reading.Plain : Reading.Epoch,
+                Unit = time.Unit ?? default,
+                IsLogical = time.IsTimeOfDay,
+            };
         if (name == ConnectType.VariableScaleDecimal)
             return new(TypeKind.String) { How = Reading.VariableDecimal };
         if (name != ConnectType.Decimal || Parameter("scale") is not { } scale)
@@ -108,7 +113,12 @@ internal static class ConnectJson
                 Precision = precision,
                 Scale = scale,
             }
-            : new(TypeKind.String) { How = Reading.Base64, TextScale = scale };
+            : new(TypeKind.String)
+            {
+                How = Reading.Base64,
+                TextScale = scale,
+                IsLogical = true,
+            };
 
         int? Parameter(string key) => int.TryParse(schema.Member("parameters").Member(key)?.ToString(), out int number) ? number : null;
     }

@@ -10,11 +10,14 @@ internal sealed record ConnectType(TypeKind Kind, TimeUnit? Unit = null, bool Is
     public const string Decimal = "org.apache.kafka.connect.data.Decimal",
         VariableScaleDecimal = "io.debezium.data.VariableScaleDecimal";
 
+    public bool IsTimeOfDay => Kind == TypeKind.Long;
+
     public static ConnectType? Find(string? name) =>
         name switch
         {
             "org.apache.kafka.connect.data.Date" or "io.debezium.time.Date" => new(TypeKind.Date),
             "org.apache.kafka.connect.data.Time" or "io.debezium.time.Time" => new(TypeKind.Long, TimeUnit.Millis),
+            "io.debezium.time.MicroTime" => new(TypeKind.Long, TimeUnit.Micros),
             "io.debezium.time.NanoTime" => new(TypeKind.Long, TimeUnit.Nanos),
             "org.apache.kafka.connect.data.Timestamp" => new(TypeKind.TimestampTz, TimeUnit.Millis),
             // These are columns without a time zone.

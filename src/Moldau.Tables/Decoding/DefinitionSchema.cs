@@ -44,23 +44,27 @@ internal static class DefinitionSchema
         bool creates = root.Flag(Inferred) && root["properties"] is JsonObject { Count: 0 };
         foreach (string declaration in declarations)
         {
-            int split = declaration.LastIndexOf('=');
-            if (split <= 0 || UnitOf("epoch-" + declaration[(split + 1)..].Trim().ToLowerInvariant()) is not { } unit)
-                throw new FormatException($"'{declaration}' is not FIELD=seconds, FIELD=millis, FIELD=micros or FIELD=nanos");
+            (string path, TimeUnit unit) = ParseEpoch(declaration);
             JsonObject field = root;
-            foreach (string name in declaration[..split].Trim().Split('.'))
+            foreach (string name in path.Split('.'))
             {
                 if (creates)
                     (field["properties"] ??= new JsonObject())[name] ??= new JsonObject();
-                field =
-                    field["properties"].Member(name) as JsonObject
-                    ?? throw new FormatException($"the values have no field '{declaration[..split]}'");
+                field = field["properties"].Member(name) as JsonObject ?? throw new FormatException($"the values have no field '{path}'");
             }
             field.Clear();
             (field["type"], field["format"]) = ("number", FormatOf(unit));
         }
         return root.ToJsonString();
     }
+
+    /// <summary>Returns the field and the unit of <c>FIELD=UNIT</c>.</summary>
+    /// <exception cref="FormatException">The declaration is invalid.</exception>
+    public static (string Field, TimeUnit Unit) ParseEpoch(string declaration) =>
+        declaration.LastIndexOf('=') is > 0 and var split
+        && UnitOf("epoch-" + declaration[(split + 1)..].Trim().ToLowerInvariant()) is { } unit
+            ? (declaration[..split].Trim(), unit)
+            : throw new FormatException($"'{declaration}' is not FIELD=seconds, FIELD=millis, FIELD=micros or FIELD=nanos");
 
     private static string FormatOf(TimeUnit unit) => "epoch-" + unit.ToString().ToLowerInvariant();
 

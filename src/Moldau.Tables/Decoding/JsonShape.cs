@@ -61,12 +61,15 @@ internal sealed class JsonShape(TypeKind kind, params JsonShape[] parts) : Shape
         return new JsonShapeBuilder(documents, isDefinition).Build([documents.Root], 0);
     }
 
-    /// <summary>Returns the shape that fills a column. Of several columns for a field it takes the latest.</summary>
+    /// <summary>Returns the shape that fills a column. Of several columns for a field it takes the latest that needs no schema.</summary>
     public static JsonShape Of(IcebergField column)
     {
         IEnumerable<IcebergField> children =
             column.Type.Kind == TypeKind.Struct
-                ? column.Type.Fields.GroupBy(static each => each.Source).Select(static same => same.MaxBy(static each => each.Id)!)
+                ? column
+                    .Type.Fields.Where(static each => !NeedsSchema(each))
+                    .GroupBy(static each => each.Source)
+                    .Select(static same => same.MaxBy(static each => each.Id)!)
                 : column.Type.Fields;
         return new JsonShape(column.Type.Kind, [.. children.Select(Of)])
         {
@@ -110,4 +113,7 @@ internal sealed class JsonShape(TypeKind kind, params JsonShape[] parts) : Shape
     // What has no type, or no properties, is a column of text.
     public override bool IsCompatibleWith(IcebergType type) =>
         !IsStrict || IsJson || (type.Kind == TypeKind.String && Kind >= TypeKind.Struct);
+
+    private static bool NeedsSchema(IcebergField column) =>
+        column.Origin.IsLogical || (column.Type.Kind != TypeKind.Struct && column.Type.Fields.Any(NeedsSchema));
 }

@@ -39,6 +39,12 @@ internal class Shape(TypeKind kind, params Shape[] children)
     /// <summary>Gets whether a string holds any value as its JSON text.</summary>
     public bool IsJson { get; init; }
 
+    /// <summary>
+    /// Gets whether a logical type of Kafka Connect makes a <c>long</c> a time of day, or a <c>string</c> a decimal. Without its schema the
+    /// same field has the same type of column, and another encoding.
+    /// </summary>
+    public bool IsLogical { get; init; }
+
     public bool IsRecord => kind == TypeKind.Struct && !IsUnion;
 
     public string TypeName => IsUnion ? "union" : IcebergType.NameOf(kind);

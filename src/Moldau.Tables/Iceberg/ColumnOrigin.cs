@@ -16,6 +16,9 @@ internal sealed record ColumnOrigin(string Source, bool? IsJson = false)
     /// <summary>The start of the doc of a column whose name is not that of its field.</summary>
     public const string SourceDoc = "From the field ";
 
+    /// <inheritdoc cref="Decoding.Shape.IsLogical"/>
+    public bool IsLogical { get; init; }
+
     /// <summary>Gets the columns with narrower numbers that this one has replaced.</summary>
     public IReadOnlyList<(int Id, IcebergType Type)> Former { get; init; } = [];
 
@@ -50,16 +53,18 @@ internal sealed record ColumnOrigin(string Source, bool? IsJson = false)
             ? new ColumnOrigin(source)
             : new ColumnOrigin(json.Text("field"), json.Member("json") is null ? null : json.Flag("json"))
             {
+                IsLogical = json.Flag("logical"),
                 Former = [.. json.Objects("former").Select(static each => ((int)each.Number("id"), IcebergType.Parse(each["type"])))],
             };
 
     private JsonNode ToJson() =>
-        IsJson == false && Former.Count == 0
+        IsJson == false && !IsLogical && Former.Count == 0
             ? (JsonNode)Source
             : new JsonObject
             {
                 ["field"] = Source,
                 ["json"] = IsJson,
+                ["logical"] = IsLogical,
                 ["former"] = Former.Select(static each => new JsonObject { ["id"] = each.Id, ["type"] = each.Type.ToJson() }).ToJsonArray(),
             };
 }

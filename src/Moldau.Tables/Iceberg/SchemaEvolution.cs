@@ -105,6 +105,8 @@ internal sealed class SchemaEvolution(IcebergType schema, int lastId, IReadOnlyC
             (TypeKind.Map, TypeKind.Map) => FitOf(column.Type.Fields[1], shape.Children[1]),
             // A filter would find the text of some rows with quotes, and that of others without.
             (TypeKind.String, TypeKind.String) when column.Origin.IsJson == !shape.IsJson => Fit.Beside,
+            // Some rows would have milliseconds and others microseconds, or Base64 and digits.
+            _ when column.Origin.IsLogical != shape.IsLogical && FitOf(column.Type, shape) == Fit.Yes => Fit.Beside,
             _ => FitOf(column.Type, shape),
         };
 
@@ -123,6 +125,14 @@ internal sealed class SchemaEvolution(IcebergType schema, int lastId, IReadOnlyC
             _ when shape.IsUnion || (type.Kind == TypeKind.Struct && type.Find(shape.TypeName) is not null) => Fit.Beside,
             _ when shape.IsCompatibleWith(type) => Fit.Beside,
             _ => Fit.No,
+        };
+
+    private static string SuffixOf(Shape shape, List<IcebergField> known) =>
+        shape switch
+        {
+            { IsLogical: true } => shape.Kind == TypeKind.Long ? "time" : "decimal",
+            { IsJson: true } when known.Exists(static field => field.Type.Kind == TypeKind.String) => "json",
+            _ => shape.TypeName,
         };
 
     private void Set(List<IcebergField> fields)
@@ -149,13 +159,7 @@ internal sealed class SchemaEvolution(IcebergType schema, int lastId, IReadOnlyC
         if (!AllowsAnyChange && known.Count > 0 && known.TrueForAll(field => FitOf(field, shape) == Fit.No))
             throw new SchemaDataException($"the field '{source}' is {shape.TypeName}, but its column is {known[0].Type}");
         // Iceberg joins the names of nested fields with dots, and Spark ignores case.
-        string stem =
-            (name.Length == 0 ? "_" : name.Replace('.', '_'))
-            + (
-                known.Count > 0
-                    ? "_" + (shape.IsJson && known.Exists(static f => f.Type.Kind == TypeKind.String) ? "json" : shape.TypeName)
-                    : ""
-            );
+        string stem = (name.Length == 0 ? "_" : name.Replace('.', '_')) + (known.Count > 0 ? "_" + SuffixOf(shape, known) : "");
         name = stem;
         for (int number = 2; !IsFree(name); number++)
             name = $"{stem}_{number}";
@@ -180,7 +184,7 @@ internal sealed class SchemaEvolution(IcebergType schema, int lastId, IReadOnlyC
         };
         return new IcebergField(id, name, new IcebergType(shape.Kind, parts, shape.Precision, shape.Scale))
         {
-            Origin = new ColumnOrigin(source ?? name, shape.IsJson),
+            Origin = new ColumnOrigin(source ?? name, shape.IsJson) { IsLogical = shape.IsLogical },
         };
     }
 

@@ -135,7 +135,8 @@ internal sealed class ChangeEvent
         long? inFile = int.TryParse(name[(name.LastIndexOf((byte)'.') + 1)..], out int number)
             ? ((long)number << 40) + NumberAt(position, slot)
             : null;
-        long? ms = NumberAt(time, slot) ?? NumberAt(envelopeTime, slot);
+        // Snapshots of MySQL have the time 0, which would put their rows before every truncation.
+        long? ms = NumberAt(time, slot) is > 0 and var own ? own : NumberAt(envelopeTime, slot);
         return (
             ms is >= 0 and < long.MaxValue / 1000 ? ms * 1000 : null,
             NumberAt(scratch[0], slot) ?? NumberAt(scratch[1], slot) ?? inFile
