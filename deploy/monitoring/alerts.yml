@@ -163,6 +163,13 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} cannot write the table {{ $labels.table }}"
 
+      - alert: MoldauTableAccessLost
+        expr: moldau_table_access_lost > 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "Table {{ $labels.table }} is paused, because its owner may not read its topic"
+
       - alert: MoldauSlowProduce
         expr: kafka_network_requestmetrics_totaltimems{request="Produce",quantile="0.99"} > 1000
         for: 10m

@@ -10,4 +10,7 @@ public sealed class S3StoreProvider : IStoreProvider
 
     /// <inheritdoc/>
     public IObjectStore Open(StoreSettings settings, IScheduler scheduler) => new S3ObjectStore(settings, scheduler);
+
+    /// <inheritdoc/>
+    public IRequestSigner? CreateSigner(SigningOptions options, IScheduler scheduler) => new SigV4Signer(options, scheduler);
 }

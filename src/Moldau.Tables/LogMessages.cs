@@ -7,8 +7,8 @@ internal static partial class LogMessages
     [LoggerMessage(9700, LogLevel.Warning, "The table worker cannot work, and tries again: {Reason}")]
     public static partial void WorkerFailed(this ILogger logger, string reason);
 
-    [LoggerMessage(9701, LogLevel.Warning, "The definition of a table at offset {Offset} is ignored: {Reason}")]
-    public static partial void DefinitionUnreadable(this ILogger logger, long offset, string reason);
+    [LoggerMessage(9701, LogLevel.Warning, "The definition of the table {Table} at offset {Offset} is ignored: {Reason}")]
+    public static partial void DefinitionIgnored(this ILogger logger, string table, long offset, string reason);
 
     [LoggerMessage(9702, LogLevel.Information, "Table {Table} is written to {Location}")]
     public static partial void TableOpened(this ILogger logger, string table, string location);
@@ -72,4 +72,10 @@ internal static partial class LogMessages
 
     [LoggerMessage(9718, LogLevel.Information, "Table {Table} has taken {Count} records from its errors, of which {Remaining} remain")]
     public static partial void Retried(this ILogger logger, string table, long count, long remaining);
+
+    [LoggerMessage(9719, LogLevel.Information, "Table {Table}: {User} has asked to {Change}")]
+    public static partial void ChangeAccepted(this ILogger logger, string table, string user, string change);
+
+    [LoggerMessage(9720, LogLevel.Warning, "Table {Table} would keep running if its owner lost access to the topic: {Reason}")]
+    public static partial void OwnerUnchecked(this ILogger logger, string table, string reason);
 }

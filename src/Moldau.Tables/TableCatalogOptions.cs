@@ -36,7 +36,7 @@ public sealed class TableCatalogOptions
     /// <summary>Gets the service for which they are signed, such as <c>glue</c>; by default <c>execute-api</c>.</summary>
     public string? SigningName { get; init; }
 
-    /// <summary>Gets the id of the signing key; by default AWS_ACCESS_KEY_ID, with the other two variables of AWS.</summary>
+    /// <summary>Gets the id of the signing key; null for the default chain of the AWS SDK, which includes IAM roles.</summary>
     public string? AccessKeyId { get; init; }
 
     /// <summary>Gets the secret of <see cref="AccessKeyId"/>.</summary>

@@ -40,6 +40,12 @@ public sealed record TableDefinition(string Name, string Topic, string Destinati
     /// <summary>Gets how long rows are collected for one commit: from 100 milliseconds to 1 hour, by default 15 seconds.</summary>
     public TimeSpan CommitInterval { get; init; } = TimeSpan.FromSeconds(15);
 
+    /// <summary>
+    /// Gets the principal, such as <c>User:alice</c>, whose Read on the topic the table needs. Null for a new table means its creator. A stored
+    /// table has none if the first release has created it, or if its creator is unknown.
+    /// </summary>
+    public string? Owner { get; init; }
+
     /// <summary>Gets whether no worker writes to the table.</summary>
     public bool IsPaused { get; init; }
 

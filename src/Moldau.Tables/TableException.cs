@@ -44,4 +44,7 @@ public enum TableFailure
 
     /// <summary>A defect of the worker. Its log has the details.</summary>
     Internal,
+
+    /// <summary>The owner of the table may not read its topic.</summary>
+    Access,
 }

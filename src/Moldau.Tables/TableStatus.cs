@@ -1,7 +1,14 @@
 namespace Moldau.Tables;
 
 /// <summary>Represents a table with what its worker has last published.</summary>
-public sealed record TableDescription(TableDefinition Definition, TableStatus Status);
+public sealed record TableDescription(TableDefinition Definition, TableStatus Status)
+{
+    /// <summary>Gets the latest accepted change; null if it is unknown.</summary>
+    public TableChange? LastChange { get; init; }
+
+    /// <summary>Gets the latest record that was ignored since then; null if there is none.</summary>
+    public IgnoredChange? Ignored { get; init; }
+}
 
 /// <summary>Represents the state of a table, as its worker publishes it after each commit and at least every 30 seconds.</summary>
 public sealed record TableStatus
@@ -45,6 +52,9 @@ public sealed record TableStatus
     /// <summary>Gets why the table is failing, or what hinders a running one; null if nothing does.</summary>
     public TableProblem? Problem { get; init; }
 
+    /// <summary>Gets why the worker cannot tell whether the owner may read the topic; null if it can, or if the table has no owner.</summary>
+    public string? OwnerUnchecked { get; init; }
+
     /// <summary>Gets the latest 20 places where the table differs from the topic, the oldest first.</summary>
     public IReadOnlyList<TableGap> Gaps { get; init; } = [];
 
@@ -53,6 +63,9 @@ public sealed record TableStatus
 
     /// <summary>Gets the first 200 top-level columns.</summary>
     public IReadOnlyList<TableColumn> Columns { get; init; } = [];
+
+    /// <summary>Gets the latest owner for whom a worker has seen an ACL that allows Read on the topic.</summary>
+    internal string? AclHolder { get; init; }
 }
 
 /// <summary>Specifies the state of a table.</summary>
@@ -64,7 +77,7 @@ public enum TableState
     /// <summary>A worker writes the table.</summary>
     Running,
 
-    /// <summary>The table is paused.</summary>
+    /// <summary>The table is paused: on request, or with a problem of the cause <see cref="TableFailure.Access"/>.</summary>
     Paused,
 
     /// <summary>The worker cannot write the table, and keeps trying.</summary>

@@ -1,8 +1,6 @@
 using System.Diagnostics.Metrics;
 using Moldau.Client;
-using Moldau.Client.Consuming;
 using Moldau.Client.Producing;
-using Moldau.Protocol;
 using Moldau.Protocol.Transport;
 using Moldau.Tables.Definitions;
 using Moldau.Tables.Working;
@@ -35,6 +33,9 @@ public sealed class TableWorker : IDisposable
         meter.CreateObservableGauge("moldau.table.lag.records", () => Measure(static status => status.LagRecords), "{record}");
         meter.CreateObservableGauge("moldau.table.failing", () =>
             Measure(static status => status.State is TableState.Failing or TableState.Stalled ? 1 : 0)
+        );
+        meter.CreateObservableGauge("moldau.table.access_lost", () =>
+            Measure(static status => status.Problem?.Cause == TableFailure.Access ? 1 : 0)
         );
         meter.CreateObservableCounter("moldau.table.rows", () => Measure(static status => status.Rows), "{row}");
         meter.CreateObservableCounter(
@@ -86,24 +87,16 @@ public sealed class TableWorker : IDisposable
     private async Task ShareAsync(CancellationToken cancellation)
     {
         await context.Topics.CreateAsync(cancellation);
-        Dictionary<string, StoredTable> tables = [];
         await using var producer = new Producer(context.Client, new ProducerOptions { CloseTimeout = TimeSpan.FromSeconds(1) });
-        await using var definitions = new Consumer(context.Client, new ConsumerOptions { OffsetReset = OffsetReset.Earliest });
+        await using var definitions = new DefinitionWatch(context, producer);
         await using var slots = new SlotShare(context);
-        var partition = new TopicPartition(TableAdmin.DefinitionTopic, 0);
-        definitions.Assign([partition]);
         try
         {
             while (true)
             {
-                foreach (ConsumedRecord record in await definitions.PollAsync(context.Pacing.Poll / 2, cancellation))
-                {
-                    if (TableTopics.Apply(tables, record) is { } reason)
-                        context.Logger.DefinitionUnreadable(record.Offset, reason);
-                }
+                Dictionary<string, StoredTable>? tables = await definitions.PollAsync(cancellation);
                 IReadOnlySet<int> owned = await slots.PollAsync(cancellation);
-                // Earlier records may define tables that were deleted or paused since.
-                if (definitions.Position(partition) >= definitions.EndOffset(partition))
+                if (tables is not null)
                     await AlignAsync(tables, owned, producer, cancellation);
             }
         }

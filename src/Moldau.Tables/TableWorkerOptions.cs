@@ -17,10 +17,11 @@ public sealed class TableWorkerOptions
     /// <summary>
     /// Gets the folders below which tables may be written, as paths or as URLs of stores. They must exist. The query of a URL says how the
     /// worker reaches the store, and is no part of destinations: <c>hdfs://namenode/lake?endpoint=http://namenode:9870</c>.
+    /// <see cref="TableBuckets.Pattern"/> allows the bucket that S3 Tables chooses for each table of a catalog.
     /// </summary>
     public required IReadOnlyList<string> AllowedPlaces { get; init; }
 
-    /// <summary>Gets the providers of the stores that need an SDK.</summary>
+    /// <summary>Gets the providers of the stores that need an SDK. That of S3 also signs the requests to catalogs.</summary>
     public IReadOnlyList<IStoreProvider> StoreProviders { get; init; } = [];
 
     /// <summary>Gets the credentials of the places, and what else their URLs leave open, as for <see cref="StoreSettings.ParseOther"/>.</summary>

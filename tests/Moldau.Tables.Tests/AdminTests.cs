@@ -55,6 +55,22 @@ public sealed class AdminTests
             Assert.Equal(TableFailure.Topic, refusal.Failure);
         });
 
+    [Theory]
+    [InlineData("seconds", "year 57")]
+    [InlineData("micros", "year 1970")]
+    public Task A_timestamp_that_is_declared_with_the_wrong_unit_is_refused(string unit, string reason) =>
+        Scene.RunAsync(async scene =>
+        {
+            await scene.Kafka.CreateTopicAsync("t");
+            await scene.ProduceAsync(Scene.RecordOf(null, "{'e':{'at':1767225600000}}"), Scene.RecordOf(null, "{'e':{'at':0}}"));
+            var table = new TableDefinition("t", "t", Scene.Folder);
+            var refusal = await Assert.ThrowsAsync<TableException>(() =>
+                scene.Admin.ProposeAsync(table with { EpochFields = [$"e.at={unit}"] })
+            );
+            Assert.Matches($"{reason}.*declare e.at=millis", refusal.Message);
+            await scene.Admin.ProposeAsync(table with { EpochFields = ["e.at=millis"] });
+        });
+
     [Fact]
     public Task The_column_of_a_partitioning_is_found_in_any_case() =>
         Scene.RunAsync(async scene =>

@@ -1,3 +1,4 @@
+using Moldau.Client.Admin;
 using Moldau.Tables.Lake;
 using Moldau.Testing;
 using static Moldau.Tables.Tests.Scene;
@@ -52,6 +53,25 @@ public sealed class OneWriterTests
             Assert.Equal(TableState.Stalled, status.State);
             Assert.NotNull(status.Problem);
         });
+
+    [Fact]
+    public Task A_table_with_a_partition_without_a_leader_is_not_shown_as_running() =>
+        RunAsync(
+            async scene =>
+            {
+                // The two topics of tables get three replicas, and this one has a partition on each node.
+                await scene.Kafka.Client.Admin.Topics.CreateAsync([new NewTopic("t", 3) { ReplicationFactor = 1 }]);
+                await scene.PassAsync(1);
+                await scene.CreateAsync(partitions: 0);
+                scene.StartWorker();
+                await scene.WriteAsync("{'n':1}");
+                await scene.Kafka.StopNodeAsync(3);
+                await scene.PassAsync(70);
+                TableStatus status = await scene.UntilAsync(static status => status.State == TableState.Stalled);
+                Assert.Contains("has no leader", status.Problem!.Message);
+            },
+            nodes: 3
+        );
 
     private static async Task<long> TakeOverElsewhereAsync(Scene scene)
     {

@@ -41,7 +41,7 @@ public sealed class PlaceTests
         Scene.RunAsync(async scene =>
         {
             await scene.CreateAsync();
-            StoredTable asked = (await new TableTopics(scene.Kafka.Client).ReadDefinitionsAsync(default))["t"];
+            StoredTable asked = (await TableLedger.ReadAsync(scene.Kafka.Client, null, default)).Tables["t"];
             StoredTable changed = asked with { Definition = asked.Definition with { Destination = "s3://bucket/lake/other" } };
             await scene.ProduceAsync(TableTopics.DefinitionRecord("t", changed.ToBytes()));
             scene.StartWorker();
@@ -56,7 +56,7 @@ public sealed class PlaceTests
             var options = new TableWorkerOptions { Name = "w", AllowedPlaces = ["hdfs://namenode/lake?endpoint=http://127.0.0.1:1"] };
             using var context = new WorkerContext(scene.Kafka.Client, options);
             Location table = Location.ParseDestination("hdfs://namenode/lake/orders/");
-            Assert.Equal("orders", context.Places.Resolve(table).Key);
+            Assert.Equal("orders/", context.Places.Resolve(table).Prefix);
             Assert.Equal("hdfs://namenode/lake/orders/data/a", new TableFolder(context, table).PathOf("data/a"));
             return Task.CompletedTask;
         });

@@ -91,6 +91,9 @@ public sealed class ReleasedTableTests
             );
         });
 
+    // The seed 0 has written the files, and would draw the ids of their snapshots again.
+    private static Task RunAsync(Func<Scene, Task> test) => Scene.RunAsync(test, firstSeed: 1);
+
     // Writes the topic and the files, which get the id of this topic.
     private static async Task<TableDefinition> RestoreAsync(Scene scene, string name)
     {

@@ -1,4 +1,6 @@
+using Moldau.ObjectStores;
 using Moldau.Tables.Catalogs;
+using Moldau.Tables.Working;
 
 namespace Moldau.Tables.Tests;
 
@@ -75,38 +77,106 @@ public sealed class RestCatalogTests
             Assert.Empty(scene.Store.Memory.Keys);
         });
 
-    // The signature is that of botocore's SigV4Auth.
     [Fact]
-    public void A_signature_is_that_of_the_SDK()
-    {
-        using var request = new HttpRequestMessage(
-            HttpMethod.Post,
-            "http://catalog.test:8181/v1/namespaces/a%1Fb/tables?warehouse=s3%3A%2F%2Flake"
-        );
-        new SigV4("eu-west-1", "glue", "id", "secret", "session").Sign(request, "{}"u8.ToArray(), DateTimeOffset.UnixEpoch);
-        Assert.EndsWith(
-            "Signature=598980cd917539aa45f6e26d35ae412fd3e5d18dae297fbbda1f3c3d8463799f",
-            request.Headers.NonValidated["Authorization"].ToString()
-        );
-    }
-
-    [Fact]
-    public void Options_that_contradict_each_other_are_refused()
-    {
-        TableCatalogOptions[] wrong =
-        [
-            new()
+    public Task A_refused_signature_is_reported_without_its_session_token() =>
+        Scene.RunAsync(async scene =>
+        {
+            scene.CatalogOptions = new()
             {
                 Uri = Address,
-                Token = "a",
-                Credential = "b",
-            },
-            new() { Uri = Address, Scope = "a" },
-            new() { Uri = Address, SigningName = "glue" },
-            new() { Uri = new Uri("http://user:password@catalog.test") },
-        ];
-        Assert.All(wrong, static options => Assert.Throws<TableException>(() => new RestClient("c", options, TimeProvider.System)));
-    }
+                SigningRegion = "eu-west-1",
+                SigningName = "glue",
+                Handler = scene.Catalog,
+            };
+            scene.Catalog.Intercept = static (request, _, _) =>
+                ScriptedCatalog.Answer(403, $"{{'message':'token:{request.Headers.GetValues("X-Amz-Security-Token").Single()}!'}}");
+            await scene.CreateAsync(InCatalog);
+            scene.StartWorker();
+            Assert.Contains("token:[hidden]!", (await scene.UntilFailingAsync()).Message);
+        });
+
+    [Fact]
+    public Task A_bucket_that_S3_Tables_chooses_is_written_and_never_listed_or_deleted_from() =>
+        Scene.RunAsync(async scene =>
+        {
+            const string Bucket = "s3://63a8e430-6e0b--table-s3";
+            scene.Catalog.ChosenLocation = Bucket;
+            scene.Pacing = EagerUpkeep(scene);
+            HashSet<StoreRequestKind> kinds = [];
+            scene.Store.BeforeRequest = request => Task.FromResult(kinds.Add(request.Kind));
+            await scene.CreateAsync(InCatalog with { Mode = TableMode.Latest });
+            scene.StartWorker();
+            await scene.WriteAsync("{'n':1}");
+            scene.Catalog.SetProperty("t", "history.expire.max-snapshot-age-ms", "1");
+            await scene.WriteAsync("{'n':2}");
+            await scene.UntilAsync(async () => (await scene.OpenAsync()).Metadata.Snapshots.Count == 1);
+            await scene.AssertNumbersAsync(2);
+            Assert.All(await scene.FilesAsync(), static file => Assert.StartsWith(Bucket + "/data/", file.Path));
+            Assert.DoesNotContain(kinds, static kind => kind is StoreRequestKind.List or StoreRequestKind.Delete);
+        });
+
+    [Theory]
+    [InlineData("s3://other")]
+    [InlineData("s3://a--table-s3/folder")]
+    [InlineData("s3://a--table-s3.example")]
+    public Task The_pattern_for_S3_Tables_allows_no_other_location(string location) =>
+        Scene.RunAsync(async scene =>
+        {
+            scene.Catalog.ChosenLocation = location;
+            await scene.CreateAsync(InCatalog);
+            scene.StartWorker();
+            Assert.Equal(TableFailure.NotAllowed, (await scene.UntilFailingAsync()).Cause);
+        });
+
+    [Fact]
+    public Task A_catalog_that_shows_one_snapshot_gets_a_merge_that_overlaps_a_commit_and_loses_no_file() =>
+        Scene.RunAsync(async scene =>
+        {
+            scene.Catalog.ShowsOneSnapshot = true;
+            scene.Pacing = EagerUpkeep(scene) with { ColdAge = TimeSpan.Zero };
+            var released = new TaskCompletionSource();
+            int reads = 0;
+            // Only a merge reads files of data in a table that appends.
+            scene.Store.BeforeRequest = request =>
+                request.Kind == StoreRequestKind.Read && request.Key.EndsWith(".parquet", StringComparison.Ordinal) && ++reads == 1
+                    ? released.Task
+                    : Task.CompletedTask;
+            await scene.CreateAsync(InCatalog);
+            scene.StartWorker();
+            await scene.WriteAsync("{'n':1}");
+            await scene.WriteAsync("{'n':2}");
+            await scene.UntilAsync(() => Task.FromResult(reads == 1));
+            await scene.WriteAsync("{'n':3}");
+            string[] before = [.. scene.Store.Memory.Keys];
+            released.SetResult();
+            await scene.PassAsync(1);
+            Assert.Equal([1, 2], (await scene.FilesAsync()).Select(static file => file.Rows).Order());
+            await scene.PassAsync(20);
+            await scene.AssertNumbersAsync(1, 2, 3);
+            Assert.Empty(before.Except(scene.Store.Memory.Keys));
+        });
+
+    [Fact]
+    public Task Options_that_contradict_each_other_are_refused() =>
+        Scene.RunAsync(static scene =>
+        {
+            TableCatalogOptions[] wrong =
+            [
+                new()
+                {
+                    Uri = Address,
+                    Token = "a",
+                    Credential = "b",
+                },
+                new() { Uri = Address, Scope = "a" },
+                new() { Uri = Address, SigningName = "glue" },
+                new() { Uri = new Uri("http://user:password@catalog.test") },
+            ];
+            Assert.All(wrong, options =>
+                Assert.Throws<TableException>(() => new RestClient("c", options, scene.Kafka.Client.Scheduler, []))
+            );
+            return Task.CompletedTask;
+        });
 
     [Fact]
     public Task A_catalog_that_ignores_a_change_is_reported() =>
@@ -147,4 +217,13 @@ public sealed class RestCatalogTests
             await scene.UntilRowsAsync(1);
             Assert.True(isKept);
         });
+
+    private static Pacing EagerUpkeep(Scene scene) =>
+        scene.Pacing with
+        {
+            Merge = TimeSpan.FromSeconds(3),
+            Expiry = TimeSpan.FromSeconds(4),
+            Orphans = TimeSpan.FromSeconds(4),
+            OrphanAge = TimeSpan.FromSeconds(10),
+        };
 }

@@ -60,8 +60,24 @@ internal sealed class Scene
 
     public TableDefinition Table { get; private set; } = Definition;
 
-    public static Task RunAsync(Func<Scene, Task> test, int nodes = 1, int seeds = 1, bool hasTier = false) =>
-        SimulatedKafka.RunAsync(..seeds, kafka => test(new Scene(kafka)), new SimulatedKafkaOptions { Nodes = nodes, HasStore = hasTier });
+    public static Task RunAsync(Func<Scene, Task> test, int nodes = 1, int seeds = 1, bool hasTier = false, int firstSeed = 0) =>
+        SimulatedKafka.RunAsync(
+            firstSeed..(firstSeed + seeds),
+            kafka => test(new Scene(kafka)),
+            new SimulatedKafkaOptions { Nodes = nodes, HasStore = hasTier }
+        );
+
+    /// <summary>Runs a test on a node with an authorizer, whose clients are all super users.</summary>
+    public static Task RunWithAclsAsync(Func<Scene, Task> test, bool opensTopics = false)
+    {
+        Dictionary<string, string> keys = new()
+        {
+            ["authorizer.class.name"] = "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
+            ["super.users"] = "User:ANONYMOUS",
+            ["allow.everyone.if.no.acl.found"] = $"{opensTopics}",
+        };
+        return SimulatedKafka.RunAsync(..1, kafka => test(new Scene(kafka)), new SimulatedKafkaOptions { Nodes = 1, Configuration = keys });
+    }
 
     public async Task CreateAsync(TableDefinition? table = null, int partitions = 1)
     {
@@ -230,7 +246,7 @@ internal sealed class Scene
     public async Task AssertNumbersAsync(params IEnumerable<int> expected) =>
         Assert.Equal(expected.Order(), (await RowsAsync()).Select(static row => (int)(long)row["n"]!).Order());
 
-    public static string KeyOf(string path) => path["s3://bucket/lake/".Length..];
+    public static string KeyOf(string path) => path.Split('/', path.StartsWith("s3://bucket/", StringComparison.Ordinal) ? 5 : 4)[^1];
 
     /// <summary>Commits other metadata to the folder, as another engine would.</summary>
     public async Task EditAsync(Action<JsonObject, TableMetadata> edit)
@@ -278,7 +294,7 @@ internal sealed class Scene
         new()
         {
             Name = name,
-            AllowedPlaces = ["s3://bucket/lake?region=test"],
+            AllowedPlaces = ["s3://bucket/lake?region=test", TableBuckets.Pattern + "?region=test"],
             StoreProviders = [new GivenStore(store)],
             Catalogs = new Dictionary<string, TableCatalogOptions> { ["c"] = catalog },
             Registry = new SchemaRegistryClient(SchemaRegistryOptions.For("http://registry.test") with { Handler = Registry, Retries = 0 }),
@@ -292,5 +308,18 @@ internal sealed class Scene
         public StoreKind Kind => StoreKind.S3;
 
         public IObjectStore Open(StoreSettings settings, IScheduler scheduler) => store;
+
+        public IRequestSigner CreateSigner(SigningOptions options, IScheduler scheduler) => new RoleSigner(options.Service);
+    }
+
+    private sealed class RoleSigner(string service) : IRequestSigner
+    {
+        private int sessions;
+
+        public Task SignAsync(HttpRequestMessage request, byte[] body, CancellationToken cancellation)
+        {
+            request.Headers.Add("X-Amz-Security-Token", $"{service}-session-{++sessions}");
+            return Task.CompletedTask;
+        }
     }
 }

@@ -16,9 +16,17 @@ internal sealed class ScriptedCatalog : HttpMessageHandler
 
     public string Warehouse { get; set; } = "s3://bucket/lake";
 
+    /// <summary>Gets or sets the location of a new table, whatever the request says; null for one in <see cref="Warehouse"/>.</summary>
+    public string? ChosenLocation { get; set; }
+
+    /// <summary>Gets or sets whether a table has only its current snapshot, without a parent, as in Nessie.</summary>
+    public bool ShowsOneSnapshot { get; set; }
+
     /// <summary>Gets or sets what answers a request with its body. It may call the function that executes the request.</summary>
     public Func<HttpRequestMessage, string, Func<HttpResponseMessage>, HttpResponseMessage> Intercept { get; set; } =
         static (_, _, execute) => execute();
+
+    public void SetProperty(string table, string name, string value) => tables[table]["properties"]![name] = value;
 
     public static HttpResponseMessage Answer(int status, string json = "{}") =>
         new((HttpStatusCode)status) { Content = new StringContent(MemoryTable.Quote(json)) };
@@ -75,6 +83,13 @@ internal sealed class ScriptedCatalog : HttpMessageHandler
         }
     }
 
+    private static void HideHistory(JsonObject table)
+    {
+        table["snapshots"]!.AsArray().RemoveAll(each => each.Number("snapshot-id") != table.Number("current-snapshot-id"));
+        table.Objects("snapshots").FirstOrDefault()?.Remove("parent-snapshot-id");
+        table["properties"]!["nessie.commit.id"] = "1";
+    }
+
     private HttpResponseMessage Execute(HttpRequestMessage request, string text)
     {
         JsonNode? body = text.Length == 0 ? null : JsonNode.Parse(text);
@@ -97,7 +112,7 @@ internal sealed class ScriptedCatalog : HttpMessageHandler
                 Dictionary<string, string> properties = body!["properties"]!
                     .AsObject()
                     .ToDictionary(static p => p.Key, static p => (string)p.Value!);
-                string location = body.FindText("location") ?? $"{Warehouse}/{created}";
+                string location = ChosenLocation ?? body.FindText("location") ?? $"{Warehouse}/{created}";
                 JsonObject metadata = MetadataFile.Create(
                     new Guid(tables.Count, 0, 0, new byte[8]),
                     location,
@@ -111,6 +126,8 @@ internal sealed class ScriptedCatalog : HttpMessageHandler
                     return Answer(409);
                 foreach (JsonObject update in body.Objects("updates"))
                     Apply(table, update);
+                if (ShowsOneSnapshot)
+                    HideHistory(table);
                 return new HttpResponseMessage
                 {
                     Content = new ByteArrayContent(new JsonObject { ["metadata"] = table.DeepClone() }.ToUtf8()),

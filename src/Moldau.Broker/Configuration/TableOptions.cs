@@ -78,7 +78,7 @@ internal sealed class TableOptions
     {
         try
         {
-            return StoreSettings.ParseOther(place, StoreKeys);
+            return StoreSettings.ParseOther(TableBuckets.IsPattern(place) ? TableBuckets.UrlOf(place) : place, StoreKeys);
         }
         catch (StoreSettingException e)
         {

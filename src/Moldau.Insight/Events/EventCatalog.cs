@@ -215,6 +215,17 @@ public static class EventCatalog
         "A client has deleted the first records of partitions. Kafka Streams does so in its repartition topics."
     );
 
+    public static readonly EventKind TableChanged = new(
+        1045,
+        "table-changed",
+        SubjectTypes.Topic,
+        $"Table {{table}} of topic {{subject}}: {WhichClient} asked to {{change}}",
+        "Somebody with `read` on a topic has asked to create, alter, pause, resume, retry, take over or delete its [table](../tables.md#owners-and-permissions)."
+    )
+    {
+        DistinctBy = [Table, Client, User, Address, Change],
+    };
+
     public static readonly EventKind BalanceStarted = OfBalancing(
         1050,
         "balance-started",
@@ -375,6 +386,7 @@ public static class EventCatalog
         TopicDeleted,
         TopicChanged,
         RecordsDeleted,
+        TableChanged,
         BalanceStarted,
         BalanceEnded,
         BalancePostponed,

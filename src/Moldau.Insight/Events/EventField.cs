@@ -51,6 +51,9 @@ public static class EventField
     /// <summary>The name of a topic.</summary>
     public const string Topic = "topic";
 
+    /// <summary>The name of an Iceberg table.</summary>
+    public const string Table = "table";
+
     /// <summary>The number of a partition.</summary>
     public const string Partition = "partition";
 

@@ -13,6 +13,9 @@ public interface IStoreProvider
     /// <summary>Opens a store, without a request.</summary>
     /// <exception cref="StoreSettingException">The settings do not fit together.</exception>
     IObjectStore Open(StoreSettings settings, IScheduler scheduler);
+
+    /// <summary>Returns a signer for another service of the same cloud, without a request; null if the SDK has none.</summary>
+    IRequestSigner? CreateSigner(SigningOptions options, IScheduler scheduler) => null;
 }
 
 /// <summary>Represents the checked settings of a store, from a URL, from the keys of Aiven's plugin, or from both. Immutable.</summary>

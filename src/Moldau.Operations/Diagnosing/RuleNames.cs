@@ -41,6 +41,9 @@ internal static class RuleNames
     public const string TableFailing = "table-failing";
     public const string TableUnattended = "table-unattended";
     public const string TableBehind = "table-behind";
+    public const string TableAccessLost = "table-access-lost";
+    public const string TableOwnerUnchecked = "table-owner-unchecked";
+    public const string TableChangeIgnored = "table-change-ignored";
     public const string TableGaps = "table-gaps";
     public const string TableErrorRows = "table-error-rows";
     public const string HotPartition = "hot-partition";

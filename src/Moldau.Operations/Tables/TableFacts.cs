@@ -30,6 +30,14 @@ internal static class TableFacts
         yield return ("State", Word(status.State));
         if (status.Problem is { } problem)
             yield return ("Problem", $"{problem.Message} (since {Time(problem.Since)})");
+        yield return ("Owner", (table.Definition.Owner ?? "none") + (status.OwnerUnchecked is { } why ? $" (not checked: {why})" : ""));
+        if (table.LastChange is { } change)
+            yield return ("Last change", $"{Word(change.Kind)} by {change.User ?? "an unknown user"}, {Time(change.Time)}");
+        if (table.Ignored is { } ignored)
+            yield return (
+                "Ignored change",
+                $"offset {ignored.Offset} of {TableAdmin.DefinitionTopic}: {ignored.Reason} (noticed {Time(ignored.Noticed)})"
+            );
         if (status.Reported is not { } reported)
             yield break;
         yield return ("Worker", $"{status.Owner}, last report {Time(reported)}");

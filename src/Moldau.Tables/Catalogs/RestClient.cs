@@ -1,6 +1,8 @@
 using System.Net;
 using System.Net.Http.Headers;
 using System.Text.Json.Nodes;
+using Moldau.ObjectStores;
+using Moldau.Protocol.Transport;
 
 namespace Moldau.Tables.Catalogs;
 
@@ -37,30 +39,24 @@ internal sealed class RestClient : IDisposable
     private readonly string name;
     private readonly TimeProvider time;
     private readonly HttpClient http;
-    private readonly SigV4? signer;
+    private readonly IRequestSigner? signer;
     private readonly string?[] secrets;
     private volatile string? prefix;
     private volatile Tuple<string, DateTimeOffset>? token;
 
     /// <exception cref="TableException">An option is not valid.</exception>
-    public RestClient(string name, TableCatalogOptions options, TimeProvider time)
+    public RestClient(string name, TableCatalogOptions options, IScheduler scheduler, IEnumerable<IStoreProvider> providers)
     {
-        (this.name, Options, this.time) = (name, options, time);
+        (this.name, Options, time) = (name, options, scheduler.Time);
         if (FindProblem(options) is { } problem)
             throw new TableException(TableFailure.Invalid, $"the catalog '{name}' is not valid: {problem}");
-        (string? keyId, string? secret, string? session) =
-            options.AccessKeyId is null && options.SigningRegion is not null
-                ? (Variable("AWS_ACCESS_KEY_ID"), Variable("AWS_SECRET_ACCESS_KEY"), Variable("AWS_SESSION_TOKEN"))
-                : (options.AccessKeyId, options.SecretAccessKey, options.SessionToken);
-        if (options.SigningRegion is { } region)
-            signer =
-                keyId is not null && secret is not null
-                    ? new SigV4(region, options.SigningName ?? "execute-api", keyId.Trim(), secret.Trim(), session?.Trim())
-                    : throw new TableException(
-                        TableFailure.Invalid,
-                        $"the catalog '{name}' needs the id and the secret of a key for SigV4"
-                    );
-        secrets = [options.Token?.Trim(), options.Credential?.Trim().Split(':', 2)[^1], secret?.Trim(), session?.Trim()];
+        if (options.SigningRegion is not null)
+            signer = providers.FirstOrDefault(static provider => provider.Kind == StoreKind.S3)?.CreateSigner(SigningOf(options), scheduler)
+                ?? throw new TableException(
+                    TableFailure.Invalid,
+                    $"the catalog '{name}' needs the AWS SDK: add an S3StoreProvider to StoreProviders"
+                );
+        secrets = [options.Token?.Trim(), options.Credential?.Trim().Split(':', 2)[^1], options.SecretAccessKey?.Trim()];
         HttpMessageHandler handler = options.Handler
             ?? new SocketsHttpHandler { AllowAutoRedirect = false, PooledConnectionLifetime = TimeSpan.FromMinutes(5) };
         http = new HttpClient(handler, options.Handler is null)
@@ -68,8 +64,6 @@ internal sealed class RestClient : IDisposable
             Timeout = TimeSpan.FromSeconds(30),
             MaxResponseContentBufferSize = 256 << 20,
         };
-
-        static string? Variable(string variable) => Environment.GetEnvironmentVariable(variable) is { Length: > 0 } value ? value : null;
     }
 
     public TableCatalogOptions Options { get; }
@@ -102,10 +96,21 @@ internal sealed class RestClient : IDisposable
             { SigningRegion: null } and not { SigningName: null, AccessKeyId: null } => "a signing name and a key need a signing region",
             { AccessKeyId: null } and not { SecretAccessKey: null, SessionToken: null } =>
                 "a secret and a session token need the id of their key",
+            { AccessKeyId: not null, SecretAccessKey: null } => "the id of a key needs its secret",
             { Token: { } text } when text.Trim().Any(static letter => letter is < '!' or > '~') =>
                 "the token has characters that no token has",
             { Location: { } folder } when Places.Location.Find(folder) is null => "its location is no folder or URL of a store",
             _ => null,
+        };
+
+    private static SigningOptions SigningOf(TableCatalogOptions options) =>
+        new()
+        {
+            Region = options.SigningRegion!,
+            Service = options.SigningName ?? "execute-api",
+            AccessKeyId = options.AccessKeyId?.Trim(),
+            SecretAccessKey = options.SecretAccessKey?.Trim(),
+            SessionToken = options.SessionToken?.Trim(),
         };
 
     private static bool IsAddress(Uri uri) => uri is { IsAbsoluteUri: true, Scheme: "http" or "https", UserInfo: "" };
@@ -121,12 +126,24 @@ internal sealed class RestClient : IDisposable
                 request.Content = new ByteArrayContent(body) { Headers = { ContentType = new MediaTypeHeaderValue("application/json") } };
             if ((Options.Credential is null ? Options.Token?.Trim() : await LogInAsync(cancellation)) is { } bearer)
                 request.Headers.TryAddWithoutValidation("Authorization", "Bearer " + bearer);
-            signer?.Sign(request, body ?? [], time.GetUtcNow());
+            await SignAsync(request, body ?? [], cancellation);
             RestAnswer answer = await ExchangeAsync(request, cancellation);
             // The specification has 419 for a token that has expired.
             if (!isFirst || Options.Credential is null || answer.Status is not (401 or 419))
                 return answer;
             token = null;
+        }
+    }
+
+    private async Task SignAsync(HttpRequestMessage request, byte[] body, CancellationToken cancellation)
+    {
+        try
+        {
+            await (signer?.SignAsync(request, body, cancellation) ?? Task.CompletedTask);
+        }
+        catch (ObjectStoreException e)
+        {
+            throw new TableException(TableFailure.Catalog, $"cannot sign a request to the catalog '{name}': {e.Message}");
         }
     }
 
@@ -166,7 +183,7 @@ internal sealed class RestClient : IDisposable
             string advice = response.StatusCode is HttpStatusCode.Unauthorized or HttpStatusCode.Forbidden
                 ? ". Check the login and its rights"
                 : "";
-            string reason = response.IsSuccessStatusCode ? "" : ReasonOf(body);
+            string reason = response.IsSuccessStatusCode ? "" : ReasonOf(request, body);
             return new RestAnswer((int)response.StatusCode, body, $"{what} gives the status {(int)response.StatusCode}{reason}{advice}");
         }
         catch (Exception e) when (e is HttpRequestException or OperationCanceledException && !cancellation.IsCancellationRequested)
@@ -175,13 +192,17 @@ internal sealed class RestClient : IDisposable
         }
     }
 
-    private string ReasonOf(byte[] body)
+    private string ReasonOf(HttpRequestMessage request, byte[] body)
     {
+        // AWS quotes the signed headers when it refuses a signature.
+        string? session = request.Headers.TryGetValues("X-Amz-Security-Token", out IEnumerable<string>? values) ? values.First() : null;
         try
         {
             JsonObject json = JsonAccess.ParseObject(body);
             string text = json["error"].FindText("message") ?? json.FindText("message") ?? json.FindText("error") ?? "";
-            foreach (string secret in secrets.Append(token?.Item1).OfType<string>().Where(static secret => secret.Length > 0))
+            foreach (
+                string secret in secrets.Append(token?.Item1).Append(session).OfType<string>().Where(static secret => secret.Length > 0)
+            )
                 text = text.Replace(secret, "[hidden]", StringComparison.Ordinal);
             return text.Length == 0 ? "" : ": " + string.Concat(text.EnumerateRunes().Take(300)).ReplaceLineEndings(" ");
         }

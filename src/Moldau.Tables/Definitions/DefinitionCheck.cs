@@ -10,17 +10,29 @@ namespace Moldau.Tables.Definitions;
 /// <summary>Checks a definition. The worker does that again, because anyone who may write the topic can skip the admin.</summary>
 internal static class DefinitionCheck
 {
-    private const int NameLettersMax = 100,
+    public const int NameLettersMax = 100;
+
+    private const int OwnerLettersMax = 500,
         SchemaLettersMax = 200_000;
+
+    public static bool IsName(string name) =>
+        name.Length is > 0 and <= NameLettersMax && name.All(static c => char.IsAsciiLetterOrDigit(c) || c is '.' or '-' or '_');
+
+    /// <summary>Returns an owner as ACLs name it: <c>User:alice</c> for <c>alice</c>.</summary>
+    /// <exception cref="TableException">It is not one principal.</exception>
+    public static string NormalizeOwner(string owner)
+    {
+        owner = owner.Contains(':') ? owner.Trim() : $"User:{owner.Trim()}";
+        return owner.Split(':', 2) is [not "", not ("" or "*")] && owner.Length <= OwnerLettersMax && !owner.Any(char.IsControl)
+            ? owner
+            : throw Invalid($"the owner of a table is one user, such as alice or User:alice, of at most {OwnerLettersMax} characters");
+    }
 
     /// <summary>Returns the definition with its destination in the normal form.</summary>
     /// <exception cref="TableException">It is not valid.</exception>
     public static TableDefinition Normalize(TableDefinition table)
     {
-        if (
-            table.Name.Length is 0 or > NameLettersMax
-            || !table.Name.All(static c => char.IsAsciiLetterOrDigit(c) || c is '.' or '-' or '_')
-        )
+        if (!IsName(table.Name))
             throw Invalid($"the name of a table has 1 to {NameLettersMax} letters, digits, dots, hyphens and underscores");
         if (table.CommitInterval < TimeSpan.FromMilliseconds(100) || table.CommitInterval > TimeSpan.FromHours(1))
             throw Invalid("the commit interval must be between 100 milliseconds and 1 hour");
@@ -39,6 +51,7 @@ internal static class DefinitionCheck
         string destination = table.Destination.Trim();
         return table with
         {
+            Owner = table.Owner is null ? null : NormalizeOwner(table.Owner),
             Destination = CatalogAddress.Find(destination)?.ToString() ?? Location.ParseDestination(destination).ToString(),
         };
     }

@@ -19,6 +19,16 @@ internal sealed class ReadGrant(KafkaClient client, StoredTable table, Uuid topi
 
     public static string GroupOf(StoredTable table) => $"{TableAdmin.TableGroupPrefix}{table.Name}-{table.Id}";
 
+    /// <exception cref="KafkaException">The offset has an error.</exception>
+    public static CommittedOffset Check(StoredTable table, CommittedOffset result) =>
+        result.Error == ErrorCode.None
+            ? result
+            : throw new KafkaException(
+                result.Error,
+                $"the table '{table.Name}' needs Read on the topic '{table.Definition.Topic}' and on the groups "
+                    + $"'{TableAdmin.TableGroupPrefix}*': {result.Error.KafkaName()}"
+            );
+
     /// <exception cref="KafkaException">The caller may not read the topic or the group.</exception>
     public async Task GiveAsync(CancellationToken cancellation) =>
         await RenewAsync([(0, Math.Max(0, (await FindAsync(cancellation))?.Offset ?? 0))], cancellation);
@@ -36,20 +46,11 @@ internal sealed class ReadGrant(KafkaClient client, StoredTable table, Uuid topi
             )),
         ];
         foreach (CommittedOffset result in await client.Admin.Groups.AlterOffsetsAsync(GroupOf(table), committed, cancellation))
-            Check(result);
+            Check(table, result);
     }
 
     private async Task<CommittedOffset?> FindAsync(CancellationToken cancellation) =>
         await client.Admin.Groups.OffsetsAsync(GroupOf(table), [new TopicPartition(table.Definition.Topic, 0)], cancellation) is [var found]
-            ? Check(found)
+            ? Check(table, found)
             : null;
-
-    private CommittedOffset Check(CommittedOffset result) =>
-        result.Error == ErrorCode.None
-            ? result
-            : throw new KafkaException(
-                result.Error,
-                $"the table '{table.Name}' needs Read on the topic '{table.Definition.Topic}' and on the groups "
-                    + $"'{TableAdmin.TableGroupPrefix}*': {result.Error.KafkaName()}"
-            );
 }

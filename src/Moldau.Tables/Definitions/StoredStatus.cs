@@ -26,6 +26,8 @@ internal sealed record StoredStatus(long Revision, TableStatus Status)
             Problem = json["problem"] is { } problem
                 ? new TableProblem(problem.Choice<TableFailure>("cause"), problem.Text("message"), problem.FindTime("since") ?? default)
                 : null,
+            OwnerUnchecked = json.FindText("ownerUnchecked"),
+            AclHolder = json.FindText("aclHolder"),
             Gaps = [.. json.Objects("gaps").Select(ParseGap)],
             GapCount = json.Number("gapCount"),
             Columns = [.. json.Objects("columns").Select(static column => new TableColumn(column.Text("name"), column.Text("type")))],
@@ -76,6 +78,8 @@ internal sealed record StoredStatus(long Revision, TableStatus Status)
                     ["since"] = problem.Since.ToUnixTimeMilliseconds(),
                 }
                 : null,
+            ["ownerUnchecked"] = Status.OwnerUnchecked,
+            ["aclHolder"] = Status.AclHolder,
             ["gaps"] = Status.Gaps.Select(ToJson).ToJsonArray(),
             ["gapCount"] = Status.GapCount,
             ["columns"] = Status.Columns.Select(static each => new JsonObject { ["name"] = each.Name, ["type"] = each.Type }).ToJsonArray(),

@@ -2,9 +2,20 @@ using System.Text.Json.Nodes;
 
 namespace Moldau.Tables.Definitions;
 
+/// <summary>Specifies what gives an owner Read on a topic. Only a Moldau broker can tell, when it signs the change that names the owner.</summary>
+internal enum AccessBasis
+{
+    Unknown,
+    Acl,
+
+    /// <summary>An ACL, or <c>allow.everyone.if.no.acl.found</c> while the topic has none.</summary>
+    AclOrOpenTopic,
+    SuperUser,
+}
+
 /// <summary>Represents a record of the topic of definitions.</summary>
 /// <param name="Id">Distinguishes the table from earlier ones with its name.</param>
-/// <param name="Revision">Rises with each pause, resume and retry.</param>
+/// <param name="Revision">Rises with each change.</param>
 /// <param name="Slot">The partition of the status topic whose owner runs the table.</param>
 internal sealed record StoredTable(TableDefinition Definition, string Id, long Revision, int Slot)
 {
@@ -21,10 +32,21 @@ internal sealed record StoredTable(TableDefinition Definition, string Id, long R
     /// <summary>Gets when the error rows were last asked to be replayed; 0 if never.</summary>
     public long RetryMs { get; init; }
 
+    /// <summary>Gets the change that has led to this revision.</summary>
+    public TableChangeKind Change { get; init; }
+
+    /// <summary>Gets the id that the topic had when the table was created or last resumed; null if the first release did that.</summary>
+    public string? TopicId { get; init; }
+
+    /// <summary>Gets what gives the owner access. It comes from a proof, and is no part of the record.</summary>
+    public AccessBasis OwnerBasis { get; init; }
+
+    /// <summary>Gets why the proof of this revision cannot be read; null if it was checked. It is no part of the record.</summary>
+    public string? Doubt { get; init; }
+
     /// <exception cref="InvalidDataException">The record is damaged, or of a later version.</exception>
-    public static StoredTable Parse(string name, ReadOnlySpan<byte> value)
+    public static StoredTable Parse(string name, JsonObject json)
     {
-        JsonObject json = JsonAccess.ParseObject(value);
         if (json.Number("version") != Version)
             throw new InvalidDataException($"its version is not {Version}");
         var definition = new TableDefinition(name, json.Text("topic"), json.Text("destination"))
@@ -37,17 +59,22 @@ internal sealed record StoredTable(TableDefinition Definition, string Id, long R
             Partitioning = new TablePartitioning(json.Choice<PartitionKind>("partitioning"), json.FindText("partitionColumn")),
             CommitInterval = TimeSpan.FromMilliseconds(Math.Clamp(json.Number("commitIntervalMs"), 0, int.MaxValue)),
             IsPaused = json.Flag("paused"),
+            Owner = json.FindText("owner"),
         };
         return new StoredTable(definition, json.Text("id"), json.Number("revision"), (int)((ulong)json.Number("slot") % TableTopics.Slots))
         {
             AskedMs = json.FindTime("asked")?.ToUnixTimeMilliseconds() ?? 0,
             TakesOver = json.Flag("takesOver"),
             RetryMs = json.FindTime("retry")?.ToUnixTimeMilliseconds() ?? 0,
+            Change = json.FindText("change") is null ? TableChangeKind.Unknown : json.Choice<TableChangeKind>("change"),
+            TopicId = json.FindText("topicId"),
         };
     }
 
-    public byte[] ToBytes() =>
-        new JsonObject
+    public byte[] ToBytes() => ToJson().ToUtf8();
+
+    public JsonObject ToJson() =>
+        new()
         {
             ["version"] = Version,
             ["id"] = Id,
@@ -67,5 +94,8 @@ internal sealed record StoredTable(TableDefinition Definition, string Id, long R
             ["asked"] = AskedMs,
             ["takesOver"] = TakesOver,
             ["retry"] = RetryMs,
-        }.ToUtf8();
+            ["owner"] = Definition.Owner,
+            ["change"] = Change.ToString(),
+            ["topicId"] = TopicId,
+        };
 }

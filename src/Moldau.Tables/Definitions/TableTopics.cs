@@ -9,7 +9,7 @@ using Moldau.Protocol.Batches;
 
 namespace Moldau.Tables.Definitions;
 
-/// <summary>Creates, reads and writes the two compacted topics: definitions by name, and statuses by the id of their table.</summary>
+/// <summary>Creates, reads and writes the two compacted topics: definitions by name, and statuses by the id of their table, beside the ledger.</summary>
 internal sealed class TableTopics(KafkaClient client)
 {
     /// <summary>The partitions of the status topic, and so the most workers that have tables.</summary>
@@ -24,25 +24,6 @@ internal sealed class TableTopics(KafkaClient client)
 
     public static ProducerRecord StatusRecord(StoredTable table, NullableBytes value) =>
         new(TableAdmin.StatusTopic, Encoding.UTF8.GetBytes(table.Id), value) { Partition = table.Slot };
-
-    /// <summary>Applies a record of the topic of definitions. Returns why it is unreadable, or null.</summary>
-    public static string? Apply(Dictionary<string, StoredTable> tables, ConsumedRecord record)
-    {
-        string name = Encoding.UTF8.GetString(record.Key.Span);
-        tables.Remove(name);
-        if (!record.Value.HasValue)
-            return null;
-        try
-        {
-            return tables.Count < TablesMax && tables.TryAdd(name, StoredTable.Parse(name, record.Value.Span))
-                ? null
-                : $"there are {TablesMax} tables";
-        }
-        catch (InvalidDataException e)
-        {
-            return e.Message;
-        }
-    }
 
     public async Task CreateAsync(CancellationToken cancellation)
     {
@@ -86,13 +67,6 @@ internal sealed class TableTopics(KafkaClient client)
         };
     }
 
-    public async Task<Dictionary<string, StoredTable>> ReadDefinitionsAsync(CancellationToken cancellation)
-    {
-        Dictionary<string, StoredTable> tables = [];
-        await ReadAsync(TableAdmin.DefinitionTopic, [0], record => Apply(tables, record), cancellation);
-        return tables;
-    }
-
     /// <summary>Returns the latest readable status of some tables, by their ids.</summary>
     public async Task<Dictionary<string, StoredStatus>> ReadStatusesAsync(
         IReadOnlyCollection<StoredTable> tables,
@@ -108,6 +82,7 @@ internal sealed class TableTopics(KafkaClient client)
             {
                 if (Encoding.UTF8.GetString(record.Key.Span) is var id && ids.Contains(id))
                     latest[id] = record.Value;
+                return default;
             },
             cancellation
         );
@@ -152,7 +127,8 @@ internal sealed class TableTopics(KafkaClient client)
             : all;
     }
 
-    private async Task ReadAsync(string topic, int[] numbers, Action<ConsumedRecord> read, CancellationToken cancellation)
+    /// <summary>Passes the records of some partitions to a function, up to their present ends; none if the topic does not exist.</summary>
+    public async Task ReadAsync(string topic, int[] numbers, Func<ConsumedRecord, ValueTask> read, CancellationToken cancellation)
     {
         if (numbers.Length == 0 || await FindAsync(topic, cancellation) is null)
             return;
@@ -167,13 +143,16 @@ internal sealed class TableTopics(KafkaClient client)
             new ConsumerOptions { OffsetReset = OffsetReset.Earliest, AllowTopicCreation = false }
         );
         consumer.Assign(ends.Where(static end => end.Value > 0).Select(static end => end.Key));
-        long began = client.Scheduler.Time.GetTimestamp();
+        long heard = client.Scheduler.Time.GetTimestamp();
         while (ends.Any(end => end.Value > 0 && (consumer.Position(end.Key) ?? 0) < end.Value))
         {
-            if (client.Scheduler.Time.GetElapsedTime(began) > ReadTimeMax)
+            if (client.Scheduler.Time.GetElapsedTime(heard) > ReadTimeMax)
                 throw new KafkaTimeoutException($"cannot read the topic {topic} within {ReadTimeMax.TotalSeconds} s");
             foreach (ConsumedRecord record in await consumer.PollAsync(TimeSpan.FromMilliseconds(100), cancellation))
-                read(record);
+            {
+                await read(record);
+                heard = client.Scheduler.Time.GetTimestamp();
+            }
         }
     }
 }

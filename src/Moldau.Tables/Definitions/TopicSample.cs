@@ -124,6 +124,9 @@ internal sealed class TopicSample(List<ConsumedRecord> records)
         return null;
     }
 
+    public List<Payload> PayloadsOf(bool isKey) =>
+        [.. records.Where(record => (isKey ? record.Key : record.Value).HasValue).Select(record => Payload.Of(record, isKey))];
+
     // Java's LongSerializer writes eight bytes that begin with a zero too. They have a schema only if the registry has one that reads them.
     private static async Task<ColumnFormat> CheckIdsAsync(
         List<Payload> present,
@@ -155,7 +158,4 @@ internal sealed class TopicSample(List<ConsumedRecord> records)
             : isKey ? ColumnFormat.Auto
             : ColumnFormat.Bytes;
     }
-
-    private List<Payload> PayloadsOf(bool isKey) =>
-        [.. records.Where(record => (isKey ? record.Key : record.Value).HasValue).Select(record => Payload.Of(record, isKey))];
 }

@@ -83,7 +83,9 @@ internal sealed class TableMetadata
     public Snapshot? Current { get; }
 
     /// <summary>Gets whether the table lets its files be deleted. Another table may share them otherwise.</summary>
-    public bool OwnsFiles => !string.Equals(Property("gc.enabled"), "false", StringComparison.OrdinalIgnoreCase);
+    /// <remarks>Nessie shows one snapshot, and none of those that its other commits and branches have, whatever the property says.</remarks>
+    public bool OwnsFiles =>
+        !string.Equals(Property("gc.enabled"), "false", StringComparison.OrdinalIgnoreCase) && Property("nessie.commit.id") is null;
 
     public JsonObject CopyJson() => json.DeepClone().AsObject();
 

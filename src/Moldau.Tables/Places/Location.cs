@@ -84,7 +84,7 @@ internal sealed record Location(string Scheme, string Authority, string Path)
         : inner.Path.StartsWith(Path + "/", StringComparison.Ordinal) ? inner.Path[(Path.Length + 1)..]
         : null;
 
-    public bool IsSameAs(Location? other) => other is not null && KeyOf(other with { Path = other.Path + "/x" }) == "x";
+    public bool IsSameAs(Location? other) => other is not null && KeyOf(other with { Path = $"{other.Path}/x".TrimStart('/') }) == "x";
 
     public override string ToString() => $"{Scheme}://{Authority}/{Path}";
 }

@@ -22,13 +22,16 @@ internal sealed class TableFolder
     /// <exception cref="TableException">The location is not allowed.</exception>
     public TableFolder(WorkerContext context, Location location)
     {
-        (place, string key) = context.Places.Resolve(location);
-        (this.context, prefix, Location) = (context, key + "/", location);
+        (place, prefix) = context.Places.Resolve(location);
+        (this.context, Location) = (context, location);
     }
 
     public Location Location { get; }
 
-    public string PathOf(string key) => $"{Location}/{key}";
+    /// <summary>Gets whether the store removes unreferenced files itself, and lets nobody list or delete files, as S3 Tables does.</summary>
+    public bool IsManaged => place.IsTableBucket;
+
+    public string PathOf(string key) => Location.Path.Length == 0 ? $"{Location}{key}" : $"{Location}/{key}";
 
     /// <summary>Returns the key of a path in the metadata; null if the file is not in this folder.</summary>
     /// <remarks>

@@ -14,7 +14,7 @@ internal static class OrphanRemoval
     public static async Task RunAsync(LakeTable lake, CancellationToken cancellation)
     {
         TableMetadata table = await lake.RefreshAsync(cancellation);
-        if (!table.OwnsFiles)
+        if (!table.OwnsFiles || lake.Folder.IsManaged)
             return;
         long fence = (lake.Context.Now - lake.Context.Pacing.OrphanAge).ToUnixTimeMilliseconds();
         HashSet<OwnFile?> used = await FindUsedAsync(lake, table, cancellation);

@@ -29,6 +29,13 @@ internal static class SnapshotExpiry
             cancellation
         );
         Snapshot[] gone = [.. old.Where(snapshot => !after.Snapshots.ContainsKey(snapshot.Id))];
+        if (!lake.Folder.IsManaged)
+            await DeleteFilesAsync(lake, after, gone, cancellation);
+        lake.Context.Logger.Removed(after.Location, gone.Length, "snapshots");
+    }
+
+    private static async Task DeleteFilesAsync(LakeTable lake, TableMetadata after, Snapshot[] gone, CancellationToken cancellation)
+    {
         Dictionary<string, ManifestFile> kept = await lake.CollectManifestsAsync(ChooseWitnesses(after, gone), cancellation);
         ManifestFile[] dropped =
         [
@@ -41,7 +48,6 @@ internal static class SnapshotExpiry
             await lake.ScanAsync(manifest, entry => files.Remove(lake.Folder.FindKey(entry.Path)), cancellation);
         IEnumerable<string> paths = dropped.Select(static each => each.Path).Concat(gone.Select(static each => each.ManifestList));
         await lake.Folder.DeleteAsync(files.Concat(paths.Select(lake.Folder.FindKey)).OfType<string>(), cancellation);
-        lake.Context.Logger.Removed(after.Location, gone.Length, "snapshots");
     }
 
     // Returns the snapshots that together have every file that the table still shares with the expired ones. A worker's snapshot has only

@@ -12,6 +12,9 @@ internal sealed record Pacing
     /// <summary>Gets the interval at which an idle table looks for new partitions and for a rollback.</summary>
     public TimeSpan Check { get; init; } = TimeSpan.FromSeconds(20);
 
+    /// <summary>Gets how old the ACLs may be by which the owner of a table is checked.</summary>
+    public TimeSpan Access { get; init; } = TimeSpan.FromSeconds(10);
+
     /// <summary>Gets the interval at which files are merged.</summary>
     public TimeSpan Merge { get; init; } = TimeSpan.FromMinutes(1);
 

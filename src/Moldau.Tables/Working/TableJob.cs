@@ -64,7 +64,7 @@ internal sealed class TableJob(WorkerContext context, StoredTable table, TableSt
             }
             catch (Exception e) when (!cancellation.IsCancellationRequested)
             {
-                failures = Status.State == TableState.Failing ? failures + 1 : 1;
+                failures = Status.State is TableState.Failing or TableState.Paused ? failures + 1 : 1;
                 progress.Fail(e);
             }
             catch (Exception)

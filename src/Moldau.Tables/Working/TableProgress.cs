@@ -26,6 +26,7 @@ internal sealed class TableProgress(WorkerContext context, TableDefinition defin
         State = definition.IsPaused ? TableState.Paused : TableState.Pending,
         Owner = context.Options.Name,
         Problem = null,
+        OwnerUnchecked = null,
     };
 
     private DateTimeOffset confirmed;
@@ -33,6 +34,9 @@ internal sealed class TableProgress(WorkerContext context, TableDefinition defin
 
     /// <summary>Gets a number that rises with each change that is published at once.</summary>
     public int Version { get; private set; }
+
+    /// <summary>Gets when the worker began with this revision of the table.</summary>
+    public DateTimeOffset Began { get; } = context.Now;
 
     /// <summary>Gets when the lag was last measured.</summary>
     public DateTimeOffset Measured { get; private set; }
@@ -97,6 +101,21 @@ internal sealed class TableProgress(WorkerContext context, TableDefinition defin
         }
     }
 
+    /// <summary>Records the result of a check of the owner.</summary>
+    public void Show(OwnerVerdict verdict)
+    {
+        lock (gate)
+        {
+            string? holder = verdict.HasAcl ? definition.Owner : status.AclHolder;
+            if ((holder, verdict.Unchecked) == (status.AclHolder, status.OwnerUnchecked))
+                return;
+            if (verdict.Unchecked is { } reason)
+                context.Logger.OwnerUnchecked(definition.Name, reason);
+            status = status with { AclHolder = holder, OwnerUnchecked = verdict.Unchecked };
+            Version++;
+        }
+    }
+
     /// <summary>Records that the table works. A failing one has to commit or catch up for that, so that its state does not flap.</summary>
     public void Succeed(bool isProven)
     {
@@ -148,7 +167,11 @@ internal sealed class TableProgress(WorkerContext context, TableDefinition defin
         {
             TableProblem problem = Describe(failure, status.Problem);
             Version += problem == status.Problem ? 0 : 1;
-            status = status with { State = TableState.Failing, Problem = problem };
+            status = status with
+            {
+                State = problem.Cause == TableFailure.Access ? TableState.Paused : TableState.Failing,
+                Problem = problem,
+            };
         }
     }
 

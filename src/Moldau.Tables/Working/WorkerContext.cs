@@ -21,11 +21,12 @@ internal sealed class WorkerContext : IDisposable
             throw new TableException(TableFailure.Invalid, "the memory for tables must be at least 8 MiB");
         (Client, Options, Topics) = (client, options, new TableTopics(client));
         Logger = options.LoggerFactory.CreateLogger("Moldau.Tables");
+        Owners = new OwnerAccess(this);
         Places = new AllowedPlaces(options, client.Scheduler);
         try
         {
             foreach ((string name, TableCatalogOptions catalog) in options.Catalogs)
-                catalogs[name] = new RestClient(name, catalog, client.Scheduler.Time);
+                catalogs[name] = new RestClient(name, catalog, client.Scheduler, options.StoreProviders);
         }
         catch (TableException)
         {
@@ -43,6 +44,8 @@ internal sealed class WorkerContext : IDisposable
     public ILogger Logger { get; }
 
     public AllowedPlaces Places { get; }
+
+    public OwnerAccess Owners { get; }
 
     /// <summary>Gets the turns of merges, of which one runs at a time.</summary>
     public Turnstile Merges { get; } = new();

@@ -62,7 +62,7 @@ internal sealed class TableRun
                 TableFailure.Registry,
                 "the table needs a schema registry, and the worker has none: give it the address of one"
             );
-        TopicGuard topic = await TopicGuard.OpenAsync(context, table, cancellation);
+        TopicGuard topic = await TopicGuard.OpenAsync(context, table, progress, cancellation);
         var claim = new TableClaim(
             table,
             (await context.Client.Admin.Cluster.DescribeAsync(cancellation: cancellation)).ClusterId,
@@ -329,7 +329,9 @@ internal sealed class TableRun
         try
         {
             await reader.RefreshEndsAsync(metadata, cancellation);
-            progress.Confirm();
+            // A partition without a leader may have any number of records that the table lacks.
+            if (metadata.Partitions.All(static partition => partition.LeaderId >= 0))
+                progress.Confirm();
         }
         catch (KafkaException e)
         {

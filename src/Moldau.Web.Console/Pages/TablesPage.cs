@@ -59,6 +59,7 @@ internal static class TablesPage
             new("Table", "name"),
             new("Topic", "topic"),
             new("State", "state"),
+            new("Owner", "owner"),
             new("Rows", "rows", true),
             new("Error rows", "errors", true),
             new("Lag", "lag", true),
@@ -71,6 +72,7 @@ internal static class TablesPage
                 new Cell(table.Name) { Link = $"table?name={Uri.EscapeDataString(table.Name)}" },
                 Cell.Topic(table.Topic),
                 new Cell(TableFacts.Word(status.State)) { Tone = ToneOf(status) },
+                new Cell(table.Owner ?? "none"),
                 Cell.Count(status.Rows),
                 Cell.Count(status.ErrorRows),
                 Cell.Count(status.LagRecords),
@@ -87,6 +89,7 @@ internal static class TablesPage
         {
             TableState.Running when status.Problem is null => Tone.Good,
             TableState.Failing or TableState.Stalled or TableState.Unattended => Tone.Bad,
+            TableState.Paused when status.Problem is not null => Tone.Bad,
             _ => Tone.Warning,
         };
 }

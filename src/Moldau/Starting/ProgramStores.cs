@@ -16,5 +16,7 @@ internal static class ProgramStores
         public StoreKind Kind => kind;
 
         public IObjectStore Open(StoreSettings settings, IScheduler scheduler) => create().Open(settings, scheduler);
+
+        public IRequestSigner? CreateSigner(SigningOptions options, IScheduler scheduler) => create().CreateSigner(options, scheduler);
     }
 }

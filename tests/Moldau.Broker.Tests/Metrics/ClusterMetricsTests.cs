@@ -40,6 +40,7 @@ public sealed partial class ClusterMetricsTests
                     // The program adds them, and its tests look for them.
                     "moldau_table_lag_seconds",
                     "moldau_table_failing",
+                    "moldau_table_access_lost",
                 ];
                 string folder = Path.Combine(Facts.Repository, "deploy", "monitoring");
                 HashSet<string> named =

@@ -161,11 +161,14 @@ public sealed class RuleTests
         };
         TableStatus paused = running with { State = TableState.Paused, Lag = TimeSpan.FromMinutes(30) };
         TableGap gap = new(GapKind.Removed, 0, 3, 7, now);
-        string With(TableStatus status, int? workers = 1)
+        string With(TableStatus status, int? workers = 1, params IgnoredChange[] ignored)
         {
             Evidence evidence = Of([]) with
             {
-                Tables = new WatchedTables([new(new TableDefinition("sales", "orders", "/lake/sales"), status)], workers),
+                Tables = new WatchedTables([new(new TableDefinition("sales", "orders", "/lake/sales"), status)], workers)
+                {
+                    Ignored = ignored,
+                },
                 Settings = new Dictionary<(string, string), string> { [("orders", TopicKeys.RetentionMs)] = "3600000" },
             };
             return string.Join(", ", Doctor.Diagnose(evidence).Findings.Select(static each => $"{each.Severity} {each.Rule}"));
@@ -183,6 +186,10 @@ public sealed class RuleTests
             "Warning table-failing",
             With(running with { State = TableState.Stalled, Problem = new(TableFailure.Topic, "no", now) })
         );
+        Assert.Equal("Warning table-access-lost", With(paused with { Problem = new(TableFailure.Access, "no", now) }));
+        Assert.Equal("Notice table-owner-unchecked", With(running with { OwnerUnchecked = "no" }));
+        Assert.Equal("Warning table-change-ignored", With(running, 1, new IgnoredChange("other", 3, "no", now)));
+        Assert.Equal("", With(running, 1, new IgnoredChange("other", 3, "no", now.AddDays(-1))));
         Assert.Equal("", With(new TableStatus()));
         Assert.Equal("Warning table-unattended", With(new TableStatus(), workers: 0));
         Assert.Equal("Critical table-unattended", With(running with { State = TableState.Unattended, Reported = now.AddHours(-1) }));

@@ -98,6 +98,47 @@ public sealed class TableCommandTests(TablesNode node) : IClassFixture<TablesNod
     }
 
     [Fact]
+    public async Task A_user_who_loses_access_to_the_topic_stops_the_table_and_can_no_longer_change_it()
+    {
+        string topic = await node.TopicWithAsync(Order);
+        (
+            await node.RunAsync("acl", "add", "bob", "read,write", "topic:_moldau_table*", "group:moldau-table-*", $"topic:{topic}")
+        ).Succeeded();
+        (await node.RunAsAsync("bob", "table", "create", topic, "--to", Path.Combine(node.Lake, topic))).Succeeded();
+        Assert.Contains("or Alter on the cluster", await RefusalAsync("alter", "--owner", "admin"), StringComparison.Ordinal);
+
+        (await node.RunAsync("acl", "add", "bob", "read", $"topic:{topic}", "--deny")).Succeeded();
+        // A new revision is checked at once.
+        (await node.RunAsync("table", "resume", topic)).Succeeded();
+        JsonElement paused = await TablesNode.UntilAsync(node.RunAsync, topic, static table =>
+            table.GetProperty("state").GetString() == "paused"
+        );
+        Assert.Equal(
+            ("User:bob", "access"),
+            (paused.GetProperty("owner").GetString(), paused.GetProperty("problem").GetProperty("cause").GetString())
+        );
+        Assert.Contains($"moldau_table_access_lost{{table=\"{topic}\"}} 1", await TablesNode.ScrapeAsync(node.MetricsPort));
+        Assert.Contains($"needs Read on the topic '{topic}'", await RefusalAsync("pause"), StringComparison.Ordinal);
+        Assert.Contains($"needs Read on the topic '{topic}'", await RefusalAsync("delete"), StringComparison.Ordinal);
+
+        Assert.Equal([$"altered {topic}"], (await node.RunAsAsync("admin", "table", "alter", topic, "--owner", "admin")).Succeeded().Lines);
+        string[] events = (await node.RunAsync("event", "list", topic, "--kind", "table-changed")).Succeeded().Lines;
+        Assert.Collection(
+            events,
+            static line => Assert.Matches("user bob, .* asked to create it .active, owner User:bob, destination ", line),
+            static line => Assert.Contains("asked to resume it", line, StringComparison.Ordinal),
+            static line => Assert.Matches("user admin, .* asked to alter it .active, owner User:admin", line)
+        );
+
+        async Task<string> RefusalAsync(params string[] arguments)
+        {
+            Finished run = await node.RunAsAsync("bob", ["table", .. arguments, topic]);
+            Assert.Equal(1, run.ExitCode);
+            return run.Errors;
+        }
+    }
+
+    [Fact]
     public async Task A_topic_of_JSON_becomes_a_table_that_is_listed_measured_paused_and_deleted()
     {
         string topic = await node.TopicWithAsync(Order, Order, Order);

@@ -68,6 +68,10 @@ public sealed class TableOptionsTests
     }
 
     [Fact]
+    public void The_pattern_for_the_buckets_of_S3_Tables_is_a_place() =>
+        Assert.Empty(Load("moldau.tables.places=s3://*--table-s3?region=eu-west-1").Warnings);
+
+    [Fact]
     public void A_relative_folder_and_a_path_of_Hadoop_become_absolute() =>
         Assert.Equal(
             [Path.GetFullPath("lake"), "file:///data/lake"],

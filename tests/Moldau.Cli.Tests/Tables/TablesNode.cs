@@ -4,7 +4,7 @@ using Moldau.Processes;
 
 namespace Moldau.Cli.Tests.Tables;
 
-/// <summary>Runs a node with tables, metrics, a console and a registry. The user admin may do everything, eve nothing, and ann what a test allows.</summary>
+/// <summary>Runs a node with tables, metrics, a console and a registry. The user admin may do everything, eve nothing, and ann and bob what a test allows.</summary>
 public sealed class TablesNode : IAsyncLifetime
 {
     public const string Password = "secret";
@@ -34,7 +34,7 @@ public sealed class TablesNode : IAsyncLifetime
             Path.Combine(folder, "node"),
             console,
             "PLAIN",
-            $"plain.PlainLoginModule required user_admin=\"{Password}\" user_eve=\"{Password}\" user_ann=\"{Password}\"",
+            $"plain.PlainLoginModule required user_admin=\"{Password}\" user_eve=\"{Password}\" user_ann=\"{Password}\" user_bob=\"{Password}\"",
             ("group.initial.rebalance.delay.ms", "0"),
             ("offsets.topic.num.partitions", "1"),
             ("transaction.state.log.num.partitions", "1"),
@@ -84,14 +84,18 @@ public sealed class TablesNode : IAsyncLifetime
         RunAsync(["table", "create", topic, "--to", Path.Combine(Lake, topic), "--commit-interval", "0.1", .. options]);
 
     /// <summary>Describes a table until it has a number of rows.</summary>
-    public static async Task<JsonElement> UntilRowsAsync(Func<string[], Task<Finished>> run, string table, long rows)
+    public static Task<JsonElement> UntilRowsAsync(Func<string[], Task<Finished>> run, string table, long rows) =>
+        UntilAsync(run, table, described => described.GetProperty("rows").GetInt64() == rows);
+
+    /// <summary>Describes a table until a condition holds.</summary>
+    public static async Task<JsonElement> UntilAsync(Func<string[], Task<Finished>> run, string table, Func<JsonElement, bool> condition)
     {
         long begun = Stopwatch.GetTimestamp();
         while (true)
         {
             string json = (await run(["table", "describe", table, "--json"])).Succeeded().Output;
             JsonElement described = JsonDocument.Parse(json).RootElement;
-            if (described.GetProperty("rows").GetInt64() == rows)
+            if (condition(described))
                 return described;
             Assert.True(Stopwatch.GetElapsedTime(begun) < TimeSpan.FromMinutes(1), json);
             await Task.Delay(TimeSpan.FromMilliseconds(200), Cancellation);

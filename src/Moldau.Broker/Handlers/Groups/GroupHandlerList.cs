@@ -15,8 +15,9 @@ internal static class GroupHandlerList
         GroupTopics topics,
         ServedProtocols protocols,
         ShareOffsetEditor shareOffsets,
-        BrokerSession session
-    ) => [.. Classic(groups), .. Consumer(groups, protocols), .. ForEveryType(groups, topics, shareOffsets, session)];
+        BrokerSession session,
+        TableChangeAudit tables
+    ) => [.. Classic(groups), .. Consumer(groups, protocols), .. ForEveryType(groups, topics, shareOffsets, session, tables)];
 
     /// <summary>Creates the handlers of the APIs for share groups.</summary>
     public static IEnumerable<ApiHandler> Share(
@@ -58,10 +59,11 @@ internal static class GroupHandlerList
         GroupCoordinator groups,
         GroupTopics topics,
         ShareOffsetEditor shareOffsets,
-        BrokerSession session
+        BrokerSession session,
+        TableChangeAudit tables
     ) =>
         [
-            new OffsetCommitHandler(groups, topics),
+            new OffsetCommitHandler(groups, topics, tables),
             new OffsetFetchHandler(groups, topics, session),
             new OffsetDeleteHandler(groups, topics),
             new ListGroupsHandler(groups),

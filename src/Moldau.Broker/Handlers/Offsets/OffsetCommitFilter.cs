@@ -10,7 +10,10 @@ namespace Moldau.Broker.Handlers;
 /// Selects the partitions of an OffsetCommit or TxnOffsetCommit that exist and that the client may use. The others are answered with an
 /// error, and do not prevent them.
 /// </summary>
-internal sealed class OffsetCommitFilter(GroupTopics topics, ApiKey api)
+/// <param name="topics">The topics.</param>
+/// <param name="api">The API whose permissions apply.</param>
+/// <param name="tables">Signs the proofs for changes of tables; null to refuse them.</param>
+internal sealed class OffsetCommitFilter(GroupTopics topics, ApiKey api, TableChangeAudit? tables = null)
 {
     /// <summary>
     /// Returns the part of the request for partitions that exist, with topic names and ids. The others are answered with an error.
@@ -39,11 +42,11 @@ internal sealed class OffsetCommitFilter(GroupTopics topics, ApiKey api)
             };
             foreach (OffsetCommitRequest.OffsetCommitRequestPartition partition in asked.Partitions)
             {
-                bool exists = topic?.Partition(partition.PartitionIndex) is not null;
-                if (exists)
+                ErrorCode refusal = error == ErrorCode.None ? Admit(access, request.GroupId, topic!, partition) : error;
+                if (refusal == ErrorCode.None)
                     taken.Partitions.Add(partition);
                 else
-                    answer.Refuse(taken, partition, error == ErrorCode.None ? ErrorCode.UnknownTopicOrPartition : error);
+                    answer.Refuse(taken, partition, refusal);
             }
 
             if (taken.Partitions.Count > 0)
@@ -65,4 +68,9 @@ internal sealed class OffsetCommitFilter(GroupTopics topics, ApiKey api)
 
         return answer.Response;
     }
+
+    private ErrorCode Admit(Access access, string group, TopicImage topic, OffsetCommitRequest.OffsetCommitRequestPartition partition) =>
+        topic.Partition(partition.PartitionIndex) is null ? ErrorCode.UnknownTopicOrPartition
+        : !TableChangeAudit.IsProof(group, partition) ? ErrorCode.None
+        : tables?.Sign(access, partition) ?? ErrorCode.InvalidRequest;
 }

@@ -14,10 +14,10 @@ namespace Moldau.Broker.Handlers;
 /// REBALANCE_IN_PROGRESS, GROUP_ID_NOT_FOUND, STALE_MEMBER_EPOCH, NOT_COORDINATOR, COORDINATOR_LOAD_IN_PROGRESS, COORDINATOR_NOT_AVAILABLE,
 /// GROUP_AUTHORIZATION_FAILED, TOPIC_AUTHORIZATION_FAILED. An error of one partition does not affect the others.
 /// </remarks>
-internal sealed class OffsetCommitHandler(GroupCoordinator coordinator, GroupTopics topics)
+internal sealed class OffsetCommitHandler(GroupCoordinator coordinator, GroupTopics topics, TableChangeAudit tables)
     : ApiHandler<OffsetCommitRequest, OffsetCommitResponse>(ApiKey.OffsetCommit, 2, 10)
 {
-    private readonly OffsetCommitFilter filter = new(topics, ApiKey.OffsetCommit);
+    private readonly OffsetCommitFilter filter = new(topics, ApiKey.OffsetCommit, tables);
 
     protected internal override async ValueTask HandleAsync(RequestContext<OffsetCommitRequest, OffsetCommitResponse> context)
     {
@@ -43,6 +43,7 @@ internal sealed class OffsetCommitHandler(GroupCoordinator coordinator, GroupTop
             (shard, now, token) => shard.Offsets.OffsetCommit(now, existing, origin, token),
             error => OffsetCommitFilter.Refused(existing, error)
         );
+        tables.Record(context.Access, context.ClientId, existing, answer);
         response.Merge(answer);
     }
 }

@@ -40,10 +40,11 @@ internal sealed class CoordinatorsPart(NodeContext node, StoragePart storage, To
             var creation = new CoordinatorTopicCreation(topics.AutoCreation, node.Metadata, node.Purgatory);
             var finder = new PartitionFinder(storage.Partitions, node.Metadata, node.Options.NodeId);
             var latest = new LatestOffsets(finder, shareCoordinators!, new BrokerId(node.Options.NodeId));
+            var tables = new TableChangeAudit(AuthorizerOptions.From(node.Options.Values), node.Events);
             return
             [
                 new FindCoordinatorHandler(Coordinators, node.Metadata, creation, node.Options.NodeId),
-                .. GroupHandlerList.All(groups, known, protocols, Coordinators.ShareOffsets, node.Session),
+                .. GroupHandlerList.All(groups, known, protocols, Coordinators.ShareOffsets, node.Session, tables),
                 .. GroupHandlerList.Share(groups, protocols, Coordinators.ShareOffsets, latest, node.Metadata),
                 .. GroupHandlerList.Streams(groups, protocols, topics.ApplicationCreation),
                 new InitProducerIdHandler(producerIds!, transactions, node.Options.Values.Get(NodeKeys.UnstableApiVersionsEnable)),

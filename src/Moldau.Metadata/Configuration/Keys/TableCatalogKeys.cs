@@ -55,7 +55,7 @@ public static class TableCatalogKeys
 
     public static readonly ConfigKey<string?> AccessKeyId = Text(
         "access.key.id",
-        "The id of the signing key. Not set: `AWS_ACCESS_KEY_ID`, with `AWS_SECRET_ACCESS_KEY` and `AWS_SESSION_TOKEN`."
+        "The id of the signing key. Not set: the default chain of the AWS SDK, which includes variables and IAM roles."
     );
 
     public static readonly ConfigKey<string?> SecretAccessKey = Secret("secret.access.key", "The secret of `access.key.id`.");

@@ -9,6 +9,9 @@ namespace Moldau.Operations.Diagnosing.Observing;
 /// <param name="Workers">The number of workers; null if it is unknown.</param>
 internal sealed record WatchedTables(IReadOnlyList<TableDescription> All, int? Workers)
 {
+    /// <summary>Gets the records in the topic of definitions that have no effect.</summary>
+    public IReadOnlyList<IgnoredChange> Ignored { get; init; } = [];
+
     /// <summary>Returns the tables; null if there are none, or they cannot be read.</summary>
     public static async Task<WatchedTables?> FindAsync(Probe probe)
     {
@@ -26,6 +29,12 @@ internal sealed record WatchedTables(IReadOnlyList<TableDescription> All, int? W
         return null;
     }
 
-    private static async Task<WatchedTables> ReadAsync(IClusterAccess cluster) =>
-        new(await new TableAdmin(cluster.Client).ListAsync(cluster.Cancellation), await TableWorkerGroup.CountAsync(cluster));
+    private static async Task<WatchedTables> ReadAsync(IClusterAccess cluster)
+    {
+        var admin = new TableAdmin(cluster.Client);
+        return new(await admin.ListAsync(cluster.Cancellation), await TableWorkerGroup.CountAsync(cluster))
+        {
+            Ignored = await admin.ListIgnoredAsync(cluster.Cancellation),
+        };
+    }
 }

@@ -6,19 +6,22 @@ using Moldau.Tables;
 
 namespace Moldau.Operations.Diagnosing.Rules;
 
-/// <summary>Finds tables that are not written, fall behind, or lack records of their topic.</summary>
+/// <summary>Finds tables that are not written, fall behind or lack records of their topic, and changes that were ignored.</summary>
 internal static class TableRules
 {
     private const double RetentionShare = 0.75;
 
-    // A gap stays in the status for good. After this time somebody has seen it.
-    private const long RecentGapMs = 24 * 3_600_000;
+    // A gap or an ignored change can stay for good. After this time somebody has seen it.
+    private const long RecentMs = 24 * 3_600_000;
 
     public static IEnumerable<Finding> Apply(Evidence evidence) => evidence.Tables is { } tables ? Of(evidence, tables) : [];
 
     private static IEnumerable<Finding> Of(Evidence evidence, WatchedTables tables) =>
         tables
-            .All.SelectMany(table => (Finding?[])[OfProgress(evidence, table, tables.Workers), OfGaps(evidence, table), OfErrors(table)])
+            .All.SelectMany(table =>
+                (Finding?[])[OfProgress(evidence, table, tables.Workers), OfGaps(evidence, table), OfErrors(table), OfOwner(table)]
+            )
+            .Concat(tables.Ignored.Select(ignored => OfIgnored(evidence, ignored)))
             .OfType<Finding>();
 
     private static Finding? OfProgress(Evidence evidence, TableDescription table, int? workers)
@@ -26,6 +29,8 @@ internal static class TableRules
         (TableDefinition definition, TableStatus status) = table;
         if (status.State == TableState.Unattended || (status.State == TableState.Pending && workers == 0))
             return Unattended(evidence, table, workers);
+        if (status.Problem is { Cause: TableFailure.Access } loss && !definition.IsPaused)
+            return WithoutAccess(evidence, table, loss);
         if (status.Problem is { } problem && status.State != TableState.Paused)
             return Failing(evidence, table, problem);
         bool isLate =
@@ -57,6 +62,45 @@ internal static class TableRules
                 : "has no worker, and has never had one.",
             new Remedy(workers > 0 ? "Workers run, but publish no status. Their logs say why." : TableWorkerGroup.HowToStart)
         );
+
+    private static Finding WithoutAccess(Evidence evidence, TableDescription table, TableProblem loss) =>
+        Delayed(
+            evidence,
+            table,
+            RuleNames.TableAccessLost,
+            $"has been paused for {Phrases.Time(evidence.NowMs - loss.Since.ToUnixTimeMilliseconds())}: its owner {table.Definition.Owner} may not read {table.Definition.Topic}.",
+            new Remedy(
+                "Allow the owner to read the topic again, or give the table another one with 'moldau table alter NAME --owner USER'. It then continues by itself.",
+                Describe(table)
+            )
+        );
+
+    private static Finding? OfOwner(TableDescription table) =>
+        table.Status.OwnerUnchecked is { } reason
+            ? Found(
+                table,
+                RuleNames.TableOwnerUnchecked,
+                Severity.Notice,
+                $"would keep running if its owner lost access to {table.Definition.Topic}: {reason}.",
+                new Remedy("Give the workers describe on the cluster, and the owner an ACL with read on the topic.", Describe(table))
+            )
+            : null;
+
+    private static Finding? OfIgnored(Evidence evidence, IgnoredChange ignored) =>
+        evidence.NowMs - ignored.Noticed.ToUnixTimeMilliseconds() < RecentMs
+            ? new Finding(
+                RuleNames.TableChangeIgnored,
+                Severity.Warning,
+                Subject.Table(ignored.Table),
+                $"A change of the table {ignored.Table}, at offset {ignored.Offset} of {TableAdmin.DefinitionTopic}, is ignored: {ignored.Reason}.",
+                [
+                    new Remedy(
+                        "If it was intended, repeat it with 'moldau table' of this version. Otherwise check who may write the topic.",
+                        ShellCommand.Of("acl list").With("--applies-to", $"topic:{TableAdmin.DefinitionTopic}")
+                    ),
+                ]
+            )
+            : null;
 
     private static Finding Failing(Evidence evidence, TableDescription table, TableProblem problem) =>
         Delayed(
@@ -110,7 +154,7 @@ internal static class TableRules
             ? Found(
                 table,
                 RuleNames.TableGaps,
-                evidence.NowMs - latest.Noticed.ToUnixTimeMilliseconds() < RecentGapMs ? Severity.Warning : Severity.Notice,
+                evidence.NowMs - latest.Noticed.ToUnixTimeMilliseconds() < RecentMs ? Severity.Warning : Severity.Notice,
                 $"differs from its topic in {Numbers.Of(table.Status.GapCount, "place")}. The latest: {latest}.",
                 new Remedy(
                     "Tell the readers of the table, and keep records in the topic for longer than a worker may be away.",

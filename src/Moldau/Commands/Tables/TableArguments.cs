@@ -24,6 +24,12 @@ internal static class TableArguments
         HelpName = "NAME",
     };
 
+    private static readonly Option<string?> Owner = new("--owner")
+    {
+        Description = "The user whose access to the topic the table needs. Anybody but you needs alter on the cluster. Default: you.",
+        HelpName = "USER",
+    };
+
     private static readonly Option<string?> KeyFormat = FormatOption("key", "auto"),
         ValueFormat = FormatOption("value"),
         KeySchema = SchemaOption("key"),
@@ -69,7 +75,8 @@ internal static class TableArguments
     {
         command.Add(Topic);
         foreach (
-            Option option in (Option[])[To, Name, ValueFormat, ValueSchema, Epoch, KeyFormat, KeySchema, Mode, PartitionBy, CommitInterval]
+            Option option in (Option[])
+                [To, Name, Owner, ValueFormat, ValueSchema, Epoch, KeyFormat, KeySchema, Mode, PartitionBy, CommitInterval]
         )
             command.Add(option);
         return command;
@@ -85,6 +92,7 @@ internal static class TableArguments
         (ColumnFormat? valueFormat, string? valueSchema) = ReadFormat(parsed, ValueFormat, ValueSchema);
         var table = new TableDefinition(parsed.GetValue(Name) ?? topic, topic, DestinationOf(parsed.GetValue(To)!.Trim()))
         {
+            Owner = parsed.GetValue(Owner),
             KeyFormat = keyFormat ?? ColumnFormat.Bytes,
             KeySchema = keySchema,
             ValueFormat = valueFormat ?? ColumnFormat.Bytes,

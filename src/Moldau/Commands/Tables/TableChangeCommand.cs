@@ -1,14 +1,33 @@
 using System.CommandLine;
+using Moldau.Output;
 using Moldau.Protocol;
 using Moldau.Tables;
 
 namespace Moldau.Commands.Tables;
 
-/// <summary><c>moldau table pause</c>, <c>resume</c> and <c>delete</c>.</summary>
+/// <summary><c>moldau table alter</c>, <c>pause</c>, <c>resume</c> and <c>delete</c>.</summary>
 internal static class TableChangeCommand
 {
     private static readonly Argument<string[]> Names = new("TABLE") { Description = "The tables.", Arity = ArgumentArity.OneOrMore };
     private static readonly Option<bool> IfExists = new("--if-exists") { Description = "Succeed if the table does not exist." };
+
+    private static readonly Option<string> Owner = new("--owner")
+    {
+        Description = "The new owner. Anybody but you needs alter on the cluster.",
+        HelpName = "USER",
+        Required = true,
+    };
+
+    public static Command Alter() =>
+        TableCommand
+            .SetAction(
+                new Command("alter", "Give tables another owner. A table pauses while its owner may not read its topic.") { Names, Owner },
+                static session =>
+                    RunAsync(session, "altered", (admin, name) =>
+                        admin.AlterOwnerAsync(name, session.Parsed.GetValue(Owner)!, session.Cancellation)
+                    )
+            )
+            .WithExamples("moldau table alter orders --owner etl");
 
     public static Command Pause() =>
         TableCommand
@@ -26,10 +45,7 @@ internal static class TableChangeCommand
                     Names,
                     TableArguments.TakeOver,
                 },
-                static session =>
-                    RunAsync(session, "resumed", (admin, name) =>
-                        admin.ResumeAsync(name, session.Parsed.GetValue(TableArguments.TakeOver), session.Cancellation)
-                    )
+                static session => RunAsync(session, "resumed", (admin, name) => ResumeAsync(session, admin, name))
             )
             .WithExamples("moldau table resume orders", "moldau table resume orders --take-over");
 
@@ -51,9 +67,17 @@ internal static class TableChangeCommand
             )
             .WithExamples("moldau table delete orders", "moldau table delete orders --dry-run");
 
+    private static async Task ResumeAsync(Session session, TableAdmin admin, string name)
+    {
+        TableProblem? problem = (await admin.DescribeAsync(name, session.Cancellation)).Status.Problem;
+        await admin.ResumeAsync(name, session.Parsed.GetValue(TableArguments.TakeOver), session.Cancellation);
+        if (problem?.Cause == TableFailure.Access)
+            Terminal.Warning($"resuming does not end this pause of '{name}': {problem.Message}");
+    }
+
     private static async Task<int> RunAsync(Session session, string verb, Func<TableAdmin, string, Task> change)
     {
-        var admin = new TableAdmin(session.Client);
+        TableAdmin admin = TableCommand.AdminOf(session);
         var report = new ResultReport(session.Json, verb);
         foreach (string name in session.Parsed.GetValue(Names)!.Distinct())
         {

@@ -1,8 +1,11 @@
 using System.CommandLine;
 using Moldau.Client;
+using Moldau.Client.Security;
 using Moldau.Operations;
 using Moldau.Output;
 using Moldau.Protocol;
+using Moldau.Security.Sasl;
+using Moldau.Security.Sasl.Jaas;
 using Moldau.Tables;
 
 namespace Moldau.Commands.Tables;
@@ -18,6 +21,7 @@ internal static class TableCommand
                     TableCreateCommand.Create(),
                     TableListCommand.Create(),
                     TableDescribeCommand.Create(),
+                    TableChangeCommand.Alter(),
                     TableChangeCommand.Pause(),
                     TableChangeCommand.Resume(),
                     TableRetryCommand.Create(),
@@ -26,6 +30,9 @@ internal static class TableCommand
                 }
             )
             .WithExamples("moldau start --tables lake", "moldau table create orders --to lake/orders", "moldau table describe orders");
+
+    /// <summary>Returns an admin for changes. Brokers of Apache Kafka do not tell who the user is, so it gets the name of a login with a password.</summary>
+    public static TableAdmin AdminOf(Session session) => new(session.Client) { User = LoginOf(session.Options.Security) };
 
     /// <summary>Sets the action of a command that administers tables, and turns their failures into exit codes.</summary>
     public static Command SetAction(Command command, Func<Session, Task<int>> action) => Session.SetAction(command, async session =>
@@ -50,4 +57,19 @@ internal static class TableCommand
                 return ExitCode.Failure;
             }
         });
+
+    private static string? LoginOf(ClientSecurity security)
+    {
+        if (
+            security
+            is not {
+                UsesSasl: true,
+                Sasl: { IsToken: false, Mechanism: SaslMechanisms.Plain or SaslMechanisms.ScramSha256 or SaslMechanisms.ScramSha512 } sasl
+            }
+        )
+            return null;
+        JaasEntry? login = sasl.ReadLogin();
+        bool isToken = string.Equals(login?.Option("tokenauth"), "true", StringComparison.OrdinalIgnoreCase);
+        return !isToken && (sasl.UserName ?? login?.Option("username")) is { } name ? $"User:{name}" : null;
+    }
 }

@@ -53,7 +53,7 @@ internal static class TableCreateCommand
             Show(proposal, given);
         if (doubt is not null)
             Terminal.Warning(doubt);
-        var admin = new TableAdmin(session.Client);
+        TableAdmin admin = TableCommand.AdminOf(session);
         if (DryRun.IsRequested(session))
         {
             JsonObject json = TableOutput.ToJson(proposal.Definition, proposal.Columns);
@@ -174,7 +174,7 @@ internal static class TableCreateCommand
             if (table.Status.State != TableState.Pending)
                 return (
                     table,
-                    table.Status is { State: TableState.Failing, Problem: { } problem }
+                    table.Status is { State: TableState.Failing or TableState.Paused, Problem: { } problem }
                         ? await RefuseAsync(session, admin, table.Definition, problem)
                         : null
                 );
@@ -196,6 +196,8 @@ internal static class TableCreateCommand
     {
         (string name, _, string destination) = table;
         string message = problem.Message.TrimEnd('.');
+        if (problem.Cause == TableFailure.Access)
+            return $"the table '{name}' is defined, but paused: {message}.";
         if (problem.Cause is not (TableFailure.NotAllowed or TableFailure.Invalid or TableFailure.Table))
             return $"the table '{name}' is defined, but cannot be written: {message}. The worker keeps trying; 'moldau table delete {name}' ends that.";
         // Waiting does not help here, and the name must be free for the corrected command.

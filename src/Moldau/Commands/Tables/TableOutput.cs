@@ -34,6 +34,7 @@ internal static class TableOutput
             ["topic"] = table.Topic,
             ["destination"] = table.Destination,
             ["errorDestination"] = table.ErrorDestination,
+            ["owner"] = table.Owner,
             ["mode"] = TableFacts.Word(table.Mode),
             ["keyFormat"] = TableFacts.Word(table.KeyFormat),
             ["valueFormat"] = TableFacts.Word(table.ValueFormat),
@@ -61,6 +62,9 @@ internal static class TableOutput
         json["lastCommitTimestamp"] = status.LastCommit?.ToUnixTimeMilliseconds();
         json["reportTimestamp"] = status.Reported?.ToUnixTimeMilliseconds();
         json["problem"] = status.Problem is { } problem ? ToJson(problem) : null;
+        json["ownerUnchecked"] = status.OwnerUnchecked;
+        json["lastChange"] = table.LastChange is { } change ? ToJson(change) : null;
+        json["ignoredChange"] = table.Ignored is { } ignored ? ToJson(ignored) : null;
         json["gapCount"] = status.GapCount;
         json["gaps"] = new JsonArray([.. status.Gaps.Select(static gap => (JsonNode)ToJson(gap))]);
         return json;
@@ -85,6 +89,22 @@ internal static class TableOutput
             ["cause"] = TableFacts.Word(problem.Cause),
             ["message"] = problem.Message,
             ["sinceTimestamp"] = problem.Since.ToUnixTimeMilliseconds(),
+        };
+
+    private static JsonObject ToJson(TableChange change) =>
+        new()
+        {
+            ["kind"] = TableFacts.Word(change.Kind),
+            ["user"] = change.User,
+            ["timestamp"] = change.Time.ToUnixTimeMilliseconds(),
+        };
+
+    private static JsonObject ToJson(IgnoredChange ignored) =>
+        new()
+        {
+            ["offset"] = ignored.Offset,
+            ["reason"] = ignored.Reason,
+            ["timestamp"] = ignored.Noticed.ToUnixTimeMilliseconds(),
         };
 
     private static JsonObject ToJson(TableGap gap) =>

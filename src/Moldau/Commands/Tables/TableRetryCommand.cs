@@ -31,7 +31,7 @@ internal static class TableRetryCommand
     {
         string name = session.Parsed.GetValue(Name)!;
         TimeSpan wait = TimeArgument.Period(Wait.Name, session.Parsed.GetValue(Wait), TimeSpan.FromSeconds(1), "seconds");
-        var admin = new TableAdmin(session.Client);
+        TableAdmin admin = TableCommand.AdminOf(session);
         long before = (await admin.DescribeAsync(name, session.Cancellation)).Status.RetriedRows;
         DateTimeOffset asked = await admin.RetryAsync(name, session.Cancellation);
         TableDescription table = await AwaitWorkerAsync(session, admin, asked, wait);
@@ -58,7 +58,11 @@ internal static class TableRetryCommand
         while (true)
         {
             TableDescription table = await admin.DescribeAsync(session.Parsed.GetValue(Name)!, session.Cancellation);
-            if (table.Status.LastRetry >= asked || table.Status.State == TableState.Failing || session.Time.GetElapsedTime(begun) >= wait)
+            if (
+                table.Status.LastRetry >= asked
+                || table.Status.State is TableState.Failing or TableState.Paused
+                || session.Time.GetElapsedTime(begun) >= wait
+            )
                 return table;
             await Task.Delay(LookPause, session.Time, session.Cancellation);
         }

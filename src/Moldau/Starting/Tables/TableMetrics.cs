@@ -19,6 +19,13 @@ internal sealed class TableMetrics(Func<IReadOnlyList<TableDescription>> tables)
             Of("failing", MetricKind.Gauge, "1", "1 while the worker cannot write the table, or is stalled.", static status =>
                 status.State is TableState.Failing or TableState.Stalled ? 1 : 0
             ),
+            Of(
+                "access_lost",
+                MetricKind.Gauge,
+                "1",
+                "1 while the table is paused because its owner may not read the topic.",
+                static status => status.Problem?.Cause == TableFailure.Access ? 1 : 0
+            ),
             Of("rows", MetricKind.Counter, "{row}", "Records that were committed to the table.", static status => status.Rows),
             Of("error_rows", MetricKind.Counter, "{row}", "Records that went to the table of errors.", static status =>
                 status.ErrorRows + status.RetriedRows

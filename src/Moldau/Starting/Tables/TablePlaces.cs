@@ -42,22 +42,24 @@ internal static class TablePlaces
     /// <summary>Logs each place that is missing, refuses the credentials or does not answer. That stops no broker.</summary>
     public static Task ProbeAsync(TableOptions options, IScheduler scheduler, ILogger logger, CancellationToken stopping) =>
         Task.WhenAll(
-            options.Places.Select(async place =>
-            {
-                using IObjectStore store = Open(options, place, scheduler);
-                try
+            options
+                .Places.Where(static place => !TableBuckets.IsPattern(place))
+                .Select(async place =>
                 {
-                    await StoreCheck.ProbeAsync(store, stopping);
-                }
-                catch (ObjectStoreException e)
-                {
-                    logger.TablePlaceUnusable(place, e.Message);
-                }
-                catch (OperationCanceledException) when (stopping.IsCancellationRequested)
-                {
-                    // The worker is stopping, so the result of the check is no longer needed.
-                }
-            })
+                    using IObjectStore store = Open(options, place, scheduler);
+                    try
+                    {
+                        await StoreCheck.ProbeAsync(store, stopping);
+                    }
+                    catch (ObjectStoreException e)
+                    {
+                        logger.TablePlaceUnusable(place, e.Message);
+                    }
+                    catch (OperationCanceledException) when (stopping.IsCancellationRequested)
+                    {
+                        // The worker is stopping, so the result of the check is no longer needed.
+                    }
+                })
         );
 
     private static IObjectStore Open(TableOptions options, string place, IScheduler scheduler) =>

@@ -1,0 +1,138 @@
+using Microsoft.Extensions.Logging;
+using Moldau.Client;
+using Moldau.Client.Consuming;
+using Moldau.Protocol;
+
+namespace Moldau.Tables.Definitions;
+
+/// <summary>Decides whether a record of the topic of definitions changes its table.</summary>
+/// <param name="needsProofs">Whether a worker has begun to check proofs in this cluster. Records from before then have none.</param>
+/// <param name="logger">The log of a worker; null for a client that stores no decision.</param>
+internal sealed class ChangeJudge(KafkaClient client, bool needsProofs, ILogger? logger)
+{
+    private const int TopicLettersMax = 249;
+
+    private const string NoProof = "it has no proof that a user with Read on the topic has made it";
+
+    /// <summary>Returns the entry after a record.</summary>
+    /// <exception cref="KafkaException">The cluster does not answer.</exception>
+    public async Task<LedgerEntry> JudgeAsync(LedgerEntry entry, ConsumedRecord record, CancellationToken cancellation)
+    {
+        entry = entry with { Offset = record.Offset, TimestampMs = record.TimestampMs };
+        StoredTable? after = null;
+        try
+        {
+            if (!record.Value.HasValue)
+                return await DeleteAsync(entry, NoProof, cancellation);
+            after = StoredTable.Parse(entry.Name, JsonAccess.ParseObject(record.Value.Span));
+            return await ReviseAsync(entry, after, record.Value.Memory, cancellation);
+        }
+        catch (InvalidDataException e)
+        {
+            return Ignore(entry, $"it is no definition: {e.Message}");
+        }
+        catch (KafkaException e) when (IsRefusal(e))
+        {
+            return entry with { Table = after is null ? null : after with { Doubt = e.Message }, Ignored = null, IsProvisional = true };
+        }
+    }
+
+    /// <summary>Returns the entry of a table of which the topic has no record, as after the compaction of its tombstone.</summary>
+    public async Task<LedgerEntry> JudgeAbsenceAsync(LedgerEntry entry, CancellationToken cancellation)
+    {
+        try
+        {
+            return entry.Ignored is not null && !await IsDeletedAsync(entry.Table!, cancellation)
+                ? entry
+                : await DeleteAsync(entry, "it was removed from the topic without proof that the table was deleted", cancellation);
+        }
+        catch (KafkaException e) when (IsRefusal(e))
+        {
+            return entry;
+        }
+    }
+
+    private static bool IsRefusal(KafkaException e) => e.Code is ErrorCode.TopicAuthorizationFailed or ErrorCode.GroupAuthorizationFailed;
+
+    // What no proof can justify.
+    private static string? FindObjection(StoredTable? before, StoredTable after) =>
+        after switch
+        {
+            { Change: TableChangeKind.Unknown or TableChangeKind.Delete } => $"{NoProof}. Earlier versions of moldau write none",
+            _ when before?.Id != after.Id => after.Change == TableChangeKind.Create ? null : "it changes a table that does not exist",
+            _ when after.Revision < before!.Revision => "a later change has replaced it",
+            _ when after.Change != TableChangeKind.Alter && after.Definition.Owner != before.Definition.Owner =>
+                "the table has another owner",
+            _ when after.Slot != before.Slot || FixedPartOf(after) != FixedPartOf(before) => "it changes more than the state and the owner",
+            _ => null,
+        };
+
+    private static TableDefinition FixedPartOf(StoredTable table) => table.Definition with { IsPaused = false, Owner = null };
+
+    private async Task<bool> IsDeletedAsync(StoredTable table, CancellationToken cancellation) =>
+        await ChangeProof.OfDeletion(client, table).FindAsync(table.TopicId, cancellation) is not null;
+
+    private async Task<LedgerEntry> DeleteAsync(LedgerEntry entry, string objection, CancellationToken cancellation)
+    {
+        if (entry.Table is not { } table)
+            return entry with { Ignored = null };
+        Signature? signature = needsProofs ? await ChangeProof.OfDeletion(client, table).FindAsync(table.TopicId, cancellation) : null;
+        return needsProofs && signature is null ? Ignore(entry, objection) : Accept(entry, null, signature);
+    }
+
+    private async Task<LedgerEntry> ReviseAsync(
+        LedgerEntry entry,
+        StoredTable after,
+        ReadOnlyMemory<byte> value,
+        CancellationToken cancellation
+    )
+    {
+        StoredTable? before = entry.Table;
+        // The id is the key of the status, in the topic that also has the ledger.
+        if (
+            !DefinitionCheck.IsName(after.Name)
+            || after.Definition.Topic.Length is 0 or > TopicLettersMax
+            || !after.Id.All(char.IsAsciiHexDigit)
+        )
+            throw new InvalidDataException("its name, topic or id is invalid");
+        if (before == after with { OwnerBasis = before?.OwnerBasis ?? default })
+            return entry with { Ignored = null };
+        if (needsProofs && FindObjection(before, after) is { } objection)
+            return Ignore(entry, objection);
+        bool isNew = before?.Id != after.Id;
+        if (needsProofs && isNew && before is not null && !await IsDeletedAsync(before, cancellation))
+            return Ignore(entry, "another table has the name");
+        Signature? signature =
+            needsProofs || (logger is not null && after.Change != TableChangeKind.Unknown)
+                ? await ChangeProof.Of(client, after, value.Span).FindAsync((isNew ? after : before!).TopicId, cancellation)
+                : null;
+        if (needsProofs && signature is null)
+            return Ignore(entry, NoProof);
+        if (needsProofs && isNew && await IsDeletedAsync(after, cancellation))
+            return Ignore(entry, "the table was deleted since");
+        bool namesOwner = isNew || after.Change == TableChangeKind.Alter;
+        return Accept(entry, after with { OwnerBasis = namesOwner ? signature?.OwnerBasis ?? default : before!.OwnerBasis }, signature);
+    }
+
+    private LedgerEntry Accept(LedgerEntry entry, StoredTable? after, Signature? signature)
+    {
+        TableChangeKind kind = after?.Change ?? TableChangeKind.Delete;
+        if (signature is not null && logger is not null && (after is null ? "delete it" : ChangeProof.Describe(after, kind)) is var change)
+            logger.ChangeAccepted(entry.Name, signature.User ?? "an unknown user", change);
+        var time = DateTimeOffset.FromUnixTimeMilliseconds(
+            Math.Clamp(entry.TimestampMs, 0, DateTimeOffset.MaxValue.ToUnixTimeMilliseconds())
+        );
+        return entry with
+        {
+            Table = after,
+            LastChange = kind == TableChangeKind.Unknown ? null : new TableChange(kind, signature?.User, time),
+            Ignored = null,
+        };
+    }
+
+    private LedgerEntry Ignore(LedgerEntry entry, string reason)
+    {
+        logger?.DefinitionIgnored(entry.Name.ReplaceLineEndings(" "), entry.Offset, reason);
+        return entry with { Ignored = new IgnoredChange(entry.Name, entry.Offset, reason, client.Scheduler.Time.GetUtcNow()) };
+    }
+}

@@ -1,0 +1,75 @@
+using System.Text.Json.Nodes;
+using Moldau.Client.Consuming;
+
+namespace Moldau.Tables.Definitions;
+
+/// <summary>Represents what the records of one name in the topic of definitions amount to.</summary>
+internal sealed record LedgerEntry(string Name)
+{
+    /// <summary>Gets the accepted revision; null if the table does not exist.</summary>
+    public StoredTable? Table { get; init; }
+
+    public TableChange? LastChange { get; init; }
+
+    public IgnoredChange? Ignored { get; init; }
+
+    /// <summary>Gets the offset of the latest record that was judged.</summary>
+    public long Offset { get; init; } = -1;
+
+    /// <summary>Gets the timestamp of that record.</summary>
+    public long TimestampMs { get; init; }
+
+    /// <summary>Gets whether a record was taken without a look at its proof, which the client may not read. Such an entry is never stored.</summary>
+    public bool IsProvisional { get; init; }
+
+    /// <exception cref="InvalidDataException">The record is damaged.</exception>
+    public static LedgerEntry Parse(string name, ReadOnlySpan<byte> value)
+    {
+        JsonObject json = JsonAccess.ParseObject(value);
+        return new LedgerEntry(name)
+        {
+            Table = json["table"] is JsonObject table
+                ? StoredTable.Parse(name, table) with
+                {
+                    OwnerBasis = json.Choice<AccessBasis>("ownerBasis"),
+                }
+                : null,
+            LastChange = json["change"] is { } change
+                ? new TableChange(change.Choice<TableChangeKind>("kind"), change.FindText("user"), change.FindTime("time") ?? default)
+                : null,
+            Ignored = json["ignored"] is { } ignored
+                ? new IgnoredChange(name, ignored.Number("offset"), ignored.Text("reason"), ignored.FindTime("noticed") ?? default)
+                : null,
+            Offset = json.Number("offset"),
+            TimestampMs = json.Number("timestamp"),
+        };
+    }
+
+    /// <summary>Returns whether a record was judged. The timestamp tells one that uses an offset again, as after a restore.</summary>
+    public bool Covers(in ConsumedRecord record) => record.Offset <= Offset && record.TimestampMs <= TimestampMs;
+
+    public byte[] ToBytes() =>
+        new JsonObject
+        {
+            ["table"] = Table?.ToJson(),
+            ["ownerBasis"] = Table?.OwnerBasis.ToString(),
+            ["change"] = LastChange is { } change
+                ? new JsonObject
+                {
+                    ["kind"] = change.Kind.ToString(),
+                    ["user"] = change.User,
+                    ["time"] = change.Time.ToUnixTimeMilliseconds(),
+                }
+                : null,
+            ["ignored"] = Ignored is { } ignored
+                ? new JsonObject
+                {
+                    ["offset"] = ignored.Offset,
+                    ["reason"] = ignored.Reason,
+                    ["noticed"] = ignored.Noticed.ToUnixTimeMilliseconds(),
+                }
+                : null,
+            ["offset"] = Offset,
+            ["timestamp"] = TimestampMs,
+        }.ToUtf8();
+}

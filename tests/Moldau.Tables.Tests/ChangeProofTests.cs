@@ -1,0 +1,181 @@
+using System.Text.Json.Nodes;
+using Moldau.Client.Admin;
+using Moldau.Protocol;
+using Moldau.Tables.Definitions;
+using Moldau.Testing;
+using static Moldau.Tables.Tests.Scene;
+
+namespace Moldau.Tables.Tests;
+
+/// <summary>Tests that only records with a proof change a table.</summary>
+public sealed class ChangeProofTests
+{
+    [Theory]
+    [InlineData("pause", "no proof")]
+    [InlineData("pause of the first release", "Earlier versions")]
+    [InlineData("delete", "no proof")]
+    [InlineData("owner", "no proof")]
+    [InlineData("mode", "more than the state")]
+    [InlineData("replacement", "another table has the name")]
+    [InlineData("damage", "no definition")]
+    public Task A_record_without_proof_is_ignored_and_reported_and_no_later_change_builds_on_it(string kind, string reason) =>
+        RunAsync(async scene =>
+        {
+            await scene.BeginAsync("{'n':1}");
+            StoredTable table = await StoredAsync(scene);
+            long offset = await WriteAsync(scene, Forge(table, kind));
+            await scene.WriteAsync("{'n':2}");
+            TableDescription described = await scene.Admin.DescribeAsync("t");
+            Assert.Equal((table.Definition, offset), (described.Definition, described.Ignored!.Offset));
+            Assert.Contains(reason, described.Ignored.Reason);
+
+            await scene.RetryAsync();
+            Assert.Equal(table.Definition, (await scene.Admin.DescribeAsync("t")).Definition);
+            Assert.Empty(await scene.Admin.ListIgnoredAsync());
+        });
+
+    [Fact]
+    public Task A_table_outlasts_the_loss_of_its_record_and_of_its_proof_and_can_still_be_deleted() =>
+        RunAsync(async scene =>
+        {
+            SimulatedService worker = await scene.BeginAsync("{'n':1}");
+            worker.Kill();
+            await WriteAsync(scene, null);
+            await RemoveProofsAsync(scene);
+            await RecreateDefinitionsAsync(scene);
+            scene.StartWorker();
+            await scene.WriteAsync("{'n':2}");
+            Assert.NotNull((await scene.Admin.DescribeAsync("t")).Ignored);
+
+            await scene.Admin.DeleteAsync("t");
+            await scene.PassAsync(3);
+            await RemoveProofsAsync(scene);
+            Assert.Empty(await scene.Admin.ListAsync());
+        });
+
+    [Fact]
+    public Task An_earlier_record_that_is_written_again_undoes_no_pause_and_no_deletion() =>
+        RunAsync(async scene =>
+        {
+            await scene.BeginAsync("{'n':1}");
+            byte[] created = (await StoredAsync(scene)).ToBytes();
+            await scene.Admin.PauseAsync("t");
+            await WriteAsync(scene, created);
+            Assert.True((await scene.Admin.DescribeAsync("t")).Definition.IsPaused);
+            await scene.Admin.DeleteAsync("t");
+            await WriteAsync(scene, created);
+            await scene.PassAsync(3);
+            Assert.Empty(await scene.Admin.ListAsync());
+            Assert.Equal("the table was deleted since", Assert.Single(await scene.Admin.ListIgnoredAsync()).Reason);
+        });
+
+    [Fact]
+    public Task A_table_of_the_first_release_runs_without_an_owner_and_is_protected_from_then_on() =>
+        RunWithAclsAsync(async scene =>
+        {
+            await scene.CreateAsync();
+            StoredTable table = await StoredAsync(scene);
+            await RemoveProofsAsync(scene);
+            await RecreateDefinitionsAsync(scene);
+            await WriteAsync(scene, AsReleased(table));
+            scene.StartWorker();
+            await scene.WriteAsync("{'n':1}");
+            await WriteAsync(scene, null);
+            await scene.WriteAsync("{'n':2}");
+            Assert.Null((await scene.Admin.DescribeAsync("t")).Definition.Owner);
+
+            await scene.Admin.AlterOwnerAsync("t", "alice");
+            await scene.UntilAsync(static status => status.Problem?.Cause == TableFailure.Access);
+        });
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public Task A_table_is_deleted_with_its_topic_while_no_worker_runs(bool isTopicFirst) =>
+        RunAsync(async scene =>
+        {
+            (await scene.BeginAsync("{'n':1}")).Kill();
+            if (!isTopicFirst)
+                await scene.Admin.DeleteAsync("t");
+            await scene.Kafka.Client.Admin.Topics.DeleteAsync(["t"]);
+            await scene.PassAsync(1);
+            if (isTopicFirst)
+                await scene.Admin.DeleteAsync("t");
+            await scene.CreateAsync(Definition with { Destination = Folder + "2" });
+            scene.StartWorker();
+            await scene.ProduceAsync(0, 2);
+            await scene.UntilRowsAsync(2);
+            Assert.Empty(await scene.Admin.ListIgnoredAsync());
+        });
+
+    [Fact]
+    public Task The_broker_replaces_the_user_that_a_client_claims() =>
+        RunAsync(async scene =>
+        {
+            await scene.Kafka.CreateTopicAsync("t");
+            TableDescription table = await new TableAdmin(scene.Kafka.Client) { User = "User:admin" }.CreateAsync(Definition);
+            Assert.Equal("User:ANONYMOUS", table.Definition.Owner);
+            CommittedOffset malformed = new(new TopicPartition("t", 0), 0, Metadata: "table-change\nt\nt\n\n\nUser:admin\n\n");
+            Assert.Equal(
+                ErrorCode.InvalidRequest,
+                (await scene.Kafka.Client.Admin.Groups.AlterOffsetsAsync("moldau-table-t", [malformed]))[0].Error
+            );
+        });
+
+    private static byte[]? Forge(StoredTable table, string kind)
+    {
+        StoredTable paused = table with
+        {
+            Change = TableChangeKind.Pause,
+            Revision = table.Revision + 1,
+            Definition = table.Definition with { IsPaused = true },
+        };
+        return kind switch
+        {
+            "pause" => paused.ToBytes(),
+            "pause of the first release" => AsReleased(paused),
+            "owner" => (
+                paused with
+                {
+                    Change = TableChangeKind.Alter,
+                    Definition = table.Definition with { Owner = "User:bob" },
+                }
+            ).ToBytes(),
+            "mode" => (paused with { Definition = table.Definition with { Mode = TableMode.Latest } }).ToBytes(),
+            "replacement" => (table with { Id = "abc" }).ToBytes(),
+            "damage" => "{"u8.ToArray(),
+            _ => null,
+        };
+    }
+
+    private static byte[] AsReleased(StoredTable table)
+    {
+        JsonObject json = table.ToJson();
+        foreach (string name in (string[])["asked", "takesOver", "retry", "owner", "change", "topicId"])
+            json.Remove(name);
+        return json.ToUtf8();
+    }
+
+    private static async Task<StoredTable> StoredAsync(Scene scene) =>
+        (await TableLedger.ReadAsync(scene.Kafka.Client, null, default)).Tables["t"];
+
+    private static async Task<long> WriteAsync(Scene scene, byte[]? value) =>
+        (await scene.Kafka.ProduceAsync(TableTopics.DefinitionRecord("t", value))).Offset;
+
+    // As their expiry does.
+    private static async Task RemoveProofsAsync(Scene scene)
+    {
+        IReadOnlyList<GroupListing> groups = await scene.Kafka.Client.Admin.Groups.ListAsync();
+        GroupListing[] proofs = [.. groups.Where(static group => group.Id.Split('-') is ["moldau", "table", "t", _, _])];
+        Assert.NotEmpty(proofs);
+        foreach (GroupListing proof in proofs)
+            (await scene.Kafka.Client.Admin.Groups.DeleteAsync(proof.Id)).ThrowIfFailed();
+    }
+
+    private static async Task RecreateDefinitionsAsync(Scene scene)
+    {
+        await scene.Kafka.Client.Admin.Topics.DeleteAsync([TableAdmin.DefinitionTopic]);
+        await scene.PassAsync(1);
+        await scene.Kafka.CreateTopicAsync(TableAdmin.DefinitionTopic);
+    }
+}

@@ -1,0 +1,132 @@
+using Moldau.Client.Admin;
+using Moldau.Security;
+using Moldau.Tables.Definitions;
+using Moldau.Testing;
+using static Moldau.Tables.Tests.Scene;
+
+namespace Moldau.Tables.Tests;
+
+/// <summary>Tests that a table is written only while its owner may read its topic. The worker is a super user.</summary>
+public sealed class OwnerTests
+{
+    private static readonly AclEntry AliceReads = new(ResourceType.Topic, "t", "User:alice", AclOperation.Read);
+    private static readonly TableDefinition OfAlice = Definition with { Owner = "alice" };
+
+    [Fact]
+    public Task A_table_pauses_while_its_owner_may_not_read_and_continues_by_itself() =>
+        RunWithAclsAsync(async scene =>
+        {
+            await AllowAsync(scene, AliceReads);
+            await scene.CreateAsync(OfAlice);
+            scene.StartWorker();
+            await scene.WriteAsync("{'n':1}");
+            await RevokeAsync(scene);
+            Assert.Contains("User:alice may not read the topic 't'", (await UntilPausedAsync(scene)).Problem!.Message);
+
+            await scene.ProduceAsync(2, 1);
+            await scene.Admin.ResumeAsync("t");
+            await scene.UntilAsync(static status => status is { State: TableState.Paused, LagRecords: 1 });
+            await scene.AssertNumbersAsync(1);
+
+            await AllowAsync(scene, AliceReads);
+            Assert.Equal(
+                (TableState.Running, null),
+                await scene.UntilTakenAsync() is var status ? (status.State, status.Problem) : default
+            );
+        });
+
+    [Fact]
+    public Task Access_that_is_lost_before_a_worker_begins_exports_nothing_until_the_owner_is_changed() =>
+        RunWithAclsAsync(async scene =>
+        {
+            await AllowAsync(scene, AliceReads);
+            await scene.CreateAsync(OfAlice);
+            await scene.ProduceAsync(1, 1);
+            await RevokeAsync(scene);
+            scene.StartWorker();
+            await UntilPausedAsync(scene);
+            Assert.Equal(0, scene.Store.Requests);
+
+            await scene.Admin.AlterOwnerAsync("t", "ANONYMOUS");
+            Assert.Null((await scene.UntilTakenAsync()).OwnerUnchecked);
+            TableDescription table = await scene.Admin.DescribeAsync("t");
+            Assert.Equal(
+                ("User:ANONYMOUS", TableChangeKind.Alter, "User:ANONYMOUS"),
+                (table.Definition.Owner, table.LastChange!.Kind, table.LastChange.User)
+            );
+        });
+
+    [Fact]
+    public Task A_role_a_prefix_and_one_address_give_access_and_a_denial_takes_it() =>
+        RunWithAclsAsync(async scene =>
+        {
+            await AllowAsync(
+                scene,
+                new(ResourceType.User, "User:alice", "Role:etl", AclOperation.All),
+                AliceReads with
+                {
+                    Principal = "Role:etl",
+                    Pattern = PatternType.Prefixed,
+                    Host = "10.0.0.1",
+                },
+                AliceReads with
+                {
+                    Permission = AclPermission.Deny,
+                    Host = "10.0.0.2",
+                }
+            );
+            await scene.CreateAsync(OfAlice);
+            scene.StartWorker();
+            await scene.WriteAsync("{'n':1}");
+            await AllowAsync(scene, AliceReads with { Principal = "User:*", Permission = AclPermission.Deny });
+            await UntilPausedAsync(scene);
+        });
+
+    [Fact]
+    public Task A_topic_that_is_open_to_everyone_closes_with_its_first_ACL() =>
+        RunWithAclsAsync(
+            async scene =>
+            {
+                await scene.CreateAsync(OfAlice);
+                scene.StartWorker();
+                await scene.WriteAsync("{'n':1}");
+                await AllowAsync(scene, AliceReads with { Principal = "User:bob" });
+                await UntilPausedAsync(scene);
+            },
+            opensTopics: true
+        );
+
+    // As on Apache Kafka, no broker has said whether the owner is a super user.
+    [Fact]
+    public Task An_owner_of_unknown_standing_is_reported_until_it_has_an_ACL_and_then_needs_it() =>
+        RunWithAclsAsync(async scene =>
+        {
+            await scene.CreateAsync();
+            StoredTable table = (await TableLedger.ReadAsync(scene.Kafka.Client, null, default)).Tables["t"];
+            table = table with { Change = TableChangeKind.Alter, Definition = table.Definition with { Owner = "User:alice" } };
+            await scene.Kafka.ProduceAsync(TableTopics.DefinitionRecord("t", table.ToBytes()));
+            SimulatedService worker = scene.StartWorker();
+            Assert.NotNull((await scene.WriteAsync("{'n':1}")).OwnerUnchecked);
+
+            await AllowAsync(scene, AliceReads);
+            await scene.UntilAsync(static status => status.OwnerUnchecked is null);
+            worker.Kill();
+            await RevokeAsync(scene);
+            scene.StartWorker();
+            await UntilPausedAsync(scene);
+        });
+
+    [Theory]
+    [InlineData("")]
+    [InlineData("User:*")]
+    [InlineData("a\nb")]
+    public void An_owner_is_one_user(string owner) =>
+        Assert.Equal(TableFailure.Invalid, Assert.Throws<TableException>(() => DefinitionCheck.NormalizeOwner(owner)).Failure);
+
+    private static Task AllowAsync(Scene scene, params AclEntry[] entries) => scene.Kafka.Client.Admin.Acls.CreateAsync(entries);
+
+    private static async Task RevokeAsync(Scene scene) => Assert.NotEmpty(await scene.Kafka.Client.Admin.Acls.DeleteAsync(new()));
+
+    private static Task<TableStatus> UntilPausedAsync(Scene scene) =>
+        scene.UntilAsync(static status => status is { State: TableState.Paused, Problem.Cause: TableFailure.Access });
+}
