@@ -30,6 +30,12 @@ public sealed record Access(Principal Principal, string Host, IAuthorizer Author
     /// <summary>Gets whether the caller has logged in with a delegation token, which does not allow it to create or renew tokens.</summary>
     public bool IsByToken { get; init; }
 
+    /// <summary>
+    /// Gets whether the caller is a registered node of the cluster, or one of its built-in services (docs/adr/0029). It needs no access
+    /// control entries and has no quotas. <see cref="Principal"/> is the user that the node has authenticated as.
+    /// </summary>
+    public bool IsNode { get; init; }
+
     /// <summary>Gets the parsed <see cref="Host"/>, which is compared with ranges; null if it is no IP address.</summary>
     internal IPAddress? Address { get; } = IPAddress.TryParse(Host, out IPAddress? address) ? address : null;
 

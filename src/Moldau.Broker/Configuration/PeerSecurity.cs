@@ -1,3 +1,4 @@
+using Moldau.Broker.Peers;
 using Moldau.Client.Security;
 using Moldau.Metadata.Configuration;
 
@@ -7,10 +8,12 @@ namespace Moldau.Broker.Configuration;
 /// Provides how this node connects to others, with the dynamic configuration. If a change makes it invalid, the last one stays.
 /// Thread-safe.
 /// </summary>
-internal sealed class PeerSecurity(DynamicConfig config)
+/// <param name="config">The configuration.</param>
+/// <param name="claim">The claim that the connections present.</param>
+internal sealed class PeerSecurity(DynamicConfig config, NodeClaim claim)
 {
-    private readonly Cached brokers = new(NodeSecurity.ToBrokers, config),
-        controllers = new(NodeSecurity.ToControllers, config);
+    private readonly Cached brokers = new(values => NodeClaim.AddTo(NodeSecurity.ToBrokers(values), () => claim), config),
+        controllers = new(values => NodeClaim.AddTo(NodeSecurity.ToControllers(values), () => claim), config);
 
     /// <summary>Gets the security of connections to brokers.</summary>
     public ClientSecurity ToBrokers => brokers.Get(config.Current.Values);

@@ -1,4 +1,5 @@
 using System.Net;
+using Moldau.Broker.Peers;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
 using Moldau.Security;
@@ -28,6 +29,8 @@ internal static class EnvelopeCodec
             ClientHostAddress = IPAddress.TryParse(access.Host, out IPAddress? address)
                 ? address.GetAddressBytes()
                 : IPAddress.Loopback.GetAddressBytes(),
+            // Beside the principal, by which Apache Kafka and earlier releases decide.
+            UnknownTags = access.IsNode ? [new UnknownTag(NodeClaim.Tag, [])] : null,
         };
     }
 
@@ -70,6 +73,7 @@ internal static class EnvelopeCodec
             )
             {
                 IsByToken = principal.TokenAuthenticated,
+                IsNode = envelope.UnknownTags?.Exists(static tag => tag.Tag == NodeClaim.Tag) == true,
             };
         }
         catch (WireFormatException)

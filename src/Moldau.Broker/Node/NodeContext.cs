@@ -43,7 +43,10 @@ internal sealed class NodeContext(
     public DynamicConfig DynamicConfig { get; } = new(options, logger);
 
     /// <summary>Gets how this node connects to others.</summary>
-    public PeerSecurity PeerSecurity => field ??= new PeerSecurity(DynamicConfig);
+    public PeerSecurity PeerSecurity => field ??= new PeerSecurity(DynamicConfig, Claim);
+
+    /// <summary>Gets the claim with which this node and its services identify themselves to the nodes of the cluster.</summary>
+    public NodeClaim Claim => new(options.NodeId, IncarnationId);
 
     /// <summary>Gets the places besides other replicas from which damaged records can be repaired. Parts add theirs when they start.</summary>
     public List<Repair.IRepairSource> RepairSources { get; } = [];

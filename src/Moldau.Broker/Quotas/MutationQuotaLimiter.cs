@@ -23,7 +23,7 @@ internal sealed class MutationQuotaLimiter(QuotaWindows windows, Func<long> nowM
     /// <param name="caller">The client.</param>
     public MutationQuota? For(ApiKey api, short version, Access caller)
     {
-        if (limits.IsEmpty || ReferenceEquals(caller, Access.Unrestricted) || FirstStrictVersion(api) is not { } strict)
+        if (limits.IsEmpty || caller.IsNode || ReferenceEquals(caller, Access.Unrestricted) || FirstStrictVersion(api) is not { } strict)
             return null;
         if (limits.Find(caller.Principal.Name, caller.ClientId) is not { } found)
             return null;

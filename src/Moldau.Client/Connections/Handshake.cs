@@ -11,9 +11,14 @@ internal static class Handshake
     /// </summary>
     private const short FirstVersion = 4;
 
-    public static async Task<ApiVersionSet> RunAsync(KafkaConnection connection, TimeSpan timeout, CancellationToken cancellation)
+    public static async Task<ApiVersionSet> RunAsync(
+        KafkaConnection connection,
+        UnknownTag? tag,
+        TimeSpan timeout,
+        CancellationToken cancellation
+    )
     {
-        ApiVersionsResponse response = await AskAsync(connection, FirstVersion, timeout, cancellation);
+        ApiVersionsResponse response = await AskAsync(connection, FirstVersion, tag, timeout, cancellation);
         if (response.ErrorCode == (short)ErrorCode.UnsupportedVersion)
         {
             // An old broker lists the version that it supports, or nothing, which means version 0.
@@ -24,7 +29,7 @@ internal static class Handshake
                     best = Math.Min(api.MaxVersion, FirstVersion);
             }
 
-            response = await AskAsync(connection, best, timeout, cancellation);
+            response = await AskAsync(connection, best, tag: null, timeout, cancellation);
         }
 
         if (response.ErrorCode != 0)
@@ -35,11 +40,17 @@ internal static class Handshake
     private static Task<ApiVersionsResponse> AskAsync(
         KafkaConnection connection,
         short version,
+        UnknownTag? tag,
         TimeSpan timeout,
         CancellationToken cancellation
     ) =>
         connection.SendAsync(
-            new ApiVersionsRequest { ClientSoftwareName = "moldau", ClientSoftwareVersion = "0.1.0" },
+            new ApiVersionsRequest
+            {
+                ClientSoftwareName = "moldau",
+                ClientSoftwareVersion = "0.1.0",
+                UnknownTags = tag is { } field ? [field] : null,
+            },
             timeout,
             version,
             cancellation

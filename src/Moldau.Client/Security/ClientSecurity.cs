@@ -1,3 +1,5 @@
+using Moldau.Protocol.Messages;
+
 namespace Moldau.Client.Security;
 
 /// <summary>Represents how the connections of a client are encrypted and authenticated.</summary>
@@ -19,6 +21,9 @@ public sealed record ClientSecurity
 
     /// <summary>Gets whether connections are authenticated with SASL.</summary>
     public bool UsesSasl => Protocol is SecurityProtocol.SaslPlaintext or SecurityProtocol.SaslSsl;
+
+    /// <summary>Gets a function that returns a tagged field for the first request of a connection; null for none. Only nodes set it.</summary>
+    internal Func<UnknownTag>? HandshakeTag { get; init; }
 
     /// <summary>Reads the names that Kafka's clients use, such as <c>security.protocol</c> and <c>ssl.truststore.location</c>.</summary>
     /// <param name="get">Returns the value of a property; null if the property is missing.</param>

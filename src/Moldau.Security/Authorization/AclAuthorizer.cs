@@ -3,8 +3,9 @@ using System.Collections.Frozen;
 namespace Moldau.Security.Authorization;
 
 /// <summary>
-/// Decides as Kafka's StandardAuthorizer: super users may do everything, all others what access control entries allow and none denies. A
-/// check reads an immutable index, without locks and allocations. Thread-safe; changes come from one thread.
+/// Decides as Kafka's StandardAuthorizer: super users may do everything, all others what access control entries allow and none denies. The
+/// nodes of the cluster count as super users (<see cref="Access.IsNode"/>). A check reads an immutable index, without locks and
+/// allocations. Thread-safe; changes come from one thread.
 /// </summary>
 /// <param name="superUsers">The principals that may do everything (<c>super.users</c>).</param>
 /// <param name="allowsWithoutAcls">Whether everybody may use a resource without entries (<c>allow.everyone.if.no.acl.found</c>).</param>
@@ -28,7 +29,7 @@ public sealed class AclAuthorizer(IEnumerable<Principal> superUsers, bool allows
     public bool IsReady => index is not null;
 
     /// <inheritdoc/>
-    public bool IsReadyFor(Access caller) => IsReady || superUsers.Contains(caller.Principal);
+    public bool IsReadyFor(Access caller) => IsReady || IsPrivileged(caller);
 
     /// <summary>Changes the entries.</summary>
     public void Change(IReadOnlyCollection<Acl> removed, IReadOnlyCollection<Acl> added)
@@ -65,6 +66,8 @@ public sealed class AclAuthorizer(IEnumerable<Principal> superUsers, bool allows
         return index is { } current && AnyResource.IsAllowed(current.Of(caller, operation, type));
     }
 
+    private bool IsPrivileged(Access caller) => caller.IsNode || superUsers.Contains(caller.Principal);
+
     private void Record(Access caller, AclOperation operation, ResourceType type, string name, bool isAllowed)
     {
         if (audit is not null && !caller.IsQuiet)
@@ -73,7 +76,7 @@ public sealed class AclAuthorizer(IEnumerable<Principal> superUsers, bool allows
 
     private bool Decide(Access caller, AclOperation operation, ResourceType type, string name)
     {
-        if (superUsers.Contains(caller.Principal))
+        if (IsPrivileged(caller))
             return true;
         if (index is not { } current)
             return false;

@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using Moldau.Broker.Peers;
 using Moldau.Broker.Publishing;
 using Moldau.Broker.Requests;
 using Moldau.Metadata.Features;
@@ -50,6 +51,8 @@ internal sealed partial class ApiVersionsHandler(
         {
             context.Connection.SoftwareName = context.Request.ClientSoftwareName;
             context.Connection.SoftwareVersion = context.Request.ClientSoftwareVersion;
+            if (NodeClaim.Of(context.Request) is { } claim)
+                context.Connection.Claim(claim);
         }
 
         foreach (ApiHandler handler in handlers().All)

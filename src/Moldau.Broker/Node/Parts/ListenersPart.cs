@@ -59,6 +59,7 @@ internal sealed class ListenersPart(
         var shared = new ServerParts(options, Table, node.Scheduler, new BufferPool(), new ResponseWriters(), node.Logger, node.Fatal)
         {
             Authorizer = node.Authorizer,
+            VerifyNode = (claim, listener) => new NodeVerification(claim, node.Metadata, IsForNodes(listener)),
             Quota = new RequestQuota(node.Quotas, node.Scheduler.Time),
             AddressRates = node.AddressRates,
             Metrics = node.Requests,
@@ -111,6 +112,10 @@ internal sealed class ListenersPart(
             network?.Abort();
         node.Events.Flush(isLast: true);
     }
+
+    private bool IsForNodes(ListenerEndpoint listener) =>
+        listener.Kind == ListenerKind.Controller
+        || string.Equals(listener.Name, NodeSecurity.ListenerOfBrokers(node.Options.Values), StringComparison.OrdinalIgnoreCase);
 
     private bool IsEarly(ListenerEndpoint listener) => string.Equals(listener.Name, earlyListener, StringComparison.OrdinalIgnoreCase);
 

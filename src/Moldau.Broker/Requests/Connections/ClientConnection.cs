@@ -1,6 +1,7 @@
 using System.Net;
 using Microsoft.Extensions.Logging;
 using Moldau.Broker.Insight;
+using Moldau.Broker.Peers;
 using Moldau.Broker.Quotas;
 using Moldau.Broker.Requests.Authentication;
 using Moldau.Broker.Requests.Pipeline;
@@ -38,6 +39,7 @@ internal sealed class ClientConnection : IResponseOwner
         released = new();
     private volatile bool isHeld;
     private volatile IAuthentication? authentication;
+    private volatile NodeVerification? node;
     private Access? access;
     private volatile bool hasValidRequest;
     private volatile bool isDraining;
@@ -91,14 +93,7 @@ internal sealed class ClientConnection : IResponseOwner
     public bool HasLoggedIn => authentication?.Principal is not null;
 
     /// <summary>Gets what the client may do, with its principal: nothing until it is authenticated.</summary>
-    public Access Access =>
-        // A client that logs in again may use a token instead of its password, or the reverse.
-        access is { } known
-        && known.IsByToken == Authentication.IsByToken
-            ? known
-        : Authentication.Principal is { } principal
-            ? access = new Access(principal, RemoteAddress?.ToString() ?? "", parts.Authorizer) { IsByToken = Authentication.IsByToken }
-        : Access.None;
+    public Access Access => node is { } claimed ? claimed.Apply(UserAccess) : UserAccess;
 
     /// <summary>
     /// Gets or sets the name of the client's software, which ApiVersions v3 and later tell; "unknown" until then. A long one is cut.
@@ -144,6 +139,15 @@ internal sealed class ClientConnection : IResponseOwner
 
     /// <inheritdoc cref="ResponseQueue.Waiting"/>
     public int WaitingResponses => responses.Waiting;
+
+    private Access UserAccess =>
+        // A client that logs in again may use a token instead of its password, or the reverse.
+        access is { } known
+        && known.IsByToken == Authentication.IsByToken
+            ? known
+        : Authentication.Principal is { } principal
+            ? access = new Access(principal, RemoteAddress?.ToString() ?? "", parts.Authorizer) { IsByToken = Authentication.IsByToken }
+        : Access.None;
 
     private int MaxFrameBytes
     {
@@ -248,6 +252,9 @@ internal sealed class ClientConnection : IResponseOwner
         closed.Cancel();
         responses.Close();
     }
+
+    /// <summary>Records that the client claims to be a node. Only its first claim counts.</summary>
+    internal void Claim(NodeClaim claim) => node ??= parts.VerifyNode?.Invoke(claim, Listener);
 
     /// <summary>Logs that the client does not fit its listener, not more often than the limit.</summary>
     internal void ReportMismatch(string reason) => parts.RefusedClients.Report(this, reason);

@@ -1,7 +1,9 @@
 using Microsoft.Extensions.Logging;
 using Moldau.Broker.Configuration;
 using Moldau.Broker.Metrics;
+using Moldau.Broker.Peers;
 using Moldau.Broker.Quotas;
+using Moldau.Broker.Requests.Authentication;
 using Moldau.Broker.Requests.Pipeline;
 using Moldau.Protocol.Transport;
 using Moldau.Security;
@@ -21,6 +23,9 @@ internal sealed record ServerParts(
 {
     /// <summary>Gets the authorizer of the node's clients.</summary>
     public IAuthorizer Authorizer { get; init; } = AllowAll.Instance;
+
+    /// <summary>Gets the function that begins to verify the claim of a connection; null: no client counts as a node.</summary>
+    public Func<NodeClaim, ListenerEndpoint, NodeVerification>? VerifyNode { get; init; }
 
     /// <summary>Gets the quota of the node's clients.</summary>
     public IClientQuota Quota { get; init; } = UnlimitedQuota.Instance;

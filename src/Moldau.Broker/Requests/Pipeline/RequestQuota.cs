@@ -7,8 +7,8 @@ using Moldau.Security.Quotas;
 namespace Moldau.Broker.Requests.Pipeline;
 
 /// <summary>
-/// Applies the quotas for produced and fetched bytes and for request time, as Kafka does. Followers and other requests between nodes are
-/// exempt. A request without a matching quota costs a few reads of memory.
+/// Applies the quotas for produced and fetched bytes and for request time, as Kafka does. Followers, other requests between nodes, and
+/// built-in services are exempt. A request without a matching quota costs a few reads of memory.
 /// </summary>
 internal sealed class RequestQuota(QuotaEnforcer quotas, TimeProvider time) : IClientQuota
 {
@@ -29,7 +29,8 @@ internal sealed class RequestQuota(QuotaEnforcer quotas, TimeProvider time) : IC
     public int Record(RequestContext context)
     {
         // RecordFetch has counted what consumers fetch; the fetches of followers are exempt. A login has no user yet.
-        if (context.Handler.Key == ApiKey.Fetch || ReferenceEquals(context.Access, Access.None))
+        Access access = context.Access;
+        if (context.Handler.Key == ApiKey.Fetch || access.IsNode || ReferenceEquals(access, Access.None))
             return 0;
         int throttleMs = 0;
         if (context.Handler.Key == ApiKey.Produce && quotas.Produce.IsSet)
@@ -44,10 +45,14 @@ internal sealed class RequestQuota(QuotaEnforcer quotas, TimeProvider time) : IC
     }
 
     public int LargestFetch(RequestContext context) =>
-        quotas.Fetch.IsSet ? (int)Math.Min(int.MaxValue, quotas.Fetch.LargestBurst(UserOf(context), context.ClientId ?? "")) : int.MaxValue;
+        quotas.Fetch.IsSet && !context.Access.IsNode
+            ? (int)Math.Min(int.MaxValue, quotas.Fetch.LargestBurst(UserOf(context), context.ClientId ?? ""))
+            : int.MaxValue;
 
     public int RecordFetch(RequestContext context, long bytes)
     {
+        if (context.Access.IsNode)
+            return 0;
         long nowMs = quotas.NowMs;
         int throttleMs = Math.Max(
             Charge(quotas.Fetch, QuotaNames.ConsumerByteRate, context, bytes, nowMs),
