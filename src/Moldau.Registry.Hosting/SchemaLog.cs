@@ -25,7 +25,7 @@ internal sealed class SchemaLog(
     long bytesMax = long.MaxValue
 )
 {
-    public const string Topic = "_schemas";
+    public const string Topic = ServiceTopics.Schemas;
 
     private static readonly TopicPartition Partition = new(Topic, 0);
 

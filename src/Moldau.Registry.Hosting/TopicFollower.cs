@@ -14,8 +14,6 @@ namespace Moldau.Registry.Hosting;
 internal sealed class TopicFollower(KafkaClient client, TimeSpan timeout, RegistryOptions options, IScheduler scheduler, ILogger logger)
     : IDisposable
 {
-    private const int ReplicasMax = 3;
-
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1),
         IntervalWithoutTopic = TimeSpan.FromSeconds(5),
         FirstPause = TimeSpan.FromMilliseconds(1),
@@ -165,12 +163,7 @@ internal sealed class TopicFollower(KafkaClient client, TimeSpan timeout, Regist
 
     private async Task CreateAsync(CancellationToken cancellation)
     {
-        int brokers = (await client.Admin.Cluster.DescribeAsync(cancellation)).Brokers.Count;
-        NewTopic topic = new(SchemaLog.Topic, 1, (short)Math.Min(ReplicasMax, brokers))
-        {
-            Configs = new Dictionary<string, string> { ["cleanup.policy"] = "compact" },
-        };
-        TopicCreation created = (await client.Admin.Topics.CreateAsync([topic], cancellation: cancellation))[0];
+        TopicCreation created = (await ServiceTopics.CreateAsync(client.Admin, [SchemaLog.Topic], cancellation))[0];
         if (created.Error != ErrorCode.TopicAlreadyExists)
             created.ThrowIfFailed();
     }

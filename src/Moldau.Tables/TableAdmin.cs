@@ -1,4 +1,5 @@
 using Moldau.Client;
+using Moldau.Client.Admin;
 using Moldau.Client.Clusters;
 using Moldau.Client.Producing;
 using Moldau.Client.Schemas;
@@ -17,10 +18,10 @@ namespace Moldau.Tables;
 public sealed class TableAdmin(KafkaClient client, SchemaRegistryClient? registry = null)
 {
     /// <summary>The compacted topic of the definitions.</summary>
-    public const string DefinitionTopic = "_moldau_tables";
+    public const string DefinitionTopic = ServiceTopics.TableDefinitions;
 
     /// <summary>The compacted topic in which workers publish the status of their tables.</summary>
-    public const string StatusTopic = "_moldau_table_status";
+    public const string StatusTopic = ServiceTopics.TableStatus;
 
     /// <summary>The group in which workers share the tables.</summary>
     public const string WorkerGroup = "moldau-tables";

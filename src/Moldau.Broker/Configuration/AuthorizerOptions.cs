@@ -1,3 +1,4 @@
+using Moldau.Client.Admin;
 using Moldau.Metadata;
 using Moldau.Metadata.Configuration;
 using Moldau.Security;
@@ -52,7 +53,9 @@ internal sealed record AuthorizerOptions(bool IsEnabled, IReadOnlyList<Principal
         if (values.Get(MoldauKeys.AuditTopic) is not { Length: > 0 } topic)
             return null;
         string? objection =
-            TopicNames.IsInternal(topic) || topic == TopicNames.ClusterMetadata ? "the topic has another use" : TopicNames.Reject(topic);
+            TopicNames.IsInternal(topic) || topic == TopicNames.ClusterMetadata || ServiceTopics.Contains(topic)
+                ? "the topic has another use"
+                : TopicNames.Reject(topic);
         if (objection is not null)
             throw new ConfigException(MoldauKeys.AuditTopic.Name, topic, objection);
         // Also a controller has to log in to the brokers then.

@@ -126,16 +126,13 @@ internal sealed class TopicAutoCreation(
 
     private void Describe(CreateTopicsRequest.CreatableTopic topic, string name)
     {
-        topic.Name = name;
         if (Find(name) is { } described)
         {
-            topic.NumPartitions = described.Partitions;
-            topic.ReplicationFactor = described.ReplicationFactor;
-            foreach ((string key, string value) in described.Config)
-                Set(topic, key, value);
+            described.WriteTo(topic);
             return;
         }
 
+        topic.Name = name;
         // -1: the default of the controller, which may be configured differently.
         topic.NumPartitions = options.Values.Has(TopicDefaultKeys.NumPartitions) ? options.Values.Get(TopicDefaultKeys.NumPartitions) : -1;
         topic.ReplicationFactor = options.Values.Has(TopicDefaultKeys.DefaultReplicationFactor)
@@ -143,12 +140,7 @@ internal sealed class TopicAutoCreation(
             : (short)-1;
     }
 
-    private InternalTopic? Find(string name) => InternalTopics.FirstOrDefault(topic => topic.Name == name);
-
-    private static void Set(CreateTopicsRequest.CreatableTopic topic, string name, string value)
-    {
-        CreateTopicsRequest.CreatableTopicConfig config = topic.Configs.Add();
-        config.Name = name;
-        config.Value = value;
-    }
+    // A client that asks for the topic of a service must not create it with the defaults of users' topics.
+    private InternalTopic? Find(string name) =>
+        InternalTopics.FirstOrDefault(topic => topic.Name == name) ?? InternalTopic.OfService(name, options.Values, metadata.Image.Cluster);
 }

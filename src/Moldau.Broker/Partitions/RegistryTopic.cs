@@ -1,3 +1,4 @@
+using Moldau.Client.Admin;
 using Moldau.Metadata.Configuration;
 
 namespace Moldau.Broker.Partitions;
@@ -6,7 +7,7 @@ namespace Moldau.Broker.Partitions;
 internal static class RegistryTopic
 {
     /// <summary>The name of the topic.</summary>
-    public const string Name = "_schemas";
+    public const string Name = ServiceTopics.Schemas;
 
     /// <summary>The transactional id with which registries write.</summary>
     public const string TransactionalId = "moldau-schema-registry";

@@ -1,5 +1,7 @@
 using System.Text.RegularExpressions;
+using Moldau.Client.Admin;
 using Moldau.Client.Clusters;
+using Moldau.Operations.Clusters;
 using Moldau.Protocol;
 
 namespace Moldau.Operations.Formats;
@@ -12,6 +14,8 @@ internal static class NamePatterns
 {
     public const string Syntax = "'orders-*' or '^orders-[0-9]+$'";
 
+    private const string AuditTopicKey = "moldau.audit.topic";
+
     /// <summary>Returns whether a text is a pattern, and not the name of a topic.</summary>
     public static bool IsPattern(string text) => text.StartsWith('^') || text.AsSpan().IndexOfAny('*', '?') >= 0;
 
@@ -19,19 +23,27 @@ internal static class NamePatterns
     public static string ToExpression(IEnumerable<string> texts) => string.Join('|', texts.Select(ToExpression));
 
     /// <summary>
-    /// Replaces the patterns by the names of the topics that they match, without internal topics. Names remain as they are.
+    /// Replaces the patterns by the names of the topics that they match, without the internal topics of Kafka and of the built-in services.
+    /// Names remain as they are.
     /// </summary>
+    /// <param name="session">The cluster.</param>
+    /// <param name="texts">The names and patterns.</param>
+    /// <param name="warn">Called if the name of the audit topic cannot be read, so that a pattern may match it.</param>
     /// <exception cref="UsageException">A regular expression is invalid.</exception>
     /// <exception cref="Client.KafkaException">A pattern matches no topic.</exception>
-    public static async Task<string[]> ExpandAsync(IClusterAccess session, string[] texts)
+    public static async Task<string[]> ExpandAsync(IClusterAccess session, string[] texts, Action<string>? warn = null)
     {
         if (!Array.Exists(texts, IsPattern))
             return texts;
         (string Text, Regex? Pattern)[] parsed = [.. texts.Select(static text => (text, IsPattern(text) ? Parse(text) : null))];
+        BrokerSettings? settings = await BrokerSettings.ReadAnyAsync(session);
+        if (settings is null)
+            warn?.Invoke($"a pattern may match the audit topic: reading {AuditTopicKey} needs describe-configs on the cluster");
+        string? audit = settings?.ValueOf(AuditTopicKey);
         string[] existing =
         [
             .. (await session.Admin.Topics.ListAsync(session.Cancellation))
-                .Where(static topic => !topic.IsInternal)
+                .Where(topic => !topic.IsInternal && !ServiceTopics.Contains(topic.Name, audit))
                 .Select(static topic => topic.Name)
                 .Order(StringComparer.Ordinal),
         ];
@@ -40,7 +52,10 @@ internal static class NamePatterns
         {
             string[] found = pattern is null ? [text] : Array.FindAll(existing, pattern.IsMatch);
             if (found.Length == 0)
-                throw new Client.KafkaException(ErrorCode.UnknownTopicOrPartition, $"no topic matches '{text}'");
+                throw new Client.KafkaException(
+                    ErrorCode.UnknownTopicOrPartition,
+                    $"no topic matches '{text}'; patterns leave out internal topics"
+                );
             names.AddRange(found);
         }
 

@@ -1,5 +1,6 @@
 using Moldau.Client.Clusters;
 using Moldau.Operations.Clusters;
+using Moldau.Operations.Formats;
 using Moldau.Protocol;
 
 namespace Moldau.Operations.Health;
@@ -22,7 +23,7 @@ internal enum PartitionHealth
 /// <summary>Represents the health of a partition.</summary>
 internal sealed record PartitionStatus(TopicPartition Partition, PartitionMetadata State, PartitionHealth Health)
 {
-    /// <summary>Returns the partitions that are not healthy, the worst first.</summary>
+    /// <summary>Returns the partitions that are not healthy: those of users before internal ones, and of each the worst first.</summary>
     /// <param name="view">The cluster.</param>
     /// <param name="minIsr">The value of <c>min.insync.replicas</c> by topic. Can omit topics whose replicas are all in sync.</param>
     public static List<PartitionStatus> Of(ClusterView view, IReadOnlyDictionary<string, int> minIsr)
@@ -37,7 +38,8 @@ internal sealed record PartitionStatus(TopicPartition Partition, PartitionMetada
                     HealthOf(view, served, partition.Id, partition.State, minIsr.GetValueOrDefault(partition.Id.Topic, 1))
                 ))
                 .Where(static partition => partition.Health != PartitionHealth.Healthy)
-                .OrderByDescending(static partition => partition.Health)
+                .OrderBy(static partition => TopicOrder.IsInternal(partition.Partition.Topic))
+                .ThenByDescending(static partition => partition.Health)
                 .ThenBy(static partition => partition.Partition.Topic, StringComparer.Ordinal)
                 .ThenBy(static partition => partition.Partition.Partition),
         ];

@@ -13,7 +13,7 @@ namespace Moldau.Tables.Definitions;
 internal sealed class TableTopics(KafkaClient client)
 {
     /// <summary>The partitions of the status topic, and so the most workers that have tables.</summary>
-    public const int Slots = 16;
+    public const int Slots = ServiceTopics.TableStatusPartitions;
 
     public const int TablesMax = 10_000;
 
@@ -46,21 +46,12 @@ internal sealed class TableTopics(KafkaClient client)
 
     public async Task CreateAsync(CancellationToken cancellation)
     {
-        // Small segments, because readers go through the active one, which is never compacted.
-        Dictionary<string, string> configs = new() { ["cleanup.policy"] = "compact", ["segment.bytes"] = "1048576" };
-        NewTopic[] wanted =
-        [
-            new(TableAdmin.DefinitionTopic, 1) { Configs = configs },
-            new(TableAdmin.StatusTopic, Slots) { Configs = configs },
-        ];
-        IReadOnlyList<TopicMetadata> known = await client.Admin.Topics.DescribeAsync([.. wanted.Select(static t => t.Name)], cancellation);
-        NewTopic[] missing = [.. wanted.Where(topic => !known.Any(each => each.Name == topic.Name && each.Error == ErrorCode.None))];
+        string[] wanted = [TableAdmin.DefinitionTopic, TableAdmin.StatusTopic];
+        IReadOnlyList<TopicMetadata> known = await client.Admin.Topics.DescribeAsync(wanted, cancellation);
+        string[] missing = [.. wanted.Where(name => !known.Any(each => each.Name == name && each.Error == ErrorCode.None))];
         if (missing.Length == 0)
             return;
-        short replicas = (short)Math.Clamp((await client.Admin.Cluster.DescribeAsync(cancellation: cancellation)).Brokers.Count, 1, 3);
-        // A cluster that has more brokers than are up gets its default, and no less.
-        missing = [.. missing.Select(topic => topic with { ReplicationFactor = replicas < 3 ? (short)-1 : replicas })];
-        foreach (TopicCreation result in await client.Admin.Topics.CreateAsync(missing, cancellation: cancellation))
+        foreach (TopicCreation result in await ServiceTopics.CreateAsync(client.Admin, missing, cancellation))
         {
             if (result.Error is not (ErrorCode.None or ErrorCode.TopicAlreadyExists))
                 throw new KafkaException(

@@ -28,6 +28,18 @@ public sealed class ClusterStatusTests
     }
 
     [Fact]
+    public void Partitions_of_users_come_before_internal_ones_even_if_these_are_worse()
+    {
+        ClusterView view = View([Partition(0, 1, [1, 3], [1])]);
+        TopicMetadata offline = view.Topics[0] with { Partitions = [Partition(0, -1, [3], [])] };
+        view = view with { Topics = [offline with { Name = "__consumer_offsets" }, offline with { Name = "_schemas" }, .. view.Topics] };
+        Assert.Equal(
+            ["t", "__consumer_offsets", "_schemas"],
+            PartitionStatus.Of(view, new Dictionary<string, int>()).Select(static each => each.Partition.Topic)
+        );
+    }
+
+    [Fact]
     public void A_replica_that_is_being_copied_is_not_missing()
     {
         ClusterView view = View([Partition(0, 1, [1, 2, 3], [1, 2])]) with

@@ -149,13 +149,7 @@ internal sealed class AuditTopic(string topic, NodeContext node) : IAuditTarget
     private async Task<(ErrorCode Error, string Reason)?> CreateAsync()
     {
         var request = new CreateTopicsRequest { TimeoutMs = node.Options.Values.Get(ListenerKeys.RequestTimeoutMs) };
-        CreateTopicsRequest.CreatableTopic created = request.Topics.Add();
-        created.Name = topic;
-        created.NumPartitions = 1;
-        created.ReplicationFactor = node.Options.Values.Get(OffsetKeys.OffsetsTopicReplicationFactor);
-        CreateTopicsRequest.CreatableTopicConfig cleanup = created.Configs.Add();
-        // The records have no keys, which a compacted topic requires.
-        (cleanup.Name, cleanup.Value) = ("cleanup.policy", "delete");
+        InternalTopic.OfService(topic, node.Options.Values, node.Metadata.Image.Cluster)!.WriteTo(request.Topics.Add());
         CreateTopicsResponse? response = await node.Controller.SendOwnAsync(request);
         if (response?.Topics is not [var result])
             return (ErrorCode.NotController, "there is no controller that could create it");

@@ -28,7 +28,7 @@ internal static class TopicDeleteCommand
     {
         var report = new ResultReport(session.Json, DryRun.Verb(session, "deleted", "delete"));
         string[] given = session.Parsed.GetValue(Names)!,
-            names = await NamePatterns.ExpandAsync(session, given);
+            names = await NamePatterns.ExpandAsync(session, given, Terminal.Warning);
         if (!DryRun.IsRequested(session) && Array.Exists(given, NamePatterns.IsPattern) && !await IsConfirmedAsync(session, names))
             return ExitCode.Failure;
         foreach (

@@ -1,0 +1,44 @@
+using Moldau.Client;
+using Moldau.Client.Admin;
+
+namespace Moldau.Operations.Clusters;
+
+/// <summary>Represents the configuration of one broker, for keys whose values tell something about the whole cluster.</summary>
+/// <param name="Broker">The id of the broker.</param>
+/// <param name="Entries">Its configuration.</param>
+internal sealed record BrokerSettings(int Broker, IReadOnlyList<ConfigEntry> Entries)
+{
+    // Several, because a broker that has just died is still listed.
+    private const int BrokersAsked = 3;
+
+    /// <summary>Returns the value of a key; null if it has none.</summary>
+    public string? ValueOf(string key) => Entries.FirstOrDefault(entry => entry.Name == key)?.Value;
+
+    /// <summary>Returns the configuration of the broker that answers first; null if the caller may not read it, or none answers.</summary>
+    /// <exception cref="KafkaException">The cluster cannot be reached.</exception>
+    public static async Task<BrokerSettings?> ReadAnyAsync(IClusterAccess cluster)
+    {
+        ClusterDescription described = await cluster.Admin.Cluster.DescribeAsync(cluster.Cancellation);
+        using var answered = CancellationTokenSource.CreateLinkedTokenSource(cluster.Cancellation);
+        BrokerSettings?[] answers = await Task.WhenAll(described.Brokers.Take(BrokersAsked).Select(broker => AskAsync(broker.Id)));
+        cluster.Cancellation.ThrowIfCancellationRequested();
+        return answers.OfType<BrokerSettings>().FirstOrDefault();
+
+        async Task<BrokerSettings?> AskAsync(int broker)
+        {
+            try
+            {
+                var resource = new ConfigResource(ConfigResourceType.Broker, $"{broker}");
+                return new BrokerSettings(broker, await cluster.Admin.Configs.DescribeAsync(resource, cancellation: answered.Token));
+            }
+            catch (Exception e) when (e is KafkaException or OperationCanceledException)
+            {
+                return null;
+            }
+            finally
+            {
+                answered.Cancel();
+            }
+        }
+    }
+}
