@@ -64,6 +64,18 @@ public sealed class BrokerNode
     /// </summary>
     public IObjectStore? Store { get; init; }
 
+    /// <summary>Gets the configuration that the node starts with.</summary>
+    internal NodeOptions Options => options;
+
+    /// <summary>Gets the network.</summary>
+    internal ITransport Transport => transport;
+
+    /// <summary>Gets the file system.</summary>
+    internal IFileSystem Files => files;
+
+    /// <summary>Gets the scheduler.</summary>
+    internal IScheduler Scheduler => scheduler;
+
     /// <summary>Gets what the parts of the started node share.</summary>
     internal NodeContext Context => Started.Context;
 

@@ -27,7 +27,7 @@ public sealed record NodeOptions(ConfigValues Values)
     /// <summary>Gets the minimum level of the node's log messages at the start. Administrators can change it while the node runs.</summary>
     public LogLevel LogLevel { get; init; } = LogLevel.Information;
 
-    /// <summary>Gets whether the node runs inside another program, which has no console, registry or automatic balancing beside it.</summary>
+    /// <summary>Gets whether the node runs inside another program, which has no automatic balancing.</summary>
     public bool IsEmbedded { get; init; }
 
     /// <summary>Gets <c>node.id</c>.</summary>

@@ -1,6 +1,7 @@
 using System.Globalization;
 using Microsoft.Extensions.Logging;
 using Moldau.Broker;
+using Moldau.Hosting.Services;
 using Moldau.Metadata.Configuration;
 using Moldau.Storage;
 
@@ -41,18 +42,22 @@ public sealed class KafkaServer : IAsyncDisposable
             foreach (string warning in configurations[0].Warnings)
                 logger.ConfigurationWarning(warning);
 #pragma warning disable RS0030 // The composition root chooses the clock.
-            var host = new NodeHost(TimeProvider.System, options.Nodes, LogLevel.Information)
+            TimeProvider time = TimeProvider.System;
+#pragma warning restore RS0030
+            var host = new NodeHost(time, options.Nodes, LogLevel.Information)
             {
                 Files = options.Files,
                 StoreProviders = options.StoreProviders,
                 Store = options.Store,
             };
-#pragma warning restore RS0030
-            var nodes = new ClusterNodes(options.Nodes, node =>
-                host.Create(
-                    configurations[node - 1].Options,
-                    options.Nodes == 1 ? options.LoggerFactory : new NodeLog(options.LoggerFactory, node)
-                )
+            var nodes = new ClusterNodes(
+                options.Nodes,
+                node =>
+                    host.Create(
+                        configurations[node - 1].Options,
+                        options.Nodes == 1 ? options.LoggerFactory : new NodeLog(options.LoggerFactory, node)
+                    ),
+                new ServiceCatalog(time, options.LoggerFactory, [])
             );
             await nodes.StartAllAsync(cancellation);
             return new KafkaServer(nodes, ports);

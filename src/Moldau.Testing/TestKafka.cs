@@ -19,7 +19,6 @@ public sealed class TestKafka : IAsyncDisposable
     private readonly RequestFaults faults;
     private readonly TestNodes nodes;
     private readonly RecordExchange records;
-    private TestRegistry? registry;
 
     private TestKafka(TestKafkaOptions options)
     {
@@ -46,9 +45,9 @@ public sealed class TestKafka : IAsyncDisposable
     public string BootstrapServers => nodes.BootstrapServers;
 
     /// <summary>Gets the address of the schema registry (<c>schema.registry.url</c>), which has the REST API of Confluent's.</summary>
-    /// <exception cref="InvalidOperationException"><see cref="TestKafkaOptions.SchemaRegistry"/> is not set.</exception>
+    /// <exception cref="InvalidOperationException">Neither <see cref="TestKafkaOptions.SchemaRegistry"/> nor <c>moldau.registry.listener</c> is set.</exception>
     public string SchemaRegistryUrl =>
-        registry?.Url
+        nodes.RegistryUrl
         ?? throw new InvalidOperationException("this cluster has no schema registry: start it with TestKafkaOptions.SchemaRegistry = true");
 
     /// <summary>Gets the clock of the nodes, which <see cref="AdvanceAsync"/> moves.</summary>
@@ -65,7 +64,7 @@ public sealed class TestKafka : IAsyncDisposable
     public static Task<TestKafka> StartAsync(int nodes) => StartAsync(new TestKafkaOptions { Nodes = nodes });
 
     /// <summary>Starts a cluster with options.</summary>
-    /// <exception cref="Hosting.KafkaServerException">An option or a configuration key is invalid.</exception>
+    /// <exception cref="Hosting.KafkaServerException">An option, a configuration key or the data does not allow a start.</exception>
     /// <exception cref="TimeoutException">The nodes are not ready in time.</exception>
     public static async Task<TestKafka> StartAsync(TestKafkaOptions options)
     {
@@ -73,8 +72,6 @@ public sealed class TestKafka : IAsyncDisposable
         try
         {
             await kafka.nodes.StartAllAsync();
-            if (options.SchemaRegistry)
-                kafka.registry = new TestRegistry(kafka.BootstrapServers, options);
             return kafka;
         }
         catch
@@ -196,8 +193,6 @@ public sealed class TestKafka : IAsyncDisposable
         faults.Clear();
         try
         {
-            if (registry is not null)
-                await registry.DisposeAsync();
             await records.DisposeAsync();
         }
         finally

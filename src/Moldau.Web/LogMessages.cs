@@ -5,6 +5,12 @@ namespace Moldau.Web;
 /// <summary>Defines the log messages of the web console and the schema registry.</summary>
 internal static partial class LogMessages
 {
+    [LoggerMessage(2, LogLevel.Information, "The web console is at {Url}")]
+    public static partial void ServingConsole(this ILogger logger, string url);
+
+    [LoggerMessage(4, LogLevel.Information, "The schema registry is at {Url}")]
+    public static partial void ServingSchemas(this ILogger logger, string url);
+
     [LoggerMessage(
         3,
         LogLevel.Error,

@@ -1,4 +1,6 @@
 using System.Text.Json;
+using Moldau.Cli.Tests.Consoles;
+using Moldau.Hosting;
 using Moldau.Operations;
 using Moldau.Processes;
 using Moldau.Starting;
@@ -47,6 +49,28 @@ public sealed class DevTests(MoldauCli cli)
             // They become ready in any order.
             await DevCluster.ReadUntilAsync(process, static line => line is "Node 1 is up." or "Node 2 is up.");
             await DevCluster.ReadUntilAsync(process, static line => line is "Node 1 is up." or "Node 2 is up.");
+        });
+    }
+
+    [Fact]
+    [Trait("category", "full")]
+    public async Task The_nodes_of_a_development_cluster_share_a_console_and_a_registry_that_outlive_each_of_them()
+    {
+        int web = FreePorts.NextPair(),
+            port = FreePorts.NextRange(3);
+        // The ports of the quorum must be free too, and below those that the system gives to clients.
+        while (port > 20_000 || !Enumerable.Range(ClusterSettings.ControllerPort(port), 3).All(FreePorts.IsFree))
+            port = FreePorts.NextRange(3);
+        string[] cluster = ["dev", "--nodes", "3", "--data", cli.PathOf(MoldauCli.NewName("dev")), "--listen", $"127.0.0.1:{port}"];
+        string[] services = ["--set", $"moldau.console.listener={web}", "--set", $"moldau.registry.listener={web + 1}"];
+        await DevCluster.RunAsync([.. cluster, .. services], async process =>
+        {
+            await process.StandardInput.WriteLineAsync("1");
+            await DevCluster.ReadUntilAsync(process, "Node 1 is down.");
+            using var console = new Browser($"http://127.0.0.1:{web}/");
+            using var registry = new Browser($"http://127.0.0.1:{web + 1}/");
+            await registry.UntilAsync("subjects", static page => page == "[]");
+            await console.UntilAsync("topics", "_schemas");
         });
     }
 

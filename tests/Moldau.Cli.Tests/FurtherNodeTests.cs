@@ -18,11 +18,10 @@ public sealed class FurtherNodeTests : IDisposable
     private string Admin => Path.Combine(Cluster, "admin.properties");
 
     [Fact]
-    public async Task A_further_node_joins_when_the_administrator_has_allowed_it()
+    public async Task A_further_node_joins_with_the_ACLs_of_earlier_releases_and_loses_them_when_it_is_removed()
     {
         (await RunAsync("security", "init", Cluster, "--cluster", $"127.0.0.1:{FreePort()}")).Succeeded();
-        Finished added = (await RunAsync("security", "init", Cluster, "--add", $"127.0.0.1:{FreePort()}")).Succeeded();
-        Assert.Contains("moldau acl add CN=node2 all cluster topic:*", added.Output, StringComparison.Ordinal);
+        (await RunAsync("security", "init", Cluster, "--add", $"127.0.0.1:{FreePort()}")).Succeeded();
 
         await StartAsync(1);
         (await RunAsync("acl", "add", "CN=node2", "all", "cluster", "topic:*", "--command-config", Admin)).Succeeded();
@@ -39,6 +38,13 @@ public sealed class FurtherNodeTests : IDisposable
                 Cancellation
             )
         ).Succeeded();
+
+        string[] unregister = ["cluster", "unregister", "2", "--command-config", Admin];
+        Assert.Contains("would delete allow User:CN=node2 all topic:*", (await RunAsync([.. unregister, "--dry-run"])).Succeeded().Lines);
+        UnixSignal.Terminate(nodes[1]);
+        await nodes[1].WaitForExitAsync(Cancellation);
+        (await RunAsync(unregister)).Succeeded();
+        Assert.Empty((await RunAsync("acl", "list", "--command-config", Admin)).Succeeded().Lines);
     }
 
     [Fact]

@@ -41,6 +41,12 @@ public sealed class UserRemnantTests(MoldauCli cli)
         Assert.Equal(1, (await RunAsync(null, "user", "delete", "*", "--permissions")).ExitCode);
         Assert.Equal(2, (await RunAsync(null, "acl", "list")).Succeeded().Lines.Length);
 
+        // In a cluster that 'security init' has not made, this name may be that of another node.
+        (await RunAsync(null, "acl", "add", "CN=node7", "cluster-action", "cluster")).Succeeded();
+        Finished unregistered = (await RunAsync(null, "cluster", "unregister", "7", "--dry-run")).Succeeded();
+        Assert.Equal(["would unregister broker 7"], unregistered.Lines);
+        Assert.Contains("moldau acl delete --user CN=node7", unregistered.Errors, StringComparison.Ordinal);
+
         Task<Finished> RunAsync(string? input, params string[] arguments) =>
             ChildProcess.RunAsync(
                 MoldauCli.Executable,

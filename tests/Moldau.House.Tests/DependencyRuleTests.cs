@@ -65,7 +65,7 @@ public sealed class DependencyRuleTests
         ],
         ["Moldau.Aspire.Hosting"] = [],
         ["Moldau.Hosting"] = ["Moldau.Broker", "Moldau.Http", "Moldau.ObjectStores"],
-        ["Moldau.Web"] = ["Moldau.Broker", "Moldau.Client", "Moldau.Http", "Moldau.Registry", "Moldau.Registry.Hosting"],
+        ["Moldau.Web"] = ["Moldau.Broker", "Moldau.Client", "Moldau.Hosting", "Moldau.Http", "Moldau.Registry", "Moldau.Registry.Hosting"],
         ["Moldau.Web.Console"] = ["Moldau.Broker", "Moldau.Http", "Moldau.Operations", "Moldau.Web"],
         ["Moldau.Testing"] = ["Moldau.Broker", "Moldau.Client", "Moldau.Hosting", "Moldau.Simulation", "Moldau.Web"],
         ["Moldau"] =

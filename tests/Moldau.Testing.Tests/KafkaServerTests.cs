@@ -60,6 +60,10 @@ public sealed class KafkaServerTests : IDisposable
     [InlineData(1, "127.0.0.1", "num.partitions", "1", "Listen = 127.0.0.1: expected HOST:PORT")]
     [InlineData(1, "127.0.0.1:0", "num.partitions", "many", "num.partitions")]
     [InlineData(1, "127.0.0.1:0", "moldau.auto.balance.enable", "true", "runs inside another program")]
+    [InlineData(1, "127.0.0.1:0", "moldau.console.listener", "0", "run 'moldau console' against the node")]
+    [InlineData(1, "127.0.0.1:0", "moldau.console.name", "test", "Remove the keys moldau.console.*")]
+    [InlineData(1, "127.0.0.1:0", "moldau.registry.listener", "0", "run 'moldau registry' against the node")]
+    [InlineData(1, "127.0.0.1:0", "moldau.tables.places", "s3://bucket/lake", "run 'moldau table worker' against the node")]
     public async Task Wrong_options_are_refused(int nodes, string listen, string key, string value, string message)
     {
         var options = new KafkaServerOptions
@@ -82,6 +86,26 @@ public sealed class KafkaServerTests : IDisposable
             $"{folder} has the data of a single node: set Nodes = 1, or another DataDirectory",
             (await Assert.ThrowsAsync<KafkaServerException>(() => KafkaServer.StartAsync(single with { Nodes = 3 }, Cancellation))).Message
         );
+    }
+
+    [Fact]
+    public async Task A_copy_of_the_data_starts_only_when_its_original_has_stopped()
+    {
+        var original = new KafkaServerOptions { DataDirectory = Path.Combine(folder, "original"), Listen = "127.0.0.1:0" };
+        KafkaServerOptions copy = original with { DataDirectory = Path.Combine(folder, "copy") };
+        await using (await KafkaServer.StartAsync(original, Cancellation))
+        {
+            Directory.CreateDirectory(copy.DataDirectory);
+            foreach (string name in (string[])["meta.properties", "moldau-address"])
+                File.Copy(Path.Combine(original.DataDirectory, name), Path.Combine(copy.DataDirectory, name));
+            KafkaServerException refused = await Assert.ThrowsAsync<KafkaServerException>(() => KafkaServer.StartAsync(copy, Cancellation));
+            Assert.Contains("is a copy: node 1 of its cluster runs at 127.0.0.1:", refused.Message, StringComparison.Ordinal);
+        }
+
+        Directory.Delete(copy.DataDirectory, recursive: true);
+        Directory.Move(original.DataDirectory, copy.DataDirectory);
+        await using KafkaServer moved = await KafkaServer.StartAsync(copy, Cancellation);
+        await ProduceAsync(moved, "orders");
     }
 
     [Fact]

@@ -2,6 +2,7 @@ using System.Text.Json.Serialization;
 using Moldau.Client.Producing;
 using Moldau.Client.Schemas;
 using Moldau.Client.Serialization;
+using Moldau.Hosting;
 
 namespace Moldau.Testing.Tests;
 
@@ -36,6 +37,20 @@ public sealed partial class SchemaRegistryTests
             """["orders-value","returns-value"]""",
             await http.GetStringAsync($"{kafka.SchemaRegistryUrl}/subjects", TestContext.Current.CancellationToken)
         );
+    }
+
+    [Fact]
+    public async Task The_key_of_the_registry_starts_it_and_that_of_the_console_is_refused()
+    {
+        await using TestKafka kafka = await TestKafka.StartAsync(With("moldau.registry.listener"));
+        using var http = new HttpClient();
+        Assert.Equal("[]", await http.GetStringAsync($"{kafka.SchemaRegistryUrl}/subjects", TestContext.Current.CancellationToken));
+        KafkaServerException refused = await Assert.ThrowsAsync<KafkaServerException>(() =>
+            TestKafka.StartAsync(With("moldau.console.listener"))
+        );
+        Assert.Contains("does not contain the web console", refused.Message, StringComparison.Ordinal);
+
+        static TestKafkaOptions With(string key) => new() { Configuration = new Dictionary<string, string> { [key] = "0" } };
     }
 
     internal sealed record Order(int Number);

@@ -3,13 +3,38 @@ using Moldau.Metadata.Control;
 
 namespace Moldau.Broker.Configuration;
 
-/// <summary>Checks the keys that the program <c>moldau</c> carries out beside its nodes, for nodes that run inside another program.</summary>
+/// <summary>Refuses the keys of built-in services for nodes that run inside another program, whose package does not contain them.</summary>
 internal static class ProgramKeys
 {
+    /// <summary>The prefix of the keys of the schema registry.</summary>
+    public const string RegistryPrefix = "moldau.registry.";
+
     private const string NoBalancing =
         "only the nodes of 'moldau start' and 'moldau dev' balance by themselves, and this one runs inside another program; use 'moldau cluster rebalance'";
 
-    private static readonly ConfigKey[] Services = [MoldauKeys.ConsoleListener, MoldauKeys.RegistryListener, TableKeys.Places];
+    private static readonly (string Prefix, string Name, string Instead)[] Services =
+    [
+        ("moldau.console.", "the web console", "'moldau console'"),
+        (RegistryPrefix, "the schema registry", "'moldau registry'"),
+        (TableKeys.Prefix, "the worker for tables", "'moldau table worker'"),
+    ];
+
+    /// <summary>Returns the error for the first key of a service that the host lacks; null if there is none.</summary>
+    /// <param name="values">The configuration.</param>
+    /// <param name="contained">The prefixes of the keys of the services that the host contains.</param>
+    public static ConfigException? Objection(ConfigValues values, IReadOnlyCollection<string> contained) =>
+        Objection(values)
+        ?? (
+            from service in Services
+            where !contained.Contains(service.Prefix)
+            from pair in values.Given.Concat(values.Others).OrderBy(static pair => pair.Key, StringComparer.Ordinal)
+            where pair.Value.Length > 0 && pair.Key.StartsWith(service.Prefix, StringComparison.Ordinal)
+            select ConfigException.Secret(
+                pair.Key,
+                $"this node runs inside another program, whose package does not contain {service.Name}. Remove the keys {service.Prefix}*, "
+                    + $"and run {service.Instead} against the node; or run the node with 'moldau start'"
+            )
+        ).FirstOrDefault();
 
     /// <summary>Returns the error for values that turn on automatic balancing; null for others.</summary>
     public static ConfigException? Objection(ConfigValues values) => values.Get(MoldauKeys.AutoBalanceEnable) ? Refusal() : null;
@@ -24,12 +49,6 @@ internal static class ProgramKeys
         )
             ? Refusal()
             : null;
-
-    /// <summary>Returns a sentence for each key that is not served. Released versions start with them, so they are no errors.</summary>
-    public static IEnumerable<string> Warnings(ConfigValues values) =>
-        from key in Services
-        where values.Text(key) is { Length: > 0 }
-        select $"{key.Name} has no effect: only 'moldau start' serves it, and this node runs inside another program";
 
     private static ConfigException Refusal() => new(MoldauKeys.AutoBalanceEnable.Name, "true", NoBalancing);
 }

@@ -2,6 +2,7 @@ using Moldau.Broker;
 using Moldau.Broker.Node.Parts;
 using Moldau.Broker.Quorum.Formatting;
 using Moldau.Hosting;
+using Moldau.Metadata.Configuration;
 using Moldau.Metadata.Image;
 using Moldau.Protocol;
 using Moldau.Protocol.Transport;
@@ -44,13 +45,16 @@ internal sealed class TestNodes : IAsyncDisposable
         networks = new NodeNetwork?[options.Nodes];
         clocks = new NodeClock?[options.Nodes];
         endings = [.. addresses.Select(static _ => Task.CompletedTask)];
-        nodes = new ClusterNodes(options.Nodes, Create);
+        nodes = new ClusterNodes(options.Nodes, Create, TestServices.Of(options));
     }
 
     /// <summary>Gets the addresses of all nodes for clients, running or not.</summary>
     public string BootstrapServers => string.Join(',', addresses.Select(static node => $"{node.Host}:{node.Port}"));
 
-    /// <summary>Starts all nodes.</summary>
+    /// <summary>Gets the address of the schema registry; null if there is none.</summary>
+    public string? RegistryUrl => nodes.ServiceAddresses.FirstOrDefault(static each => each.Name == TestServices.Registry).Address;
+
+    /// <summary>Starts all nodes and their services.</summary>
     /// <exception cref="TimeoutException">They are not ready in time, and have been stopped.</exception>
     public Task StartAllAsync() =>
         StartInTimeAsync(
@@ -139,6 +143,7 @@ internal sealed class TestNodes : IAsyncDisposable
         disposed.Cancel();
         foreach (NodeNetwork? network in networks)
             network?.Resume();
+        await nodes.StopServicesAsync();
         Task ended = Task.WhenAll(endings);
         await Task.WhenAny(ended);
         if (options.DataDirectory is null)
@@ -166,6 +171,10 @@ internal sealed class TestNodes : IAsyncDisposable
         catch (Exception e) when (late.IsCancellationRequested)
         {
             throw new TimeoutException($"{what} not ready after {options.StartTimeout.TotalSeconds:0.#} s", e);
+        }
+        catch (Exception e) when (e is ConfigException or NodeStartException)
+        {
+            throw new KafkaServerException(e.Message, e);
         }
     }
 

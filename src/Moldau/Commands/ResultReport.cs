@@ -25,6 +25,14 @@ internal sealed class ResultReport(bool json, string verb)
             Terminal.Error($"{name}: {error.KafkaName()}{(message is null ? "" : $" ({message})")}");
     }
 
+    /// <summary>Adds a successful item to which another operation was applied.</summary>
+    public void AddDone(string otherVerb, string name)
+    {
+        listing.Add(name, null, (JsonNode)otherVerb);
+        if (!json)
+            Console.Out.WriteLine(Terminal.Printable($"{otherVerb} {name}"));
+    }
+
     /// <summary>Adds an item that needed no change.</summary>
     public void AddUnchanged(string name, string reason)
     {

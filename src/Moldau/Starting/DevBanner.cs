@@ -21,6 +21,7 @@ internal static class DevBanner
         target.WriteLine($"  data     {settings.Folder}");
         for (int i = 0; i < addresses.Length; i++)
             target.WriteLine($"  node {i + 1}   {addresses[i]}");
+        StartBanner.WriteServices(target, nodes);
         StartBanner.WriteExamples(target, string.Join(',', addresses));
         if (running.Length > 1)
             target.WriteLine($"Health: moldau cluster status --bootstrap {string.Join(',', addresses)}");

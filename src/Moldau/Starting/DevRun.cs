@@ -2,7 +2,6 @@ using Microsoft.Extensions.Logging;
 using Moldau.Broker;
 using Moldau.Hosting;
 using Moldau.Output;
-using Moldau.Starting.Tables;
 
 namespace Moldau.Starting;
 
@@ -16,11 +15,10 @@ internal static class DevRun
             Terminal.Warning(warning);
         using var host = new ServerProcess(minimumLevel, configurations.Count);
         using var signals = new StopSignals();
-        NodeTables?[] tables = await Task.WhenAll(
-            configurations.Select(each => NodeTables.PrepareAsync(each.Options, host.Time, host.Loggers))
-        );
-        var nodes = new ClusterNodes(configurations.Count, node =>
-            host.Nodes.Create(configurations[node - 1].Options, new NodeLog(host.Loggers, node))
+        var nodes = new ClusterNodes(
+            configurations.Count,
+            node => host.Nodes.Create(configurations[node - 1].Options, new NodeLog(host.Loggers, node)),
+            host.Services
         );
         try
         {
@@ -31,47 +29,38 @@ internal static class DevRun
             return ExitCode.Success;
         }
 
-        foreach (BrokerNode node in nodes.Running)
-            StartBeside(node, tables);
         bool takesInput = configurations.Count > 1 && Terminal.CanRead;
         DevBanner.Write(Console.Out, settings, nodes, takesInput);
         using var end = CancellationTokenSource.CreateLinkedTokenSource(signals.Token);
-        Task switches = takesInput ? ReadSwitchesAsync(nodes, tables, end.Token) : Task.CompletedTask;
+        Task switches = takesInput ? ReadSwitchesAsync(nodes, end.Token) : Task.CompletedTask;
         Task ended = await Task.WhenAny(signals.First, nodes.AllFailed);
         if (ended == signals.First)
             Console.Out.WriteLine("Stopping.");
         end.Cancel();
         await switches;
-        await Task.WhenAll(tables.OfType<NodeTables>().Select(static each => each.StopAsync()));
         await nodes.StopAllAsync();
         return ended == signals.First ? ExitCode.Success : ExitCode.Failure;
     }
 
-    private static void StartBeside(BrokerNode node, NodeTables?[] tables)
-    {
-        NodeBalancing.Start(node);
-        tables[node.Context.Options.NodeId - 1]?.Start(node);
-    }
-
     // Each line with the number of a node stops or starts it, so that users can watch their clients survive. The next line does not wait
     // for the node: when most are stopped, none starts alone.
-    private static async Task ReadSwitchesAsync(ClusterNodes nodes, NodeTables?[] tables, CancellationToken cancellation)
+    private static async Task ReadSwitchesAsync(ClusterNodes nodes, CancellationToken cancellation)
     {
         using var input = new StreamReader(new StandardInput());
         List<Task> switches = [];
         // A node that is being switched takes no further command.
-        bool[] isBusy = new bool[tables.Length];
+        bool[] isBusy = new bool[nodes.Count];
         try
         {
             while (await input.ReadLineAsync(cancellation) is { } line)
             {
-                if (!int.TryParse(line, out int node) || node < 1 || node > tables.Length)
+                if (!int.TryParse(line, out int node) || node < 1 || node > nodes.Count)
                     continue;
                 switches.RemoveAll(static ended => ended.IsCompleted);
                 if (Interlocked.Exchange(ref isBusy[node - 1], true))
                     Console.Out.WriteLine($"Node {node} is not ready yet.");
                 else
-                    switches.Add(SwitchAsync(nodes, node, tables, () => Volatile.Write(ref isBusy[node - 1], false), cancellation));
+                    switches.Add(SwitchAsync(nodes, node, () => Volatile.Write(ref isBusy[node - 1], false), cancellation));
             }
         }
         catch (OperationCanceledException) when (cancellation.IsCancellationRequested)
@@ -83,15 +72,13 @@ internal static class DevRun
     }
 
     // Reports the end before it is printed: a script answers that line with the next command at once.
-    private static async Task SwitchAsync(ClusterNodes nodes, int node, NodeTables?[] tables, Action ended, CancellationToken cancellation)
+    private static async Task SwitchAsync(ClusterNodes nodes, int node, Action ended, CancellationToken cancellation)
     {
         bool stops = nodes.IsRunning(node);
         Console.Out.WriteLine($"Node {node} is {(stops ? "stopping" : "starting")}.");
         try
         {
             await (stops ? nodes.StopAsync(node) : nodes.StartAsync(node, cancellation));
-            if (!stops)
-                StartBeside(nodes.Find(node)!, tables);
             ended();
             Console.Out.WriteLine($"Node {node} is {(stops ? "down" : "up")}.");
         }

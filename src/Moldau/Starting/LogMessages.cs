@@ -12,12 +12,6 @@ internal static partial class LogMessages
     [LoggerMessage(20, LogLevel.Information, "Windows stops the service")]
     public static partial void ServiceStopRequested(this ILogger logger);
 
-    [LoggerMessage(2, LogLevel.Information, "The web console is at {Url}")]
-    public static partial void ServingConsole(this ILogger logger, string url);
-
-    [LoggerMessage(4, LogLevel.Information, "The schema registry is at {Url}")]
-    public static partial void ServingSchemas(this ILogger logger, string url);
-
     [LoggerMessage(21, LogLevel.Warning, "The place {Place} for tables fails a test read: {Reason}")]
     public static partial void TablePlaceUnusable(this ILogger logger, string place, string reason);
 

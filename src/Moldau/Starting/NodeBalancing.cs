@@ -1,7 +1,6 @@
-using Moldau.Broker;
-using Moldau.Broker.Configuration;
 using Moldau.Broker.Node;
 using Moldau.Client;
+using Moldau.Hosting.Services;
 using Moldau.Insight;
 using Moldau.Metadata.Configuration;
 using Moldau.Operations.AutoBalancing;
@@ -13,7 +12,7 @@ namespace Moldau.Starting;
 /// Runs automatic balancing beside a broker, while <c>moldau.auto.balance.enable</c> is set or a run has left something behind. Until then
 /// it has no client.
 /// </summary>
-internal static class NodeBalancing
+internal sealed class NodeBalancing(ServiceContext service) : ServiceLoop("automatic balancing", service)
 {
     // The cluster is looked at ten times within the delay, and more often while moves run.
     private const int LooksPerDelay = 10;
@@ -22,43 +21,21 @@ internal static class NodeBalancing
         MovingPause = TimeSpan.FromSeconds(5),
         LongestPause = TimeSpan.FromSeconds(30);
 
-    /// <summary>Begins to watch the setting of a started node. That ends with the node.</summary>
-    public static void Start(BrokerNode node)
+    /// <inheritdoc/>
+    protected override async Task RunAsync(CancellationToken stopped)
     {
-        if (NodeRoles.OrBoth(node.Context.Options.Values).IsBroker)
-            _ = node.Context.Scheduler.Start("automatic balancing", () => RunAsync(node));
-    }
-
-    private static async Task RunAsync(BrokerNode node)
-    {
-        using var stopped = new CancellationTokenSource();
-        Task watching = WatchAsync(node, stopped.Token);
-        await Task.WhenAny(watching, node.Completion);
-        stopped.Cancel();
-        try
-        {
-            await watching;
-        }
-        catch (OperationCanceledException)
-        {
-            // The node has stopped.
-        }
-    }
-
-    private static async Task WatchAsync(BrokerNode node, CancellationToken stopped)
-    {
+        NodeContext node = Context.Node.Context;
         while (true)
         {
-            if (IsNeeded(node.Context))
+            if (IsNeeded(node))
                 await BalanceAsync(node, stopped);
-            await node.Context.Scheduler.Delay(PauseOf(node.Context), stopped);
+            await node.Scheduler.Delay(PauseOf(node), stopped);
         }
     }
 
-    private static async Task BalanceAsync(BrokerNode node, CancellationToken stopped)
+    private async Task BalanceAsync(NodeContext context, CancellationToken stopped)
     {
-        NodeContext context = node.Context;
-        if (ClientOf(node) is not { } client)
+        if (FindClient() is not { } client)
             return;
         await using var cluster = new ServerAccess(client, context.Scheduler.Time, stopped);
         var balancer = new AutoBalancer(cluster, context.Options.NodeId, context.Events.Add);
@@ -72,23 +49,18 @@ internal static class NodeBalancing
     }
 
     // A node that is alone needs no listener or login for other brokers, and the setting can be turned on while it runs.
-    private static ClientOptions? ClientOf(BrokerNode node)
+    private ClientOptions? FindClient()
     {
-        NodeOptions options = node.Context.Options;
-        string listener = NodeSecurity.ListenerOfBrokers(options.Values),
-            reason = $"this node has no listener {listener}; name the one for brokers in inter.broker.listener.name";
         try
         {
-            if (node.Listeners.Any(each => each.Name.Equals(listener, StringComparison.OrdinalIgnoreCase)))
-                return NodeClients.AsNode(node, options.Values) with { ClientId = $"broker-{options.NodeId}-balancer" };
+            Context.CheckNodeLogin("the balancer");
+            return Context.AsNode("balancer");
         }
         catch (ConfigException e)
         {
-            reason = e.Message;
+            Context.Node.Context.Events.Add(EventCatalog.BalancePostponed.Of(Context.Node.ClusterId).With(EventField.Reason, e.Message));
+            return null;
         }
-
-        node.Context.Events.Add(EventCatalog.BalancePostponed.Of(node.ClusterId).With(EventField.Reason, reason));
-        return null;
     }
 
     private static bool IsNeeded(NodeContext node) => IsEnabled(node) || IsClaimed(node);

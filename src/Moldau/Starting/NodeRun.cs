@@ -1,9 +1,8 @@
 using System.Diagnostics;
 using Microsoft.Extensions.Logging;
 using Moldau.Broker;
+using Moldau.Hosting;
 using Moldau.Output;
-using Moldau.Starting.Tables;
-using Moldau.Storage.Files;
 
 namespace Moldau.Starting;
 
@@ -21,15 +20,11 @@ internal static class NodeRun
         using CancellationTokenRegistration serviceStop = OperatingSystem.IsWindows()
             ? WindowsService.StopRequested.Register(signals.Request)
             : default;
-        var guard = new CopyGuard(configuration.Options, new PhysicalFileSystem());
-        await guard.CheckAsync();
-        await using var pages = new NodePages(configuration.Options, host.Time, logger);
-        NodeTables? tables = await NodeTables.PrepareAsync(configuration.Options, host.Time, host.Loggers);
-        BrokerNode node = host.Nodes.Create(configuration.Options, host.Loggers);
         var progress = new RecoveryProgressLine(Terminal.IsInteractive && !quiet ? Console.Error : null, host.Time);
+        var nodes = new ClusterNodes(1, _ => host.Nodes.Create(configuration.Options, host.Loggers), host.Services) { Progress = progress };
         try
         {
-            await node.StartAsync(signals.Token, progress);
+            await nodes.StartAllAsync(signals.Token);
         }
         catch (OperationCanceledException) when (signals.First.IsCompleted)
         {
@@ -37,18 +32,15 @@ internal static class NodeRun
         }
 
         progress.End();
-        guard.Remember(node.Listeners);
+        BrokerNode node = nodes.Find(1)!;
         StartupGarbage.Collect();
-        pages.Serve(node, host.Time, logger);
-        NodeBalancing.Start(node);
-        tables?.Start(node);
         var notice = new SystemdNotifier(Environment.GetEnvironmentVariable("NOTIFY_SOCKET"));
         notice.Ready();
         if (OperatingSystem.IsWindows())
             WindowsService.Ready();
         if (!quiet && !isService)
-            StartBanner.Write(Console.Out, node, configuration.Options, SinceProcessStart(), pages);
-        Task ended = await Task.WhenAny(signals.First, node.Completion);
+            StartBanner.Write(Console.Out, nodes, SinceProcessStart());
+        Task ended = await Task.WhenAny(signals.First, nodes.AllFailed);
         if (ended == signals.First)
         {
             notice.Stopping();
@@ -56,11 +48,9 @@ internal static class NodeRun
                 logger.ServiceStopRequested();
             else
                 logger.StopRequested(signals.First.Result);
-            // Their clients would wait for a node that is gone.
-            await Task.WhenAll(pages.DisposeAsync().AsTask(), tables?.StopAsync() ?? Task.CompletedTask);
-            await node.StopAsync();
         }
 
+        await nodes.StopAllAsync();
         NodeExit exit = await node.Completion;
         if (node.Failure is { } failure)
             Terminal.Error($"the node failed: {failure.Message}");

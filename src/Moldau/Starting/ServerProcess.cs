@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Logging;
 using Moldau.Hosting;
+using Moldau.Hosting.Services;
 
 namespace Moldau.Starting;
 
@@ -42,6 +43,9 @@ internal sealed class ServerProcess : IDisposable
 
     /// <summary>Gets what creates the nodes.</summary>
     public NodeHost Nodes { get; }
+
+    /// <summary>Gets the built-in services.</summary>
+    public ServiceCatalog Services => new(Time, loggers, ProgramServices.All);
 
     public void Dispose()
     {

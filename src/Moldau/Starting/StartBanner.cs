@@ -2,15 +2,16 @@ using Moldau.Broker;
 using Moldau.Broker.Configuration;
 using Moldau.Hosting;
 using Moldau.Metadata.Configuration;
-using Moldau.Starting.Tables;
 
 namespace Moldau.Starting;
 
 /// <summary>Prints where a started node keeps its data and how clients connect.</summary>
 internal static class StartBanner
 {
-    public static void Write(TextWriter target, BrokerNode node, NodeOptions options, TimeSpan took, NodePages? pages = null)
+    public static void Write(TextWriter target, ClusterNodes nodes, TimeSpan took)
     {
+        BrokerNode node = nodes.Running.Single();
+        NodeOptions options = node.Context.Options;
         target.WriteLine($"Moldau is ready after {took.TotalMilliseconds:0} ms: node {options.NodeId} of cluster {node.ClusterId}");
         target.WriteLine($"  data     {string.Join(", ", options.LogDirs)}");
         if (node.Context.Store is { } store)
@@ -19,12 +20,7 @@ internal static class StartBanner
             target.WriteLine($"  backup   {BackupOf(options)}");
         }
 
-        if (NodeTables.OptionsOf(options) is { } tables)
-            target.WriteLine($"  tables   {string.Join(", ", tables.Places)}");
-        if (pages?.ConsoleUrl is { } console)
-            target.WriteLine($"  console  {console}");
-        if (pages?.RegistryUrl is { } registry)
-            target.WriteLine($"  schemas  {registry}");
+        WriteServices(target, nodes);
         if (node.Listeners.FirstOrDefault(ClientAddress.IsForClients) is { } listener)
         {
             // Clients of other listeners need settings that the node does not know.
@@ -44,6 +40,13 @@ internal static class StartBanner
 
         target.WriteLine("Stop it with Ctrl+C.");
         target.Flush();
+    }
+
+    /// <summary>Writes where the built-in services are reached or write to.</summary>
+    public static void WriteServices(TextWriter target, ClusterNodes nodes)
+    {
+        foreach ((string name, string address) in nodes.ServiceAddresses)
+            target.WriteLine($"  {name, -8} {address}");
     }
 
     /// <summary>Writes how clients of several families connect.</summary>

@@ -5,6 +5,7 @@ using Moldau.Cli.Tests.Insight;
 using Moldau.Client;
 using Moldau.Client.Admin;
 using Moldau.Hosting;
+using Moldau.Hosting.Services;
 using Moldau.Processes;
 using Moldau.Protocol;
 using Moldau.Protocol.Transport;
@@ -34,7 +35,7 @@ internal sealed class Ward : IAsyncDisposable
                 .Select(static port => new NodeAddress("127.0.0.1", port, port + 1)),
         ];
         Disks = [.. addresses.Select(static _ => new AilingDisk())];
-        Nodes = new ClusterNodes(count, Create);
+        Nodes = new ClusterNodes(count, Create, new ServiceCatalog(TimeProvider.System, NullLoggerFactory.Instance, []));
         Client = KafkaClient.Create(Bootstrap);
     }
 

@@ -132,7 +132,7 @@ public static class MoldauKeys
         null,
         Low(
             ReadOnly,
-            "Topic in which the node records the same as in `moldau.audit.file`. It is created when it is missing, with as many replicas as `offsets.topic.replication.factor`."
+            "Topic in which the node records the same as in `moldau.audit.file`. It is created when it is missing, like the other internal topics."
         )
     );
 
@@ -175,7 +175,7 @@ public static class MoldauKeys
         null,
         Medium(
             ReadOnly,
-            "Where `moldau start` serves the web console: a port on this machine, such as `8080`, or `https://0.0.0.0:8443` for others, who have to log in. Not set: nowhere."
+            "Where `moldau start` or `moldau dev` serves the web console: a port on this machine, such as `8080`, or `https://0.0.0.0:8443` for others, who have to log in. Not set: nowhere."
         )
     );
 
@@ -248,7 +248,7 @@ public static class MoldauKeys
         null,
         Medium(
             ReadOnly,
-            "Where `moldau start` serves the schema registry: a port on this machine, such as `8081`, or `https://0.0.0.0:8081` for others, who have to log in. Not set: nowhere. A node with this key lets only the registry write to `_schemas`."
+            "Where `moldau start`, `moldau dev` or `TestKafka` serves the schema registry: a port on this machine, such as `8081`, or `https://0.0.0.0:8081` for others, who have to log in. Not set: nowhere. A node with this key lets only the registry write to `_schemas`."
         )
     );
 

@@ -1,6 +1,11 @@
 using System.CommandLine;
+using Moldau.Client.Admin;
+using Moldau.Metadata.Configuration;
+using Moldau.Operations.Clusters;
+using Moldau.Operations.Permissions;
 using Moldau.Output;
 using Moldau.Protocol;
+using Moldau.Security;
 
 namespace Moldau.Commands.Clusters;
 
@@ -13,7 +18,10 @@ internal static class ClusterUnregisterCommand
     public static Command Create() =>
         Session
             .SetAction(
-                new Command("unregister", "Remove the registration of a node that was shut down permanently.")
+                new Command(
+                    "unregister",
+                    "Remove the registration of a node that was shut down permanently, and the ACLs of one that 'security init --add' has added."
+                )
                 {
                     Node,
                     Controller,
@@ -27,6 +35,7 @@ internal static class ClusterUnregisterCommand
     {
         int id = session.Parsed.GetValue(Node);
         bool isController = session.Parsed.GetValue(Controller);
+        UserRemnants? permissions = isController ? null : await FindPermissionsAsync(session, id);
         if (DryRun.IsRequested(session))
             await WarnIfAliveAsync(session, id, isController);
         else if (isController)
@@ -35,7 +44,28 @@ internal static class ClusterUnregisterCommand
             await session.Admin.Cluster.UnregisterBrokerAsync(id, session.Cancellation);
         var report = new ResultReport(session.Json, DryRun.Verb(session, "unregistered", "unregister"));
         report.Add($"{(isController ? "controller" : "broker")} {id}", ErrorCode.None, null);
+        if (permissions is not null)
+            await permissions.DeleteAsync(session, DryRun.IsRequested(session), entry =>
+                report.AddDone(DryRun.Verb(session, "deleted", "delete"), entry)
+            );
         return report.Complete();
+    }
+
+    // The cluster does not record the user of a node. Only where 'security init' has issued the certificates does its id tell the name.
+    private static async Task<UserRemnants?> FindPermissionsAsync(Session session, int id)
+    {
+        string user = $"CN=node{id}";
+        UserRemnants found = await UserRemnants.FindAsync(session, user);
+        AclEntry[] allowed = [.. found.Permissions.Where(static entry => entry.Permission == AclPermission.Allow)];
+        if (allowed.Length == 0)
+            return null;
+        if (
+            await BrokerSettings.ReadAnyAsync(session) is { } other
+            && other.ValueOf(SslKeys.SslKeystoreLocation.Name)?.EndsWith($"/node{other.Broker}/node.pem", StringComparison.Ordinal) == true
+        )
+            return new UserRemnants(user, allowed, []);
+        Terminal.Warning($"the ACLs of {user} stay. If that was the user of this node: moldau acl delete --user {user}");
+        return null;
     }
 
     private static async Task WarnIfAliveAsync(Session session, int id, bool isController)

@@ -95,7 +95,7 @@ internal static class SecurityInitCommand
         }
 
         Console.Out.WriteLine("Let the other nodes accept it, as the administrator:");
-        Console.Out.WriteLine($"  moldau acl add {node.User} all cluster topic:* --command-config {node.AdminFile}");
+        Console.Out.WriteLine($"  moldau acl add {node.User} cluster-action,describe cluster --command-config {node.AdminFile}");
         Console.Out.WriteLine("Start it, on its own machine with its folder in the same place, and give it a share of the partitions:");
         Console.Out.WriteLine($"  moldau start --config {node.NodeFile}");
         Console.Out.WriteLine($"  moldau cluster rebalance --command-config {node.AdminFile}");

@@ -89,8 +89,7 @@ internal sealed class TableService
         using var worker = new TableWorker(cluster.Client, WorkerOptions(registry));
         Volatile.Write(ref running, worker);
         await worker.RunAsync(cluster.Cancellation);
-        // A node of 'moldau dev' can start again while its previous worker still closes.
-        Interlocked.CompareExchange(ref running, null, worker);
+        Volatile.Write(ref running, null);
     }
 
     private TableWorkerOptions WorkerOptions(SchemaRegistryClient? registry) =>

@@ -4,23 +4,21 @@ using Moldau.Broker.Configuration;
 using Moldau.Broker.Peers;
 using Moldau.Client;
 using Moldau.Client.Connections;
-using Moldau.Commands.Storage;
 using Moldau.Metadata.Configuration;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
-using Moldau.Protocol.Transport;
 using Moldau.Storage;
 using Moldau.Storage.Checkpoints;
 using Moldau.Storage.Files;
 
-namespace Moldau.Starting;
+namespace Moldau.Hosting.Services;
 
 /// <summary>
 /// Keeps a copy of a node's directory from starting beside its original, whose place in the quorum, registration and store it would take.
 /// The directory remembers the address of its last run. A node with another address asks there: if it has moved, nobody answers in its
 /// name.
 /// </summary>
-internal sealed class CopyGuard(NodeOptions options, IFileSystem files)
+internal sealed class CopyGuard(ServiceContext context) : INodeService
 {
     private const string FileName = "moldau-address";
     private const int FileBytesMax = 1024;
@@ -28,11 +26,39 @@ internal sealed class CopyGuard(NodeOptions options, IFileSystem files)
         Controllers = 2;
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
 
+    private readonly NodeOptions options = context.Options;
+    private readonly IFileSystem files = context.Node.Files;
+
+    /// <summary>Gets the definition of the service, whose preparation throws a <see cref="NodeStartException"/> for a copy.</summary>
+    public static ServiceDefinition Definition { get; } =
+        new("copy guard", static _ => true, static context => new CopyGuard(context).CheckAsync());
+
+    /// <inheritdoc/>
+    public string? Address => null;
+
     private bool IsBroker => NodeRoles.OrBoth(options.Values).IsBroker;
 
-    /// <summary>Checks that the node does not run elsewhere.</summary>
-    /// <exception cref="NodeStartException">It does.</exception>
-    public async Task CheckAsync()
+    /// <summary>Remembers the address of the started node.</summary>
+    public void Start()
+    {
+        try
+        {
+            if (
+                AddressIn(context.Node.Listeners) is { } address
+                && AtomicFile.Read(files, options.MetadataLogDir, FileName, FileBytesMax) != address
+            )
+                AtomicFile.Write(files, options.MetadataLogDir, FileName, address);
+        }
+        catch (IOException failure)
+        {
+            context.Logger.AddressNotRemembered(options.MetadataLogDir, failure.Message);
+        }
+    }
+
+    /// <inheritdoc/>
+    public ValueTask DisposeAsync() => ValueTask.CompletedTask;
+
+    private async Task<INodeService> CheckAsync()
     {
         if (
             ReadLast() is not var (host, port, clusterId)
@@ -40,25 +66,11 @@ internal sealed class CopyGuard(NodeOptions options, IFileSystem files)
             || !await AnswersAsync(host, port, clusterId)
             || IsInUse()
         )
-            return;
+            return this;
         throw new NodeStartException(
             $"{options.MetadataLogDir} is a copy: node {options.NodeId} of its cluster runs at {host}:{port}. 'moldau storage detach' makes copies "
                 + "a cluster of their own. To move the node instead, stop it there first"
         );
-    }
-
-    /// <summary>Remembers the address of a node that has started.</summary>
-    public void Remember(IEnumerable<ListenerOptions> bound)
-    {
-        try
-        {
-            if (AddressIn(bound) is { } address && AtomicFile.Read(files, options.MetadataLogDir, FileName, FileBytesMax) != address)
-                AtomicFile.Write(files, options.MetadataLogDir, FileName, address);
-        }
-        catch (IOException failure)
-        {
-            Output.Terminal.Warning($"a copy of {options.MetadataLogDir} will not be recognised: {failure.Message}");
-        }
     }
 
     // Then the node that answers runs on this very directory, which the start reports.
@@ -104,7 +116,7 @@ internal sealed class CopyGuard(NodeOptions options, IFileSystem files)
 
     private async Task<bool> AnswersAsync(string host, int port, string clusterId)
     {
-        var peer = new PeerConnection(new SocketTransport(), OfflineNode.Scheduler, () => new ClientOptions
+        var peer = new PeerConnection(context.Node.Transport, context.Node.Scheduler, () => new ClientOptions
             {
                 BootstrapServers = [],
                 ClientId = $"copy-check-{options.NodeId}",
@@ -129,7 +141,6 @@ internal sealed class CopyGuard(NodeOptions options, IFileSystem files)
             when (silent
                     is KafkaException
                         or ConfigException
-                        or UnsupportedApiException
                         or MessageVersionException
                         or WireFormatException
                         or OperationCanceledException

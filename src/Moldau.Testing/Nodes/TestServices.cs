@@ -1,0 +1,48 @@
+using Moldau.Broker;
+using Moldau.Broker.Configuration;
+using Moldau.Client;
+using Moldau.Client.Security;
+using Moldau.Hosting;
+using Moldau.Hosting.Services;
+using Moldau.Metadata.Configuration;
+using Moldau.Web.Schemas;
+
+namespace Moldau.Testing.Nodes;
+
+/// <summary>Lists the built-in services of a <see cref="TestKafka"/>. Tests without a registry do not load the web server.</summary>
+internal static class TestServices
+{
+    /// <summary>The name of the schema registry.</summary>
+    public const string Registry = "schemas";
+
+    /// <summary>Gets the prefixes of the keys of the services.</summary>
+    public static IReadOnlyCollection<string> KeyPrefixes { get; } = [ProgramKeys.RegistryPrefix];
+
+    /// <summary>Returns the services. They have the system's clock: requests in progress must not expire when the test moves its own.</summary>
+    public static ServiceCatalog Of(TestKafkaOptions options)
+    {
+        var registry = new ServiceDefinition(
+            Registry,
+            node => options.SchemaRegistry || node.Values.Get(MoldauKeys.RegistryListener) is { Length: > 0 },
+            static context =>
+                RegistryService.PrepareAsync(context, WebOptions.ForRegistry(context.Options.Values) ?? OnFreePort(context.Options))
+        )
+        {
+            IsShared = true,
+        };
+        return new ServiceCatalog(TestClock.Real, options.LoggerFactory, [registry])
+        {
+            Clients = new ClientOptions
+            {
+                BootstrapServers = [],
+                OperationTimeout = options.Timeout,
+                RetryBackoff = Poll.Interval,
+                ReconnectBackoff = Poll.Interval,
+            },
+        };
+    }
+
+    // Not through moldau.registry.listener, with which the nodes would refuse a test that writes to _schemas itself.
+    private static WebOptions OnFreePort(NodeOptions node) =>
+        new(new HttpAddress("127.0.0.1", 0), IsEncrypted: false, node.Listeners.First(ClientAddress.IsForClients), new ClientSecurity());
+}

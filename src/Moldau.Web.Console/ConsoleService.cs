@@ -1,0 +1,27 @@
+using Moldau.Broker.Configuration;
+using Moldau.Client;
+using Moldau.Hosting.Services;
+using Moldau.Metadata.Configuration;
+using Moldau.Web.Schemas;
+
+namespace Moldau.Web;
+
+/// <summary>Runs the web console as a built-in service. It acts for its visitors only, and never as the node.</summary>
+internal sealed class ConsoleService(ServiceContext context, WebOptions options) : WebService(context, MoldauKeys.ConsoleListener, options)
+{
+    /// <inheritdoc/>
+    protected override IAsyncDisposable Serve(WebAddress address, ClientOptions users)
+    {
+        ConfigValues values = Context.Options.Values;
+        var shown = new ConsoleOptions
+        {
+            Name = values.Get(MoldauKeys.ConsoleName) is { Length: > 0 } name ? name : Context.Node.ClusterId,
+            Color = values.Get(MoldauKeys.ConsoleColor)!,
+            Wait = TimeSpan.FromMilliseconds(values.Get(MoldauKeys.ConsoleWaitMs)),
+            Registry = Context.Find<RegistryService>()?.Server is { } registry ? RegistryRoute.Beside(registry) : null,
+        };
+        var console = new WebConsole(address, users, Context.Time, Context.Logger, shown);
+        Context.Logger.ServingConsole(console.Url);
+        return console;
+    }
+}
