@@ -18,7 +18,7 @@ public sealed class AddedNodeTests : IAsyncDisposable
 {
     private const int Added = 4;
 
-    private readonly SecuredNodes cluster = new();
+    private readonly ServiceCluster cluster = new();
 
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
@@ -26,13 +26,13 @@ public sealed class AddedNodeTests : IAsyncDisposable
     [Trait("category", "full")]
     public async Task Every_service_works_through_a_node_that_is_added_and_its_removal_leaves_no_ACL()
     {
-        string addresses = string.Join(',', Enumerable.Range(0, 3).Select(static _ => SecuredNodes.NextAddress()));
+        string addresses = string.Join(',', Enumerable.Range(0, 3).Select(static _ => ServiceCluster.NextAddress()));
         await cluster.RunAsync("security", "init", cluster.Folder, "--cluster", addresses);
         await cluster.StartAsync(3);
         await using KafkaClient admin = cluster.Connect("admin", cluster.AdminPassword);
         await PrepareAsync(admin);
 
-        Finished added = await cluster.RunAsync("security", "init", cluster.Folder, "--add", SecuredNodes.NextAddress());
+        Finished added = await cluster.RunAsync("security", "init", cluster.Folder, "--add", ServiceCluster.NextAddress());
         Assert.Contains("moldau acl add CN=node4 cluster-action,describe cluster", added.Output, StringComparison.Ordinal);
         await cluster.RunAsync("acl", "add", "CN=node4", "cluster-action,describe", "cluster");
         await cluster.StartAsync(1);

@@ -7,7 +7,7 @@ using Moldau.Processes;
 namespace Moldau.Cli.Tests.Services;
 
 /// <summary>Runs the nodes of a folder of <c>moldau security init</c> as processes, each with every built-in service.</summary>
-internal sealed class SecuredNodes : IAsyncDisposable
+internal sealed class ServiceCluster : IAsyncDisposable
 {
     private const int BrokerPortOffset = 5_000;
 
