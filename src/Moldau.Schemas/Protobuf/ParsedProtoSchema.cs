@@ -18,7 +18,7 @@ public sealed class ParsedProtoSchema : ParsedSchema
     {
         ProtoDescriptorReader? reader = ProtoText.ReadDescriptor(text);
         File = reader?.File ?? ProtoParser.Parse(text);
-        imports = ProtoImports.Collect(File, references, isNew);
+        (imports, List<string> unknownImports) = ProtoImports.Collect(File, references);
         if (reader is not null)
         {
             descriptor = text;
@@ -28,9 +28,9 @@ public sealed class ParsedProtoSchema : ParsedSchema
         }
 
         source = File;
-        Types = new ProtoTypeTable(File, imports);
+        Types = new ProtoTypeTable(File, imports) { UnknownImports = unknownImports };
         Text = ProtoPrinter.Print(File);
-        // The normal form needs all types.
+        // The normal form needs all types, but no option. So an unknown import is accepted if only options use it, as by Confluent.
         if (isNew)
             ProtoPrinter.Print(File, Types);
     }

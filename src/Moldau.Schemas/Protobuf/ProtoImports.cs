@@ -3,9 +3,8 @@ namespace Moldau.Schemas.Protobuf;
 /// <summary>Collects the files that a file imports, directly or not.</summary>
 internal static class ProtoImports
 {
-    /// <param name="isComplete">Whether to refuse a file with an import that is unknown.</param>
-    /// <exception cref="SchemaException">An import is unknown.</exception>
-    public static List<ProtoFile> Collect(ProtoFile file, IReadOnlyList<ReferencedSchema> references, bool isComplete)
+    /// <summary>Returns the imported files, and the names of the imports that are neither referenced nor built in.</summary>
+    public static (List<ProtoFile> Found, List<string> Unknown) Collect(ProtoFile file, IReadOnlyList<ReferencedSchema> references)
     {
         Dictionary<string, ProtoFile> known = new(StringComparer.Ordinal);
         foreach (ReferencedSchema reference in references)
@@ -13,6 +12,7 @@ internal static class ProtoImports
         // Generated code knows nothing of files that only declare options, so that its clients cannot name them as references.
         IEnumerable<string> optional = file.OptionImports.Where(static name => ProtoKnownFiles.Find(name) is not null);
         List<ProtoFile> found = [];
+        List<string> unknown = [];
         HashSet<string> visited = new(StringComparer.Ordinal);
         Queue<string> open = new(file.Imports.Concat(file.PublicImports).Concat(known.Keys).Concat(optional));
         while (open.TryDequeue(out string? name))
@@ -21,10 +21,7 @@ internal static class ProtoImports
                 continue;
             if ((known.GetValueOrDefault(name) ?? ProtoKnownFiles.Find(name)) is not { } import)
             {
-                if (isComplete)
-                    throw new SchemaException(
-                        $"the import '{name}' is unknown: register its schema, and add it to the references with this name"
-                    );
+                unknown.Add(name);
                 continue;
             }
 
@@ -33,6 +30,6 @@ internal static class ProtoImports
                 open.Enqueue(next);
         }
 
-        return found;
+        return (found, unknown);
     }
 }

@@ -187,9 +187,7 @@ internal sealed class ProtoPrinter
 
     private string ResolveMessage(string type, string scope) => normal is null ? type : "." + Resolve(type, scope).FullName;
 
-    private ProtoType Resolve(string type, string scope) =>
-        normal!.Find(type, scope)
-        ?? throw new SchemaException($"the type '{type}' in '{scope}' is not defined: define it, or import the file that does");
+    private ProtoType Resolve(string type, string scope) => normal!.Find(type, scope) ?? throw normal.NotDefined(type, scope);
 
     private IEnumerable<ProtoField> SortFields(IEnumerable<ProtoField> fields) =>
         normal is null ? fields : fields.OrderBy(static field => field.Number);

@@ -29,6 +29,26 @@ internal sealed class ProtoTypeTable
     /// <summary>Gets the syntax of the file.</summary>
     public string? Syntax { get; }
 
+    /// <summary>Gets the imports whose declarations are missing, because they are neither referenced nor built in.</summary>
+    public IReadOnlyList<string> UnknownImports { get; init; } = [];
+
+    /// <summary>Returns the error for a name that stands for no type.</summary>
+    public SchemaException NotDefined(string type, string scope)
+    {
+        const int NamedMax = 5;
+        string listed = string.Join("', '", UnknownImports.Take(NamedMax));
+        return new SchemaException(
+            $"the type '{type}' in '{scope}' is not defined"
+                + UnknownImports.Count switch
+                {
+                    0 => ": define it, or import the file that does",
+                    1 => $", and the import '{listed}' is unknown: register its schema, and add it to the references with this name",
+                    _ =>
+                        $", and imports are unknown ('{listed}'): register the one that defines it, and add it to the references with its name",
+                }
+        );
+    }
+
     /// <summary>Returns a type by its full name, without a dot in front; null if there is none.</summary>
     public ProtoType? Get(string fullName) => scopes.GetValueOrDefault(fullName)?.Type;
 

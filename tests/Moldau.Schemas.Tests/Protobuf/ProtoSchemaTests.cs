@@ -105,7 +105,10 @@ public sealed class ProtoSchemaTests
     [InlineData("message A {\n  string a = 1;\n  int32 b = 1;\n}", "the number 1 twice")]
     [InlineData("message A {\n  string a = 0;\n}", "line 2: the field 'a' has the number 0")]
     [InlineData("message A { B b = 1; }", "the type 'B' in 'A' is not defined")]
-    [InlineData("import \"b.proto\"; message A {}", "the import 'b.proto' is unknown")]
+    [InlineData("import \"b.proto\"; message A { B b = 1; }", "'B' in 'A' is not defined, and the import 'b.proto' is unknown")]
+    [InlineData("import 'b.proto'; message A { map<string, B> b = 1; }", "the import 'b.proto' is unknown")]
+    [InlineData("import 'b.proto'; extend B { optional int32 a = 1; }", "the import 'b.proto' is unknown")]
+    [InlineData("import 'b.proto'; import 'c.proto'; service S { rpc R (B) returns (C); }", "unknown ('b.proto', 'c.proto')")]
     [InlineData("message A { string a = 1", "expected ';' instead of the end")]
     [InlineData("option a = \"x", "a text has no end")]
     [InlineData("message A {} message A {}", "'A' is defined twice")]
@@ -118,6 +121,30 @@ public sealed class ProtoSchemaTests
     [InlineData("confluent/type/variant.proto", "confluent.type.Variant")]
     public void Confluents_files_need_no_reference(string import, string type) =>
         Assert.Contains($".{type} a = 1;", Parse($"import '{import}'; message A {{ {type} a = 1; }}").Normalize().Text);
+
+    [Fact]
+    public void An_import_that_only_options_use_needs_no_reference()
+    {
+        const string Checked = """
+            syntax = "proto3"; package shop; import "buf/validate/validate.proto";
+            message Order {
+              option (buf.validate.message).cel = { id: "a", expression: "this.count > 0" };
+              int32 count = 1 [(buf.validate.field).int32.gt = 0, (buf.validate.field).required = true];
+            }
+            """;
+        ParsedSchema schema = Parse(Checked);
+        foreach (string text in (string[])[schema.Text, schema.Normalize().Text])
+        {
+            Assert.Contains("import \"buf/validate/validate.proto\";", text);
+            Assert.Contains("(buf.validate.field).int32.gt = 0", text);
+            Assert.Equal(text, Parse(text).Text);
+        }
+
+        Assert.NotEmpty(Parse(Checked.Replace("int32 count", "string count")).FindDifferences(schema));
+        byte[] descriptor = ((ParsedProtoSchema)schema).ToDescriptor();
+        Assert.Equal(["buf/validate/validate.proto"], FileDescriptorProto.Parser.ParseFrom(descriptor).Dependency);
+        Assert.Empty(Parse(Convert.ToBase64String(descriptor)).FindDifferences(schema));
+    }
 
     [Fact]
     public void The_fields_of_a_group_are_compared()
