@@ -25,6 +25,11 @@ internal abstract class HttpReply(bool isHead)
     /// </summary>
     public bool IsForUser { get; set; }
 
+    /// <summary>
+    /// Gets or sets a check that the client may still read, which precedes each part of a long response and throws to end it.
+    /// </summary>
+    public Func<Task>? AccessCheck { get; set; }
+
     /// <summary>Sends a response of a few lines.</summary>
     public Task SendAsync(int status, string text, params ReadOnlySpan<string> headers) =>
         SendAsync(status, PlainText, Encoding.UTF8.GetBytes(text), headers);
@@ -58,10 +63,14 @@ internal abstract class HttpReply(bool isHead)
     }
 
     /// <summary>Sends the next part, which may be empty.</summary>
-    public Task SendPartAsync(ReadOnlyMemory<byte> part)
+    public async Task SendPartAsync(ReadOnlyMemory<byte> part)
     {
         Invariant.That(isInParts);
-        return part.IsEmpty || isHead ? Task.CompletedTask : WritePartAsync(part);
+        if (part.IsEmpty || isHead)
+            return;
+        if (AccessCheck is { } check)
+            await check();
+        await WritePartAsync(part);
     }
 
     /// <summary>Ends a response that was sent in parts.</summary>

@@ -15,7 +15,8 @@ namespace Moldau.Web;
 internal sealed class LoginDesk : IAsyncDisposable
 {
     private const string OpenIdPath = "/open-id",
-        Attributes = "; HttpOnly; SameSite=Lax";
+        Attributes = "; HttpOnly; SameSite=Lax",
+        NotLoggedIn = "You are not logged in any more. Log in, and repeat it.";
 
     // The address that follows a login has to fit into the form, with each of its letters escaped, or into a cookie.
     private const int NextInFormMax = WebLimits.SmallBodyBytes / 4,
@@ -54,21 +55,34 @@ internal sealed class LoginDesk : IAsyncDisposable
         attemptCookie = $"{cookie}-state";
         logins = new Logins<Visitor>(
             options,
-            (name, own, _, ending) => new Visitor(name, own, console, scheduler, ending),
+            (name, own, ending) => new Visitor(name, own, console, scheduler, ending),
             scheduler,
             stopping
         );
         openId = ways.OpenId is { } provider ? new OpenIdLogin(provider, scheduler) : null;
     }
 
-    /// <summary>Returns who has sent a request; null if he has not logged in.</summary>
+    /// <summary>Returns who has sent a request; null if he has not logged in. <see cref="TryAnswerAsync"/> checks the login.</summary>
     public Visitor? Find(HttpRequest request) => logins.Find(request.Cookie(cookie) ?? "");
 
     /// <inheritdoc cref="Logins{TUser}.FindByHeaderAsync"/>
     public Task<Visitor?> FindByHeaderAsync(HttpRequest request) => logins.FindByHeaderAsync(request);
 
-    /// <summary>Answers a request for a login, or of somebody who has not logged in. Returns false if it is another one.</summary>
+    /// <summary>Throws unless the login of a form still counts.</summary>
+    /// <exception cref="PageException">The login has ended.</exception>
+    /// <exception cref="KafkaException">The login cannot be checked.</exception>
+    public async Task ConfirmFormAsync(HttpRequest request)
+    {
+        if (!await ConfirmAsync(request))
+            throw new PageException(403, NotLoggedIn);
+    }
+
+    /// <summary>
+    /// Answers a request for a login, or of somebody whose login does not count. Returns false if it is another one: its response then
+    /// ends with the login.
+    /// </summary>
     /// <exception cref="PageException">The request is not served.</exception>
+    /// <exception cref="KafkaException">The login cannot be checked.</exception>
     public async Task<bool> TryAnswerAsync(HttpRequest request, RequestBody body, HttpReply reply, Html html, Visitor? visitor)
     {
         switch (request.Path)
@@ -96,10 +110,14 @@ internal sealed class LoginDesk : IAsyncDisposable
                 return true;
         }
 
-        if (visitor is not null)
+        if (visitor is not null && await ConfirmAsync(request))
+        {
+            reply.AccessCheck = () => ConfirmPartAsync(request);
             return false;
+        }
+
         if (request.Method == "POST")
-            throw new PageException(403, "You are not logged in any more. Log in, and repeat it.");
+            throw new PageException(403, NotLoggedIn);
         string wanted = request.Query.Length > 0 ? $"{request.Path[1..]}?{request.Query}" : request.Path[1..];
         await reply.RedirectAsync($"login?next={Uri.EscapeDataString(Shorten(wanted, NextInFormMax))}");
         return true;
@@ -110,6 +128,21 @@ internal sealed class LoginDesk : IAsyncDisposable
     {
         openId?.Dispose();
         return logins.DisposeAsync();
+    }
+
+    private Task<bool> ConfirmAsync(HttpRequest request) => logins.ConfirmAsync(request.Cookie(cookie) ?? "");
+
+    private async Task ConfirmPartAsync(HttpRequest request)
+    {
+        try
+        {
+            if (!await ConfirmAsync(request))
+                throw new LoginEndedException(NotLoggedIn);
+        }
+        catch (KafkaException e)
+        {
+            throw new LoginEndedException($"Your login cannot be checked: {e.Message}");
+        }
     }
 
     private async Task TryLogInAsync(

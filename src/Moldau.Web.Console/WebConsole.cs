@@ -160,13 +160,16 @@ internal sealed class WebConsole : IAsyncDisposable
         await SendPageAsync(html.Take(), 200, reply);
     }
 
-    private static async Task<PageRequest> ReadFormAsync(HttpRequest request, RequestBody body, Visitor visitor)
+    private async Task<PageRequest> ReadFormAsync(HttpRequest request, RequestBody body, Visitor visitor)
     {
         var form = new PageRequest(request with { Body = await body.ReadAsync(FormBytes) }, visitor);
         if (!ConsolePages.Actions.ContainsKey(request.Path) && !ConsolePages.Previews.ContainsKey(request.Path))
             throw new PageException(404, $"Nothing is done at '{request.Path}'.");
         if (ForeignRequests.IsFromOtherPage(request) || !visitor.HasSent(form["token"]))
             throw new PageException(403, "This form is too old, or not from this console. Open the page again, and repeat it.");
+        // A body can take minutes.
+        if (logins is not null)
+            await logins.ConfirmFormAsync(request);
         return form;
     }
 

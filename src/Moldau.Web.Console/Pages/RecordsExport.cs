@@ -6,6 +6,7 @@ using Moldau.Http;
 using Moldau.Operations.Records;
 using Moldau.Security;
 using Moldau.Web.Records;
+using Moldau.Web.Visitors;
 
 namespace Moldau.Web.Pages;
 
@@ -17,6 +18,31 @@ internal static class RecordsExport
     /// <summary>Sends the file.</summary>
     /// <exception cref="IOException">The file is incomplete. The server closes the connection, so that the download fails.</exception>
     public static async Task SendAsync(PageRequest page, HttpReply reply)
+    {
+        string? problem;
+        try
+        {
+            problem = await SendRecordsAsync(page, reply);
+        }
+        catch (LoginEndedException e)
+        {
+            problem = e.Message;
+        }
+
+        if (problem is not null)
+        {
+            // With HTTP/1.0, which proxies may speak, every response ends with a closed connection: only this line tells.
+            string last = new JsonObject { ["error"] = $"This file is incomplete. {problem}" }.ToJsonString();
+            reply.AccessCheck = null;
+            await reply.SendPartAsync(Encoding.UTF8.GetBytes($"{last}\n"));
+            throw new IOException(problem);
+        }
+
+        await reply.EndAsync();
+    }
+
+    // Returns why records are missing; null if all were sent.
+    private static async Task<string?> SendRecordsAsync(PageRequest page, HttpReply reply)
     {
         var selection = new RecordSelection(page);
         TopicMetadata topic = await RecordSelection.FindTopicAsync(page.Cluster, page.Required("topic"));
@@ -40,15 +66,7 @@ internal static class RecordsExport
         }
 
         await FlushAsync();
-        if (problem is not null)
-        {
-            // With HTTP/1.0, which proxies may speak, every response ends with a closed connection: only this line tells.
-            string last = new JsonObject { ["error"] = $"This file is incomplete. {problem}" }.ToJsonString();
-            await reply.SendPartAsync(Encoding.UTF8.GetBytes($"{last}\n"));
-            throw new IOException(problem);
-        }
-
-        await reply.EndAsync();
+        return problem;
 
         // The file begins with its first part, so that a user who may not read the topic gets a page that says so.
         async Task FlushAsync()

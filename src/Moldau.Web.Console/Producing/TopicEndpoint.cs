@@ -41,12 +41,14 @@ internal static class TopicEndpoint
     {
         try
         {
-            if (await find() is not { } visitor)
+            if (await find() is null)
                 throw new ProducingException(401, 40101, "the request needs a user of the cluster and his password (HTTP Basic)");
             reply.IsForUser = true;
             (string topic, int? partition) = TargetOf(request.Path);
             var records = new ProducedRecords(topic, partition, request.Header("content-type"));
-            RecordOutcome[] written = await RecordOutcome.WriteAsync(visitor, records.Read(await body.ReadAsync(BodyBytes)));
+            ReadOnlyMemory<byte> content = await body.ReadAsync(BodyBytes);
+            // The login is checked again, because a body can take minutes.
+            RecordOutcome[] written = await RecordOutcome.WriteAsync((await find())!, records.Read(content));
             await SendAsync(reply, 200, json =>
             {
                 json.WriteStartArray("offsets");

@@ -97,7 +97,11 @@ internal sealed class OpenIdLogin(OpenIdOptions options, IScheduler scheduler) :
             ("code_verifier", Seal("verifier", attempt))
         );
         return (
-            new TokenSource(first, (refresh, token) => RequestAsync(token, ("grant_type", "refresh_token"), ("refresh_token", refresh))),
+            new TokenSource(
+                first,
+                refresh => RequestAsync(CancellationToken.None, ("grant_type", "refresh_token"), ("refresh_token", refresh)),
+                scheduler.Time
+            ),
             Encoding.UTF8.GetString(Base64Url.DecodeFromChars(parts[2]))
         );
     }

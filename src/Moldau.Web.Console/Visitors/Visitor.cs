@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using System.Text;
 using Moldau.Client;
+using Moldau.Client.Clusters;
 using Moldau.Client.Producing;
 using Moldau.Operations;
 using Moldau.Protocol.Transport;
@@ -63,6 +64,9 @@ internal sealed class Visitor : IClusterUser
 
     /// <inheritdoc/>
     public KafkaClient Client => cluster.Client;
+
+    /// <inheritdoc/>
+    public IEnumerable<BrokerEndpoint> KnownBrokers => promptCluster.Client.Snapshot.Brokers.Union(Client.Snapshot.Brokers);
 
     /// <summary>Gets the producer of his records. It begins with the first one.</summary>
     public Producer Producer => producer.Value;

@@ -55,7 +55,7 @@ internal sealed class RegistryServer : IAsyncDisposable
                 {
                     ClientId = ClientId,
                 },
-                (name, own, earlier, _) => new SubjectPermissions(name, KafkaClient.Create(own, time), earlier, server.Scheduler),
+                (name, own, _) => new SubjectPermissions(name, KafkaClient.Create(own, time), server.Scheduler),
                 server.Scheduler,
                 server.Stopping
             );
@@ -72,7 +72,7 @@ internal sealed class RegistryServer : IAsyncDisposable
     /// <param name="own">His client, which stays open.</param>
     /// <exception cref="KafkaException">The cluster does not answer.</exception>
     public Task<RegistryResponse> HandleAsync(RegistryRequest request, string user, KafkaClient own) =>
-        HandleAsync(request, new SubjectPermissions(user, own, null, server.Scheduler), survivesOutage: false);
+        HandleAsync(request, new SubjectPermissions(user, own, server.Scheduler), survivesOutage: false);
 
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()
@@ -119,6 +119,9 @@ internal sealed class RegistryServer : IAsyncDisposable
         SubjectPermissions? user = logins is null ? null : await FindUserAsync(logins, request);
         if (!JsonBody.TryDecode(await body.ReadAsync(BodyBytes), out ReadOnlyMemory<byte> text))
             return Refuse(400, JsonBody.NoUnicode);
+        // A body can take minutes.
+        if (logins is not null && request.HasBody)
+            user = await FindUserAsync(logins, request);
         string target = request.Query.Length > 0 ? $"{request.Path}?{request.Query}" : request.Path;
         RegistryRequest asked = new(request.Method == "HEAD" ? "GET" : request.Method, target, Encoding.UTF8.GetString(text.Span));
         return await (user is null ? topic.HandleAsync(asked, null, server.Stopping) : HandleAsync(asked, user, ReadsById(request)));

@@ -13,9 +13,8 @@ namespace Moldau.Web.Schemas;
 /// </summary>
 /// <param name="user">The name of the user.</param>
 /// <param name="client">The client as this user, which is disposed with this object.</param>
-/// <param name="earlier">The permissions of the same login before it was checked again; null for a new login.</param>
 /// <param name="scheduler">The clock.</param>
-internal sealed class SubjectPermissions(string user, KafkaClient client, SubjectPermissions? earlier, IScheduler scheduler) : IClusterUser
+internal sealed class SubjectPermissions(string user, KafkaClient client, IScheduler scheduler) : IClusterUser
 {
     private const int TopicsMax = 100_000;
 
@@ -23,8 +22,7 @@ internal sealed class SubjectPermissions(string user, KafkaClient client, Subjec
     public static readonly TimeSpan AgeMax = TimeSpan.FromSeconds(3);
 
     // The cluster has an empty name.
-    private readonly ConcurrentDictionary<string, (IReadOnlyList<AclOperation> Allowed, long AskedAt)> known = earlier?.known
-        ?? new(StringComparer.Ordinal);
+    private readonly ConcurrentDictionary<string, (IReadOnlyList<AclOperation> Allowed, long AskedAt)> known = new(StringComparer.Ordinal);
 
     private volatile ClusterQuestion? oldest;
 

@@ -1,15 +1,15 @@
 using Moldau.Client;
 using Moldau.Client.Security;
 using Moldau.Http;
-using Moldau.Protocol;
 using Moldau.Protocol.Transport;
 
 namespace Moldau.Web.Visitors;
 
 /// <summary>
 /// Keeps who has logged in to the web console or the schema registry: a client as that user for each login, found by a random secret, or by
-/// what programs send with each request. A login ends when it was not used for half an hour, and after twelve hours. Only logins that the
-/// cluster has accepted are kept, so that strangers cannot displace any. Thread-safe.
+/// what programs send with each request. A login counts only if the cluster has accepted its credentials within the last minute. It ends
+/// when the cluster refuses them, when it was not used for half an hour, and with a secret after twelve hours. Only logins that the cluster
+/// has accepted are kept, so that strangers cannot displace any. Thread-safe.
 /// </summary>
 /// <param name="options">How to connect to the cluster, without a user.</param>
 /// <param name="create">Creates what is kept for a login.</param>
@@ -21,24 +21,43 @@ internal sealed class Logins<TUser>(ClientOptions options, UserFactory<TUser> cr
 {
     private static readonly TimeSpan IdleMax = TimeSpan.FromMinutes(30),
         AgeMax = TimeSpan.FromHours(12),
-        // Then the cluster is asked again: passwords change, and only the identity provider can read some tokens.
-        UncheckedTime = TimeSpan.FromMinutes(5),
+        // From the first age on a request begins a check, and from the second one on it waits for the result.
+        CheckAge = TimeSpan.FromSeconds(30),
+        UncheckedMax = TimeSpan.FromMinutes(1),
         RequestTime = TimeSpan.FromSeconds(30),
         PauseAfterFailure = TimeSpan.FromSeconds(1);
 
     private readonly Lock gate = new();
     private readonly Dictionary<string, OpenLogin> logins = new(StringComparer.Ordinal);
 
-    // Requests with the same header share a check. Each was begun by a request that waits for it, or for one of the logins.
+    // Requests with the same login share a check. Each was begun by a request that waits for it, or for one of the logins.
     private readonly Dictionary<string, Check> checks = new(StringComparer.Ordinal);
     private readonly SemaphoreSlim attempts = new(WebLimits.LoginAttempts);
+    private readonly CredentialCheck credentials = new(options, scheduler.Time);
 
-    /// <summary>Returns who has the secret of a login; null if it is unknown.</summary>
+    /// <summary>Returns who has the secret of a login, without a check; null if it is unknown. Grants no access.</summary>
     public TUser? Find(string secret) => FindLogin(secret)?.User;
+
+    /// <summary>Returns whether the login with a secret still counts.</summary>
+    /// <exception cref="KafkaException">The cluster or the identity provider does not answer.</exception>
+    public async Task<bool> ConfirmAsync(string secret)
+    {
+        if (FindLogin(secret) is not { } known)
+            return false;
+        try
+        {
+            await ConfirmAsync(known, survivesOutage: false);
+            return true;
+        }
+        catch (PageException)
+        {
+            return false;
+        }
+    }
 
     /// <summary>Logs in to the cluster. Returns the secret of the login.</summary>
     /// <param name="user">The name of the user.</param>
-    /// <param name="identify">Adds what the user has shown to the options of a client.</param>
+    /// <param name="identify">Adds what the user has shown to the options of a client. Called again for each check.</param>
     /// <exception cref="PageException">The cluster refuses the user.</exception>
     /// <exception cref="KafkaException">The cluster does not answer.</exception>
     public async Task<string> BeginAsync(string user, Func<SaslOptions, SaslOptions> identify)
@@ -61,14 +80,11 @@ internal sealed class Logins<TUser>(ClientOptions options, UserFactory<TUser> cr
     {
         if (SentLogin.Read(request, scheduler.Time) is not { } sent)
             return null;
-        OpenLogin? known = FindLogin(sent.Id);
-        if (known is not null && (sent.ExpiresAt is not null || scheduler.Time.GetElapsedTime(known.BegunAt) < UncheckedTime))
-            return known.User;
-        Check check = CheckOnce(sent);
-        // Looked up again, because a refusal removes the login before it is reported.
-        if (known is not null && survivesOutage && await check.Question.IsUnansweredAsync() && FindLogin(sent.Id) is { } confirmed)
-            return confirmed.User;
-        return await check.User;
+        return await (
+            FindLogin(sent.Id) is { } known
+                ? ConfirmAsync(known, survivesOutage)
+                : CheckOnce(sent.Id, () => AddAsync(sent, TimeSpan.MaxValue)).User
+        );
     }
 
     /// <summary>Ends the login with a secret.</summary>
@@ -106,14 +122,28 @@ internal sealed class Logins<TUser>(ClientOptions options, UserFactory<TUser> cr
             return logins.Remove(id, out OpenLogin? removed) ? removed : null;
     }
 
-    private Check CheckOnce(SentLogin sent)
+    private async Task<TUser> ConfirmAsync(OpenLogin login, bool survivesOutage)
+    {
+        TimeSpan age = scheduler.Time.GetElapsedTime(login.ConfirmedAt);
+        if (age < CheckAge)
+            return login.User;
+        Check check = CheckOnce(login.Sent.Id, () => CheckAgainAsync(login));
+        if (age < UncheckedMax)
+            return login.User;
+        bool isExcused = survivesOutage && age < ClusterQuestion.OutageTime && await check.Question.IsUnansweredAsync();
+        // Looked up again, because a refusal removes the login before it is reported.
+        return isExcused && FindLogin(login.Sent.Id) == login ? login.User : await check.User;
+    }
+
+    private Check CheckOnce(string id, Func<Task<TUser>> check)
     {
         lock (gate)
         {
-            if (checks.TryGetValue(sent.Id, out Check? running))
+            if (checks.TryGetValue(id, out Check? running))
                 return running;
             Task<TUser> user = CheckAsync();
-            return checks[sent.Id] = new Check(user, new ClusterQuestion(user, scheduler));
+            _ = ObserveAsync(user);
+            return checks[id] = new Check(user, new ClusterQuestion(user, scheduler));
         }
 
         async Task<TUser> CheckAsync()
@@ -122,20 +152,42 @@ internal sealed class Logins<TUser>(ClientOptions options, UserFactory<TUser> cr
             await Task.Yield();
             try
             {
-                return await AddAsync(sent, sent.ExpiresAt is null ? ClusterQuestion.OutageTime : AgeMax);
+                return await check();
             }
             finally
             {
-                EndCheck(sent.Id);
+                EndCheck(id);
             }
         }
     }
+
+    // No request may be waiting for a check that fails. The next one begins another check, and reports its failure.
+    private static async Task ObserveAsync(Task check) =>
+        await check.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
 
     // Not in the finally block itself: there the trimmer removes the release of the lock (docs/adr/0006).
     private void EndCheck(string id)
     {
         lock (gate)
             checks.Remove(id);
+    }
+
+    // Does not wait for a place among the attempts, which strangers can occupy. There is at most one check for each login.
+    private async Task<TUser> CheckAgainAsync(OpenLogin login)
+    {
+        long askedAt = scheduler.Time.GetTimestamp();
+        try
+        {
+            await credentials.RunAsync(OptionsOf(login.Sent).Security, login.User.KnownBrokers, stopping);
+        }
+        catch (KafkaException e) when (CredentialCheck.IsRefusal(e))
+        {
+            Remove(login.Sent.Id)?.End(scheduler, RequestTime);
+            throw Refused(e);
+        }
+
+        login.ConfirmedAt = askedAt;
+        return login.User;
     }
 
     private async Task<TUser> AddAsync(SentLogin sent, TimeSpan lifetime)
@@ -145,11 +197,10 @@ internal sealed class Logins<TUser>(ClientOptions options, UserFactory<TUser> cr
         {
             login = await ConnectAsync(sent, lifetime);
         }
-        catch (KafkaException e) when (e.Code is ErrorCode.SaslAuthenticationFailed or ErrorCode.UnsupportedSaslMechanism)
+        catch (KafkaException e) when (CredentialCheck.IsRefusal(e))
         {
-            Remove(sent.Id)?.End(scheduler, RequestTime);
             await scheduler.Delay(PauseAfterFailure, stopping);
-            throw new PageException(403, $"The cluster refuses this login: {e.Message}");
+            throw Refused(e);
         }
 
         OpenLogin? displaced;
@@ -164,16 +215,24 @@ internal sealed class Logins<TUser>(ClientOptions options, UserFactory<TUser> cr
         return login.User;
     }
 
+    private static PageException Refused(KafkaException refusal) => new(403, $"The cluster refuses this login: {refusal.Message}");
+
+    private ClientOptions OptionsOf(SentLogin sent) =>
+        options with
+        {
+            Security = options.Security with { Sasl = sent.Identify(options.Security.Sasl) },
+        };
+
     // A user who logs in again and again displaces his own logins, and not those of others.
     private string LeastNeeded()
     {
-        Dictionary<string, int> counts = new(logins.Values.CountBy(static each => each.Name));
-        return logins.MinBy(each => (-counts[each.Value.Name], each.Value.UsedAt)).Key;
+        Dictionary<string, int> counts = new(logins.Values.CountBy(static each => each.Sent.User));
+        return logins.MinBy(each => (-counts[each.Value.Sent.User], each.Value.UsedAt)).Key;
     }
 
     private async Task<OpenLogin> ConnectAsync(SentLogin sent, TimeSpan lifetime)
     {
-        ClientOptions own = options with { Security = options.Security with { Sasl = sent.Identify(options.Security.Sasl) } };
+        ClientOptions own = OptionsOf(sent);
         // Strangers must not pile up requests while the cluster does not answer.
         if (!await attempts.WaitAsync(options.OperationTimeout, stopping))
             throw new KafkaTimeoutException($"earlier logins have not ended within {options.OperationTimeout.TotalSeconds:0} s");
@@ -181,10 +240,10 @@ internal sealed class Logins<TUser>(ClientOptions options, UserFactory<TUser> cr
         try
         {
             var ending = CancellationTokenSource.CreateLinkedTokenSource(stopping);
-            login = new OpenLogin(sent.User, create(sent.User, own, Find(sent.Id), ending.Token), ending)
+            login = new OpenLogin(sent, create(sent.User, own, ending.Token), ending)
             {
                 Lifetime = lifetime,
-                ExpiresAt = sent.ExpiresAt,
+                ConfirmedAt = scheduler.Time.GetTimestamp(),
             };
             await login.User.Client.ConnectAsync(stopping);
             login.BegunAt = login.UsedAt = scheduler.Time.GetTimestamp();
@@ -212,7 +271,7 @@ internal sealed class Logins<TUser>(ClientOptions options, UserFactory<TUser> cr
                 .. logins.Where(each =>
                     scheduler.Time.GetElapsedTime(each.Value.UsedAt, now) > IdleMax
                     || scheduler.Time.GetElapsedTime(each.Value.BegunAt, now) > each.Value.Lifetime
-                    || each.Value.ExpiresAt <= date
+                    || each.Value.Sent.ExpiresAt <= date
                 ),
             ];
             foreach ((string id, _) in ended)
@@ -225,21 +284,20 @@ internal sealed class Logins<TUser>(ClientOptions options, UserFactory<TUser> cr
 
     private sealed record Check(Task<TUser> User, ClusterQuestion Question);
 
-    private sealed class OpenLogin(string name, TUser user, CancellationTokenSource ending) : IAsyncDisposable
+    private sealed class OpenLogin(SentLogin sent, TUser user, CancellationTokenSource ending) : IAsyncDisposable
     {
-        public string Name => name;
+        public SentLogin Sent => sent;
 
         public TUser User => user;
 
-        /// <summary>Gets or sets when the cluster has accepted the login.</summary>
         public long BegunAt { get; set; }
+
+        /// <summary>Gets or sets when the last successful check of the credentials began.</summary>
+        public long ConfirmedAt { get; set; }
 
         public long UsedAt { get; set; }
 
         public TimeSpan Lifetime { get; init; }
-
-        /// <summary>Gets when the access token of the login expires; null if it has none.</summary>
-        public DateTimeOffset? ExpiresAt { get; init; }
 
         /// <summary>Closes the client without waiting for it.</summary>
         /// <param name="scheduler">Closes it.</param>

@@ -17,7 +17,7 @@ internal sealed record SentLogin(string Id, string User, Func<SaslOptions, SaslO
     private const string Basic = "Basic ",
         Bearer = "Bearer ";
 
-    // What the client is told about a token that only the identity provider can read. It is checked again long before.
+    // What the client is told about a token that only the identity provider can read. The client then asks for it again.
     private static readonly TimeSpan UnknownLifetime = TimeSpan.FromHours(1);
 
     /// <summary>Reads the login of a request. Returns null if it has none.</summary>
@@ -28,9 +28,8 @@ internal sealed record SentLogin(string Id, string User, Func<SaslOptions, SaslO
             return null;
         // No cookie has a semicolon, so that passwords cannot be tried with cookies, which have no pause after a failure.
         string id = $";{Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(header)))}";
-        DateTimeOffset now = time.GetUtcNow();
         return header.StartsWith(Basic, StringComparison.OrdinalIgnoreCase) ? ReadPassword(id, header[Basic.Length..])
-            : header.StartsWith(Bearer, StringComparison.OrdinalIgnoreCase) ? ReadToken(id, header[Bearer.Length..].Trim(), now)
+            : header.StartsWith(Bearer, StringComparison.OrdinalIgnoreCase) ? ReadToken(id, header[Bearer.Length..].Trim(), time)
             : null;
     }
 
@@ -61,20 +60,21 @@ internal sealed record SentLogin(string Id, string User, Func<SaslOptions, SaslO
         return new SentLogin(id, text[..colon], WithPassword(text[..colon], text[(colon + 1)..]), ExpiresAt: null);
     }
 
-    private static SentLogin ReadToken(string id, string token, DateTimeOffset now)
+    private static SentLogin ReadToken(string id, string token, TimeProvider time)
     {
         if (token.Length == 0 || !token.All(static letter => letter is > ' ' and <= '~'))
             throw new PageException(400, "The header Authorization is damaged.");
         DateTimeOffset? expiresAt = TokenClaims.ExpiryOf(token) is { } expiry
             ? DateTimeOffset.FromUnixTimeMilliseconds(Math.Clamp(expiry, 0, DateTimeOffset.MaxValue.ToUnixTimeMilliseconds()))
             : null;
-        if (expiresAt <= now)
+        if (expiresAt <= time.GetUtcNow())
             throw new PageException(403, "The access token has expired.");
-        var access = new OAuthToken(token, expiresAt ?? now + UnknownLifetime);
+        Task<OAuthToken> Provide(CancellationToken _) =>
+            Task.FromResult(new OAuthToken(token, expiresAt ?? time.GetUtcNow() + UnknownLifetime));
         return new SentLogin(
             id,
             TokenClaims.TextOf(token, "sub") ?? "the user of the token",
-            sasl => sasl with { Mechanism = SaslMechanisms.OAuthBearer, JaasConfig = null, TokenProvider = _ => Task.FromResult(access) },
+            sasl => sasl with { Mechanism = SaslMechanisms.OAuthBearer, JaasConfig = null, TokenProvider = Provide },
             expiresAt
         );
     }

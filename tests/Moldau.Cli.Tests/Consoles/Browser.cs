@@ -28,6 +28,9 @@ internal sealed partial class Browser : IDisposable
     public async Task<(HttpStatusCode Status, string Page)> OpenAsync(string address) =>
         await ReadAsync(await client.GetAsync(address, Cancellation));
 
+    /// <summary>Begins a download, whose body is read only as fast as the caller reads it.</summary>
+    public Task<Stream> DownloadAsync(string address) => client.GetStreamAsync(address, Cancellation);
+
     /// <summary>Opens a page that must exist.</summary>
     public async Task<string> PageAsync(string address)
     {

@@ -39,6 +39,12 @@ internal sealed class IdentityProvider : IDisposable
     /// <summary>Gets how often it was asked for its endpoints.</summary>
     public int Described => Volatile.Read(ref described);
 
+    /// <summary>Gets or sets whether it refuses the user, whose access tokens stay valid.</summary>
+    public bool IsUserDisabled { get; set; }
+
+    /// <summary>Gets or sets whether it sends no tokens, as a proxy before a provider that is down.</summary>
+    public bool IsDown { get; set; }
+
     public void Dispose() => listener.Close();
 
     private async Task ServeAsync()
@@ -67,6 +73,9 @@ internal sealed class IdentityProvider : IDisposable
                     challenge = asked["code_challenge"]!;
                     response.Redirect($"{asked["redirect_uri"]}?code=42&state={asked["state"]}");
                     break;
+                case "/realm/token" when IsDown:
+                    response.StatusCode = 502;
+                    break;
                 default:
                     using (var body = new StreamReader(context.Request.InputStream))
                         await SendAsync(
@@ -90,7 +99,7 @@ internal sealed class IdentityProvider : IDisposable
                     && Base64Url.EncodeToString(SHA256.HashData(Encoding.ASCII.GetBytes(form["code_verifier"]!))) == challenge
                 )
             );
-        if (!isKnown)
+        if (!isKnown || IsUserDisabled)
             return new { error = "invalid_grant" };
         Interlocked.Increment(ref granted);
         double now = DateTimeOffset.UtcNow.ToUnixTimeMilliseconds() / 1000.0;
