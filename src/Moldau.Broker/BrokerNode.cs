@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Logging;
 using Moldau.Broker.Configuration;
 using Moldau.Broker.Node;
+using Moldau.Broker.Node.Inheriting;
 using Moldau.Broker.Node.Monitoring;
 using Moldau.Broker.Node.Parts;
 using Moldau.Broker.Quorum;
@@ -28,6 +29,7 @@ public sealed class BrokerNode
     private readonly TaskCompletionSource<NodeExit> completion = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly SemaphoreSlim lifeGate = new(1);
     private readonly CancellationTokenSource startFailed = new();
+    private Inheritance? inheritance;
     private RunningNode? running;
     private Exception? failure;
 
@@ -97,6 +99,8 @@ public sealed class BrokerNode
         {
             if (running is not null)
                 throw new InvalidOperationException("the node has already been started");
+            inheritance = new Inheritance(options, files, scheduler, logger) { StoreProviders = StoreProviders };
+            await inheritance.LoadAsync(cancellation);
             for (bool isRestarted = false; await StartPartsAsync(isRestarted, progress, cancellation) is { } cluster; isRestarted = true)
                 await scheduler.RunBlocking(() => NodeIdentity.Join(options, files, cluster));
         }
@@ -143,14 +147,16 @@ public sealed class BrokerNode
     )
     {
         FoundCluster? joined = null;
-        using var joins = new CancellationTokenSource();
-        var context = new NodeContext(options, transport, files, scheduler, logger, Fail)
+        using var restart = new CancellationTokenSource();
+        var context = new NodeContext(inheritance!.Options, transport, files, scheduler, logger, Fail)
         {
             ClusterFound = cluster =>
             {
                 joined = cluster;
-                joins.Cancel();
+                restart.Cancel();
             },
+            Inheritance = inheritance,
+            SettingsInherited = restart.Cancel,
             IsRestarted = isRestarted,
             RequestFilter = RequestFilter,
             ServeMonitor = ServeMonitor,
@@ -160,14 +166,16 @@ public sealed class BrokerNode
         running = new RunningNode(context, NodeComposition.Create(context, NodeRoles.OrBoth(options.Values), progress));
         try
         {
-            using var giveUp = CancellationTokenSource.CreateLinkedTokenSource(cancellation, startFailed.Token, joins.Token);
+            using var giveUp = CancellationTokenSource.CreateLinkedTokenSource(cancellation, startFailed.Token, restart.Token);
             await running.StartAsync(giveUp.Token);
             return null;
         }
-        catch (OperationCanceledException) when (joined is not null && Failure is null && !cancellation.IsCancellationRequested)
+        catch (OperationCanceledException)
+            when (restart.IsCancellationRequested && Failure is null && !cancellation.IsCancellationRequested)
         {
-            await running.StopAsync(clean: false);
-            return joined;
+            // A broker that has inherited settings stops cleanly, so that the controller accepts its next registration at once.
+            await running.StopAsync(clean: joined is null);
+            return joined ?? await StartPartsAsync(isRestarted: false, progress, cancellation);
         }
         catch (Exception e)
         {

@@ -282,6 +282,23 @@ internal static partial class LogMessages
     [LoggerMessage(4740, LogLevel.Warning, "The next start will not notice a store whose volume is not mounted: {Reason}")]
     public static partial void StoreClaimNotRemembered(this ILogger logger, string reason);
 
+    [LoggerMessage(4760, LogLevel.Information, "Broker {NodeId} uses settings that it has inherited from its cluster: {Settings}")]
+    public static partial void SettingsInherited(this ILogger logger, int nodeId, string settings);
+
+    [LoggerMessage(
+        4761,
+        LogLevel.Warning,
+        "Broker {NodeId} starts without settings of its cluster ({Group}), and tries them again at its next start: {Reason}"
+    )]
+    public static partial void InheritedSettingsUnused(this ILogger logger, int nodeId, string group, string reason);
+
+    [LoggerMessage(
+        4762,
+        LogLevel.Warning,
+        "Broker {NodeId} cannot inherit settings of its cluster ({Groups}): {Reason}. Copy them into its configuration, or restart it before it has replicas"
+    )]
+    public static partial void SettingsNotLearned(this ILogger logger, int nodeId, string groups, string reason);
+
     [LoggerMessage(
         4550,
         LogLevel.Warning,

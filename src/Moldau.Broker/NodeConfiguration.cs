@@ -61,7 +61,15 @@ public sealed record NodeConfiguration(NodeOptions Options, IReadOnlyList<string
             (hasAuthorizer && AuthorizerOptions.IsKey(name))
             || (isTiered && StoreOptions.IsPluginKey(name, given))
             || TableOptions.IsNestedKey(name);
-        warnings.AddRange(EffectNotes.Each(named.Select(name => (name, IsRead(name) ? KeyEffect.InForce : EffectOf(name)))));
+        string[] forInheritedStore = ClusterWideSettings.MayInheritStore(given)
+            ? [.. named.Where(name => StoreOptions.IsPluginKey(name, given))]
+            : [];
+        warnings.AddRange(
+            forInheritedStore.Select(static name => $"{name} has no effect unless this broker inherits the store of its cluster")
+        );
+        warnings.AddRange(
+            EffectNotes.Each(named.Except(forInheritedStore).Select(name => (name, IsRead(name) ? KeyEffect.InForce : EffectOf(name))))
+        );
         foreach ((string name, string value) in fileText is null ? DefaultsWithoutFile : [])
             given.TryAdd(name, value);
         ConfigValues values = Parse(given, complaints);

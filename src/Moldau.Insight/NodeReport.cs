@@ -28,8 +28,11 @@ public enum InsightParts
     /// <summary>Damage, and the progress of the scrubber.</summary>
     Integrity = 64,
 
+    /// <summary>The cluster-wide settings.</summary>
+    Settings = 128,
+
     /// <summary>Everything.</summary>
-    All = Events | Clients | Partitions | Gauges | Metrics | Tier | Integrity,
+    All = Events | Clients | Partitions | Gauges | Metrics | Tier | Integrity | Settings,
 }
 
 /// <summary>Represents the answer of one node. Parts that were not asked for are empty.</summary>
@@ -64,6 +67,9 @@ public sealed record NodeReport
 
     /// <summary>Gets or sets damage and scrubbing; null if they were not asked for, or the release of the node knows neither.</summary>
     public IntegrityReport? Integrity { get; set; }
+
+    /// <summary>Gets or sets the cluster-wide settings; null if they were not asked for, or the release of the node reports none.</summary>
+    public SettingsReport? Settings { get; set; }
 
     /// <summary>Gets or sets the series of the metrics in <see cref="NodeGauge.Names"/>.</summary>
     public IReadOnlyList<NodeGauge> Gauges { get; set; } = [];

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Moldau.Commands.Security;
 using Moldau.Processes;
 
 namespace Moldau.Cli.Tests;
@@ -55,6 +56,28 @@ public sealed class FurtherNodeTests : IDisposable
         File.Move(Path.Combine(Cluster, "ca.key"), Path.Combine(folder, "ca.key"));
         Finished keyless = await RunAsync("security", "init", Cluster, "--add", "127.0.0.1:19093");
         Assert.Contains("ca.key is missing", keyless.Errors, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_further_node_gets_the_cluster_wide_settings_and_their_secrets_in_a_private_file()
+    {
+        string[] carried =
+        [
+            "config.providers=env",
+            "moldau.backup.secret=${env:SECRET}",
+            "moldau.store=s3://bucket/prod",
+            "moldau.tables.catalog.lake.token=a token",
+            @"rsm.config.storage.aws.secret.access.key=a\u005cb",
+        ];
+        (await RunAsync("security", "init", Cluster, "--cluster", "127.0.0.1:19092")).Succeeded();
+        string[] own = ["moldau.console.listener=8080", "rsm.config.fetch.chunk.cache.path=/cache"];
+        await File.AppendAllLinesAsync(Path.Combine(Cluster, "node1", "server.properties"), [.. carried, .. own], Cancellation);
+
+        (await RunAsync("security", "init", Cluster, "--add", "127.0.0.1:19093")).Succeeded();
+
+        string file = Path.Combine(Cluster, "node2", "server.properties");
+        Assert.Equal(carried, (await File.ReadAllLinesAsync(file, Cancellation)).Intersect([.. carried, .. own]));
+        Assert.Null(PrivateFiles.RepairOf(file));
     }
 
     public void Dispose()

@@ -58,10 +58,14 @@ internal sealed record BackupOptions(int AgeMs, int SegmentBytes, long DeleteDel
     {
         if (From(values) is not null)
             return;
+        string condition =
+            !values.Has(BackupConfigKeys.Enable) && ClusterWideSettings.HasPeers(values.Given)
+                ? "unless this broker inherits the backup of its cluster"
+                : $"without {BackupConfigKeys.Enable.Name}=true";
         foreach (string name in values.Given.Keys.Order(StringComparer.Ordinal))
         {
             if (name.StartsWith("moldau.backup.", StringComparison.Ordinal) && name != BackupConfigKeys.Enable.Name)
-                warnings.Add($"{name}: has no effect without {BackupConfigKeys.Enable.Name}=true");
+                warnings.Add($"{name}: has no effect {condition}");
         }
     }
 

@@ -79,6 +79,9 @@ internal sealed class BrokerLifecycle(
     /// <summary>Gets a function that returns why the voters refuse this node or each other, or null if they do not.</summary>
     public Func<string?>? QuorumRefusal { get; init; }
 
+    /// <summary>Gets what runs when the broker has the metadata up to its registration, and is still fenced; null for nothing.</summary>
+    public Func<CancellationToken, Task>? BeforeFirstHeartbeat { get; init; }
+
     /// <summary>Registers the broker. Completes when the broker is unfenced and the node has published that metadata.</summary>
     /// <exception cref="NodeStartException">The controller did not accept the registration within
     /// <c>initial.broker.registration.timeout.ms</c>.</exception>
@@ -98,6 +101,8 @@ internal sealed class BrokerLifecycle(
         Begin(epoch);
         // The broker epoch is the offset of the registration in the metadata log.
         await WaitForMetadataAsync(epoch).WaitAsync(cancellation);
+        if (BeforeFirstHeartbeat is not null)
+            await BeforeFirstHeartbeat(cancellation);
         loop = node.Scheduler.Start("heartbeat", HeartbeatLoopAsync);
         DirectoriesChanged();
         await node.Purgatory.WaitAsync(unfenced, long.MaxValue, cancellation);

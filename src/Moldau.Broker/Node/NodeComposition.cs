@@ -57,6 +57,7 @@ internal static class NodeComposition
         {
             Tier = () => tiering?.Monitor,
             Integrity = () => integrity.Reporter.Report(),
+            Settings = () => ClusterWideSettings.Report(node.Options.Values, node.Store?.Address),
         };
         TopicsPart topics = Add(new TopicsPart(node, storage, quorum, reporter, integrity, backup));
         Add(new QuotasPart(node));

@@ -3,6 +3,7 @@ using Moldau.Broker.Controllers;
 using Moldau.Broker.Insight;
 using Moldau.Broker.Metrics;
 using Moldau.Broker.Node.Auditing;
+using Moldau.Broker.Node.Inheriting;
 using Moldau.Broker.Node.Monitoring;
 using Moldau.Broker.Peers;
 using Moldau.Broker.Publishing;
@@ -70,6 +71,12 @@ internal sealed class NodeContext(
     /// Gets the action that starts the node again as a member of an existing cluster. A new node may have proposed another cluster id.
     /// </summary>
     public Action<FoundCluster> ClusterFound { get; init; } = static _ => { };
+
+    /// <summary>Gets what completes the configuration of a new broker; null if the node inherits nothing.</summary>
+    public Inheritance? Inheritance { get; init; }
+
+    /// <summary>Gets the action that cancels the start, and starts the node again with the settings that it has inherited.</summary>
+    public Action SettingsInherited { get; init; } = static () => { };
 
     /// <summary>Gets whether this process has started the node before, with another cluster id.</summary>
     public bool IsRestarted { get; init; }

@@ -35,6 +35,9 @@ internal sealed class NodeReporter(int node, EventLog events, ClientTable client
     /// <summary>Gets what returns the damage and the progress of the scrubber.</summary>
     public required Func<IntegrityReport> Integrity { get; init; }
 
+    /// <summary>Gets what returns the cluster-wide settings.</summary>
+    public required Func<SettingsReport> Settings { get; init; }
+
     /// <summary>Logs counted repeats of events, and takes a sample if one is due.</summary>
     public void Tick()
     {
@@ -56,6 +59,7 @@ internal sealed class NodeReporter(int node, EventLog events, ClientTable client
         ReportedMetrics.AddTo(ReadActivity(parts), parts, metrics) with
         {
             Integrity = parts.HasFlag(InsightParts.Integrity) ? Integrity() : null,
+            Settings = parts.HasFlag(InsightParts.Settings) ? Settings() : null,
         };
 
     private NodeReport ReadActivity(InsightParts parts)

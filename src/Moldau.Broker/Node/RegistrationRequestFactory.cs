@@ -1,3 +1,4 @@
+using Moldau.Broker.Configuration;
 using Moldau.Metadata.Features;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
@@ -22,6 +23,12 @@ internal sealed class RegistrationRequestFactory(
             KeyValuePair.Create(FeatureCatalog.MoldauVersion, new LevelRange(0, FeatureCatalog.MoldauWithTiering))
         );
 
+    // They tell new brokers whom to ask for cluster-wide settings. Controllers store them as features that are not in use.
+    private IEnumerable<KeyValuePair<string, LevelRange>> UsedGroups =>
+        SettingGroup
+            .All.Where(each => each.IsOn(options.Values))
+            .Select(static each => KeyValuePair.Create(each.Feature, new LevelRange(0, 1)));
+
     /// <summary>Returns the registration as a broker, with the log directories that are online.</summary>
     public BrokerRegistrationRequest ForBroker(LogStore store)
     {
@@ -41,7 +48,7 @@ internal sealed class RegistrationRequestFactory(
             entry.SecurityProtocol = SecurityProtocolIds.IdOf(listener.SecurityProtocol);
         }
 
-        foreach ((string name, LevelRange range) in Features)
+        foreach ((string name, LevelRange range) in Features.Concat(UsedGroups))
         {
             BrokerRegistrationRequest.Feature feature = request.Features.Add();
             feature.Name = name;

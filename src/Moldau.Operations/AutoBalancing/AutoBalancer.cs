@@ -75,7 +75,7 @@ internal sealed class AutoBalancer(IClusterAccess cluster, int node, Action<Occu
         string? reason =
             !hasEndedRun ? $"broker {claim.Node}, which began them, has stopped"
             : options is null ? "it was turned off"
-            : (await ClusterStatus.ReadAsync(cluster)).Problems is [var problem, ..] ? $"the cluster is not healthy: {problem}"
+            : (await ClusterStatus.ReadAsync(cluster)).Faults is [var problem, ..] ? $"the cluster is not healthy: {problem}"
             : null;
         if (reason is not null && (await cluster.Admin.Replicas.ListReassignmentsAsync(cluster.Cancellation)).Any(claim.Owns))
             report(EventCatalog.BalanceEnded.Of(clusterId).With(EventField.Reason, await left.CancelAsync(reason)));
@@ -112,7 +112,7 @@ internal sealed class AutoBalancer(IClusterAccess cluster, int node, Action<Occu
     }
 
     private async Task<string?> ObstacleAsync(ClusterStatus status, bool isClaimed) =>
-        status.Problems.Count > 0 ? "the cluster is not healthy"
+        status.Faults.Count > 0 ? "the cluster is not healthy"
         : cancelledAt is { } at && cluster.Time.GetElapsedTime(at) < PauseAfterCancellation
             ? $"for an hour after somebody has cancelled its moves. To end it for good, set {AutoBalanceOptions.EnableKey}=false"
         // The status does not tell if the controller has not listed the moves.

@@ -41,11 +41,14 @@ internal sealed class BalanceRun(IClusterAccess cluster, BalanceClaim claim, IEn
             return await CancelAsync("it was turned off");
         ClusterStatus status = await ClusterStatus.ReadAsync(cluster);
         // For a moment, a move that has just ended looks like a replica that is missing.
-        if (status.Problems.Count > 0 && wasUnhealthy)
-            return await CancelAsync($"the cluster is not healthy: {status.Problems[0]}");
-        wasUnhealthy = status.Problems.Count > 0;
+        if (status.Faults.Count > 0 && wasUnhealthy)
+            return await CancelAsync($"the cluster is not healthy: {status.Faults[0]}");
+        wasUnhealthy = status.Faults.Count > 0;
         if (wasUnhealthy)
             return null;
+        // A broker can restart with other settings between two steps.
+        if (status.View.Differences.FirstOrDefault(each => each.IsProblem && Gains(each.Broker)) is { } difference)
+            return await CancelAsync($"{difference}");
         IReadOnlyList<PartitionReassignment> moving = await cluster.Admin.Replicas.ListReassignmentsAsync(cluster.Cancellation);
         // The moves that have begun go on: the plan of an operator counts on them.
         if (!moving.All(claim.Owns) || !claim.Owns(await throttle.RatesAsync()))
@@ -122,6 +125,9 @@ internal sealed class BalanceRun(IClusterAccess cluster, BalanceClaim claim, IEn
         await StartMovesAsync(bytesPerSecond);
         return null;
     }
+
+    private bool Gains(int broker) =>
+        started.Concat(waiting).Any(move => move.Added.Contains(broker) || (move.To[0] == broker && move.From[0] != broker));
 
     private bool HaveArrived(ClusterView view)
     {

@@ -25,6 +25,12 @@ internal enum BrokerUse
     /// drained broker.
     /// </summary>
     Unregistered,
+
+    /// <summary>
+    /// The broker lacks a cluster-wide feature. It keeps what it has, and gets a replica or a leadership only from a drained broker, if no
+    /// other one can take it.
+    /// </summary>
+    Avoided,
 }
 
 /// <summary>Represents a broker for a plan.</summary>

@@ -42,18 +42,26 @@ internal static class Evacuation
 
     private static PlacedBroker? Target(Placement placement, int partition, PlacedBroker from) =>
         placement
-            .Balanced.Where(to =>
-                !placement.IsOn(partition, to)
+            .Brokers.Where(to =>
+                to.Use is BrokerUse.Balanced or BrokerUse.Avoided
+                && !placement.IsOn(partition, to)
                 && placement.Fits(partition, to)
                 && placement.ReplicasOf(partition).All(static broker => broker.Use != BrokerUse.Closed)
             )
             .MinBy(to =>
-                (placement.Neighbours(partition, from, to), to.Replicas, to.ReplicasOf(placement.TopicOf(partition)), to.Bytes, to.Id)
+                (
+                    to.Use == BrokerUse.Avoided,
+                    placement.Neighbours(partition, from, to),
+                    to.Replicas,
+                    to.ReplicasOf(placement.TopicOf(partition)),
+                    to.Bytes,
+                    to.Id
+                )
             );
 
     private static PlacedBroker? LeastLeading(Placement placement, int partition, PlacedBroker current) =>
         placement
             .ReplicasOf(partition)
-            .Where(broker => broker.Use == BrokerUse.Balanced && broker.Leaders < current.Leaders)
+            .Where(broker => broker.Use == BrokerUse.Balanced && (broker.Leaders < current.Leaders || current.Use == BrokerUse.Avoided))
             .MinBy(static broker => (broker.Leaders, broker.Id));
 }

@@ -14,7 +14,7 @@ internal static class LeaderEvacuation
                 PlacedBroker? leader = placement
                     .ReplicasOf(partition)
                     .Where(broker => !placement.IsFixed(partition) && placement.CanLead(partition, broker))
-                    .MinBy(static broker => (broker.Leaders, broker.Id));
+                    .MinBy(static broker => (broker.Use == BrokerUse.Avoided, broker.Leaders, broker.Id));
                 if (leader is null)
                 {
                     unmovable.Add(partition);

@@ -88,7 +88,7 @@ internal sealed class Placement
 
     /// <summary>Returns whether a broker can lead a partition at once.</summary>
     public bool CanLead(int partition, PlacedBroker broker) =>
-        broker.Use is BrokerUse.Balanced or BrokerUse.Closed && partitions[partition].InSync.Contains(broker.Id);
+        broker.Use is BrokerUse.Balanced or BrokerUse.Closed or BrokerUse.Avoided && partitions[partition].InSync.Contains(broker.Id);
 
     /// <summary>Returns whether a broker leads a partition now, preferred or not.</summary>
     public bool Leads(int partition, PlacedBroker broker) => partitions[partition].Leader == broker.Id;

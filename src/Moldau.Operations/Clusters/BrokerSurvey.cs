@@ -29,6 +29,9 @@ internal sealed record BrokerSurvey(
     /// <summary>Gets the damage of the brokers that report it.</summary>
     public IReadOnlyList<BrokerDamage> Damage { get; init; } = [];
 
+    /// <summary>Gets the cluster-wide settings of the brokers that report them.</summary>
+    public IReadOnlyDictionary<int, SettingsReport> Settings { get; init; } = new Dictionary<int, SettingsReport>();
+
     /// <summary>Gets the messages of the failures that are refusals.</summary>
     public IReadOnlyDictionary<int, string> Refusals =>
         Failures.Where(static each => each.Value.IsRefusal).ToDictionary(static each => each.Key, static each => each.Value.Error.Message);
@@ -51,6 +54,9 @@ internal sealed record BrokerSurvey(
         )
         {
             Damage = [.. answers.SelectMany(static each => BrokerDamage.Of(each.Broker, each.Integrity))],
+            Settings = answers
+                .Where(static each => each.Settings is not null)
+                .ToDictionary(static each => each.Broker, static each => each.Settings!),
         };
     }
 
@@ -62,7 +68,7 @@ internal sealed record BrokerSurvey(
         {
             KafkaConnection connection = await session.Client.Cluster.BrokerAsync(broker.Id, LinkPurpose.Disks, session.Cancellation);
             DescribeClusterResponse found = await connection.SendAsync(
-                InsightTag.Ask(InsightParts.Integrity),
+                InsightTag.Ask(InsightParts.Integrity | InsightParts.Settings),
                 cancellation: session.Cancellation
             );
             NodeReport? report = InsightTag.ReportOf(found);
@@ -72,6 +78,7 @@ internal sealed record BrokerSurvey(
             return new Answer(broker.Id, await session.Admin.Cluster.DescribeLogDirsAsync(broker.Id, session.Cancellation), null)
             {
                 Integrity = report?.Integrity,
+                Settings = report?.Settings,
             };
         }
         catch (KafkaException e)
@@ -92,5 +99,8 @@ internal sealed record BrokerSurvey(
     {
         /// <summary>Gets its damage; null if it has not reported any.</summary>
         public IntegrityReport? Integrity { get; init; }
+
+        /// <summary>Gets its cluster-wide settings; null if it does not report them.</summary>
+        public SettingsReport? Settings { get; init; }
     }
 }

@@ -23,6 +23,9 @@ internal sealed record ClusterView(
     /// </summary>
     public IReadOnlyDictionary<int, string> Refusals { get; init; } = new Dictionary<int, string>();
 
+    /// <summary>Gets the cluster-wide settings in which brokers differ.</summary>
+    public IReadOnlyList<SettingDifference> Differences { get; init; } = [];
+
     /// <summary>Gets what clients write and read, which plans weigh; empty if it was not measured.</summary>
     public IReadOnlyDictionary<TopicPartition, PartitionTraffic> Traffic { get; init; } =
         new Dictionary<TopicPartition, PartitionTraffic>();
@@ -51,7 +54,11 @@ internal sealed record ClusterView(
         ClusterDescription cluster = await session.Admin.Cluster.DescribeAsync(session.Cancellation);
         (IReadOnlyList<TopicMetadata> topics, IReadOnlyDictionary<TopicPartition, PartitionReassignment> moving) =
             await OngoingReassignments.ReadAsync(session);
-        return new ClusterView(cluster, topics, await ReadDirectoriesAsync(session, cluster), moving);
+        BrokerSurvey brokers = await SurveyAsync(session, cluster);
+        return new ClusterView(cluster, topics, brokers.Directories, moving)
+        {
+            Differences = await SettingComparison.ReadAsync(session, brokers),
+        };
     }
 
     /// <summary>Reads the log directories of all brokers. A broker that is down is omitted.</summary>
@@ -59,11 +66,10 @@ internal sealed record ClusterView(
     public static async Task<IReadOnlyDictionary<int, IReadOnlyList<LogDirDescription>>> ReadDirectoriesAsync(
         IClusterAccess session,
         ClusterDescription cluster
-    )
-    {
-        BrokerSurvey brokers = await BrokerSurvey.ReadAsync(session, cluster);
-        return brokers.Refusals.Count == 0 ? brokers.Directories : throw brokers.Failures[brokers.Refusals.Keys.Min()].Error;
-    }
+    ) => (await SurveyAsync(session, cluster)).Directories;
+
+    /// <summary>Returns whether plans give a broker nothing, because it lacks a feature of the cluster.</summary>
+    public bool Avoids(int broker) => Differences.Any(each => each.Broker == broker && each.IsProblem);
 
     /// <summary>Returns the size of all replicas in log directories.</summary>
     public static long BytesIn(IReadOnlyDictionary<int, IReadOnlyList<LogDirDescription>> directories) =>
@@ -121,6 +127,12 @@ internal sealed record ClusterView(
         return sizes;
     }
 
+    private static async Task<BrokerSurvey> SurveyAsync(IClusterAccess session, ClusterDescription cluster)
+    {
+        BrokerSurvey brokers = await BrokerSurvey.ReadAsync(session, cluster);
+        return brokers.Refusals.Count == 0 ? brokers : throw brokers.Failures[brokers.Refusals.Keys.Min()].Error;
+    }
+
     private BalancedBroker ToPlan(BrokerEndpoint broker, bool isDrained, Dictionary<TopicPartition, long> sizes)
     {
         if (!Directories.TryGetValue(broker.Id, out IReadOnlyList<LogDirDescription>? directories))
@@ -136,6 +148,7 @@ internal sealed record ClusterView(
             broker.Rack,
             isDrained ? BrokerUse.Drained
                 : isCordoned ? BrokerUse.Closed
+                : Avoids(broker.Id) ? BrokerUse.Avoided
                 : BrokerUse.Balanced
         )
         {

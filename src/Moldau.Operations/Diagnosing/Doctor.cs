@@ -15,6 +15,7 @@ internal static class Doctor
         DamageRules.Apply,
         TierBacklogRules.Apply,
         TierRules.Apply,
+        DifferenceRules.Apply,
         DiskRules.Apply,
         PartitionRules.Apply,
         NodeRules.Apply,

@@ -48,7 +48,9 @@ internal static partial class SupportBundle
                 files[$"broker-{broker}/configuration.json"] = Text(Settings(entries));
         }
 
-        ClusterInsight insight = await InsightReader.ReadAsync(cluster, probe.Reached, InsightParts.All, cluster.Timeout);
+        // The settings have keys of the store, which the configuration above hides.
+        const InsightParts Parts = InsightParts.All & ~InsightParts.Settings;
+        ClusterInsight insight = await InsightReader.ReadAsync(cluster, probe.Reached, Parts, cluster.Timeout);
         foreach (string gap in insight.Gaps)
             probe.Skip("events, clients and metrics", gap);
         foreach (NodeReport report in insight.Reports)

@@ -11,17 +11,24 @@ namespace Moldau.Operations.Health;
 /// <param name="Quorum">The metadata quorum; null if it does not answer.</param>
 /// <param name="Partitions">The partitions that are not healthy.</param>
 /// <param name="Lags">The number of records by which the followers on each broker are behind, where known.</param>
-/// <param name="Problems">The problems, as sentences. Empty if the cluster is healthy.</param>
+/// <param name="Faults">The problems of nodes, disks and partitions, as sentences.</param>
 internal sealed record ClusterStatus(
     ClusterView View,
     QuorumDescription? Quorum,
     IReadOnlyList<PartitionStatus> Partitions,
     IReadOnlyDictionary<int, long> Lags,
-    IReadOnlyList<string> Problems
+    IReadOnlyList<string> Faults
 )
 {
     private const int TopicsPerRequest = 500;
     private static readonly TimeSpan SecondLookPause = TimeSpan.FromSeconds(1);
+
+    /// <summary>Gets <see cref="Faults"/>, and the settings that brokers lack. Empty if the cluster is healthy.</summary>
+    public IReadOnlyList<string> Problems =>
+        [.. Faults, .. View.Differences.Where(static each => each.IsProblem).Select(static each => $"{each}")];
+
+    /// <summary>Gets the differences between brokers that leave the cluster healthy, as sentences.</summary>
+    public IReadOnlyList<string> Warnings => [.. View.Differences.Where(static each => !each.IsProblem).Select(static each => $"{each}")];
 
     /// <summary>Gets why brokers that count as alive have not described their log directories.</summary>
     public IReadOnlyDictionary<int, BrokerFailure> Failures { get; init; } = new Dictionary<int, BrokerFailure>();
@@ -61,6 +68,7 @@ internal sealed record ClusterStatus(
         var view = new ClusterView(cluster, topics, brokers.Directories, new Dictionary<TopicPartition, PartitionReassignment>())
         {
             Refusals = brokers.Refusals,
+            Differences = await SettingComparison.ReadAsync(session, brokers),
         };
         view = await ConfirmMissingLogsAsync(session, view);
         Dictionary<string, int> minIsr = await ReadMinIsrAsync(session, view);

@@ -103,6 +103,7 @@ internal static class StatusTables
             ["clusterId"] = status.View.Cluster.ClusterId,
             ["healthy"] = status.Problems.Count == 0,
             ["problems"] = JsonArrays.Of(status.Problems),
+            ["warnings"] = JsonArrays.Of(status.Warnings),
             ["quorum"] = status.Quorum is { } quorum
                 ? new JsonObject
                 {

@@ -61,6 +61,13 @@ internal static class OverviewPage
 
     private static void WriteHealth(Html html, ClusterStatus status)
     {
+        WriteProblems(html, status);
+        foreach (string warning in status.Warnings)
+            html.Write($"<p class=\"warning\">Settings differ: {warning}.</p>");
+    }
+
+    private static void WriteProblems(Html html, ClusterStatus status)
+    {
         if (status.Problems.Count == 0)
         {
             html.Write($"<p class=\"health good\">✓ The cluster is healthy.</p>");

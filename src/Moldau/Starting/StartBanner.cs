@@ -16,7 +16,7 @@ internal static class StartBanner
         if (node.Context.Store is { } store)
         {
             target.WriteLine($"  store    {store.Address}");
-            target.WriteLine($"  backup   {BackupOf(options)}");
+            target.WriteLine($"  backup   {BackupOf(node.Context.Options)}");
         }
 
         if (NodeTables.OptionsOf(options) is { } tables)

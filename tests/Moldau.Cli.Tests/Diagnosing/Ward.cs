@@ -85,6 +85,22 @@ internal sealed class Ward : IAsyncDisposable
         );
     }
 
+    /// <summary>Restarts a node with the settings that it has now, and waits until all nodes know of its return.</summary>
+    /// <param name="id">The node.</param>
+    /// <param name="isEmptied">Whether it gets a new disk.</param>
+    public async Task RestartAsync(int id, bool isEmptied = false)
+    {
+        await Nodes.StopAsync(id);
+        if (isEmptied)
+        {
+            Directory.Delete(DataFolderOf(id), recursive: true);
+            await FormatAsync(id);
+        }
+
+        await Nodes.StartAsync(id, Visit.Cancellation);
+        await SettleAsync();
+    }
+
     /// <summary>Waits until all nodes know what has been changed so far.</summary>
     public async Task SettleAsync()
     {

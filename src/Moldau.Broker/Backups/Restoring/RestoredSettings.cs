@@ -1,4 +1,5 @@
 using System.Globalization;
+using Moldau.Broker.Configuration;
 using Moldau.Metadata.Configuration;
 using Moldau.Storage.Checkpoints;
 using Moldau.Storage.Files;
@@ -56,9 +57,11 @@ internal sealed record RestoredSettings(int Node, string? Cluster, IReadOnlyList
     public void Write(IFileSystem files, string directory)
     {
         IEnumerable<KeyValuePair<string, string>> place = Cluster is null ? [] : [new(NodeKey, $"{Node}"), new(ClusterKey, Cluster)];
-        IEnumerable<string> lines = place.Concat(Keys).Select(static each => $"{each.Key}={string.Concat(each.Value.Select(Escape))}\n");
-        AtomicFile.Write(files, directory, FileName, string.Concat(lines.Prepend("# Defaults of 'moldau start' for this directory.\n")));
+        AtomicFile.Write(
+            files,
+            directory,
+            FileName,
+            $"# Defaults of 'moldau start' for this directory.\n{PropertiesLines.Of(place.Concat(Keys))}"
+        );
     }
-
-    private static string Escape(char letter) => letter is '\\' or < ' ' or > '~' ? $"\\u{(int)letter:x4}" : $"{letter}";
 }

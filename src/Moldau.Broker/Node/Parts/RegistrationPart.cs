@@ -45,6 +45,7 @@ internal sealed class RegistrationPart(
                     listeners.ServeReplicaReads
                 ),
                 QuorumRefusal = () => quorum.Raft.Refusal,
+                BeforeFirstHeartbeat = storage.HadReplicas ? null : InheritAsync,
             };
             storage.DirectoriesChanged += broker.DirectoriesChanged;
             await broker.StartAsync(requests.ForBroker(storage.Store), cancellation);
@@ -61,5 +62,13 @@ internal sealed class RegistrationPart(
         // Before the listeners stop, so that the other nodes are not without a controller while the last requests end.
         if (clean)
             quorum.Resign();
+    }
+
+    private async Task InheritAsync(CancellationToken cancellation)
+    {
+        if (node.Inheritance is not { } inheritance || !await inheritance.LearnAsync(node, storage.Identity.ClusterId, cancellation))
+            return;
+        node.SettingsInherited();
+        cancellation.ThrowIfCancellationRequested();
     }
 }

@@ -41,6 +41,9 @@ internal sealed class StoragePart(NodeContext node, IProgress<RecoveryProgress>?
     /// <summary>Gets the log store.</summary>
     public LogStore Store { get; private set; } = null!;
 
+    /// <summary>Gets whether the log directories had the log of a partition at the start.</summary>
+    public bool HadReplicas { get; private set; }
+
     /// <summary>Gets the hosted partitions.</summary>
     public PartitionTable Partitions { get; } = new();
 
@@ -52,6 +55,7 @@ internal sealed class StoragePart(NodeContext node, IProgress<RecoveryProgress>?
             new ClusterFinder(node).FindAsync(cancellation)
         );
         Store = await OpenAsync();
+        HadReplicas = Store.UntouchedPartitions.Any() || Store.Logs.Any(static log => log.Partition != RaftNode.Partition);
         Store.Listener = new LogEvents(
             Partitions,
             RaftNode.Partition,

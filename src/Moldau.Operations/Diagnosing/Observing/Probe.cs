@@ -76,7 +76,7 @@ internal sealed class Probe
     public static async Task<Probe> OpenAsync(IClusterAccess cluster, DoctorOptions options)
     {
         ClusterStatus status = await ClusterStatus.SurveyAsync(cluster);
-        if (status.Problems.Count > 0 && status.QuorumFailure is null)
+        if (status.Faults.Count > 0 && status.QuorumFailure is null)
         {
             await Task.Delay(options.Interval, cluster.Time, cluster.Cancellation);
             status = await ClusterStatus.SurveyAsync(cluster);

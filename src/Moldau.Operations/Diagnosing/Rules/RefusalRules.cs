@@ -146,7 +146,7 @@ internal static class RefusalRules
     private static Remedy? WithoutCoordinator(Evidence evidence, ClientError error) =>
         error is { Api: "FindCoordinator", Error: "COORDINATOR_NOT_AVAILABLE", Count: >= CoordinatorSearchesMin }
         && evidence.Insight.NowMs - error.LastMs <= CoordinatorSearchMs
-        && evidence.Status.Problems.Count == 0
+        && evidence.Status.Faults.Count == 0
             ? new(
                 "Its group or transaction has no coordinator, usually because the internal topic cannot be created: the cluster has "
                     + $"{Numbers.Of(evidence.View.Cluster.Brokers.Count, "broker")}, and offsets.topic.replication.factor and "

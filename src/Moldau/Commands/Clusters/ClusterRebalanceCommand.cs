@@ -57,6 +57,8 @@ internal static class ClusterRebalanceCommand
         int[] cordoned = [.. brokers.Where(static broker => broker.Use == BrokerUse.Closed).Select(static broker => broker.Id)];
         if (cordoned.Length > 0)
             Terminal.Warning($"brokers with only cordoned log directories keep their replicas: {string.Join(", ", cordoned)}");
+        foreach (SettingDifference difference in view.Differences.Where(static each => each.IsProblem))
+            Terminal.Warning($"{difference}. It gets no replica or leadership");
         bool isLeadersOnly = session.Parsed.GetValue(LeadersOnly);
         BalancePlan plan = isLeadersOnly
             ? BalancePlanner.SpreadLeaders(brokers, view.PartitionsToPlan())

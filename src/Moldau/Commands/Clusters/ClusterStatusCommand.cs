@@ -10,10 +10,18 @@ internal static class ClusterStatusCommand
     // In a terminal the summary above a long list would be lost.
     private const int ShownInTerminal = 20;
 
+    private static readonly Option<bool> IgnoreSettings = new("--ignore-settings")
+    {
+        Description = "Do not compare the cluster-wide settings of the brokers. For a rolling restart that changes them.",
+    };
+
     public static Command Create() =>
         Session
             .SetAction(
-                new Command("status", "Show the health of the cluster: quorum, brokers, partitions. Exits with 1 if there is a problem."),
+                new Command("status", "Show the health of the cluster: quorum, brokers, partitions. Exits with 1 if there is a problem.")
+                {
+                    IgnoreSettings,
+                },
                 RunAsync
             )
             .WithExamples("moldau cluster status", "moldau cluster status --json");
@@ -21,6 +29,8 @@ internal static class ClusterStatusCommand
     private static async Task<int> RunAsync(Session session)
     {
         ClusterStatus status = await ClusterStatus.ReadAsync(session);
+        if (session.Parsed.GetValue(IgnoreSettings))
+            status = status with { View = status.View with { Differences = [] } };
         if (session.Json)
             JsonText.Write(StatusTables.ToJson(status));
         else
@@ -35,6 +45,8 @@ internal static class ClusterStatusCommand
         Console.Out.WriteLine($"Cluster {status.View.Cluster.ClusterId}: {(status.Problems.Count == 0 ? "healthy" : "not healthy")}");
         foreach (string problem in status.Problems)
             Console.Out.WriteLine($"  {problem}");
+        foreach (string warning in status.Warnings)
+            Console.Out.WriteLine($"  warning: {warning}");
         if (status.Quorum is { } quorum)
         {
             Console.Out.WriteLine($"Quorum: leader {quorum.LeaderId}, epoch {quorum.LeaderEpoch}");

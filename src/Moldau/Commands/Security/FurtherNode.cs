@@ -67,7 +67,7 @@ internal sealed class FurtherNode
         PrivateFiles.CreateDirectory(PathOf(Name));
         File.WriteAllText(PathOf(Name, "ca.crt"), authority);
         PrivateFiles.Write(PathOf(Name, "node.pem"), issuer.Issue(Name, address.Host));
-        File.WriteAllText(NodeFile, Settings().ToText());
+        PrivateFiles.Write(NodeFile, Settings().ToText() + CarriedSettings.TextOf(others[0].Id, others[0].Settings));
         await new StorageFormatter(files, scheduler).FormatAsync(
             new FormatOptions
             {

@@ -19,7 +19,7 @@ internal static class DrainCordon
         try
         {
             if (
-                !view.ToPlan().Any(broker => broker.Id == node && broker.Use == BrokerUse.Balanced)
+                !view.ToPlan().Any(broker => broker.Id == node && broker.Use is BrokerUse.Balanced or BrokerUse.Avoided)
                 || await BalancingBroker.FindAsync(session, view.Directories.Keys) is null
             )
                 return false;
