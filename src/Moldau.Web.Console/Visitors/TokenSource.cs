@@ -25,7 +25,7 @@ internal sealed class TokenSource(GrantedTokens first, Func<string, Task<Granted
     /// <summary>Gets the first token.</summary>
     public OAuthToken First { get; } = first.Access;
 
-    /// <summary>Returns the first token, and then a new one at each call. Without a refresh token, the first one until it expires.</summary>
+    /// <summary>Returns the first token, then a new one at each call. Without a refresh token, the first until it expires.</summary>
     /// <exception cref="KafkaException">The login cannot be extended.</exception>
     /// <exception cref="IOException">The provider does not answer.</exception>
     public Task<OAuthToken> NextAsync(CancellationToken cancellation)

@@ -50,7 +50,7 @@ internal sealed class Inheritance(NodeOptions own, IFileSystem files, IScheduler
         }
     }
 
-    /// <summary>Inherits from the other brokers, unless the node has done so before. Returns whether <see cref="Options"/> has changed.</summary>
+    /// <summary>Inherits from the other brokers, at most once. Returns whether <see cref="Options"/> has changed.</summary>
     /// <param name="node">The node, which has the metadata up to its registration.</param>
     /// <param name="clusterId">The id of its cluster.</param>
     /// <param name="cancellation">Cancelled with the start.</param>

@@ -22,7 +22,7 @@ internal sealed class InheritedFile(IFileSystem files, string directory)
     /// <summary>Gets the id of the cluster to which the directory belongs; null if it is not formatted.</summary>
     public string? ClusterId => MetaProperties.Read(files, directory)?.ClusterId;
 
-    /// <summary>Returns the settings; null if there are none. A detached copy has none, because it must not use the original's store.</summary>
+    /// <summary>Returns the settings; null if there are none, or they are those of another cluster, as in a detached copy.</summary>
     /// <exception cref="IOException">The file cannot be read.</exception>
     public Dictionary<string, string>? Read()
     {
