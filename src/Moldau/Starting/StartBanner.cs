@@ -17,7 +17,7 @@ internal static class StartBanner
         if (node.Context.Store is { } store)
         {
             target.WriteLine($"  store    {store.Address}");
-            target.WriteLine($"  backup   {BackupOf(options)}");
+            target.WriteLine($"  backup   {BackupOf(node.Context.Options)}");
         }
 
         WriteServices(target, nodes);
