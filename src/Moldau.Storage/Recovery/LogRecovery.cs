@@ -141,6 +141,8 @@ internal static class LogRecovery
 
     private static void PrepareWhole(LogState log, LogSegment segment)
     {
+        segment.Offsets.File.DropPartialEntry();
+        segment.Times.File.DropPartialEntry();
         segment.ResetIndexes();
         segment.Transactions.TruncateTo(Math.Max(segment.BaseOffset, log.Producers.EndOffset));
     }

@@ -172,8 +172,12 @@ public sealed class SegmentRepair : IDisposable
         // The batch only shows that the source has nothing before it.
         if (batch.BaseOffset >= part.Range.To)
             return batch.BaseOffset < committedEnd;
-        // If the batch here is the same, the table of epochs is wrong and not the batch.
-        if (own.Value >= 0 ? !Salvaged.Has(batch) : committedEnd >= 0 && batch.LastOffset >= committedEnd)
+        bool isCommitted = committedEnd >= 0 && batch.LastOffset < committedEnd;
+        // A table that was rebuilt from the batches lacks the epochs that begin among damaged ones.
+        bool fitsBetween =
+            batch.LeaderEpoch > own && part.Range.To < log.End.Offset && batch.LeaderEpoch <= log.Epochs.EpochAt(part.Range.To);
+        // If the batch here is the same, the table is wrong and not the batch.
+        if (own.Value >= 0 ? !(isCommitted && fitsBetween) && !Salvaged.Has(batch) : !isCommitted && committedEnd >= 0)
             return false;
         replacement.CorrectEpoch(batch.LeaderEpoch, batch.BaseOffset, batch.LastOffset + 1);
         return true;

@@ -114,7 +114,7 @@ internal sealed class Damager
                 $"damages {node.Host.Name}{(isRunning ? " while it runs" : "")}: {blow.What}{(evicts ? "" : ", still cached")}"
             );
             bool isActive = path.EndsWith(".log", StringComparison.Ordinal) && NextSegment(path, all) == long.MaxValue;
-            Exposure.Struck(node, isRunning && evicts && isActive ? LogOf(path) : null);
+            Exposure.Struck(node, isRunning && (evicts || blow.Written.Length == 0) && isActive ? LogOf(path) : null);
             node.MayBeDamaged = !IsSecret;
             damaged.Add((node, path));
             Struck.Add(kind.Name);

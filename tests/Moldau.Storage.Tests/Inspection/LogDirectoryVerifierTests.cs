@@ -110,6 +110,7 @@ public sealed class LogDirectoryVerifierTests
     {
         DamagedStore store = await DamagedStore.Create(clean: false);
         store.Disk.DeleteFile("/data/" + OffsetCheckpointFile.RecoveryPoint);
+        store.Disk.DeleteFile("/data/t-0/" + Storage.Integrity.SegmentList.Name);
         string path = store.Segments[0] + ".log";
         store.Change(path, static bytes => bytes[..^1]);
         VerifyReport report = await store.Verify();

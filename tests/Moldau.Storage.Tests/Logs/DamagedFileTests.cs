@@ -2,6 +2,7 @@ using Moldau.Protocol;
 using Moldau.Simulation.Disk;
 using Moldau.Storage.Checkpoints;
 using Moldau.Storage.Files;
+using Moldau.Storage.Integrity;
 using Moldau.Storage.Tests.Crash;
 
 namespace Moldau.Storage.Tests.Logs;
@@ -57,6 +58,7 @@ public sealed class DamagedFileTests
         {
             SimulatedDisk disk = await Written(clean: false);
             disk.DeleteFile("/data/" + OffsetCheckpointFile.RecoveryPoint);
+            disk.DeleteFile("/data/t-0/" + SegmentList.Name);
             (string path, int position) = await PlaceOf(disk.Clone(9), offset);
             using (IFile file = disk.Open(path, FileOpen.ReadWrite))
                 file.Write(position, new byte[512 - (position % 512)]);
@@ -211,6 +213,7 @@ public sealed class DamagedFileTests
     {
         SimulatedDisk disk = await Written(clean: false);
         disk.DeleteFile("/data/" + OffsetCheckpointFile.RecoveryPoint);
+        disk.DeleteFile("/data/t-0/" + SegmentList.Name);
         (string path, int position) = await PlaceOf(disk.Clone(9), 3);
         using (IFile file = disk.Open(path, FileOpen.ReadWrite))
             file.SetLength(position);

@@ -38,6 +38,7 @@ internal sealed class LogTail
 
     private readonly PartitionRegistration registration;
     private readonly List<int> open;
+    private readonly List<int> damaged = [];
     private readonly int[] eligible;
 
     /// <summary>Initializes the comparison of a log with the replicas on some brokers.</summary>
@@ -88,6 +89,18 @@ internal sealed class LogTail
 
     /// <summary>Records that a broker is not asked again.</summary>
     public void Close(int broker) => open.Remove(broker);
+
+    /// <summary>Records that the replica of a broker is damaged at the end of the log. It may have the records after that.</summary>
+    public void Postpone(int broker) => damaged.Add(broker);
+
+    /// <summary>Records that the log has grown, so that the postponed brokers are asked again.</summary>
+    public void Grown()
+    {
+        int[] all = [.. open.Union(damaged).OrderBy(RankOf)];
+        damaged.Clear();
+        open.Clear();
+        open.AddRange(all);
+    }
 
     /// <summary>Records that no broker is asked again.</summary>
     public void CloseAll() => open.Clear();

@@ -109,12 +109,16 @@ internal sealed class TailComparison(NodeContext node, IReadOnlyList<LogTail> ta
         {
             if (await append is { } failure)
                 GiveUp(tail, $"the records of broker {source.Broker} cannot be appended: {failure}");
+            else
+                tail.Grown();
         }
     }
 
     // Returns whether the records are to be appended.
     private bool Settle(TailSource source, LogTail tail, in ReplicaRecords read, TailVerdict verdict)
     {
+        if (read.Error == ErrorCode.CorruptMessage)
+            tail.Postpone(source.Broker);
         switch (verdict)
         {
             case TailVerdict.Append when CopiedBytes < CopiedBytesMax && Elapsed < 2 * LongWait:
