@@ -5,8 +5,17 @@ namespace Moldau.Broker;
 /// <summary>Tells the operator how to repair a failed log directory.</summary>
 internal static class DirectoryAdvice
 {
+    // EISDIR. The file system sets it on all platforms.
+    private const int IsDirectory = 21;
+
     public static string For(Exception cause) =>
-        (cause as DiskException)?.Failure switch
+        cause is DiskException { HResult: IsDirectory }
+            ? "Move that directory out of the log directory, put the file back if you have it, and restart the node; "
+                + "otherwise it is treated as a missing file, and rebuilt or repaired"
+            : For((cause as DiskException)?.Failure);
+
+    private static string For(DiskFailure? failure) =>
+        failure switch
         {
             DiskFailure.Full => "Free space on the volume and restart the node; acknowledged records are on the disk",
             DiskFailure.Flush =>

@@ -6,6 +6,7 @@ namespace Moldau.Storage.Files;
 internal static class DiskErrors
 {
     private const int NoSpace = 28; // ENOSPC, the same on Linux and macOS
+    private const int IsDirectory = 21; // EISDIR
     private const int QuotaLinux = 122;
     private const int QuotaMac = 69;
     private const int WindowsDiskFull = unchecked((int)0x80070070);
@@ -50,6 +51,10 @@ internal static class DiskErrors
             Describe(exception, path),
             exception
         );
+
+    /// <summary>Returns the failure for a directory in the place of a file, which .NET reports as a missing permission. Its HResult is EISDIR.</summary>
+    public static DiskException NotAFile(Exception exception, string path) =>
+        new(DiskFailure.Denied, path, $"{path} is a directory, but has to be a file", exception) { HResult = IsDirectory };
 
     /// <summary>Translates the exception of a deletion. Windows reports some files that are held open as a missing permission.</summary>
     public static DiskException FromDeletion(Exception exception, string path) =>
@@ -104,9 +109,9 @@ internal static class DiskErrors
         }
     }
 
-    // Most messages of .NET contain the path already.
+    // Most messages of .NET contain the path already. Callers continue the sentence.
     private static string Describe(Exception exception, string path) =>
-        exception.Message.Contains(path, StringComparison.Ordinal) ? exception.Message : $"{path}: {exception.Message}";
+        (exception.Message.Contains(path, StringComparison.Ordinal) ? exception.Message : $"{path}: {exception.Message}").TrimEnd('.');
 
     // On Unix HResult is the error number.
     private static DiskFailure KindOf(int code, DiskFailure otherwise) =>

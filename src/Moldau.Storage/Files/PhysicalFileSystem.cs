@@ -29,6 +29,8 @@ public sealed class PhysicalFileSystem : IFileSystem
         }
         catch (Exception failure) when (DiskErrors.IsUntranslated(failure))
         {
+            if (Directory.Exists(path))
+                throw DiskErrors.NotAFile(failure, path);
             // On Windows the name of a deleted file stays taken while another program has it open.
             throw mode == FileOpen.CreateEmpty && File.Exists(path)
                 ? DiskErrors.FromDeletion(failure, path)
@@ -97,7 +99,7 @@ public sealed class PhysicalFileSystem : IFileSystem
         }
         catch (Exception failure) when (DiskErrors.IsUntranslated(failure))
         {
-            throw DiskErrors.From(failure, from);
+            throw File.Exists(from) && Directory.Exists(to) ? DiskErrors.NotAFile(failure, to) : DiskErrors.From(failure, from);
         }
     }
 

@@ -1,3 +1,4 @@
+using Moldau.Broker.Tests.Quorum;
 using Moldau.Storage.Files;
 
 namespace Moldau.Broker.Tests.Directories;
@@ -16,6 +17,39 @@ public sealed class DirectoryAdviceTests
         string advice = DirectoryAdvice.For(new DiskException(failure, "/data/t-0", "it failed"));
         Assert.Contains(remedy, advice, StringComparison.Ordinal);
         Assert.Contains("restart the node", advice, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(FileOpen.ReadWrite)]
+    [InlineData(FileOpen.OpenOrCreate)]
+    [InlineData(FileOpen.CreateEmpty)]
+    [InlineData(null)]
+    public void A_directory_in_the_place_of_a_file_is_named_as_such(FileOpen? mode)
+    {
+        using var folder = new TemporaryFolder();
+        var files = new PhysicalFileSystem();
+        string path = Path.Join(folder.Path, "leader-epoch-checkpoint");
+        files.CreateDirectory(path);
+        files.Open(path + ".tmp", FileOpen.CreateEmpty).Dispose();
+
+        DiskException failure = Assert.Throws<DiskException>(() =>
+        {
+            if (mode is null)
+                files.Rename(path + ".tmp", path);
+            else
+                files.Open(path, mode.Value).Dispose();
+        });
+
+        Assert.Equal($"{path} is a directory, but has to be a file", failure.Message);
+        Assert.StartsWith("Move that directory out", DirectoryAdvice.For(failure), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void The_message_of_a_disk_failure_has_no_full_stop_so_that_advice_can_follow()
+    {
+        using var folder = new TemporaryFolder();
+        DiskException failure = Assert.Throws<DiskException>(() => new PhysicalFileSystem().ListFiles(Path.Join(folder.Path, "absent")));
+        Assert.False(failure.Message.EndsWith('.'));
     }
 
     [Fact]
