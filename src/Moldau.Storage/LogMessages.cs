@@ -202,7 +202,7 @@ internal static partial class LogMessages
     [LoggerMessage(
         123,
         LogLevel.Error,
-        "{Partition}: the log is damaged and is not compacted until the next start. Undamaged records stay readable"
+        "{Partition}: the log is damaged and is not compacted until the scrubber has checked it. Undamaged records stay readable"
     )]
     public static partial void Uncleanable(ILogger logger, Exception cause, TopicPartition partition);
 

@@ -5,13 +5,15 @@ namespace Moldau.Storage.Cleaning;
 
 /// <summary>
 /// Selects the log to clean next: the one with the highest dirty ratio among those that are due. A log is cleaned by one worker at a time,
-/// and not again after it was found damaged. Thread-safe.
+/// and after it was found damaged not again until the scrubber has checked it. Thread-safe.
 /// </summary>
 internal sealed class DirtyLogs(LogStore store)
 {
     private readonly Lock gate = new();
     private readonly HashSet<PartitionLog> taken = [];
-    private readonly ConcurrentDictionary<PartitionLog, bool> uncleanable = [];
+
+    // With the time of their exclusion.
+    private readonly ConcurrentDictionary<PartitionLog, DateTimeOffset> uncleanable = [];
 
     /// <summary>
     /// Gets the logs that were found damaged. Takes no lock: metrics read it, and <see cref="Take"/> may wait for a disk.
@@ -29,6 +31,7 @@ internal sealed class DirtyLogs(LogStore store)
     /// </summary>
     public (PartitionLog Log, LogState State, DirtySection Section)? Take(long nowMs)
     {
+        ReadmitScrubbed();
         lock (gate)
         {
             (PartitionLog Log, LogState State, DirtySection Section)? best = null;
@@ -67,11 +70,25 @@ internal sealed class DirtyLogs(LogStore store)
             uncleanable.TryRemove(gone, out _);
     }
 
-    /// <summary>Excludes a damaged log until the next start.</summary>
+    /// <summary>Excludes a damaged log until the next pass of the scrubber has ended.</summary>
     public void Exclude(PartitionLog log, IOException cause)
     {
         LogMessages.Uncleanable(store.Logger, cause, log.Partition);
-        uncleanable[log] = true;
+        uncleanable[log] = store.Scheduler.Time.GetUtcNow();
+    }
+
+    // The scrubber rebuilds indexes, and turns damage in segments into ranges, which stop the cleaner until they are repaired.
+    private void ReadmitScrubbed()
+    {
+        foreach ((PartitionLog log, DateTimeOffset excluded) in uncleanable)
+        {
+            if (
+                store.Scrubber.Progress.Any(pass =>
+                    pass.Directory == log.Directory.Path && pass.Started > excluded && pass.Ended >= pass.Started
+                )
+            )
+                uncleanable.TryRemove(log, out _);
+        }
     }
 
     private DirtySection? Look(PartitionLog log, LogState state, long nowMs)

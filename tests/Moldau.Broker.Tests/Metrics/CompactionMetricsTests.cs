@@ -1,3 +1,4 @@
+using Moldau.Broker.Node.Parts;
 using Moldau.Broker.Tests.Node;
 using Moldau.Protocol;
 using Moldau.Protocol.Batches;
@@ -6,17 +7,19 @@ using Moldau.Storage.Files;
 
 namespace Moldau.Broker.Tests.Metrics;
 
-/// <summary>Tests that a damaged log, which the cleaner excludes until the next start, can be seen from outside.</summary>
+/// <summary>Tests that a damaged log, which the cleaner excludes until it is repaired, can be seen from outside.</summary>
 public sealed class CompactionMetricsTests
 {
     private const string Segment = "/data/t-0/00000000000000000000.log",
         Excluded = """kafka_log_logcleanermanager_uncleanable_partitions_count{logDirectory="/data"}""",
         Bytes = """kafka_log_logcleanermanager_uncleanable_bytes{logDirectory="/data"}""";
 
-    [Fact]
-    public void A_log_that_is_excluded_from_compaction_is_counted() =>
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_log_that_is_excluded_from_compaction_is_counted_until_it_is_intact_and_scrubbed(bool hasRightChecksum) =>
         NodeWorld.Run(
-            static async world =>
+            async world =>
             {
                 await world.CreateTopicAsync(
                     "t",
@@ -34,16 +37,41 @@ public sealed class CompactionMetricsTests
                     await world.Scheduler.Delay(TimeSpan.FromSeconds(2));
                 }
 
-                long size = world.Machine.Process!.Files.FileLength(Segment);
-                using (IFile file = world.Machine.Process.Files.Open(Segment, FileOpen.ReadWrite))
-                    file.Write(RecordBatchLayout.HeaderBytes, new byte[8]);
+                byte[] intact = world.Machine.Disk.Damage.Read(Segment);
+                Write(world, Damaged(intact, hasRightChecksum));
                 await world.Scheduler.Delay(TimeSpan.FromMinutes(2));
                 ScrapedMetrics after = await ScrapeAsync(world);
                 Assert.Equal(1, after[Excluded]);
-                Assert.InRange(after[Bytes], size, 3 * size);
+                Assert.InRange(after[Bytes], intact.Length, 3 * intact.Length);
+                await RestoreAsync(world, intact, hasRightChecksum);
+                Assert.Equal(0, (await ScrapeAsync(world))[Excluded]);
             },
             ("moldau.metrics.listener", "node:9404")
         );
+
+    // With a right checksum, only the cleaner notices that the records cannot be decoded.
+    private static byte[] Damaged(byte[] intact, bool hasRightChecksum)
+    {
+        byte[] batch = intact[..new RecordBatchHeader(intact).SizeInBytes];
+        batch.AsSpan(RecordBatchLayout.HeaderBytes, 8).Clear();
+        if (hasRightChecksum)
+            RecordBatch.WriteCrc(batch);
+        return batch;
+    }
+
+    private static void Write(NodeWorld world, byte[] bytes)
+    {
+        using IFile file = world.Machine.Process!.Files.Open(Segment, FileOpen.ReadWrite);
+        file.Write(0, bytes);
+    }
+
+    private static async Task RestoreAsync(NodeWorld world, byte[] intact, bool needsScrub)
+    {
+        Write(world, intact);
+        if (needsScrub)
+            await world.Machine.Process!.Scheduler.RunBlocking(() => world.Node.Part<StoragePart>().Store.Scrubber.StartPass(0));
+        await world.Scheduler.Delay(TimeSpan.FromMinutes(1));
+    }
 
     private static async Task ProduceAsync(RawClient client, long now)
     {

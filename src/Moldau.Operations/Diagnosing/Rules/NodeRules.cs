@@ -25,9 +25,9 @@ internal static class NodeRules
             RuleNames.LogNotCompacted,
             SharedAlerts.LogNotCompacted,
             [
-                new("The log of the node names the partition and the damage (event 123), and 'moldau log verify' the file."),
+                new("The log of the node names the partition and the damage (event 900 or 123), and 'moldau log verify' the file."),
                 new(
-                    "Let the node find and repair the damage, and then restart it. Do not delete the folder of the partition.",
+                    "Let the node find and repair the damage. Compaction then continues by itself. Do not delete the folder of the partition.",
                     ShellCommand.Of("cluster scrub")
                 ),
             ]
