@@ -51,7 +51,7 @@ internal static class NodeComposition
         }
 
         if (replication is not null)
-            Add(new RepairPart(node, storage, replication, suspension!));
+            Add(new RepairPart(node, storage, replication, suspension!, tiering));
         Add(new AuthorizationPart(node, quorum));
         var reporter = new NodeReporter(node.Options.NodeId, node.Events, node.Outcomes.Clients, storage.Partitions, monitoring.Metrics)
         {

@@ -38,7 +38,7 @@ internal interface IRemotePart
 }
 
 /// <summary>Represents the result of a read from the tier.</summary>
-/// <param name="Error">NONE, OFFSET_OUT_OF_RANGE, or an error after which clients try again. Its cause has been logged.</param>
+/// <param name="Error">NONE, OFFSET_OUT_OF_RANGE, CORRUPT_MESSAGE for lost records, or an error after which clients try again.</param>
 /// <param name="Records">
 /// A region of the cache, which the caller releases once. It may end within a batch, but not within the first.
 /// </param>

@@ -44,13 +44,16 @@ internal sealed record DamageStatus(
 {
     /// <summary>Gets whether the range is still damaged.</summary>
     public bool IsOpen => State <= DamageState.Lost;
+
+    /// <summary>Gets whether the range is in an object of the tier, whose key is <see cref="Path"/>.</summary>
+    public bool IsInTier { get; init; }
 }
 
 /// <summary>Lists the damaged ranges of this node for reports and metrics, and announces their changes. Thread-safe.</summary>
 internal sealed class DamageLedger
 {
     private readonly Lock gate = new();
-    private readonly Dictionary<TopicPartition, IReadOnlyList<DamageStatus>> open = [];
+    private readonly Dictionary<(TopicPartition Partition, bool IsLocal), IReadOnlyList<DamageStatus>> open = [];
 
     /// <summary>Raised when a range is found, when its state changes, and when it ends. Handlers must not block.</summary>
     public event Action<DamageStatus>? Changed;
@@ -66,8 +69,8 @@ internal sealed class DamageLedger
             lock (gate)
                 return
                 [
-                    .. open.OrderBy(static each => each.Key.Topic, StringComparer.Ordinal)
-                        .ThenBy(static each => each.Key.Partition)
+                    .. open.OrderBy(static each => each.Key.Partition.Topic, StringComparer.Ordinal)
+                        .ThenBy(static each => (each.Key.Partition.Partition, each.Key.IsLocal))
                         .SelectMany(static each => each.Value),
                 ];
         }
@@ -76,15 +79,20 @@ internal sealed class DamageLedger
     /// <summary>Announces a damaged file.</summary>
     public void Report(DamagedFile file) => FileDamaged?.Invoke(file);
 
-    /// <summary>Replaces the open ranges of a partition, and then announces changes.</summary>
-    public void Update(TopicPartition partition, IReadOnlyList<DamageStatus> ranges, IEnumerable<DamageStatus> changes)
+    /// <summary>Replaces the open ranges of a partition on the disk or in the tier, and then announces changes.</summary>
+    public void Update(
+        TopicPartition partition,
+        IReadOnlyList<DamageStatus> ranges,
+        IEnumerable<DamageStatus> changes,
+        bool isInTier = false
+    )
     {
         lock (gate)
         {
             if (ranges.Count == 0)
-                open.Remove(partition);
+                open.Remove((partition, !isInTier));
             else
-                open[partition] = ranges;
+                open[(partition, !isInTier)] = ranges;
         }
 
         foreach (DamageStatus change in changes)

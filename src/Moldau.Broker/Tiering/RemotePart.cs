@@ -1,5 +1,7 @@
 using Moldau.Broker.Partitions;
 using Moldau.Broker.Tiering.Cache;
+using Moldau.Broker.Tiering.Objects;
+using Moldau.Broker.Tiering.Repairs;
 using Moldau.Insight;
 using Moldau.Protocol;
 using Moldau.Storage;
@@ -67,11 +69,9 @@ internal sealed class RemotePart(TieredPartition partition) : IRemotePart
             {
                 foreach (RemoteSpan span in spans.Where(span => span.Segment.MaxTimestampMs >= timestampMs))
                 {
-                    TimestampedOffset? found = await reads.FindByTimeAsync(
+                    TimestampedOffset? found = await WatchAsync(
                         span.Segment,
-                        timestampMs,
-                        Math.Max(start, span.From),
-                        cancellation
+                        reads.FindByTimeAsync(span.Segment, timestampMs, Math.Max(start, span.From), cancellation)
                     );
                     if (found?.Offset < span.To)
                         return found;
@@ -96,10 +96,9 @@ internal sealed class RemotePart(TieredPartition partition) : IRemotePart
                         && (best.TimestampMs, -best.Offset.Value).CompareTo((span.Segment.MaxTimestampMs, -span.From)) >= 0
                     )
                         break;
-                    TimestampedOffset? found = await reads.FindLargestTimestampAsync(
+                    TimestampedOffset? found = await WatchAsync(
                         span.Segment,
-                        Math.Max(start, span.From),
-                        cancellation
+                        reads.FindLargestTimestampAsync(span.Segment, Math.Max(start, span.From), cancellation)
                     );
                     if (found is { } record && record.Offset < span.To && (largest is not { } known || IsBefore(known, record)))
                         largest = record;
@@ -132,7 +131,12 @@ internal sealed class RemotePart(TieredPartition partition) : IRemotePart
             RemoteSegment? next =
                 i + 1 < chain.Spans.Length && span.To < partition.Log.LocalStartOffset ? chain.Spans[i + 1].Segment : null;
             long end = Math.Min(endOffset, span.To);
-            ColdBatches batches = await reads.ReadAsync(span.Segment, offset, end, maxBytes, atLeastOneBatch, next, cancellation);
+            ColdBatches batches = await WatchAsync(
+                span.Segment,
+                offset,
+                offset + 1,
+                reads.ReadAsync(span.Segment, offset, end, maxBytes, atLeastOneBatch, next, cancellation)
+            );
             if (batches.Records.Length > 0 || !atLeastOneBatch)
                 return batches with { NextOffset = Math.Min(batches.NextOffset, end) };
             offset = span.To;
@@ -157,11 +161,11 @@ internal sealed class RemotePart(TieredPartition partition) : IRemotePart
             {
                 RemoteSegment segment = chain.Spans[i].Segment;
                 long to = Math.Min(chain.Spans[i].To, localStart);
-                if (Collect(await reads.AbortedAsync(segment, cancellation), from, to, before, aborted))
+                if (Collect(await WatchAsync(segment, from, to, reads.AbortedAsync(segment, cancellation)), from, to, before, aborted))
                     return aborted;
                 // Without a later abort only the producers tell that no transaction of the range is still open (KAFKA-16780).
                 bool mayEnd = firstLocal - i > SpansWalkedMax && to >= before && to > segment.EndOffset;
-                if (mayEnd && await reads.StableEndAsync(segment, cancellation) >= before)
+                if (mayEnd && await WatchAsync(segment, from, to, reads.StableEndAsync(segment, cancellation)) >= before)
                     return aborted;
                 from = to;
             }
@@ -222,11 +226,31 @@ internal sealed class RemotePart(TieredPartition partition) : IRemotePart
         }
     }
 
+    // Has a segment examined if a read that needs some of its offsets meets damage.
+    private async ValueTask<T> WatchAsync<T>(RemoteSegment segment, long from, long to, ValueTask<T> read)
+    {
+        try
+        {
+            return await read;
+        }
+        catch (TierException failure) when (SegmentObjects.IsDamage(failure))
+        {
+            RemoteDamage? damage = partition.Services.Repair.Suspect(partition, segment, failure);
+            throw new TierException(failure.Message, failure.InnerException) { IsLost = damage?.IsLost(from, to) == true };
+        }
+    }
+
+    // The clients of ListOffsets do not expect CORRUPT_MESSAGE, so a search names no offsets.
+    private ValueTask<TimestampedOffset?> WatchAsync(RemoteSegment segment, Task<TimestampedOffset?> search) =>
+        WatchAsync(segment, 0, 0, new ValueTask<TimestampedOffset?>(search));
+
     private ErrorCode Failed(TierException failure)
     {
         partition.Counts.Fetches.Failed(failure);
-        partition.Services.Failed(TierWork.Reading, partition.Name, failure);
-        return ErrorCode.KafkaStorageError;
+        // The examination of the segment reports damage.
+        if (!SegmentObjects.IsDamage(failure))
+            partition.Services.Failed(TierWork.Reading, partition.Name, failure);
+        return failure.IsLost ? ErrorCode.CorruptMessage : ErrorCode.KafkaStorageError;
     }
 
     private static TierException Missing(long offset) =>

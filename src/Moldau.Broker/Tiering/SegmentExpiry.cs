@@ -13,7 +13,7 @@ internal sealed class SegmentExpiry(TieredPartition partition)
     // So that a partition with many expired segments goes on copying, and lets others have the slot.
     private const int DeletionsPerTurn = 32;
 
-    // How long a follower may take to upload the replacement of a damaged copy.
+    // How long a replica may take to upload the replacement of a damaged copy.
     private const long ReplacementMs = 60 * 60 * 1000;
 
     private readonly TierServices services = partition.Services;
@@ -26,6 +26,13 @@ internal sealed class SegmentExpiry(TieredPartition partition)
         log.Config.IsTiered
             ? TierRetention.Garbage(view.Remote, view.Lineage, log.LogStartOffset, log.HighWatermark, epoch).Union(view.Replaced(log))
             : view.Remote.Segments;
+
+    /// <summary>Returns the time with which the replacement of a segment has to begin, so that no leader deletes it during its upload.</summary>
+    public static long TimeOfReplacement(TierView view, RemoteSegment damaged, long nowMs) =>
+        view.CopiesOf(damaged.StartOffset, damaged.EndOffset + 1)
+            .Select(static each => each.EventTimeMs + CopyReadBack.LeaderWaitMs)
+            .Append(nowMs)
+            .Max();
 
     /// <summary>Moves the start of the log and deletes some segments. Wakes the partition if it has deleted any.</summary>
     /// <exception cref="TierException">The store, the metadata topic or the disk has failed.</exception>
@@ -55,9 +62,9 @@ internal sealed class SegmentExpiry(TieredPartition partition)
         }
     }
 
-    // The unfinished copy of a former leader began before those that have made it needless. That of a follower begins well after them.
+    // The unfinished copy of a former leader began before those that have made it needless. A replacement begins well after them.
     private bool MayBeReplacement(TierView view, RemoteSegment copy) =>
-        partition.Log.Config.IsCopied
+        partition.Log.Config.IsTiered
         && copy.State == RemoteSegmentState.CopyStarted
         && copy.EndOffset >= partition.Log.LogStartOffset
         && services.NowMs - copy.EventTimeMs < ReplacementMs

@@ -73,7 +73,8 @@ internal abstract class StoreRepairSource(ColdReads reads, IScheduler scheduler)
 
     private static RepairRead OutcomeOf(Exception failure)
     {
-        string reason = char.ToLowerInvariant(failure.Message[0]) + failure.Message[1..].TrimEnd('.');
+        string message = (failure.InnerException as DamagedObjectException ?? failure).Message,
+            reason = char.ToLowerInvariant(message[0]) + message[1..].TrimEnd('.');
         return failure is BackupException || (failure is TierException tier && SegmentObjects.IsDamage(tier))
             ? RepairRead.Absent(reason)
             : RepairRead.Unreachable(reason);

@@ -4,6 +4,7 @@ using Moldau.Broker.Controllers;
 using Moldau.Broker.Insight;
 using Moldau.Broker.Tiering.Cache;
 using Moldau.Broker.Tiering.Objects;
+using Moldau.Broker.Tiering.Repairs;
 using Moldau.Client.Waiting;
 using Moldau.Insight;
 using Moldau.Metadata.Configuration;
@@ -29,6 +30,8 @@ internal sealed class TierServices(DynamicConfig config, IScheduler scheduler, I
     public required CopyProbe Probe { get; init; }
 
     public required BrokerSession Session { get; init; }
+
+    public required TierRepair Repair { get; init; }
 
     /// <summary>Gets or sets a function that returns whether a deleted topic keeps its segments, because it can be restored.</summary>
     public Func<Protocol.Uuid, bool> KeepsDeleted { get; set; } = static _ => false;

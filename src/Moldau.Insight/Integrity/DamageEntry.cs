@@ -18,6 +18,9 @@ public sealed record DamageEntry(string Path, string State, string Problem)
     /// <summary>Gets or sets the offset after the last one. Equal to <see cref="From"/> if no records are affected.</summary>
     public long To { get; set; }
 
+    /// <summary>Gets or sets whether the range is in an object of the tier, whose key is <see cref="Path"/>.</summary>
+    public bool IsInTier { get; set; }
+
     /// <summary>Gets or sets why the repair waits or has failed, or how the damage has ended, as a phrase. May be empty.</summary>
     public string Reason { get; set; } = "";
 

@@ -67,14 +67,16 @@ internal static class HealthProblems
         return problems;
     }
 
-    /// <summary>Returns a problem for each broker with damaged replicas.</summary>
+    /// <summary>Returns a problem for each broker with damaged records, and for each with other damaged files.</summary>
     public static IEnumerable<string> Of(IEnumerable<BrokerDamage> damage) =>
         from each in damage
-        where each.Entry is { IsOpen: true, Topic: not null }
-        group each.Entry by each.Broker into same
+        where each.Entry.IsOpen
+        group each.Entry by (each.Broker, IsFile: each.Entry.Topic is null) into same
         let lost = same.Count(static entry => entry.State == DamageStates.Lost)
-        select $"broker {same.Key} has {Numbers.Of(same.Count(), "damaged range")} of records"
-            + (lost > 0 ? $", {lost} without an intact copy" : "");
+        select same.Key.IsFile
+            ? $"broker {same.Key.Broker} has not repaired {Numbers.Of(same.Count(), "damaged file")}, such as {same.First().Path}"
+            : $"broker {same.Key.Broker} has {Numbers.Of(same.Count(), "damaged range")} of records"
+                + (lost > 0 ? $", {lost} without an intact copy" : "");
 
     /// <summary>Returns the time since a voter's last fetch from the leader; null for the leader, and if it is unknown.</summary>
     public static long? SilentMs(QuorumDescription quorum, QuorumReplica voter)

@@ -10,7 +10,8 @@ internal sealed record BrokerDamage(int Broker, DamageEntry Entry)
     public TopicPartition? Partition => Entry.Topic is { } topic ? new TopicPartition(topic, Entry.Partition) : null;
 
     /// <summary>Gets the file and, if records are affected, their offsets: <c>/data/orders-0/…0.log, offsets 10 to 19</c>.</summary>
-    public string Place => Entry.To > Entry.From ? $"{Entry.Path}, {Offsets(Entry.From, Entry.To)}" : Entry.Path;
+    public string Place =>
+        (Entry.IsInTier ? $"the object {Entry.Path}" : Entry.Path) + (Entry.To > Entry.From ? $", {Offsets(Entry.From, Entry.To)}" : "");
 
     /// <summary>Returns the damage in the report of a broker; none without a report.</summary>
     public static IEnumerable<BrokerDamage> Of(int broker, IntegrityReport? report) =>

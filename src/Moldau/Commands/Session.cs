@@ -3,6 +3,8 @@ using Moldau.Client;
 using Moldau.Client.Admin;
 using Moldau.Commands.Connecting;
 using Moldau.Operations;
+using Moldau.Operations.Integrity;
+using Moldau.Protocol;
 using Moldau.Starting;
 
 namespace Moldau.Commands;
@@ -99,7 +101,7 @@ internal sealed class Session : IClusterAccess, IAsyncDisposable
                 // Fails at once if no broker listens, instead of retrying until the timeout.
                 if (connects is null || connects(parsed))
                     await session.Client.ConnectAsync(session.Cancellation);
-                return await action(session);
+                return await session.RunAsync(action);
             }
         );
         return command;
@@ -137,6 +139,21 @@ internal sealed class Session : IClusterAccess, IAsyncDisposable
         if (parsed.GetResult(TimeoutOption) is { Implicit: false })
             options = options with { OperationTimeout = timeout };
         return options with { ConnectTimeout = timeout < options.ConnectTimeout ? timeout : options.ConnectTimeout };
+    }
+
+    // A coordinator that waits for damaged records answers like one that is still loading.
+    private async Task<int> RunAsync(Func<Session, Task<int>> action)
+    {
+        try
+        {
+            return await action(this);
+        }
+        catch (KafkaException failure) when (failure.Code == ErrorCode.CoordinatorLoadInProgress)
+        {
+            if (await BlockedCoordinators.ExplainAsync(this) is not { } cause)
+                throw;
+            throw new KafkaException(failure.Code, $"{failure.Message}. {cause}", failure);
+        }
     }
 
     private static ClientOptions OptionsOf(ClientProperties properties, string option, string servers, TimeSpan timeout)

@@ -1,4 +1,6 @@
+using Moldau.Broker.Node.Parts;
 using Moldau.Broker.Node.Tails;
+using Moldau.Insight;
 using Moldau.Metadata.Image;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
@@ -50,6 +52,25 @@ public sealed class TailRecoveryTests
             await AssertNothingLostAsync(1, 2, 3);
             Assert.All(Enumerable.Range(0, partitions), partition => Assert.NotEqual(1, Registration(partition).Leader));
             Assert.Contains(lines.Of(902), static line => line.StartsWith($"{Journal} is corrupt", StringComparison.Ordinal));
+            Assert.Equal(DamageStates.Repaired, StateOfJournal());
+        });
+
+    [Theory]
+    [InlineData(false, DamageStates.Repaired)]
+    [InlineData(true, DamageStates.Damaged)]
+    public void A_missing_journal_stays_damaged_until_all_replicas_are_in_sync_with_another(bool hasSingleReplica, string state) =>
+        Run(async () =>
+        {
+            await cluster.CreateTopicAsync("other", [hasSingleReplica ? [1] : [2, 1]]);
+            await CreateAndWriteAsync(16, records: 40, 1, 2, 3);
+            CutPower();
+            Array.ForEach([Journal, "/data/moldau.journal-1"], Disk.DeleteFile);
+
+            await RestartAsync(othersAfter: TailComparison.LongWait + TimeSpan.FromSeconds(5));
+
+            await AssertNothingLostAsync(1, 2, 3);
+            await PassAsync(TimeSpan.FromSeconds(30));
+            Assert.Equal(state, StateOfJournal());
         });
 
     [Theory]
@@ -302,6 +323,9 @@ public sealed class TailRecoveryTests
         await cluster.StartAllAsync(others ?? [2, 3]);
         await first;
     }
+
+    private string StateOfJournal() =>
+        cluster.Node(1).Part<IntegrityPart>().History.Entries.Single(static each => each.Path == Journal).State;
 
     private Task PassAsync(TimeSpan time) => cluster.World.Driver.Scheduler.Delay(time);
 

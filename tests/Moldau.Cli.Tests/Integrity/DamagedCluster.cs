@@ -63,7 +63,11 @@ internal sealed class DamagedCluster : IAsyncDisposable
             if (now.Silent.Count > 0)
                 return [.. now.Silent.Select(static each => $"{each}")];
             watch ??= new ScrubWatch(now);
-            return [.. watch.Incomplete(now), .. now.Damage.Where(static each => NeedsRepair(each.Entry)).Select(static each => $"{each}")];
+            return
+            [
+                .. watch.Incomplete(now),
+                .. now.Damage.Where(static each => each.Entry.EndedMs is null).Select(static each => $"{each}"),
+            ];
         });
         await HealthyAsync();
     }
@@ -85,10 +89,6 @@ internal sealed class DamagedCluster : IAsyncDisposable
             await node.DisposeAsync();
         logs.ForEach(static log => log.Dispose());
     }
-
-    // A damaged journal is replaced, but stays listed: what it had may be lost if there is no other replica.
-    private static bool NeedsRepair(DamageEntry entry) =>
-        entry.EndedMs is null && !Path.GetFileName(entry.Path).Contains("journal", StringComparison.Ordinal);
 
     private static byte[] BytesOf(NodeProcess node, TopicPartition partition)
     {

@@ -2,6 +2,7 @@ using System.Text;
 using System.Text.Json;
 using Moldau.Cli.Tests.Consoles;
 using Moldau.Cli.Tests.Diagnosing;
+using Moldau.Cli.Tests.Tiering;
 using Moldau.Client.Admin;
 using Moldau.Client.Producing;
 using Moldau.Insight;
@@ -89,6 +90,60 @@ public sealed class ScrubCommandTests(MoldauCli cli)
     }
 
     [Fact]
+    public async Task A_lost_object_of_the_tier_is_an_alarm_until_its_gap_is_accepted()
+    {
+        await using Ward ward = await TieredWard.StartAsync();
+        await TieredWard.OffloadAsync(ward, 4);
+        string key = ward.Store.Memory.Keys.Single(static each =>
+            each.Contains($"/{1:D20}-", StringComparison.Ordinal) && each.EndsWith(".log", StringComparison.Ordinal)
+        );
+        ward.Store.Memory.Find(key)![200] ^= 1;
+        string[] consume = ["consume", "events", "--from", "beginning", "--max", "3", "--bootstrap", ward.Bootstrap];
+
+        Finished failed = await cli.RunAsync(consume);
+        Assert.Contains("the broker reports a damaged log", failed.Errors, StringComparison.Ordinal);
+        Finished scrubbed = await cli.RunAsync("cluster", "scrub", "--bootstrap", ward.Bootstrap);
+        Assert.Equal(1, scrubbed.ExitCode);
+        Assert.Contains($"1\tlost\tevents\t0\t1\t1\t{key}", scrubbed.Output, StringComparison.Ordinal);
+        (Finding lost, Diagnosis diagnosis) = await Visit.ExpectAsync(
+            ward.Bootstrap,
+            RuleNames.RecordsLost,
+            [$"the object {key}, offset 1"]
+        );
+        Assert.Equal(["moldau cluster scrub", "moldau topic accept-gap events:0"], Visit.CommandsOf(lost));
+        Assert.DoesNotContain(diagnosis.Findings, static each => each.Rule == RuleNames.TierReadsFail);
+
+        (await cli.RunAsync("topic", "accept-gap", "events:0", "--yes", "--bootstrap", ward.Bootstrap)).Succeeded();
+        Assert.Equal(["damage-found", "records-lost", "gap-accepted"], KindsAbout(await ReadAsync(ward), key));
+        Assert.Equal(
+            ["record 0.", "record 2.", "record 3."],
+            (await cli.RunAsync(consume)).Succeeded().Lines.Select(static each => each.Trim())
+        );
+    }
+
+    [Fact]
+    public async Task Lost_offsets_of_groups_are_named_as_the_reason_why_their_coordinator_does_not_load()
+    {
+        await using Ward ward = await Ward.StartAsync(1);
+        await FillAsync(ward, [1]);
+        foreach (int offset in (int[])[5, 6, 7])
+            await ward.Client.Admin.Groups.AlterOffsetsAsync(
+                "billing",
+                [new CommittedOffset(new("orders", 0), offset)],
+                Visit.Cancellation
+            );
+        await ward.Nodes.StopAsync(1);
+        Corruption.FlipInBatch(Corruption.Segments(ward.DataFolderOf(1), "__consumer_offsets-0")[0], 1);
+        await ward.Nodes.StartAsync(1, Visit.Cancellation);
+
+        (Finding lost, _) = await Visit.ExpectAsync(ward.Bootstrap, RuleNames.RecordsLost, ["cannot join, commit or read their offsets"]);
+        Assert.DoesNotContain("the other records are served", lost.Text, StringComparison.Ordinal);
+        Finished described = await cli.RunAsync("group", "describe", "billing", "--timeout", "3", "--bootstrap", ward.Bootstrap);
+        Assert.Equal(1, described.ExitCode);
+        Assert.Contains("'moldau topic accept-gap __consumer_offsets:0'", described.Errors, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_gap_is_refused_while_a_replica_is_down_unless_it_is_forced()
     {
         await using Ward ward = await Ward.StartAsync(2);
@@ -128,6 +183,8 @@ public sealed class ScrubCommandTests(MoldauCli cli)
         ClusterInsight insight = await ReadAsync(ward);
         Assert.Contains("moldau_damage_files 1\n", insight.Reports[0].Metrics, StringComparison.Ordinal);
         Assert.Contains("moldau_damage_found_total{type=\"file\"} 2\n", insight.Reports[0].Metrics, StringComparison.Ordinal);
+        await using ServerAccess access = Visit.AccessTo(ward.Bootstrap);
+        Assert.Equal(["broker 1 has not repaired 1 damaged file, such as /data/journal"], (await ClusterStatus.ReadAsync(access)).Problems);
         var html = new Html();
         IntegrityFigures.Write(html, insight);
         Assert.Equal(

@@ -15,6 +15,7 @@ internal static class DamageTexts
             Partition = status.Partition.Partition,
             From = status.Range.From,
             To = status.Range.To,
+            IsInTier = status.IsInTier,
             Reason = status.Reason,
             FoundMs = status.FoundMs,
         };

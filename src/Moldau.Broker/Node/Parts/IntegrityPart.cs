@@ -1,6 +1,7 @@
 using Moldau.Broker.Handlers;
 using Moldau.Broker.Insight;
 using Moldau.Broker.Node.Integrity;
+using Moldau.Broker.Publishing;
 using Moldau.Broker.Repair;
 using Moldau.Insight;
 using Moldau.Protocol;
@@ -13,7 +14,8 @@ internal sealed class IntegrityPart : NodePart, IIntegrityOrders
 {
     private readonly NodeContext node;
     private readonly StoragePart storage;
-    private ReplicaRepair? repair;
+    private readonly JournalRecovery journals;
+    private RepairPart? repairs;
 
     /// <summary>Subscribes to the ledger at once: opening the logs, which precedes the start of this part, finds damage too.</summary>
     public IntegrityPart(NodeContext node, StoragePart storage)
@@ -22,6 +24,8 @@ internal sealed class IntegrityPart : NodePart, IIntegrityOrders
         History = new DamageHistory(node.Events, node.Scheduler.Time);
         node.Damage.Changed += History.Add;
         node.Damage.FileDamaged += History.Add;
+        journals = new JournalRecovery(node);
+        node.Damage.FileDamaged += journals.Note;
     }
 
     /// <summary>Gets the damaged files, and what has happened to damage.</summary>
@@ -30,13 +34,16 @@ internal sealed class IntegrityPart : NodePart, IIntegrityOrders
     /// <summary>Gets what reads the damage and the progress of the scrubber. Set by the start.</summary>
     public IntegrityReporter Reporter { get; private set; } = null!;
 
+    public override IEnumerable<IMetadataObserver> MetadataObservers => [journals];
+
     public override Task StartAsync(CancellationToken cancellation)
     {
         Reporter = new IntegrityReporter(storage.Store, node.Damage, History, node.Scheduler.Time);
+        journals.Begin(storage.Store);
         return Task.CompletedTask;
     }
 
-    public override void HasStarted(NodePart part) => repair ??= (part as RepairPart)?.Repair;
+    public override void HasStarted(NodePart part) => repairs ??= part as RepairPart;
 
     public void StartScrub(ScrubOrder order, Access caller, string? clientId)
     {
@@ -46,10 +53,11 @@ internal sealed class IntegrityPart : NodePart, IIntegrityOrders
                 .With(EventField.Change, order.ForgetsFiles ? $"damaged files forgotten: {History.ForgetFiles()}" : null)
                 .By(caller, clientId)
         );
+        repairs?.TierRepair?.Recheck();
         storage.Store.Scrubber.StartPass(order.BytesPerSecond);
     }
 
-    public Task AcceptAsync(GapOrder order, Access caller, string? clientId)
+    public async Task AcceptAsync(GapOrder order, Access caller, string? clientId)
     {
         node.Events.Add(
             EventCatalog
@@ -61,7 +69,12 @@ internal sealed class IntegrityPart : NodePart, IIntegrityOrders
                 .By(caller, clientId)
         );
         // A node that is only a controller has no replicas.
-        return repair?.AcceptAsync(new TopicPartition(order.Topic, order.Partition), new AcceptedGap(order.From, order.To, order.IsForced))
-            ?? Task.CompletedTask;
+        if (repairs is null)
+            return;
+        var partition = new TopicPartition(order.Topic, order.Partition);
+        var gap = new AcceptedGap(order.From, order.To, order.IsForced);
+        await repairs.Repair.AcceptAsync(partition, gap);
+        if (repairs.TierRepair is { } tier)
+            await tier.AcceptAsync(partition, gap);
     }
 }

@@ -1,30 +1,39 @@
-using Moldau.Broker.Partitions;
+using Moldau.Broker.Node.Integrity;
 using Moldau.Broker.Repair;
-using Moldau.Broker.Replication;
-using Moldau.Metadata.Image;
-using Moldau.Protocol;
+using Moldau.Broker.Tiering.Repairs;
 
 namespace Moldau.Broker.Node.Parts;
 
-/// <summary>Repairs damaged replicas from the other brokers, and from the sources that earlier parts have added.</summary>
-internal sealed class RepairPart(NodeContext node, StoragePart storage, ReplicationPart replication, SuspensionPart suspension) : NodePart
+/// <summary>Repairs damaged replicas and remote segments from the other brokers, and from the sources that earlier parts have added.</summary>
+internal sealed class RepairPart(
+    NodeContext node,
+    StoragePart storage,
+    ReplicationPart replication,
+    SuspensionPart suspension,
+    TieringPart? tiering
+) : NodePart
 {
-    private readonly Lock gate = new();
-    private readonly SortedDictionary<int, ReplicaRepairSource> brokers = [];
+    // A source is used by one caller at a time, so each loop has its own.
+    private readonly RepairSources forReplicas = new(node, replication),
+        forTier = new(node, replication);
     private ReplicaRepair? repair;
-    private bool isStopping;
 
-    /// <summary>Gets the repairs. Set by the start.</summary>
+    /// <summary>Gets the repairs of replicas. Set by the start.</summary>
     public ReplicaRepair Repair => repair!;
+
+    /// <summary>Gets the repairs of remote segments; null without a store. Set by the start.</summary>
+    public TierRepair? TierRepair { get; private set; }
 
     public override Task StartAsync(CancellationToken cancellation)
     {
         repair = new ReplicaRepair(
             storage.Store,
             storage.Partitions,
-            new RepairServices(SourcesOf, suspension.Check, node.Damage, node.Scheduler)
+            new RepairServices(forReplicas.Of, suspension.Check, node.Damage, node.Scheduler)
         );
         storage.LogDamaged += repair.Wake;
+        TierRepair = tiering?.Services.Repair;
+        TierRepair?.SourcesOf = forTier.Of;
         return Task.CompletedTask;
     }
 
@@ -36,43 +45,12 @@ internal sealed class RepairPart(NodeContext node, StoragePart storage, Replicat
         if (repair is null)
             return;
         storage.LogDamaged -= repair.Wake;
-        Task ended = repair.StopAsync();
-        lock (gate)
-            isStopping = true;
-        // A request to a broker that does not answer ends with its connection.
-        foreach (ReplicaRepairSource broker in brokers.Values)
-            await broker.CloseAsync();
+        Task ended = repair.StopAsync(),
+            tierEnded = TierRepair?.StopAsync() ?? Task.CompletedTask;
+        await forReplicas.CloseAsync();
+        await forTier.CloseAsync();
         await ended;
+        await tierEnded;
         repair.Dispose();
-    }
-
-    private PartitionRegistration? RegistrationOf(HostedPartition partition) =>
-        node.Metadata.Image.Topics.Partition(partition.TopicId, partition.Name.Partition);
-
-    private IEnumerable<IRepairSource> SourcesOf(HostedPartition partition)
-    {
-        // The image is published after the partitions of a change have been opened.
-        if (RegistrationOf(partition) is not { } known)
-            throw new Storage.LogUnavailableException(partition.Name);
-        IEnumerable<int> others = known
-            .Replicas.Where(id => id != node.Options.NodeId)
-            .OrderBy(id => (id != known.Leader, !known.Isr.Contains(id)));
-        return [.. others.Select(SourceOn), .. node.RepairSources];
-    }
-
-    private ReplicaRepairSource SourceOn(int id)
-    {
-        lock (gate)
-        {
-            if (isStopping)
-                throw new OperationCanceledException();
-            if (!brokers.TryGetValue(id, out ReplicaRepairSource? broker))
-                brokers[id] = broker = new ReplicaRepairSource(
-                    replication.ConnectTo(new BrokerId(id)),
-                    partition => RegistrationOf(partition)?.Isr.Contains(id) == true,
-                    node.Scheduler
-                );
-            return broker;
-        }
     }
 }

@@ -4,6 +4,7 @@ using Moldau.Broker.Tiering;
 using Moldau.Broker.Tiering.Cache;
 using Moldau.Broker.Tiering.Monitoring;
 using Moldau.Broker.Tiering.Objects;
+using Moldau.Broker.Tiering.Repairs;
 using Moldau.Metadata.Configuration;
 using Moldau.ObjectStores;
 using Moldau.Storage;
@@ -46,6 +47,7 @@ internal sealed class TieringPart(NodeContext node, IObjectStore store, StorageP
             },
             Probe = new CopyProbe(objects, node.Scheduler.Time),
             Session = node.Session,
+            Repair = new TierRepair(node.Damage, node.Scheduler),
             CopyQuota = Quota(
                 RemoteStorageKeys.RemoteLogManagerCopyMaxBytesPerSecond,
                 RemoteStorageKeys.RemoteLogManagerCopyQuotaWindowNum,

@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using Moldau.Storage.Integrity;
 using Moldau.Tiering;
 
 namespace Moldau.Broker.Tiering.Cache;
@@ -18,6 +19,7 @@ internal sealed class BatchPositions
     private readonly Lock gate = new();
     private readonly List<Entry> entries = [new(long.MinValue, 0, IsFromIndex: false)];
     private readonly int logBytes;
+    private volatile DamagedRange[] damage = [];
 
     /// <summary>
     /// Reads an offset index up to its first entry that cannot be right, such as the zeros of a file that was not trimmed.
@@ -86,6 +88,34 @@ internal sealed class BatchPositions
             else if (entries.Count < EntriesMax)
                 entries.Insert(i + 1, new Entry(offset, position, IsFromIndex: false));
         }
+    }
+
+    /// <summary>Records the damaged ranges of the log, so that reads can end before them and begin after them.</summary>
+    public void Avoid(DamagedRange[] ranges)
+    {
+        if (ranges == damage)
+            return;
+        foreach (DamagedRange range in ranges)
+        {
+            if (range.Position > 0)
+                Learn(range.From, range.Position);
+            if (range.EndPosition < logBytes)
+                Learn(range.To, range.EndPosition);
+        }
+
+        damage = ranges;
+    }
+
+    /// <summary>Returns the position of the first known damage after a position, or the end of the log.</summary>
+    public int DamageAfter(int position)
+    {
+        foreach (DamagedRange range in damage)
+        {
+            if (range.Position > position)
+                return range.Position;
+        }
+
+        return logBytes;
     }
 
     private int IndexAt(int position) => Sorted.Floor(entries, position, static entry => entry.Position);

@@ -167,6 +167,7 @@ internal sealed class BlockCache(
     // A block ends where a batch is known to begin, so that the next one can be downloaded at the same time.
     private CachedBlock Plan(SegmentMap map, int start, int size, int limit)
     {
+        limit = Math.Min(limit, map.Positions.DamageAfter(start));
         if (limit - start <= size)
             return new CachedBlock(this, map, start, limit, isEndGuessed: false);
         (int before, int after) = map.Positions.Around(start + size);

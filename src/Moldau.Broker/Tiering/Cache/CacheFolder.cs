@@ -44,6 +44,9 @@ internal sealed class CacheFolder
     /// <summary>Gets the path of the folder for new files.</summary>
     public string Path => options.OtherFolder() ?? options.Folder;
 
+    /// <summary>Gets whether the volume is far enough from being full.</summary>
+    public bool HasSpace => options.HasSpace();
+
     /// <summary>Runs work on the threads of this folder, so that it delays no log directory.</summary>
     public Task RunAsync(Action work) => scheduler.RunBlockingOn(Path, work);
 
@@ -64,7 +67,7 @@ internal sealed class CacheFolder
     {
         DeleteDiscarded();
         string folder = Path,
-            path = System.IO.Path.Combine(folder, $"{run}-{Interlocked.Increment(ref created)}{Suffix}");
+            path = NextPathIn(folder);
         IFile? file = null;
         try
         {
@@ -79,6 +82,21 @@ internal sealed class CacheFolder
             Delete(path);
             throw new TierException($"Cannot write to the cache of cold reads in {folder}: {failure.Message}", failure);
         }
+    }
+
+    /// <summary>Creates an empty file that is no part of the cache.</summary>
+    /// <exception cref="IOException">The disk has failed or is full.</exception>
+    public async Task<ScratchFile> CreateScratchAsync()
+    {
+        string folder = Path,
+            path = NextPathIn(folder);
+        IFile file = null!;
+        await RunAsync(() =>
+        {
+            files.CreateDirectory(folder);
+            file = files.Open(path, FileOpen.CreateEmpty);
+        });
+        return new ScratchFile(file, this, () => Delete(path));
     }
 
     /// <summary>Queues a file for deletion, which may block and so is not left to the socket thread that has sent it.</summary>
@@ -96,6 +114,8 @@ internal sealed class CacheFolder
                 logger.ColdCacheFailed(Path, failure.Message, times);
         }
     }
+
+    private string NextPathIn(string folder) => System.IO.Path.Combine(folder, $"{run}-{Interlocked.Increment(ref created)}{Suffix}");
 
     private void DeleteDiscarded()
     {

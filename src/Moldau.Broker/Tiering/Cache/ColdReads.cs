@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Microsoft.Extensions.Logging;
 using Moldau.Broker.Tiering.Objects;
 using Moldau.Protocol;
@@ -5,6 +6,7 @@ using Moldau.Protocol.Transport;
 using Moldau.Storage;
 using Moldau.Storage.Files;
 using Moldau.Storage.Indexes;
+using Moldau.Storage.Integrity;
 using Moldau.Tiering;
 
 namespace Moldau.Broker.Tiering.Cache;
@@ -29,6 +31,7 @@ internal sealed class ColdReads : IAsyncDisposable
     private readonly BlockCache blocks;
     private readonly SequentialReaders readers;
     private readonly ColdSearch search;
+    private readonly ConcurrentDictionary<Uuid, DamagedRange[]> damaged = new();
     private long hits;
     private long misses;
 
@@ -46,6 +49,9 @@ internal sealed class ColdReads : IAsyncDisposable
         search = new ColdSearch(indexes, blocks, downloader, options);
         downloader.Start(() => SweepAsync(scheduler), static _ => { });
     }
+
+    /// <summary>Gets the folder of the cache.</summary>
+    public CacheFolder Folder => blocks.Folder;
 
     /// <summary>Gets how often a read has found its block in the cache.</summary>
     public long Hits => Interlocked.Read(ref hits);
@@ -93,6 +99,8 @@ internal sealed class ColdReads : IAsyncDisposable
             return new ColdBatches(RecordBytes.Empty, offset);
         TrackedReader reader = readers.Begin(segment.Partition, offset);
         SegmentMap map = await indexes.MapAsync(segment, cancellation);
+        if (damaged.TryGetValue(segment.Id, out DamagedRange[]? known))
+            map.Positions.Avoid(known);
         ReadPlan plan = readers.Plan(reader, maxBytes, blocks.Budget);
         var wanted = new WantedBatches(offset, endOffset, maxBytes, atLeastOneBatch);
         ColdBatches? found = null;
@@ -143,9 +151,13 @@ internal sealed class ColdReads : IAsyncDisposable
     public Task<TimestampedOffset?> FindLargestTimestampAsync(RemoteSegment segment, long fromOffset, CancellationToken cancellation) =>
         search.LargestAsync(segment, fromOffset, cancellation);
 
+    /// <summary>Records the damaged ranges of a segment until <see cref="Forget"/>, so that reads of the batches next to them succeed.</summary>
+    public void Avoid(RemoteSegment segment, DamagedRange[] ranges) => damaged[segment.Id] = ranges;
+
     /// <summary>Evicts all of a segment. Regions that are held stay readable.</summary>
     public void Forget(RemoteSegment segment)
     {
+        damaged.TryRemove(segment.Id, out _);
         indexes.Forget(segment);
         blocks.Forget(segment.Id);
     }

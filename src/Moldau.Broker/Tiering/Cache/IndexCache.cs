@@ -72,8 +72,9 @@ internal sealed class IndexCache(SegmentObjects objects, Downloader downloader, 
         }
     }
 
-    // Readers with read_committed would get aborted records, so nothing of a damaged index is used.
-    private static AbortedTransaction[] ParseAborted(RemoteSegment segment, ReadOnlySpan<byte> index)
+    /// <summary>Parses a transaction index. Nothing of a damaged one is used: readers with read_committed would get aborted records.</summary>
+    /// <exception cref="TierException">The index is damaged.</exception>
+    public static AbortedTransaction[] ParseAborted(RemoteSegment segment, ReadOnlySpan<byte> index)
     {
         // As in a local file, a power cut may have left zeros at the end.
         while (index.Length >= AbortedTransaction.EntryBytes && !index[^AbortedTransaction.EntryBytes..].ContainsAnyExcept((byte)0))
@@ -82,7 +83,10 @@ internal sealed class IndexCache(SegmentObjects objects, Downloader downloader, 
         bool isValid = index.Length % AbortedTransaction.EntryBytes == 0;
         for (int i = 0; i < aborted.Length && isValid; i++)
             isValid = AbortedTransaction.TryRead(index[(i * AbortedTransaction.EntryBytes)..], out aborted[i]);
-        return isValid ? aborted : throw new TierException($"The transaction index of segment {SegmentKey.Of(segment).Path} is damaged");
+        if (isValid)
+            return aborted;
+        var cause = new InvalidDataException($"The transaction index of segment {SegmentKey.Of(segment).Path} is damaged");
+        throw new TierException(cause.Message, cause);
     }
 
     private T? Find<T>(RemoteSegment segment, int kind)

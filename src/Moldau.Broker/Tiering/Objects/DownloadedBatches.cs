@@ -26,12 +26,16 @@ internal sealed class DownloadedBatches(ReadOnlyMemory<byte> bytes)
     /// <param name="lowest">The offset after the batches before these; <see cref="long.MinValue"/> if it is not known.</param>
     public SegmentValidator Validate(RemoteSegment segment, long lowest)
     {
-        var bounds = new SegmentBounds(StartOf(segment), segment.EndOffset + 1, bytes.Length)
+        SegmentBounds bounds = BoundsOf(segment, bytes.Length);
+        return new SegmentValidator(new MemoryFile(bytes), bounds, 0, Math.Max(lowest, bounds.BaseOffset));
+    }
+
+    /// <summary>Returns the bounds for batches of a size that begin with these bytes.</summary>
+    public SegmentBounds BoundsOf(RemoteSegment segment, int sizeBytes) =>
+        new(StartOf(segment), segment.EndOffset + 1, sizeBytes)
         {
             Epochs = [.. segment.Epochs.Select(static each => new EpochStart((LeaderEpoch)each.Epoch, each.StartOffset))],
         };
-        return new SegmentValidator(new MemoryFile(bytes), bounds, 0, Math.Max(lowest, bounds.BaseOffset));
-    }
 
     // A segment of the backup begins with the start of its log, which DeleteRecords can put within a batch.
     private long StartOf(RemoteSegment segment) =>

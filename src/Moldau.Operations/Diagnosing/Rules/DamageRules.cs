@@ -23,7 +23,9 @@ internal static class DamageRules
         return
         [
             .. ranges[true].GroupBy(static each => each.Partition!.Value).Select(same => Lost(evidence, same.Key, [.. same])),
-            .. ranges[false].GroupBy(static each => (each.Broker, each.Partition)).Select(same => Damaged(evidence, [.. same])),
+            .. ranges[false]
+                .GroupBy(static each => (each.Broker, each.Partition, each.Entry.IsInTier))
+                .Select(same => Damaged(evidence, [.. same])),
             .. all.Where(static each => each.Entry is { IsOpen: true, Topic: null }).Select(each => DamagedFile(evidence, each)),
             .. all.Where(each => each.Entry.State == DamageStates.Repaired && evidence.Insight.NowMs - each.Entry.EndedMs <= RememberedMs)
                 .GroupBy(static each => each.Broker)
@@ -33,7 +35,10 @@ internal static class DamageRules
 
     /// <summary>Returns the partitions whose leader is damaged, so that followers cannot fetch past the damage.</summary>
     public static IEnumerable<TopicPartition> Hindered(Evidence evidence) =>
-        OpenRanges(evidence).Where(each => IsOnLeader(evidence, each)).Select(static each => each.Partition!.Value).Distinct();
+        OpenRanges(evidence)
+            .Where(each => !each.Entry.IsInTier && IsOnLeader(evidence, each))
+            .Select(static each => each.Partition!.Value)
+            .Distinct();
 
     /// <summary>Returns the number of partitions in which a broker follows a damaged leader.</summary>
     public static int HinderedOn(Evidence evidence, int broker) =>
@@ -70,19 +75,28 @@ internal static class DamageRules
             Severity.Critical,
             Subject.Topic(partition.Topic),
             $"{partition} has no intact copy of {Phrases.List(gaps.Select(static gap => BrokerDamage.Offsets(gap.From, gap.To)))}. "
-                + $"Consumers get an error there; the other records are served. Damaged: {Places(damage, namesBroker: true)}."
+                + (BlockedCoordinators.EffectIn(partition.Topic) ?? "Consumers get an error there; the other records are served.")
+                + $" Damaged: {Places(damage, namesBroker: true)}."
                 + Effects(evidence, damage),
             [
+                .. damage.Select(static each => each.Entry.IsInTier).Distinct().Select(PutBack),
                 new Remedy(
-                    "If you have an intact copy of one of these files, stop that broker, put the file in its place, and start the broker."
-                ),
-                new Remedy(
-                    "Otherwise give up these records, so that consumers go on after them. The command shows them, and asks first.",
+                    BlockedCoordinators.CostIn(partition.Topic) is { } cost
+                        ? $"Otherwise give up these records, so that the coordinator loads the others. {cost} The command asks first."
+                        : "Otherwise give up these records, so that consumers go on after them. The command shows them, and asks first.",
                     ShellCommand.Of("topic accept-gap", $"{partition.Topic}:{partition.Partition}")
                 ),
             ]
         );
     }
+
+    private static Remedy PutBack(bool isInTier) =>
+        isInTier
+            ? new(
+                "If you have an intact copy of the object, such as an earlier version, put it back and scrub.",
+                ShellCommand.Of("cluster scrub")
+            )
+            : new("If you have an intact copy of one of these files, stop that broker, put the file in its place, and start the broker.");
 
     private static Finding Damaged(Evidence evidence, BrokerDamage[] damage)
     {
@@ -92,15 +106,21 @@ internal static class DamageRules
             RuleNames.ReplicaDamaged,
             waiting is not null && IsOnLeader(evidence, first) ? Severity.Critical : Severity.Warning,
             Subject.Broker(first.Broker),
-            $"The replica of {first.Partition} on broker {first.Broker} is damaged: {Places(damage, namesBroker: false)}. "
+            (
+                first.Entry.IsInTier
+                    ? $"Broker {first.Broker} has found {first.Partition} damaged in the tier"
+                    : $"The replica of {first.Partition} on broker {first.Broker} is damaged"
+            )
+                + $": {Places(damage, namesBroker: false)}. "
                 + (waiting is null ? "It is being repaired." : $"Its repair waits: {TierRules.Sentence(waiting.Reason)}")
+                + (IsOnLeader(evidence, first) && BlockedCoordinators.EffectIn(first.Entry.Topic!) is { } effect ? $" {effect}" : "")
                 + Effects(evidence, damage),
             [
                 new Remedy(
                     waiting is null
                         ? "Wait: the broker copies the records from another replica or the object store."
                         : "Remove that cause, such as by starting a broker that is down. The repair goes on by itself. "
-                            + "Do not delete the replica: it may have the only intact copy of other records.",
+                            + $"Do not delete the {(first.Entry.IsInTier ? "objects: they" : "replica: it")} may have the only intact copy of other records.",
                     Status
                 ),
             ]
@@ -121,7 +141,7 @@ internal static class DamageRules
             select each.Id,
         ];
         return (
-                late.Length > 0
+                late.Length > 0 && !Array.TrueForAll(onLeader, static each => each.Entry.IsInTier)
                     ? $" Broker {first.Broker} is the leader, and followers ({string.Join(", ", late)}) cannot fetch past the damage."
                     : ""
             )
@@ -138,7 +158,8 @@ internal static class DamageRules
                 + TierRules.Sentence(IntegrityTables.DetailsOf(damage.Entry)),
             [
                 new Remedy(
-                    "Check the disk. Then let the broker forget the file and read all its files again: it reports what is still damaged.",
+                    "Check the disk. A journal counts as repaired when all replicas of its directory are in sync with other replicas. "
+                        + "Otherwise let the broker forget the file and read all its files again: it reports what is still damaged.",
                     ScrubOf(damage.Broker).With("--forget-files")
                 ),
             ]
@@ -155,8 +176,10 @@ internal static class DamageRules
                 + $"last {evidence.Ago(last.Entry.EndedMs!.Value)} in {last.Place}: {TierRules.Sentence(IntegrityTables.DetailsOf(last.Entry))}",
             [
                 new Remedy(
-                    "Its disk may be failing. Read the kernel's log and the SMART values, and look for more damage.",
-                    ScrubOf(last.Broker)
+                    last.Entry.IsInTier
+                        ? "Find out what has changed the object, such as a rule of the store, another program or a failing disk."
+                        : "Its disk may be failing. Read the kernel's log and the SMART values, and look for more damage.",
+                    last.Entry.IsInTier ? null : ScrubOf(last.Broker)
                 ),
             ]
         );

@@ -25,7 +25,7 @@ internal static class ClusterScrubCommand
     private static readonly Option<bool> Status = new("--status") { Description = "Start nothing: show the progress and the damage." };
     private static readonly Option<bool> ForgetFiles = new("--forget-files")
     {
-        Description = "First forget the damaged files that brokers could not repair, such as a journal that has since been replaced.",
+        Description = "First forget the damaged files that brokers could not repair, such as the journal of a single replica.",
     };
 
     private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(20),

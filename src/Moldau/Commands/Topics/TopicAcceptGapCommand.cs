@@ -153,20 +153,23 @@ internal static class TopicAcceptGapCommand
     private static async Task<string?> AcceptAsync(Session session, ClusterDescription cluster, GapPlan plan, int broker)
     {
         TimeSpan deadline = session.IsTimeoutGiven ? session.Timeout : UsualDeadline;
-        foreach ((long from, long to) in plan.Gaps)
+        // One attempt of the broker copies a bounded number of bytes, so that it is repeated while the damage shrinks.
+        for (long left = long.MaxValue; left > 0; )
         {
-            var gap = new GapOrder(plan.Partition.Topic, plan.Partition.Partition, from, to, session.Parsed.GetValue(Force));
-            // One attempt of the broker copies a bounded number of bytes, so that it is repeated while the damage shrinks.
-            for (long left = long.MaxValue; left > 0; )
+            // An object in the tier is replaced only when all its gaps are accepted, so the last answer counts.
+            BrokerDamage[] rest = [];
+            foreach ((long from, long to) in plan.Gaps)
             {
+                var gap = new GapOrder(plan.Partition.Topic, plan.Partition.Partition, from, to, session.Parsed.GetValue(Force));
                 ClusterIntegrity after = await ClusterIntegrity.AskAsync(session, cluster, [broker], new() { Gap = gap }, deadline);
                 if (after.Silent is [var silent, ..])
                     return ClusterIntegrity.Explain(silent, "Alter");
-                IReadOnlyList<BrokerDamage> rest = GapPlan.Of(after, plan.Partition, [broker], from, to).Damage;
-                (long before, left) = (left, rest.Sum(static each => each.Entry.To - each.Entry.From));
-                if (left >= before)
-                    return $"broker {broker} still has damage in {rest[0].Place}: {IntegrityTables.DetailsOf(rest[0].Entry)}";
+                rest = [.. plan.Gaps.SelectMany(each => GapPlan.Of(after, plan.Partition, [broker], each.From, each.To).Damage)];
             }
+
+            (long before, left) = (left, rest.Sum(static each => each.Entry.To - each.Entry.From));
+            if (left >= before)
+                return $"broker {broker} still has damage in {rest[0].Place}: {IntegrityTables.DetailsOf(rest[0].Entry)}";
         }
 
         return null;
