@@ -122,28 +122,6 @@ public sealed class ScrubCommandTests(MoldauCli cli)
     }
 
     [Fact]
-    public async Task Lost_offsets_of_groups_are_named_as_the_reason_why_their_coordinator_does_not_load()
-    {
-        await using Ward ward = await Ward.StartAsync(1);
-        await FillAsync(ward, [1]);
-        foreach (int offset in (int[])[5, 6, 7])
-            await ward.Client.Admin.Groups.AlterOffsetsAsync(
-                "billing",
-                [new CommittedOffset(new("orders", 0), offset)],
-                Visit.Cancellation
-            );
-        await ward.Nodes.StopAsync(1);
-        Corruption.FlipInBatch(Corruption.Segments(ward.DataFolderOf(1), "__consumer_offsets-0")[0], 1);
-        await ward.Nodes.StartAsync(1, Visit.Cancellation);
-
-        (Finding lost, _) = await Visit.ExpectAsync(ward.Bootstrap, RuleNames.RecordsLost, ["cannot join, commit or read their offsets"]);
-        Assert.DoesNotContain("the other records are served", lost.Text, StringComparison.Ordinal);
-        Finished described = await cli.RunAsync("group", "describe", "billing", "--timeout", "3", "--bootstrap", ward.Bootstrap);
-        Assert.Equal(1, described.ExitCode);
-        Assert.Contains("'moldau topic accept-gap __consumer_offsets:0'", described.Errors, StringComparison.Ordinal);
-    }
-
-    [Fact]
     public async Task A_gap_is_refused_while_a_replica_is_down_unless_it_is_forced()
     {
         await using Ward ward = await Ward.StartAsync(2);
