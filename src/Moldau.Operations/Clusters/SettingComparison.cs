@@ -9,7 +9,7 @@ namespace Moldau.Operations.Clusters;
 /// <param name="Id">The id of the broker.</param>
 /// <param name="Values">The values in effect, as in <see cref="SettingsReport.Compared"/>.</param>
 /// <param name="IsForeign">Whether the broker has no such report, so that only what it has turned on is known.</param>
-internal sealed record BrokerSettings(int Id, IReadOnlyDictionary<string, string> Values, bool IsForeign = false);
+internal sealed record ComparedBroker(int Id, IReadOnlyDictionary<string, string> Values, bool IsForeign = false);
 
 /// <summary>
 /// Finds the brokers that differ in cluster-wide settings (docs/adr/0030). The status, the doctor, the console and plans all use this rule.
@@ -40,19 +40,19 @@ internal static class SettingComparison
     {
         if (survey.Settings.Count == 0)
             return [];
-        BrokerSettings?[] foreign = await Task.WhenAll(
+        ComparedBroker?[] foreign = await Task.WhenAll(
             survey.Directories.Keys.Except(survey.Settings.Keys).Select(broker => DescribeAsync(session, broker))
         );
         return Of([
-            .. survey.Settings.Select(static each => new BrokerSettings(each.Key, each.Value.Compared)),
-            .. foreign.OfType<BrokerSettings>(),
+            .. survey.Settings.Select(static each => new ComparedBroker(each.Key, each.Value.Compared)),
+            .. foreign.OfType<ComparedBroker>(),
         ]);
     }
 
     /// <summary>Returns the differences, by broker.</summary>
-    public static IReadOnlyList<SettingDifference> Of(IEnumerable<BrokerSettings> brokers)
+    public static IReadOnlyList<SettingDifference> Of(IEnumerable<ComparedBroker> brokers)
     {
-        BrokerSettings[] all = [.. brokers.OrderBy(static each => each.Id)],
+        ComparedBroker[] all = [.. brokers.OrderBy(static each => each.Id)],
             reporting = Array.FindAll(all, static each => !each.IsForeign);
         IEnumerable<string> keys = reporting.SelectMany(static each => each.Values.Keys).Distinct().Order(StringComparer.Ordinal);
         return
@@ -64,7 +64,7 @@ internal static class SettingComparison
         ];
     }
 
-    private static IEnumerable<SettingDifference> Lacking(Need need, BrokerSettings[] brokers)
+    private static IEnumerable<SettingDifference> Lacking(Need need, ComparedBroker[] brokers)
     {
         if (Array.Find(brokers, each => each.Values.ContainsKey(need.Key)) is not { } example)
             return [];
@@ -82,10 +82,10 @@ internal static class SettingComparison
     }
 
     // The value of most brokers counts as that of the cluster, and among equally many that of the lowest id.
-    private static IEnumerable<SettingDifference> Unequal(string key, BrokerSettings[] brokers)
+    private static IEnumerable<SettingDifference> Unequal(string key, ComparedBroker[] brokers)
     {
-        BrokerSettings[] having = Array.FindAll(brokers, each => each.Values.ContainsKey(key));
-        IGrouping<string, BrokerSettings> usual = having.GroupBy(each => each.Values[key]).MaxBy(static same => same.Count())!;
+        ComparedBroker[] having = Array.FindAll(brokers, each => each.Values.ContainsKey(key));
+        IGrouping<string, ComparedBroker> usual = having.GroupBy(each => each.Values[key]).MaxBy(static same => same.Count())!;
         return from broker in having
             let value = broker.Values[key]
             where value != usual.Key
@@ -101,7 +101,7 @@ internal static class SettingComparison
     private static bool IsBucket(string address) => address.Split("://")[0] is "s3" or "azure";
 
     // Null if the caller may not read the configuration, or the broker has just stopped.
-    private static async Task<BrokerSettings?> DescribeAsync(IClusterAccess session, int broker)
+    private static async Task<ComparedBroker?> DescribeAsync(IClusterAccess session, int broker)
     {
         try
         {
@@ -112,7 +112,7 @@ internal static class SettingComparison
             Dictionary<string, string> values = entries
                 .Where(static entry => entry.Value is not (null or "" or "false") && Array.Exists(Needs, need => need.Key == entry.Name))
                 .ToDictionary(static entry => entry.Name, static _ => SettingsReport.Present);
-            return new BrokerSettings(broker, values, IsForeign: true);
+            return new ComparedBroker(broker, values, IsForeign: true);
         }
         catch (KafkaException)
         {

@@ -27,7 +27,7 @@ public sealed class SettingComparisonTests
         IReadOnlyList<SettingDifference> found = SettingComparison.Of(
             brokers.Select(
                 static (text, index) =>
-                    new BrokerSettings(
+                    new ComparedBroker(
                         index + 1,
                         text.Split(' ')
                             .Select(static each => each.Split('='))
