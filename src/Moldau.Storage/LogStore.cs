@@ -135,7 +135,7 @@ public sealed class LogStore
     /// <summary>Gets the scrubber, which reads all segments in the background to find damage.</summary>
     public Scrubber Scrubber { get; }
 
-    /// <summary>Gets the damaged logs that are not compacted until the next start.</summary>
+    /// <summary>Gets the damaged logs that are not compacted until the next scrub.</summary>
     public IEnumerable<PartitionLog> Uncleanable => cleaner.Uncleanable;
 
     /// <summary>Gets the producers that logs have forgotten because they had too many.</summary>

@@ -225,11 +225,17 @@ internal sealed class Housekeeping
 
     private void Retain()
     {
-        foreach (PartitionLog log in LogsHere())
+        long pausedMs = directory.UptimeMs;
+        foreach (PartitionLog log in LogsHere().TakeWhile(_ => !directory.IsOffline && !Volatile.Read(ref stopping)))
         {
             // Separate failure handling for each log: one that lacks space for a new segment must not keep the others from freeing some.
-            if (!directory.IsOffline)
-                Guarded(() => Retain(log, store.Logger, Now()));
+            Guarded(() => Retain(log, store.Logger, Now()));
+            // Each log that loses a segment takes two flushes, and the urgent jobs do not wait for thousands of them.
+            if (directory.UptimeMs - pausedMs < Limits.LowVolumeCheckMs || directory.IsOffline)
+                continue;
+            Guarded(HighWatermarks);
+            directory.Deletions.Run(directory.Space.IsLow ? long.MaxValue : directory.UptimeMs);
+            pausedMs = directory.UptimeMs;
         }
     }
 

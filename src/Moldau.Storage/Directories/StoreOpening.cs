@@ -40,6 +40,7 @@ internal sealed class StoreOpening(LogStore store, IProgress<RecoveryProgress>? 
         if (store.Options.MetadataDirectory is { } metadata)
             Directories.Add(Prepare(metadata, hasMetadataOnly: true));
         NoteVanished();
+        DiscardForeignLists();
         await InspectAsync();
         JournalReplay[] replays = await ReplayJournalsAsync();
         NoteOffline();
@@ -66,6 +67,18 @@ internal sealed class StoreOpening(LogStore store, IProgress<RecoveryProgress>? 
                     : directory.IsNew ? "in a new directory"
                     : "after an unclean stop"
             );
+    }
+
+    // Another program has changed the segments and not their lists. This run will hide that, also for logs that it does not open.
+    private void DiscardForeignLists()
+    {
+        if (!work.Exists(static log => log.Checkpoints.IsForeign))
+            return;
+        Remove(static _ => true, (files, path) =>
+        {
+            foreach (FoundLog log in work.Where(log => log.Directory.Path == path))
+                SegmentList.Discard(files, log.Folder);
+        });
     }
 
     // A directory that is offline may have any log.
@@ -319,7 +332,8 @@ internal sealed class StoreOpening(LogStore store, IProgress<RecoveryProgress>? 
         }
 
         Func<TopicPartition, LogCheckpoints> checkpointsOf = ReadCheckpoints(directory);
-        checkpoints.Add((directory, checkpointsOf));
+        if (!directory.HasMetadataOnly)
+            checkpoints.Add((directory, checkpointsOf));
         foreach (string name in store.Files.ListDirectories(directory.Path))
         {
             string folder = Path.Join(directory.Path, name);
@@ -377,11 +391,12 @@ internal sealed class StoreOpening(LogStore store, IProgress<RecoveryProgress>? 
         directory.ReclaimSpace();
         foreach (FoundLog log in logs)
         {
-            foreach (string name in store.Files.ListFiles(log.Folder))
-            {
-                if (name.EndsWith(SegmentNames.Deleted, StringComparison.Ordinal))
-                    store.Files.DeleteFile(Path.Join(log.Folder, name));
-            }
+            string[] removed = [.. store.Files.ListFiles(log.Folder).Where(static name => name.EndsWith(SegmentNames.Deleted, StringComparison.Ordinal))];
+            // The list may still have these segments, and only their files show that they were not lost.
+            if (removed.Length > 0 && !directory.WasClean)
+                SegmentList.Discard(store.Files, log.Folder);
+            foreach (string name in removed)
+                store.Files.DeleteFile(Path.Join(log.Folder, name));
         }
 
         directory.Space.Measure();

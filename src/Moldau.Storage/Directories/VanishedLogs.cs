@@ -21,13 +21,11 @@ public sealed class VanishedLogs
     /// records are all damaged, so that their offsets are not used again. Returns null if the log is to begin empty. Blocking.
     /// </summary>
     /// <exception cref="IOException">The directory fails, or resources are missing.</exception>
-    public PartitionLog? Replace(TopicPartition partition, Uuid topicId, LogConfig config, bool isOnlyReplica)
+    public PartitionLog? Replace(TopicPartition partition, Uuid topicId, LogConfig config, Uuid? assignedDirectory, bool isOnlyReplica)
     {
         // The checkpoint of a crashed node may still name an earlier topic, whose folder was deleted soon after it.
-        if (
-            !logs.Remove(partition, out FoundLog lost)
-            || !(lost.Checkpoints.Clean || config.FileDeleteDelayMs > 2 * store.Options.HighWatermarkCheckpointIntervalMs)
-        )
+        bool isSlowToDelete = config.FileDeleteDelayMs > 2 * store.Options.HighWatermarkCheckpointIntervalMs;
+        if (!logs.Remove(partition, out FoundLog lost) || !(lost.Checkpoints.Clean || (isSlowToDelete && assignedDirectory == lost.Directory.Id)))
             return null;
         if (!isOnlyReplica)
         {

@@ -30,17 +30,24 @@ internal sealed class SegmentList(LogState log)
 
     private string PathOfFile => Path.Join(log.Folder, Name);
 
+    /// <summary>Removes the file of a log that is not open, durably.</summary>
+    public static void Discard(IFileSystem files, string folder)
+    {
+        if (!files.FileExists(Path.Join(folder, Name)))
+            return;
+        files.DeleteFile(Path.Join(folder, Name));
+        files.FlushDirectory(folder);
+    }
+
     /// <summary>Returns the sizes of the listed segments by base offset.</summary>
-    /// <param name="isCurrent">Whether this program ran last. Another one has changed the segments and not the file.</param>
-    public Dictionary<long, int> Open(bool isCurrent)
+    public Dictionary<long, int> Open()
     {
         if (FileHealing.ReadStoredText(log.Files, PathOfFile) is not { } content)
             return [];
         saved = TextChecksum.Unseal(log.Partition.ToString(), content);
         if (saved is null)
             FileHealing.Run(log, PathOfFile, Damaged, "written again by the next flush or scrub", Delete);
-        else if (!isCurrent)
-            Delete();
+        
         return (saved ?? "")
             .Split('\n', StringSplitOptions.RemoveEmptyEntries)
             .Select(static line => line.Split(' '))
@@ -138,6 +145,9 @@ internal sealed class SegmentList(LogState log)
             return;
         }
 
+        // The renamed files of retention may be deleted to make room for the new list.
+        if (saved is null || !lines.StartsWith(saved, StringComparison.Ordinal))
+            log.Files.DeleteFile(PathOfFile);
         saved = null;
         AtomicFile.Write(log.Files, log.Folder, Name, TextChecksum.Seal(log.Partition.ToString(), lines));
         saved = lines;

@@ -128,7 +128,8 @@ public sealed class SegmentValidator : IDisposable
             return batch.IsLegacy
                 || hasGaps
                 || bounds.DamageEnds?.Contains(batch.BaseOffset) == true
-                || (batch.LastOffset < bounds.GapsEnd && (bounds.IsCompacted || batch.End >= bounds.Size));
+                || batch.LastOffset + 1 == bounds.GapsEnd
+ || (batch.LastOffset < bounds.GapsEnd && (bounds.IsCompacted || batch.End >= bounds.Size));
         long end = EndIfMovedDown(batch);
         return next.BaseOffset > batch.LastOffset || next.BaseOffset < end || (next.BaseOffset > end && reader.Verify(next) is not null);
     }

@@ -34,7 +34,7 @@ internal readonly record struct LogCheckpoints(bool Clean, long RecoveryPoint, l
 /// </summary>
 internal static class LogLoader
 {
-    /// <summary>Opens a log. Blocking. Flushes nothing.</summary>
+    /// <summary>Opens a log. Blocking. Flushes no records.</summary>
     public static LogState Load(
         LogDirectory directory,
         TopicPartition partition,
@@ -53,10 +53,11 @@ internal static class LogLoader
         IReadOnlyList<string> names = log.Files.ListFiles(folder);
         OpeningDamage damage = log.Damage.BeginOpening(names);
         if (names.Contains(SegmentList.Name))
-            damage.Listed = log.SegmentList.Open(isCurrent: !checkpoints.IsForeign);
+            damage.Listed = log.SegmentList.Open();
         string? epochProblem = EpochCheck.Load(log);
         LeaderEpoch storedEpoch = log.Epochs.Latest;
         names = LeftoverFiles.Clear(log, names, checkpoints, nowMs);
+        long storedEnd = checkpoints.ProvenEnd;
         checkpoints = checkpoints with { ProvenEnd = Math.Max(checkpoints.ProvenEnd, LostSegments.ListedEnd(log, names)) };
         bool complete = OpenSegments(log, names, checkpoints, nowMs);
         TopicIdCheck.Open(log, names);
@@ -64,13 +65,16 @@ internal static class LogLoader
             Begin(log, checkpoints.LogStartOffset, nowMs);
         if (!config.IsTiered)
             log.LogStartOffset = log.LocalStartOffset;
-        bool isRecovered = FindEnd(log, checkpoints, complete, nowMs);
+        bool isRecovered = FindEnd(log, checkpoints, storedEnd, complete, nowMs);
         if (log.End.Offset < log.LogStartOffset)
             StartOver(log, nowMs);
         EpochCheck.Open(log, epochProblem, hadEpochs: storedEpoch.Value >= 0);
         log.Recovery.HasNewEpoch = log.Epochs.Latest.Value > storedEpoch.Value;
         log.TransactionChecksums.Open(names, checkpoints);
         SettleOffsets(log, checkpoints);
+        // Retention was interrupted, and its renamed files will be deleted.
+        if (damage.Listed.Keys.Any(offset => offset < log.Segments[0].BaseOffset))
+            log.SegmentList.Delete();
         damage.Finish(log);
         if (isRecovered)
             MarkUnflushed(log, checkpoints);
@@ -88,11 +92,11 @@ internal static class LogLoader
     }
 
     // Returns whether the log had to be recovered.
-    private static bool FindEnd(LogState log, in LogCheckpoints checkpoints, bool complete, long nowMs)
+    private static bool FindEnd(LogState log, in LogCheckpoints checkpoints, long storedEnd, bool complete, long nowMs)
     {
         if (LacksEpochs(log))
             LogRecovery.Run(log, checkpoints, log.Segments[0].BaseOffset, nowMs);
-        else if (checkpoints.Clean && complete && CleanOpening.Try(log, checkpoints.ProvenEnd, nowMs))
+        else if (checkpoints.Clean && complete && CleanOpening.Try(log, storedEnd, nowMs))
             return false;
         else if (checkpoints.Clean)
             RecoverActive(log, checkpoints, nowMs);
