@@ -122,17 +122,10 @@ public sealed record NodeConfiguration(NodeOptions Options, IReadOnlyList<string
 
     /// <summary>Returns this configuration for a node that runs inside another program.</summary>
     /// <exception cref="ConfigException">A key asks for something that only the program <c>moldau</c> does.</exception>
-    public NodeConfiguration Embedded() => Embedded([]);
-
-    /// <inheritdoc cref="Embedded()"/>
-    /// <param name="contained">The prefixes of the keys of the built-in services that the program contains.</param>
-    internal NodeConfiguration Embedded(IReadOnlyCollection<string> contained) =>
-        ProgramKeys.Objection(Options.Values, contained) is { } objection
+    public NodeConfiguration Embedded() =>
+        ProgramKeys.Objection(Options.Values) is { } objection
             ? throw objection
-            : this with
-            {
-                Options = Options with { IsEmbedded = true },
-            };
+            : new NodeConfiguration(Options with { IsEmbedded = true }, [.. Warnings, .. ProgramKeys.Warnings(Options.Values, [])]);
 
     private static Dictionary<string, string> ReadFile(string text, Complaints complaints)
     {

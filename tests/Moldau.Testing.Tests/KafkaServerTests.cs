@@ -60,10 +60,6 @@ public sealed class KafkaServerTests : IDisposable
     [InlineData(1, "127.0.0.1", "num.partitions", "1", "Listen = 127.0.0.1: expected HOST:PORT")]
     [InlineData(1, "127.0.0.1:0", "num.partitions", "many", "num.partitions")]
     [InlineData(1, "127.0.0.1:0", "moldau.auto.balance.enable", "true", "runs inside another program")]
-    [InlineData(1, "127.0.0.1:0", "moldau.console.listener", "0", "run 'moldau console' against the node")]
-    [InlineData(1, "127.0.0.1:0", "moldau.console.name", "test", "Remove the keys moldau.console.*")]
-    [InlineData(1, "127.0.0.1:0", "moldau.registry.listener", "0", "run 'moldau registry' against the node")]
-    [InlineData(1, "127.0.0.1:0", "moldau.tables.places", "s3://bucket/lake", "run 'moldau table worker' against the node")]
     public async Task Wrong_options_are_refused(int nodes, string listen, string key, string value, string message)
     {
         var options = new KafkaServerOptions

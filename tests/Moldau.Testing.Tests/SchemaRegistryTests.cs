@@ -2,7 +2,6 @@ using System.Text.Json.Serialization;
 using Moldau.Client.Producing;
 using Moldau.Client.Schemas;
 using Moldau.Client.Serialization;
-using Moldau.Hosting;
 
 namespace Moldau.Testing.Tests;
 
@@ -40,17 +39,12 @@ public sealed partial class SchemaRegistryTests
     }
 
     [Fact]
-    public async Task The_key_of_the_registry_starts_it_and_that_of_the_console_is_refused()
+    public async Task The_key_of_the_registry_starts_it_and_that_of_the_console_does_not_prevent_the_start()
     {
-        await using TestKafka kafka = await TestKafka.StartAsync(With("moldau.registry.listener"));
+        Dictionary<string, string> keys = new() { ["moldau.registry.listener"] = "0", ["moldau.console.listener"] = "0" };
+        await using TestKafka kafka = await TestKafka.StartAsync(new TestKafkaOptions { Configuration = keys });
         using var http = new HttpClient();
         Assert.Equal("[]", await http.GetStringAsync($"{kafka.SchemaRegistryUrl}/subjects", TestContext.Current.CancellationToken));
-        KafkaServerException refused = await Assert.ThrowsAsync<KafkaServerException>(() =>
-            TestKafka.StartAsync(With("moldau.console.listener"))
-        );
-        Assert.Contains("does not contain the web console", refused.Message, StringComparison.Ordinal);
-
-        static TestKafkaOptions With(string key) => new() { Configuration = new Dictionary<string, string> { [key] = "0" } };
     }
 
     internal sealed record Order(int Number);

@@ -3,7 +3,7 @@ using Moldau.Metadata.Control;
 
 namespace Moldau.Broker.Configuration;
 
-/// <summary>Refuses the keys of built-in services for nodes that run inside another program, whose package does not contain them.</summary>
+/// <summary>Checks the keys of built-in services for nodes that run inside another program, whose package does not contain them.</summary>
 internal static class ProgramKeys
 {
     /// <summary>The prefix of the keys of the schema registry.</summary>
@@ -19,22 +19,16 @@ internal static class ProgramKeys
         (TableKeys.Prefix, "the worker for tables", "'moldau table worker'"),
     ];
 
-    /// <summary>Returns the error for the first key of a service that the host lacks; null if there is none.</summary>
+    /// <summary>Returns a warning for each key of a service that the host lacks. Released programs start with such keys.</summary>
     /// <param name="values">The configuration.</param>
     /// <param name="contained">The prefixes of the keys of the services that the host contains.</param>
-    public static ConfigException? Objection(ConfigValues values, IReadOnlyCollection<string> contained) =>
-        Objection(values)
-        ?? (
-            from service in Services
-            where !contained.Contains(service.Prefix)
-            from pair in values.Given.Concat(values.Others).OrderBy(static pair => pair.Key, StringComparer.Ordinal)
-            where pair.Value.Length > 0 && pair.Key.StartsWith(service.Prefix, StringComparison.Ordinal)
-            select ConfigException.Secret(
-                pair.Key,
-                $"this node runs inside another program, whose package does not contain {service.Name}. Remove the keys {service.Prefix}*, "
-                    + $"and run {service.Instead} against the node; or run the node with 'moldau start'"
-            )
-        ).FirstOrDefault();
+    public static IEnumerable<string> Warnings(ConfigValues values, IReadOnlyCollection<string> contained) =>
+        from service in Services
+        where !contained.Contains(service.Prefix)
+        from pair in values.Given.Concat(values.Others).OrderBy(static pair => pair.Key, StringComparer.Ordinal)
+        where pair.Value.Length > 0 && pair.Key.StartsWith(service.Prefix, StringComparison.Ordinal)
+        select $"{pair.Key} starts nothing: this node runs inside another program, whose package does not contain {service.Name}. "
+            + $"Run {service.Instead} against the node, or run the node with 'moldau start'";
 
     /// <summary>Returns the error for values that turn on automatic balancing; null for others.</summary>
     public static ConfigException? Objection(ConfigValues values) => values.Get(MoldauKeys.AutoBalanceEnable) ? Refusal() : null;

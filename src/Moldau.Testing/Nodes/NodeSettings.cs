@@ -23,8 +23,7 @@ internal static class NodeSettings
                 .. ForStore(options.Store),
                 new("log.dirs", Path.GetFullPath($"node{node}", Path.GetFullPath(options.DataDirectory ?? "/kafka"))),
             ],
-            options.Configuration,
-            TestServices.KeyPrefixes
+            options.Configuration
         );
 
     /// <summary>Returns the options of a node of a <see cref="SimulatedKafka"/>, which has a disk of its own.</summary>
@@ -35,16 +34,14 @@ internal static class NodeSettings
             addresses,
             // Without records that say that nothing has happened, which are half of what an idle cluster does.
             [new("log.dirs", "/kafka"), new("metadata.max.idle.interval.ms", "0"), .. options.HasStore ? WithReadyStore : []],
-            options.Configuration,
-            services: []
+            options.Configuration
         );
 
     private static NodeOptions Of(
         int node,
         IReadOnlyList<NodeAddress> addresses,
         IEnumerable<KeyValuePair<string, string>> own,
-        IReadOnlyDictionary<string, string> configuration,
-        IReadOnlyCollection<string> services
+        IReadOnlyDictionary<string, string> configuration
     )
     {
         List<KeyValuePair<string, string>> settings = [.. ForTests(), .. own];
@@ -55,7 +52,7 @@ internal static class NodeSettings
         settings.AddRange(configuration);
         try
         {
-            return NodeConfiguration.Load(null, settings).Embedded(services).Options;
+            return NodeConfiguration.Load(null, settings).Embedded().Options;
         }
         catch (ConfigException e)
         {

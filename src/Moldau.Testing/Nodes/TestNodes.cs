@@ -182,6 +182,8 @@ internal sealed class TestNodes : IAsyncDisposable
     {
         BrokerNode? created = null;
         NodeOptions configured = NodeSettings.Of(node, addresses, options);
+        if (node == 1)
+            TestServices.WarnOfOthers(configured, options.LoggerFactory);
         // A run that has failed has not ended its timers.
         clocks[node - 1]?.End();
         var time = new NodeClock(clock);

@@ -1,3 +1,4 @@
+using Microsoft.Extensions.Logging;
 using Moldau.Broker;
 using Moldau.Broker.Configuration;
 using Moldau.Client;
@@ -15,8 +16,12 @@ internal static class TestServices
     /// <summary>The name of the schema registry.</summary>
     public const string Registry = "schemas";
 
-    /// <summary>Gets the prefixes of the keys of the services.</summary>
-    public static IReadOnlyCollection<string> KeyPrefixes { get; } = [ProgramKeys.RegistryPrefix];
+    /// <summary>Logs a warning for each key of a service that this package does not contain.</summary>
+    public static void WarnOfOthers(NodeOptions node, ILoggerFactory loggers)
+    {
+        foreach (string warning in ProgramKeys.Warnings(node.Values, [ProgramKeys.RegistryPrefix]))
+            loggers.CreateLogger("Moldau.Hosting").ConfigurationWarning(warning);
+    }
 
     /// <summary>Returns the services. They have the system's clock: requests in progress must not expire when the test moves its own.</summary>
     public static ServiceCatalog Of(TestKafkaOptions options)

@@ -41,12 +41,8 @@ public sealed class TableOptionsTests
     public void A_key_without_effect_gets_a_warning(string expected, params string[] sets) => Assert.Equal([expected], Load(sets).Warnings);
 
     [Fact]
-    public void A_node_inside_another_program_refuses_the_keys_of_tables() =>
-        Assert.Contains(
-            "run 'moldau table worker'",
-            Assert.Throws<ConfigException>(() => Load(Place).Embedded()).Message,
-            StringComparison.Ordinal
-        );
+    public void A_node_inside_another_program_says_that_it_writes_no_tables() =>
+        Assert.Contains("Run 'moldau table worker'", Assert.Single(Load(Place).Embedded().Warnings), StringComparison.Ordinal);
 
     [Fact]
     public void Places_credentials_and_catalogs_are_read_and_secrets_are_not_described()
