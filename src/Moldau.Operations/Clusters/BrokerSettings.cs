@@ -1,5 +1,6 @@
 using Moldau.Client;
 using Moldau.Client.Admin;
+using Moldau.Protocol;
 
 namespace Moldau.Operations.Clusters;
 
@@ -29,15 +30,16 @@ internal sealed record BrokerSettings(int Broker, IReadOnlyList<ConfigEntry> Ent
             try
             {
                 var resource = new ConfigResource(ConfigResourceType.Broker, $"{broker}");
-                return new BrokerSettings(broker, await cluster.Admin.Configs.DescribeAsync(resource, cancellation: answered.Token));
+                IReadOnlyList<ConfigEntry> entries = await cluster.Admin.Configs.DescribeAsync(resource, cancellation: answered.Token);
+                answered.Cancel();
+                return new BrokerSettings(broker, entries);
             }
             catch (Exception e) when (e is KafkaException or OperationCanceledException)
             {
+                // The others would refuse too. After any other failure, one of them may still answer.
+                if (e is KafkaException { Code: ErrorCode.ClusterAuthorizationFailed })
+                    answered.Cancel();
                 return null;
-            }
-            finally
-            {
-                answered.Cancel();
             }
         }
     }

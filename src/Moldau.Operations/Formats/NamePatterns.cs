@@ -28,7 +28,10 @@ internal static class NamePatterns
     /// </summary>
     /// <param name="session">The cluster.</param>
     /// <param name="texts">The names and patterns.</param>
-    /// <param name="warn">Called if the name of the audit topic cannot be read, so that a pattern may match it.</param>
+    /// <param name="warn">
+    /// Called if the name of the audit topic cannot be read; null to let patterns match that topic, without a request that most users are
+    /// not allowed to send.
+    /// </param>
     /// <exception cref="UsageException">A regular expression is invalid.</exception>
     /// <exception cref="Client.KafkaException">A pattern matches no topic.</exception>
     public static async Task<string[]> ExpandAsync(IClusterAccess session, string[] texts, Action<string>? warn = null)
@@ -36,7 +39,7 @@ internal static class NamePatterns
         if (!Array.Exists(texts, IsPattern))
             return texts;
         (string Text, Regex? Pattern)[] parsed = [.. texts.Select(static text => (text, IsPattern(text) ? Parse(text) : null))];
-        BrokerSettings? settings = await BrokerSettings.ReadAnyAsync(session);
+        BrokerSettings? settings = warn is null ? null : await BrokerSettings.ReadAnyAsync(session);
         if (settings is null)
             warn?.Invoke($"a pattern may match the audit topic: reading {AuditTopicKey} needs describe-configs on the cluster");
         string? audit = settings?.ValueOf(AuditTopicKey);
