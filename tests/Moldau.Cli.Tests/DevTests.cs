@@ -1,6 +1,5 @@
 using System.Text.Json;
 using Moldau.Cli.Tests.Consoles;
-using Moldau.Hosting;
 using Moldau.Operations;
 using Moldau.Processes;
 using Moldau.Starting;
@@ -14,7 +13,7 @@ public sealed class DevTests(MoldauCli cli)
     public async Task Nodes_of_a_development_cluster_stop_and_start_by_their_number_and_keep_their_data()
     {
         string data = cli.PathOf(MoldauCli.NewName("dev"));
-        int port = FreePorts.NextPair();
+        int port = FreePorts.NextForDev(2);
         string bootstrap = $"127.0.0.1:{port},127.0.0.1:{port + 1}";
         string[] command = ["dev", "--nodes", "2", "--data", data, "--listen", $"127.0.0.1:{port}", "--set", "min.insync.replicas=1"];
         await DevCluster.RunAsync(command, async _ =>
@@ -57,10 +56,7 @@ public sealed class DevTests(MoldauCli cli)
     public async Task The_nodes_of_a_development_cluster_share_a_console_and_a_registry_that_outlive_each_of_them()
     {
         int web = FreePorts.NextPair(),
-            port = FreePorts.NextRange(3);
-        // The ports of the quorum must be free too, and below those that the system gives to clients.
-        while (port > 20_000 || !Enumerable.Range(ClusterSettings.ControllerPort(port), 3).All(FreePorts.IsFree))
-            port = FreePorts.NextRange(3);
+            port = FreePorts.NextForDev(3);
         string[] cluster = ["dev", "--nodes", "3", "--data", cli.PathOf(MoldauCli.NewName("dev")), "--listen", $"127.0.0.1:{port}"];
         string[] services = ["--set", $"moldau.console.listener={web}", "--set", $"moldau.registry.listener={web + 1}"];
         await DevCluster.RunAsync([.. cluster, .. services], async process =>

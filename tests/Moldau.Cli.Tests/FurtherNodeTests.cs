@@ -7,8 +7,6 @@ namespace Moldau.Cli.Tests;
 /// <summary>Adds a node to a secured cluster, as docs/operations/secure-cluster.md says.</summary>
 public sealed class FurtherNodeTests : IDisposable
 {
-    private const int BrokerPortOffset = 5_000;
-
     private readonly string folder = Directory.CreateTempSubdirectory("moldau-further-").FullName;
     private readonly List<Process> nodes = [];
 
@@ -21,8 +19,8 @@ public sealed class FurtherNodeTests : IDisposable
     [Fact]
     public async Task A_further_node_joins_with_the_ACLs_of_earlier_releases_and_loses_them_when_it_is_removed()
     {
-        (await RunAsync("security", "init", Cluster, "--cluster", $"127.0.0.1:{FreePort()}")).Succeeded();
-        (await RunAsync("security", "init", Cluster, "--add", $"127.0.0.1:{FreePort()}")).Succeeded();
+        (await RunAsync("security", "init", Cluster, "--cluster", $"127.0.0.1:{FreePorts.NextForCluster()}")).Succeeded();
+        (await RunAsync("security", "init", Cluster, "--add", $"127.0.0.1:{FreePorts.NextForCluster()}")).Succeeded();
 
         await StartAsync(1);
         (await RunAsync("acl", "add", "CN=node2", "all", "cluster", "topic:*", "--command-config", Admin)).Succeeded();
@@ -97,16 +95,6 @@ public sealed class FurtherNodeTests : IDisposable
         }
 
         Directory.Delete(folder, recursive: true);
-    }
-
-    private static int FreePort()
-    {
-        while (true)
-        {
-            int port = FreePorts.NextForCluster();
-            if (FreePorts.IsFree(port + BrokerPortOffset))
-                return port;
-        }
     }
 
     private async Task StartAsync(int node)

@@ -6,8 +6,7 @@ namespace Moldau.Cli.Tests;
 /// <summary>Follows docs/operations/secure-cluster.md with three nodes.</summary>
 public sealed class SecuredClusterTests : IDisposable
 {
-    private const int Nodes = 3,
-        BrokerPortOffset = 5_000;
+    private const int Nodes = 3;
 
     private readonly string folder = Directory.CreateTempSubdirectory("moldau-secured-").FullName;
     private readonly List<Process> nodes = [];
@@ -21,7 +20,7 @@ public sealed class SecuredClusterTests : IDisposable
     [Fact]
     public async Task Users_can_do_only_what_their_ACLs_allow()
     {
-        string addresses = string.Join(',', Enumerable.Range(0, Nodes).Select(_ => $"127.0.0.1:{FreePort()}"));
+        string addresses = string.Join(',', Enumerable.Range(0, Nodes).Select(_ => $"127.0.0.1:{FreePorts.NextForCluster()}"));
         (await RunAsync(null, "security", "init", Path.Combine(folder, "cluster"), "--cluster", addresses)).Succeeded();
         if (!OperatingSystem.IsWindows())
             Assert.Equal(
@@ -82,16 +81,6 @@ public sealed class SecuredClusterTests : IDisposable
         }
 
         Directory.Delete(folder, recursive: true);
-    }
-
-    private static int FreePort()
-    {
-        while (true)
-        {
-            int port = FreePorts.NextForCluster();
-            if (FreePorts.IsFree(port + BrokerPortOffset))
-                return port;
-        }
     }
 
     private void Start(int node, params string[] more) =>

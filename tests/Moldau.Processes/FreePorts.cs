@@ -13,7 +13,8 @@ public static class FreePorts
     private const int First = 12_000;
     private const int End = 32_000;
 
-    // The distance from the port for clients to that of the quorum with "moldau start --cluster".
+    // The distances from the port for clients to those that the program derives from it: between secured brokers, and of the quorum.
+    private const int BrokerPortOffset = 5_000;
     private const int ControllerPortOffset = 10_000;
     private static readonly Random Random = new();
     private static readonly HashSet<int> Given = [];
@@ -24,38 +25,15 @@ public static class FreePorts
 
     /// <summary>Returns the first of a number of adjacent free ports.</summary>
     /// <exception cref="InvalidOperationException">None were found.</exception>
-    public static int NextRange(int count)
-    {
-        const int Tries = 1000;
-        for (int i = 0; i < Tries; i++)
-        {
-            int[] ports;
-            lock (Given)
-            {
-                ports = [.. Enumerable.Range(Random.Next(First, End), count)];
-                if (Given.Overlaps(ports))
-                    continue;
-                Given.UnionWith(ports);
-            }
+    public static int NextRange(int count) => Next([.. Enumerable.Range(0, count)]);
 
-            if (ports.All(IsFree))
-                return ports[0];
-        }
-
-        throw new InvalidOperationException($"no {count} adjacent loopback ports are free ({Tries} attempts)");
-    }
-
-    /// <summary>Returns a port for a node of a cluster: the ports that its controller may use are free too.</summary>
+    /// <summary>Returns a port for a node of a cluster, secured or not, and reserves the ports that the node derives from it.</summary>
     /// <exception cref="InvalidOperationException">None was found.</exception>
-    public static int NextForCluster()
-    {
-        while (true)
-        {
-            int port = NextPair();
-            if (port + ControllerPortOffset < End && IsFree(port + ControllerPortOffset))
-                return port;
-        }
-    }
+    public static int NextForCluster() => Next([0, 1, BrokerPortOffset, ControllerPortOffset]);
+
+    /// <summary>Returns the first of the adjacent ports of <c>moldau dev</c>, and reserves those of its quorum.</summary>
+    /// <exception cref="InvalidOperationException">None were found.</exception>
+    public static int NextForDev(int nodes) => Next([.. Enumerable.Range(0, nodes), .. Enumerable.Range(ControllerPortOffset, nodes)]);
 
     /// <summary>Returns whether a loopback port is free.</summary>
     public static bool IsFree(int port)
@@ -70,5 +48,28 @@ public static class FreePorts
         {
             return false;
         }
+    }
+
+    // Reserves the ports at some distances from a random one, and returns that one.
+    private static int Next(int[] offsets)
+    {
+        const int Tries = 1000;
+        for (int i = 0; i < Tries; i++)
+        {
+            int[] ports;
+            lock (Given)
+            {
+                int first = Random.Next(First, End - offsets.Max());
+                ports = [.. offsets.Select(offset => first + offset)];
+                if (Given.Overlaps(ports))
+                    continue;
+                Given.UnionWith(ports);
+            }
+
+            if (ports.All(IsFree))
+                return ports[0];
+        }
+
+        throw new InvalidOperationException($"no {offsets.Length} suitable loopback ports are free ({Tries} attempts)");
     }
 }

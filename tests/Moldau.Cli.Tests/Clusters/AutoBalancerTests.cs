@@ -166,7 +166,7 @@ public sealed class AutoBalancerTests(MoldauCli cli)
     [Fact]
     public Task The_program_balances_once_the_setting_is_on_and_does_not_fill_a_drained_broker_again()
     {
-        int port = FreePorts.NextPair();
+        int port = FreePorts.NextForDev(2);
         var cluster = new TwoBrokers(cli, $"127.0.0.1:{port},127.0.0.1:{port + 1}");
         string[] command =
         [

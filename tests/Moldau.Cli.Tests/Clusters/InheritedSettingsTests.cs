@@ -58,7 +58,8 @@ public sealed class InheritedSettingsTests(MoldauCli cli) : IDisposable
         await using Ward ward = await StartAsync(3, Secret);
         await ward.CreateAsync("orders", [.. Enumerable.Range(0, 6).Select(static int[] (_) => [1])]);
         last = [];
-        await ward.RestartAsync(3);
+        // It may have got a replica of the metadata of segments, with which it would inherit nothing.
+        await ward.RestartAsync(3, isEmptied: true);
 
         await UntilAsync(async () => (await StatusAsync(ward)).Faults is []);
         Finished status = await cli.RunAsync("cluster", "status", "--bootstrap", ward.Bootstrap);

@@ -16,7 +16,7 @@ internal sealed class TwoBrokers(MoldauCli cli, string servers)
     /// <summary>Starts a cluster, uses it and stops it.</summary>
     public static Task UseAsync(MoldauCli cli, Func<TwoBrokers, Task> use)
     {
-        int port = FreePorts.NextPair();
+        int port = FreePorts.NextForDev(2);
         return DevCluster.RunAsync(
             ["dev", "--nodes", "2", "--data", cli.PathOf(MoldauCli.NewName("dev")), "--listen", $"127.0.0.1:{port}"],
             _ => use(new TwoBrokers(cli, $"127.0.0.1:{port},127.0.0.1:{port + 1}"))

@@ -29,8 +29,7 @@ internal sealed partial class LoopbackNetwork
             return PortOf(container, port - QuorumPortOffset) + QuorumPortOffset;
         if (!ports.TryGetValue((container, port), out int free))
         {
-            do free = FreePorts.NextForCluster();
-            while (ports.ContainsValue(free));
+            free = FreePorts.NextForCluster();
             ports.Add((container, port), free);
         }
 

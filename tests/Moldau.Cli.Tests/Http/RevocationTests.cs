@@ -107,6 +107,7 @@ public sealed class RevocationTests : IAsyncLifetime
         Assert.Equal(HttpStatusCode.ServiceUnavailable, (await alice.OpenAsync("topics")).Status);
         provider.IsDown = false;
         Assert.Contains(TopicsPage, await alice.PageAsync("topics"), StringComparison.Ordinal);
+        Assert.True(provider.Granted > 1, "the check has not used the refresh token");
 
         provider.IsUserDisabled = true;
         await kafka.AdvanceAsync(Minute);

@@ -87,9 +87,13 @@ public sealed class AddedNodeTests : IAsyncDisposable
         using var http = new HttpClient { BaseAddress = new Uri(cluster.RegistryOf(Added)) };
         string login = Convert.ToBase64String(Encoding.UTF8.GetBytes($"admin:{cluster.AdminPassword}"));
         http.DefaultRequestHeaders.Authorization = new AuthenticationHeaderValue("Basic", login);
-        using var schema = new StringContent("""{"schema":"\"string\""}""", Encoding.UTF8, "application/json");
-        using HttpResponseMessage registered = await http.PostAsync("subjects/orders-value/versions", schema, Cancellation);
-        Assert.True(registered.StatusCode == HttpStatusCode.OK, $"{registered.StatusCode}\n{cluster.Node(Added).Log}");
+        // The first request creates the topics of schemas and transactions, which may outlast it on a busy machine.
+        await cluster.UntilAsync("the registry of node 4 accepts a schema", async () =>
+        {
+            using var schema = new StringContent("""{"schema":"\"string\""}""", Encoding.UTF8, "application/json");
+            using HttpResponseMessage registered = await http.PostAsync("subjects/orders-value/versions", schema, Cancellation);
+            return registered.StatusCode == HttpStatusCode.OK;
+        });
     }
 
     private async Task UseConsoleAsync()

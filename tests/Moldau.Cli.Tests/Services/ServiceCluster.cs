@@ -9,8 +9,6 @@ namespace Moldau.Cli.Tests.Services;
 /// <summary>Runs the nodes of a folder of <c>moldau security init</c> as processes, each with every built-in service.</summary>
 internal sealed class ServiceCluster : IAsyncDisposable
 {
-    private const int BrokerPortOffset = 5_000;
-
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
 
     private readonly string folder = Directory.CreateTempSubdirectory("moldau-services-").FullName;
@@ -27,15 +25,7 @@ internal sealed class ServiceCluster : IAsyncDisposable
     private string AdminFile => Path.Combine(Folder, "admin.properties");
 
     /// <summary>Returns an address at which a secured node can listen.</summary>
-    public static string NextAddress()
-    {
-        while (true)
-        {
-            int port = FreePorts.NextForCluster();
-            if (FreePorts.IsFree(port + BrokerPortOffset))
-                return $"127.0.0.1:{port}";
-        }
-    }
+    public static string NextAddress() => $"127.0.0.1:{FreePorts.NextForCluster()}";
 
     /// <summary>Returns a node, counted from 1 in the order of <see cref="StartAsync"/>.</summary>
     public NodeProcess Node(int id) => nodes[id - 1];
