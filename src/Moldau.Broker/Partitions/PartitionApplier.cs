@@ -327,7 +327,9 @@ internal sealed class PartitionApplier(
                     return Unserved(change);
                 }
 
-                log = isStarted ? null : store.Vanished.Replace(name, change.TopicId, config, DirectoryFor(change.After!), change.After!.Replicas.Length == 1);
+                log = isStarted
+                    ? null
+                    : store.Vanished.Replace(name, change.TopicId, config, DirectoryFor(change.After!), change.After!.Replicas.Length == 1);
                 log ??= creations.Create((change.TopicId, change.Partition), () => Create(name, change, config));
             }
 

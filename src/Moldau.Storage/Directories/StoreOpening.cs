@@ -74,11 +74,14 @@ internal sealed class StoreOpening(LogStore store, IProgress<RecoveryProgress>? 
     {
         if (!work.Exists(static log => log.Checkpoints.IsForeign))
             return;
-        Remove(static _ => true, (files, path) =>
-        {
-            foreach (FoundLog log in work.Where(log => log.Directory.Path == path))
-                SegmentList.Discard(files, log.Folder);
-        });
+        Remove(
+            static _ => true,
+            (files, path) =>
+            {
+                foreach (FoundLog log in work.Where(log => log.Directory.Path == path))
+                    SegmentList.Discard(files, log.Folder);
+            }
+        );
     }
 
     // A directory that is offline may have any log.
@@ -391,7 +394,10 @@ internal sealed class StoreOpening(LogStore store, IProgress<RecoveryProgress>? 
         directory.ReclaimSpace();
         foreach (FoundLog log in logs)
         {
-            string[] removed = [.. store.Files.ListFiles(log.Folder).Where(static name => name.EndsWith(SegmentNames.Deleted, StringComparison.Ordinal))];
+            string[] removed =
+            [
+                .. store.Files.ListFiles(log.Folder).Where(static name => name.EndsWith(SegmentNames.Deleted, StringComparison.Ordinal)),
+            ];
             // The list may still have these segments, and only their files show that they were not lost.
             if (removed.Length > 0 && !directory.WasClean)
                 SegmentList.Discard(store.Files, log.Folder);

@@ -25,7 +25,10 @@ public sealed class VanishedLogs
     {
         // The checkpoint of a crashed node may still name an earlier topic, whose folder was deleted soon after it.
         bool isSlowToDelete = config.FileDeleteDelayMs > 2 * store.Options.HighWatermarkCheckpointIntervalMs;
-        if (!logs.Remove(partition, out FoundLog lost) || !(lost.Checkpoints.Clean || (isSlowToDelete && assignedDirectory == lost.Directory.Id)))
+        if (
+            !logs.Remove(partition, out FoundLog lost)
+            || !(lost.Checkpoints.Clean || (isSlowToDelete && assignedDirectory == lost.Directory.Id))
+        )
             return null;
         if (!isOnlyReplica)
         {

@@ -8,7 +8,7 @@ namespace Moldau.Storage.Integrity;
 /// Represents offsets whose records are gone for good, as a batch without records, like those that Kafka's cleaner leaves. Clients pass
 /// over it, and followers copy it. Unlike the cleaner's it has no timestamp.
 /// </summary>
-internal static class GapBatch
+public static class GapBatch
 {
     /// <summary>Returns the batch for the offsets from <paramref name="from"/> to before <paramref name="to"/>.</summary>
     public static byte[] Create(long from, long to, LeaderEpoch epoch)

@@ -47,7 +47,7 @@ internal sealed class SegmentList(LogState log)
         saved = TextChecksum.Unseal(log.Partition.ToString(), content);
         if (saved is null)
             FileHealing.Run(log, PathOfFile, Damaged, "written again by the next flush or scrub", Delete);
-        
+
         return (saved ?? "")
             .Split('\n', StringSplitOptions.RemoveEmptyEntries)
             .Select(static line => line.Split(' '))

@@ -129,7 +129,7 @@ public sealed class SegmentValidator : IDisposable
                 || hasGaps
                 || bounds.DamageEnds?.Contains(batch.BaseOffset) == true
                 || batch.LastOffset + 1 == bounds.GapsEnd
- || (batch.LastOffset < bounds.GapsEnd && (bounds.IsCompacted || batch.End >= bounds.Size));
+                || (batch.LastOffset < bounds.GapsEnd && (bounds.IsCompacted || batch.End >= bounds.Size));
         long end = EndIfMovedDown(batch);
         return next.BaseOffset > batch.LastOffset || next.BaseOffset < end || (next.BaseOffset > end && reader.Verify(next) is not null);
     }

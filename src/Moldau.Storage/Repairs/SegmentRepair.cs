@@ -175,7 +175,10 @@ public sealed class SegmentRepair : IDisposable
         bool isCommitted = committedEnd >= 0 && batch.LastOffset < committedEnd;
         // A table that was rebuilt from the batches lacks the epochs that begin among damaged ones.
         bool fitsBetween =
-            batch.LeaderEpoch > own && part.Range.To <= log.HighWatermark && part.Range.To < log.End.Offset && batch.LeaderEpoch <= log.Epochs.EpochAt(part.Range.To);
+            batch.LeaderEpoch > own
+            && part.Range.To <= log.HighWatermark
+            && part.Range.To < log.End.Offset
+            && batch.LeaderEpoch <= log.Epochs.EpochAt(part.Range.To);
         // If the batch here is the same, the table is wrong and not the batch.
         if (own.Value >= 0 ? !(isCommitted && fitsBetween) && !Salvaged.Has(batch) : !isCommitted && committedEnd >= 0)
             return false;

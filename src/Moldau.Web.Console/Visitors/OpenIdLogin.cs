@@ -177,6 +177,9 @@ internal sealed class OpenIdLogin(OpenIdOptions options, IScheduler scheduler) :
         try
         {
             using HttpResponseMessage response = await http.SendAsync(request, cancellation);
+            // An overloaded provider has refused nobody.
+            if ((int)response.StatusCode is 429 or >= 500)
+                response.EnsureSuccessStatusCode();
             using JsonDocument answer = JsonDocument.Parse(await response.Content.ReadAsByteArrayAsync(cancellation));
             return answer.RootElement.ValueKind == JsonValueKind.Object ? answer.RootElement.Clone() : throw new JsonException("no object");
         }

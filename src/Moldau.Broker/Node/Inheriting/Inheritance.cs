@@ -115,6 +115,13 @@ internal sealed class Inheritance(NodeOptions own, IFileSystem files, IScheduler
         {
             await StoreCheck.ProbeAsync(store, either.Token);
             byte[]? owner = await store.GetAsync(StoreClaim.Key, StoreClaim.MarkerBytesMax, either.Token);
+            // At the first start of a cluster, the other broker may be about to write it.
+            if (owner is null)
+            {
+                await scheduler.Delay(StorePart.ProbeTime / 4, either.Token);
+                owner = await store.GetAsync(StoreClaim.Key, StoreClaim.MarkerBytesMax, either.Token);
+            }
+
             if (owner is null || Encoding.UTF8.GetString(owner).Trim() != File.ClusterId)
             {
                 throw new ObjectStoreException(

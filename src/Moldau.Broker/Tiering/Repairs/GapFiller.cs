@@ -1,7 +1,7 @@
-using System.Buffers.Binary;
 using Moldau.Protocol;
 using Moldau.Protocol.Batches;
 using Moldau.Storage.Indexes;
+using Moldau.Storage.Integrity;
 
 namespace Moldau.Broker.Tiering.Repairs;
 
@@ -37,22 +37,8 @@ internal static class GapFiller
         {
             if (end <= from)
                 continue;
-            writer.WriteRaw(EmptyBatch(from, end, staged.EpochAt(from)));
+            writer.WriteRaw(GapBatch.Create(from, end, staged.EpochAt(from)));
             from = end;
         }
-    }
-
-    private static byte[] EmptyBatch(long from, long to, LeaderEpoch epoch)
-    {
-        byte[] batch = new byte[RecordBatchLayout.HeaderBytes];
-        RecordBatch.SetBaseOffset(batch, (Offset)from);
-        BinaryPrimitives.WriteInt32BigEndian(batch.AsSpan(RecordBatchLayout.Length), batch.Length - RecordBatchLayout.LogOverhead);
-        batch[RecordBatchLayout.Magic] = 2;
-        RecordBatch.SetLeaderEpoch(batch, epoch);
-        BinaryPrimitives.WriteInt32BigEndian(batch.AsSpan(RecordBatchLayout.LastOffsetDelta), checked((int)(to - from - 1)));
-        // The timestamps, the producer and the sequence number are all -1.
-        batch.AsSpan(RecordBatchLayout.BaseTimestamp..RecordBatchLayout.Count).Fill(byte.MaxValue);
-        RecordBatch.WriteCrc(batch);
-        return batch;
     }
 }

@@ -36,6 +36,9 @@ internal sealed class RebuiltIndexes
     /// <summary>Gets whether the log has an abort marker.</summary>
     public bool HasAborts { get; private set; }
 
+    /// <summary>Gets whether a transaction that has a batch in the segment is open at its end.</summary>
+    public bool HasOpenTransactions => open.Count > 0;
+
     /// <summary>Returns the offset index.</summary>
     public byte[] OffsetIndex() => Encode(offsets, static (writer, entry) =>
         {

@@ -4,6 +4,7 @@ using Moldau.Insight;
 using Moldau.Protocol.Transport;
 using Moldau.Storage.Integrity;
 using Moldau.Tiering;
+using Moldau.Tiering.Objects;
 
 namespace Moldau.Broker.Tiering.Repairs;
 
@@ -172,6 +173,9 @@ internal sealed class RemoteSegmentRepair(TieredPartition partition, RemoteSegme
         RebuiltIndexes indexes = null!;
         await staged.Scratch.RunAsync(() => indexes = new RebuiltIndexes(refill.Log, staged.Bounds with { Size = refill.Log.SizeBytes }));
         if (staged.Aborted is null && indexes.HasAborts && Holds(staged, accepted, "it is not known where aborted transactions begin"))
+            return;
+        bool lacksProducers = staged.DamagedObject is not null && staged.IndexOf(SegmentIndexKind.ProducerSnapshot) is null;
+        if (lacksProducers && indexes.HasOpenTransactions && Holds(staged, accepted, "it is not known which transactions are open"))
             return;
         if (damage.Open.Count == 0)
             damage.List(staged.Damage.Select(range => damage.EntryOf(range, DamageState.Repairing, "")));
