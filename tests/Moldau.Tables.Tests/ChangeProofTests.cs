@@ -88,6 +88,49 @@ public sealed class ChangeProofTests
             await scene.UntilAsync(static status => status.Problem?.Cause == TableFailure.Access);
         });
 
+    [Fact]
+    public Task The_first_release_still_creates_a_table_in_a_cluster_without_an_authorizer() =>
+        RunAsync(async scene =>
+        {
+            byte[] created = await CreateAsReleasedAsync(scene, isGranted: true);
+            await scene.WriteAsync("{'n':1}");
+            await scene.AssertNumbersAsync(1);
+            Assert.Empty(await scene.Admin.ListIgnoredAsync());
+
+            await scene.Admin.DeleteAsync("t");
+            await WriteAsync(scene, created);
+            Assert.Empty(await scene.Admin.ListAsync());
+        });
+
+    [Theory]
+    [InlineData(true, true)]
+    [InlineData(false, false)]
+    public Task A_new_table_of_the_first_release_is_ignored_with_an_authorizer_or_without_its_grant(bool hasAuthorizer, bool isGranted)
+    {
+        return hasAuthorizer ? RunWithAclsAsync(CheckAsync) : RunAsync(CheckAsync);
+
+        async Task CheckAsync(Scene scene)
+        {
+            await CreateAsReleasedAsync(scene, isGranted);
+            Assert.Empty(await scene.Admin.ListAsync());
+            Assert.Contains("Earlier versions", Assert.Single(await scene.Admin.ListIgnoredAsync()).Reason);
+        }
+    }
+
+    [Fact]
+    public Task A_proven_change_cannot_take_the_owner_away() =>
+        RunAsync(async scene =>
+        {
+            await scene.BeginAsync("{'n':1}");
+            StoredTable table = await StoredAsync(scene);
+            table = table with { Change = TableChangeKind.Alter, Definition = table.Definition with { Owner = null } };
+            await ChangeProof.Of(scene.Kafka.Client, table, table.ToBytes()).GiveAsync(null, default);
+            await WriteAsync(scene, table.ToBytes());
+            TableDescription described = await scene.Admin.DescribeAsync("t");
+            Assert.Equal("User:ANONYMOUS", described.Definition.Owner);
+            Assert.Contains("no owner", described.Ignored!.Reason);
+        });
+
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
@@ -154,6 +197,21 @@ public sealed class ChangeProofTests
         foreach (string name in (string[])["asked", "takesOver", "retry", "owner", "change", "topicId"])
             json.Remove(name);
         return json.ToUtf8();
+    }
+
+    // After a worker has begun to check proofs.
+    private static async Task<byte[]> CreateAsReleasedAsync(Scene scene, bool isGranted)
+    {
+        await scene.Kafka.CreateTopicAsync("t");
+        scene.StartWorker();
+        await scene.PassAsync(20);
+        var table = new StoredTable(Definition, "abc", 0, 0);
+        Uuid topicId = (await scene.Kafka.Client.Admin.Topics.DescribeAsync(["t"]))[0].Id;
+        if (isGranted)
+            await new ReadGrant(scene.Kafka.Client, table, topicId).GiveAsync(default);
+        byte[] record = AsReleased(table);
+        await WriteAsync(scene, record);
+        return record;
     }
 
     private static async Task<StoredTable> StoredAsync(Scene scene) =>

@@ -54,6 +54,12 @@ internal sealed class ChangeJudge(KafkaClient client, bool needsProofs, ILogger?
 
     private static bool IsRefusal(KafkaException e) => e.Code is ErrorCode.TopicAuthorizationFailed or ErrorCode.GroupAuthorizationFailed;
 
+    // The id is the key of the status, in the topic that also has the ledger.
+    private static bool HasValidNames(StoredTable table) =>
+        DefinitionCheck.IsName(table.Name)
+        && table.Definition.Topic.Length is > 0 and <= TopicLettersMax
+        && table.Id.All(char.IsAsciiHexDigit);
+
     // What no proof can justify.
     private static string? FindObjection(StoredTable? before, StoredTable after) =>
         after switch
@@ -72,6 +78,28 @@ internal sealed class ChangeJudge(KafkaClient client, bool needsProofs, ILogger?
     private async Task<bool> IsDeletedAsync(StoredTable table, CancellationToken cancellation) =>
         await ChangeProof.OfDeletion(client, table).FindAsync(table.TopicId, cancellation) is not null;
 
+    // The first release proves a new table by its grant alone, which names no user. That is enough where no owner can lose access.
+    private async Task<bool> IsReleasedCreationAsync(StoredTable table, CancellationToken cancellation) =>
+        table is { Change: TableChangeKind.Unknown, Revision: 0, TakesOver: false, Definition.Owner: null }
+        && !await HasAuthorizerAsync(table.Definition.Topic, cancellation)
+        && await new TableTopics(client).FindAsync(table.Definition.Topic, cancellation) is { } topic
+        && await new ReadGrant(client, table, topic.Id).IsGivenAsync(cancellation)
+        && !await IsDeletedAsync(table, cancellation);
+
+    private async Task<bool> HasAuthorizerAsync(string topic, CancellationToken cancellation)
+    {
+        try
+        {
+            await client.Admin.Acls.DescribeAsync(new() { ResourceName = topic }, cancellation);
+            return true;
+        }
+        catch (KafkaException e)
+            when (e.Code is ErrorCode.SecurityDisabled or ErrorCode.ClusterAuthorizationFailed or ErrorCode.UnsupportedVersion)
+        {
+            return e.Code != ErrorCode.SecurityDisabled;
+        }
+    }
+
     private async Task<LedgerEntry> DeleteAsync(LedgerEntry entry, string objection, CancellationToken cancellation)
     {
         if (entry.Table is not { } table)
@@ -88,15 +116,15 @@ internal sealed class ChangeJudge(KafkaClient client, bool needsProofs, ILogger?
     )
     {
         StoredTable? before = entry.Table;
-        // The id is the key of the status, in the topic that also has the ledger.
-        if (
-            !DefinitionCheck.IsName(after.Name)
-            || after.Definition.Topic.Length is 0 or > TopicLettersMax
-            || !after.Id.All(char.IsAsciiHexDigit)
-        )
+        if (!HasValidNames(after))
             throw new InvalidDataException("its name, topic or id is invalid");
         if (before == after with { OwnerBasis = before?.OwnerBasis ?? default })
             return entry with { Ignored = null };
+        if (needsProofs && before is null && await IsReleasedCreationAsync(after, cancellation))
+        {
+            logger?.ChangeAccepted(entry.Name, "an earlier version of moldau", "create it");
+            return Accept(entry, after, null);
+        }
         if (needsProofs && FindObjection(before, after) is { } objection)
             return Ignore(entry, objection);
         bool isNew = before?.Id != after.Id;
@@ -111,6 +139,9 @@ internal sealed class ChangeJudge(KafkaClient client, bool needsProofs, ILogger?
         if (needsProofs && isNew && await IsDeletedAsync(after, cancellation))
             return Ignore(entry, "the table was deleted since");
         bool namesOwner = isNew || after.Change == TableChangeKind.Alter;
+        // Such a table would keep running after its author has lost access.
+        if (needsProofs && namesOwner && signature?.User is not null && after.Definition.Owner is null)
+            return Ignore(entry, "it names no owner. Repeat it with --owner");
         return Accept(entry, after with { OwnerBasis = namesOwner ? signature?.OwnerBasis ?? default : before!.OwnerBasis }, signature);
     }
 
