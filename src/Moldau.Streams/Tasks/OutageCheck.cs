@@ -12,6 +12,9 @@ internal sealed class OutageCheck
     // With intervals of up to 4 s, that is 12 s for each record and 10 minutes in all.
     private const int ProbesPerRecord = 3;
     private const int ProbesMax = 150;
+
+    // Sparse traffic has few records at stake. This is 115 s, and over 90 s with any jitter.
+    private const int ProbesMin = 30;
     private const int DoublingsMax = 2;
     private const int LooksAheadMax = 10;
 
@@ -56,7 +59,7 @@ internal sealed class OutageCheck
     /// <summary>Returns whether the service gets another chance. A single record does not hold up its thread.</summary>
     /// <param name="untried">The records that wait for their first attempt.</param>
     public bool IsPatient(int untried) =>
-        failedRecords + untried is > 1 and int records && Probes < Math.Min((long)ProbesPerRecord * records, ProbesMax);
+        failedRecords + untried is > 1 and int records && Probes < Math.Clamp((long)ProbesPerRecord * records, ProbesMin, ProbesMax);
 
     /// <summary>Returns whether another record may be tried now: one directly after each failure of a suspect.</summary>
     public bool TryOther()

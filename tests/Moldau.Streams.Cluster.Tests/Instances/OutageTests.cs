@@ -47,7 +47,20 @@ public sealed class OutageTests
             Assert.Equal(Keys(30).Select(static key => $"{key}=x"), await one.OutputAsync("out", 30));
         });
 
-    [Theory, InlineData(1, 5), InlineData(3, 60), InlineData(100, 750)]
+    [Theory, InlineData("a", "b"), InlineData("a", "a")]
+    public Task Two_records_outlast_an_outage_of_90_seconds(string first, string second) =>
+        PlayAsync(async kafka =>
+        {
+            bool isDown = true;
+            Machine one = await Calling(kafka, _ => isDown).RunAsync();
+            await kafka.SendAsync(first, second);
+            await kafka.WaitAsync(90);
+            isDown = false;
+            Assert.Empty(await kafka.ReadAllAsync("failed"));
+            Assert.Equal([$"{first}=x", $"{second}=x"], await one.OutputAsync("out", 2));
+        });
+
+    [Theory, InlineData(1, 5), InlineData(3, 145), InlineData(100, 750)]
     public Task Bad_records_without_a_good_one_after_them_become_dead_letters_in_time(int count, int seconds) =>
         PlayAsync(async kafka =>
         {
