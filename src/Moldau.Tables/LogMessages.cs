@@ -78,4 +78,16 @@ internal static partial class LogMessages
 
     [LoggerMessage(9720, LogLevel.Warning, "Table {Table} would keep running if its owner lost access to the topic: {Reason}")]
     public static partial void OwnerUnchecked(this ILogger logger, string table, string reason);
+
+    [LoggerMessage(9721, LogLevel.Warning, "The change of the table {Table} at offset {Offset} waits for access to its proof: {Reason}")]
+    public static partial void ChangeUnchecked(this ILogger logger, string table, long offset, string reason);
+
+    [LoggerMessage(9722, LogLevel.Warning, "The topic {Topic} has lost the accepted definitions of tables. The worker restores them")]
+    public static partial void LedgerLost(this ILogger logger, string topic);
+
+    [LoggerMessage(9723, LogLevel.Warning, "Tables are at risk: {Problem}")]
+    public static partial void LedgerAtRisk(this ILogger logger, string problem);
+
+    [LoggerMessage(9724, LogLevel.Warning, "{Count} records of {Topic} are skipped, because it has more than {Limit} names of tables")]
+    public static partial void DefinitionsSkipped(this ILogger logger, long count, string topic, int limit);
 }

@@ -107,11 +107,11 @@ public sealed class TableAdmin(KafkaClient client, SchemaRegistryClient? registr
         definition = DefinitionCheck.Normalize(definition);
         TopicMetadata topic = await TopicOfAsync(definition, cancellation);
         await topics.CreateAsync(cancellation);
-        Dictionary<string, StoredTable> others = (await ReadAsync(cancellation)).Tables;
-        CheckRoom(definition, others);
+        TableLedger ledger = await ReadAsync(cancellation);
+        CheckRoom(definition, ledger);
         byte[] id = new byte[6];
         client.Scheduler.FillRandom(id);
-        int slot = Enumerable.Range(0, TableTopics.Slots).MinBy(each => others.Values.Count(other => other.Slot == each));
+        int slot = Enumerable.Range(0, TableTopics.Slots).MinBy(each => ledger.Tables.Values.Count(other => other.Slot == each));
         var table = new StoredTable(definition, Convert.ToHexStringLower(id), 0, slot)
         {
             Change = TableChangeKind.Create,
@@ -128,7 +128,7 @@ public sealed class TableAdmin(KafkaClient client, SchemaRegistryClient? registr
 
     /// <summary>Throws if a definition is not valid, or another table has its name or its folder. Changes nothing.</summary>
     public async Task CheckAsync(TableDefinition definition, CancellationToken cancellation = default) =>
-        CheckRoom(DefinitionCheck.Normalize(definition), (await ReadAsync(cancellation)).Tables);
+        CheckRoom(DefinitionCheck.Normalize(definition), await ReadAsync(cancellation));
 
     /// <summary>Returns all tables, ordered by name. Creates no topic.</summary>
     public async Task<IReadOnlyList<TableDescription>> ListAsync(CancellationToken cancellation = default)
@@ -225,8 +225,9 @@ public sealed class TableAdmin(KafkaClient client, SchemaRegistryClient? registr
         return (format, schema ?? (format == ColumnFormat.Json ? found.Schema : null));
     }
 
-    private static void CheckRoom(TableDefinition definition, Dictionary<string, StoredTable> others)
+    private static void CheckRoom(TableDefinition definition, TableLedger ledger)
     {
+        Dictionary<string, StoredTable> others = ledger.Tables;
         if (others.ContainsKey(definition.Name))
             throw new TableException(TableFailure.Exists, $"the table '{definition.Name}' exists: delete it, or choose another name");
         if (others.Values.FirstOrDefault(other => Overlap(other.Definition, definition)) is { } near)
@@ -236,7 +237,16 @@ public sealed class TableAdmin(KafkaClient client, SchemaRegistryClient? registr
             );
         if (others.Count >= TableTopics.TablesMax)
             throw new TableException(TableFailure.Invalid, $"a cluster may have {TableTopics.TablesMax} tables");
+        if (!ledger.HasRoomFor(definition.Name))
+            throw NoRoom(definition.Name);
     }
+
+    private static TableException NoRoom(string name) =>
+        new(
+            TableFailure.Invalid,
+            $"the topic '{DefinitionTopic}' has no room for the name '{name}': it has records of {TableLedger.EntriesMax} names, including "
+                + "deleted tables and ignored records. A name is free when compaction has removed its tombstone"
+        );
 
     private static bool Overlap(TableDefinition one, TableDefinition other)
     {
@@ -315,7 +325,10 @@ public sealed class TableAdmin(KafkaClient client, SchemaRegistryClient? registr
         await using var producer = new Producer(client);
         long offset = (await producer.ProduceAsync(TableTopics.DefinitionRecord(table.Name, value), cancellation)).Offset;
         // Somebody else may have changed the table since it was read.
-        if ((await ReadAsync(cancellation)).Entries.GetValueOrDefault(table.Name)?.Ignored is { } ignored && ignored.Offset == offset)
+        TableLedger ledger = await ReadAsync(cancellation);
+        if (!ledger.HasRoomFor(table.Name))
+            throw NoRoom(table.Name);
+        if (ledger.Entries.GetValueOrDefault(table.Name)?.Ignored is { } ignored && ignored.Offset == offset)
             throw new TableException(TableFailure.Table, $"the change of the table '{table.Name}' is ignored: {ignored.Reason}");
     }
 }

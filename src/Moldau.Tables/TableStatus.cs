@@ -66,6 +66,9 @@ public sealed record TableStatus
 
     /// <summary>Gets the latest owner for whom a worker has seen an ACL that allows Read on the topic.</summary>
     internal string? AclHolder { get; init; }
+
+    /// <summary>Gets the owner, if the latest check has found that it may not read the topic.</summary>
+    internal string? DeniedOwner { get; init; }
 }
 
 /// <summary>Specifies the state of a table.</summary>

@@ -19,6 +19,9 @@ public sealed class TableWorker : IDisposable
     private readonly WorkerContext context;
     private readonly Meter? ownMeter;
     private readonly Dictionary<string, TableJob> jobs = [];
+
+    // The last status of stopped jobs by the ids of their tables, in case the status topic is lost: it has the verdicts on their owners.
+    private readonly Dictionary<string, TableStatus> stopped = [];
     private volatile TableJob[] shown = [];
 
     /// <summary>Initializes a worker, without a request.</summary>
@@ -125,7 +128,12 @@ public sealed class TableWorker : IDisposable
             return;
         Dictionary<string, StoredStatus> earlier = await context.Topics.ReadStatusesAsync(added, cancellation);
         foreach (StoredTable table in added)
-            jobs[table.Name] = new TableJob(context, table, earlier.GetValueOrDefault(table.Id)?.Status, producer);
+        {
+            stopped.Remove(table.Id, out TableStatus? remembered);
+            jobs[table.Name] = new TableJob(context, table, earlier.GetValueOrDefault(table.Id)?.Status ?? remembered, producer);
+        }
+        foreach (string id in stopped.Keys.Except(tables.Values.Select(static table => table.Id)).ToArray())
+            stopped.Remove(id);
         Show();
         foreach (StoredTable table in added)
             jobs[table.Name].Start();
@@ -137,7 +145,10 @@ public sealed class TableWorker : IDisposable
             return;
         await Task.WhenAll(ended.Select(static job => job.StopAsync()));
         foreach (TableJob job in ended)
+        {
             jobs.Remove(job.Table.Name);
+            stopped[job.Table.Id] = job.Status;
+        }
         Show();
     }
 

@@ -117,6 +117,47 @@ public sealed class ChangeProofTests
         }
     }
 
+    [Theory]
+    [InlineData("earlier worker", true)]
+    [InlineData("no grant", false)]
+    [InlineData("upgraded worker", false)]
+    [InlineData("old report", false)]
+    public Task With_an_authorizer_a_table_of_the_first_release_is_accepted_once_an_earlier_worker_runs_it(string kind, bool isAccepted) =>
+        RunWithAclsAsync(async scene =>
+        {
+            scene.Pacing = scene.Pacing with { Ledger = TimeSpan.FromSeconds(3) };
+            await CreateAsReleasedAsync(scene, isGranted: kind != "no grant");
+            await scene.PassAsync(3);
+            Assert.Single(await scene.Admin.ListIgnoredAsync());
+
+            DateTimeOffset reported = scene.Kafka.Time.GetUtcNow().AddMinutes(kind == "old report" ? -11 : 0);
+            JsonObject status = JsonAccess.ParseObject(new StoredStatus(0, new TableStatus { Reported = reported }).ToBytes());
+            if (kind != "upgraded worker")
+                status.Remove("aclHolder");
+            await scene.Kafka.ProduceAsync(TableTopics.StatusRecord(new StoredTable(Definition, "abc", 0, 0), status.ToUtf8()));
+            Assert.Equal(isAccepted ? 1 : 0, (await scene.Admin.ListAsync()).Count);
+            if (isAccepted)
+                Assert.Equal(1, (await scene.WriteAsync("{'n':1}")).Rows);
+        });
+
+    [Theory]
+    [InlineData("delete")]
+    [InlineData("pause")]
+    public Task A_worker_that_may_not_read_a_proof_keeps_the_accepted_table(string kind) =>
+        RunAsync(async scene =>
+        {
+            await scene.BeginAsync("{'n':1}");
+            StoredTable table = await StoredAsync(scene);
+            scene.Kafka.FailNext(ApiKey.OffsetFetch, ErrorCode.GroupAuthorizationFailed, int.MaxValue);
+            await WriteAsync(scene, Forge(table, kind));
+            await scene.PassAsync(5);
+            Assert.Equal(table, await StoredAsync(scene));
+            await scene.WriteAsync("{'n':2}");
+
+            scene.Kafka.FailNext(ApiKey.OffsetFetch, ErrorCode.GroupAuthorizationFailed, 0);
+            Assert.Contains("no proof", Assert.Single(await scene.Admin.ListIgnoredAsync()).Reason);
+        });
+
     [Fact]
     public Task A_proven_change_cannot_take_the_owner_away() =>
         RunAsync(async scene =>
@@ -165,7 +206,7 @@ public sealed class ChangeProofTests
             );
         });
 
-    private static byte[]? Forge(StoredTable table, string kind)
+    internal static byte[]? Forge(StoredTable table, string kind)
     {
         StoredTable paused = table with
         {
@@ -214,14 +255,14 @@ public sealed class ChangeProofTests
         return record;
     }
 
-    private static async Task<StoredTable> StoredAsync(Scene scene) =>
+    internal static async Task<StoredTable> StoredAsync(Scene scene) =>
         (await TableLedger.ReadAsync(scene.Kafka.Client, null, default)).Tables["t"];
 
-    private static async Task<long> WriteAsync(Scene scene, byte[]? value) =>
+    internal static async Task<long> WriteAsync(Scene scene, byte[]? value) =>
         (await scene.Kafka.ProduceAsync(TableTopics.DefinitionRecord("t", value))).Offset;
 
     // As their expiry does.
-    private static async Task RemoveProofsAsync(Scene scene)
+    internal static async Task RemoveProofsAsync(Scene scene)
     {
         IReadOnlyList<GroupListing> groups = await scene.Kafka.Client.Admin.Groups.ListAsync();
         GroupListing[] proofs = [.. groups.Where(static group => group.Id.Split('-') is ["moldau", "table", "t", _, _])];

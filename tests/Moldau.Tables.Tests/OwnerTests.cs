@@ -1,4 +1,5 @@
 using Moldau.Client.Admin;
+using Moldau.Protocol;
 using Moldau.Security;
 using Moldau.Tables.Definitions;
 using Moldau.Testing;
@@ -54,6 +55,25 @@ public sealed class OwnerTests
                 ("User:ANONYMOUS", TableChangeKind.Alter, "User:ANONYMOUS"),
                 (table.Definition.Owner, table.LastChange!.Kind, table.LastChange.User)
             );
+        });
+
+    [Fact]
+    public Task Lost_access_stays_lost_while_workers_cannot_read_the_ACLs() =>
+        RunWithAclsAsync(async scene =>
+        {
+            await scene.CreateAsync(OfAlice);
+            await scene.ProduceAsync(1, 1);
+            SimulatedService worker = scene.StartWorker();
+            await UntilPausedAsync(scene);
+            scene.Kafka.FailNext(ApiKey.DescribeAcls, ErrorCode.ClusterAuthorizationFailed, int.MaxValue);
+            await scene.UntilAsync(static status => status.Problem?.Message.Contains("earlier check", StringComparison.Ordinal) == true);
+            worker.Kill();
+            scene.StartWorker();
+            await scene.UntilAsync(static status => status is { Owner: "worker-2", Problem.Cause: TableFailure.Access });
+            Assert.Equal(0, scene.Store.Requests);
+
+            await scene.Admin.AlterOwnerAsync("t", "ANONYMOUS");
+            await scene.UntilTakenAsync();
         });
 
     [Fact]
@@ -113,6 +133,10 @@ public sealed class OwnerTests
             worker.Kill();
             await RevokeAsync(scene);
             scene.StartWorker();
+            await UntilPausedAsync(scene);
+
+            await scene.Kafka.Client.Admin.Topics.DeleteAsync([TableAdmin.StatusTopic]);
+            await scene.PassAsync(70);
             await UntilPausedAsync(scene);
         });
 

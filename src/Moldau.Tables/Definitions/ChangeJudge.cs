@@ -14,6 +14,11 @@ internal sealed class ChangeJudge(KafkaClient client, bool needsProofs, ILogger?
 
     private const string NoProof = "it has no proof that a user with Read on the topic has made it";
 
+    // Several times the interval at which workers read the ledger again.
+    private static readonly TimeSpan ReportAgeMax = TimeSpan.FromMinutes(10);
+
+    private readonly Dictionary<int, Dictionary<string, StoredStatus>> statusesOfSlots = [];
+
     /// <summary>Returns the entry after a record.</summary>
     /// <exception cref="KafkaException">The cluster does not answer.</exception>
     public async Task<LedgerEntry> JudgeAsync(LedgerEntry entry, ConsumedRecord record, CancellationToken cancellation)
@@ -33,7 +38,32 @@ internal sealed class ChangeJudge(KafkaClient client, bool needsProofs, ILogger?
         }
         catch (KafkaException e) when (IsRefusal(e))
         {
-            return entry with { Table = after is null ? null : after with { Doubt = e.Message }, Ignored = null, IsProvisional = true };
+            logger?.ChangeUnchecked(entry.Name.ReplaceLineEndings(" "), entry.Offset, e.Message);
+            // An accepted table stays. A new one is listed with the reason, and does not run.
+            StoredTable? doubtful = after is null ? null : after with { Doubt = e.Message };
+            return entry with { Table = entry.Table is { Doubt: null } ? entry.Table : doubtful, Ignored = null, IsProvisional = true };
+        }
+    }
+
+    /// <summary>Returns the entry of a name without a table whose latest record was ignored. An earlier worker may have begun to run it.</summary>
+    /// <exception cref="KafkaException">The cluster does not answer.</exception>
+    public async Task<LedgerEntry> ReconsiderAsync(LedgerEntry entry, ConsumedRecord record, CancellationToken cancellation)
+    {
+        try
+        {
+            StoredTable table = StoredTable.Parse(entry.Name, JsonAccess.ParseObject(record.Value.Span));
+            return
+                HasValidNames(table)
+                && IsReleasedCreation(table)
+                && await RunsOnReleasedWorkerAsync(table, cancellation)
+                && await IsGrantedAsync(table, cancellation)
+                ? AcceptReleased(entry, table)
+                : entry;
+        }
+        catch (Exception e) when (e is InvalidDataException || (e is KafkaException failure && IsRefusal(failure)))
+        {
+            // The entry keeps the reason for which the record was ignored.
+            return entry;
         }
     }
 
@@ -75,16 +105,31 @@ internal sealed class ChangeJudge(KafkaClient client, bool needsProofs, ILogger?
 
     private static TableDefinition FixedPartOf(StoredTable table) => table.Definition with { IsPaused = false, Owner = null };
 
+    private static bool IsReleasedCreation(StoredTable table) =>
+        table is { Change: TableChangeKind.Unknown, Revision: 0, TakesOver: false, Definition.Owner: null };
+
     private async Task<bool> IsDeletedAsync(StoredTable table, CancellationToken cancellation) =>
         await ChangeProof.OfDeletion(client, table).FindAsync(table.TopicId, cancellation) is not null;
 
-    // The first release proves a new table by its grant alone, which names no user. That is enough where no owner can lose access.
-    private async Task<bool> IsReleasedCreationAsync(StoredTable table, CancellationToken cancellation) =>
-        table is { Change: TableChangeKind.Unknown, Revision: 0, TakesOver: false, Definition.Owner: null }
-        && !await HasAuthorizerAsync(table.Definition.Topic, cancellation)
-        && await new TableTopics(client).FindAsync(table.Definition.Topic, cancellation) is { } topic
+    // The first release proves a new table by its grant alone, which names no user. That is enough where no owner can lose access, and
+    // while a worker of that release runs the table anyway.
+    private async Task<bool> MayRunWithoutOwnerAsync(StoredTable table, CancellationToken cancellation) =>
+        (!await HasAuthorizerAsync(table.Definition.Topic, cancellation) || await RunsOnReleasedWorkerAsync(table, cancellation))
+        && await IsGrantedAsync(table, cancellation);
+
+    private async Task<bool> IsGrantedAsync(StoredTable table, CancellationToken cancellation) =>
+        await new TableTopics(client).FindAsync(table.Definition.Topic, cancellation) is { } topic
         && await new ReadGrant(client, table, topic.Id).IsGivenAsync(cancellation)
         && !await IsDeletedAsync(table, cancellation);
+
+    // A record can name the id of any status. One of a later worker, or an old one, would therefore let everybody create tables without owners.
+    private async Task<bool> RunsOnReleasedWorkerAsync(StoredTable table, CancellationToken cancellation)
+    {
+        if (!statusesOfSlots.TryGetValue(table.Slot, out Dictionary<string, StoredStatus>? statuses))
+            statusesOfSlots[table.Slot] = statuses = await new TableTopics(client).ReadSlotAsync(table.Slot, cancellation);
+        return statuses.GetValueOrDefault(table.Id) is { IsOfFirstRelease: true } stored
+            && client.Scheduler.Time.GetUtcNow() - stored.Status.Reported < ReportAgeMax;
+    }
 
     private async Task<bool> HasAuthorizerAsync(string topic, CancellationToken cancellation)
     {
@@ -120,11 +165,8 @@ internal sealed class ChangeJudge(KafkaClient client, bool needsProofs, ILogger?
             throw new InvalidDataException("its name, topic or id is invalid");
         if (before == after with { OwnerBasis = before?.OwnerBasis ?? default })
             return entry with { Ignored = null };
-        if (needsProofs && before is null && await IsReleasedCreationAsync(after, cancellation))
-        {
-            logger?.ChangeAccepted(entry.Name, "an earlier version of moldau", "create it");
-            return Accept(entry, after, null);
-        }
+        if (needsProofs && before is null && IsReleasedCreation(after) && await MayRunWithoutOwnerAsync(after, cancellation))
+            return AcceptReleased(entry, after);
         if (needsProofs && FindObjection(before, after) is { } objection)
             return Ignore(entry, objection);
         bool isNew = before?.Id != after.Id;
@@ -143,6 +185,12 @@ internal sealed class ChangeJudge(KafkaClient client, bool needsProofs, ILogger?
         if (needsProofs && namesOwner && signature?.User is not null && after.Definition.Owner is null)
             return Ignore(entry, "it names no owner. Repeat it with --owner");
         return Accept(entry, after with { OwnerBasis = namesOwner ? signature?.OwnerBasis ?? default : before!.OwnerBasis }, signature);
+    }
+
+    private LedgerEntry AcceptReleased(LedgerEntry entry, StoredTable table)
+    {
+        logger?.ChangeAccepted(entry.Name, "an earlier version of moldau", "create it");
+        return Accept(entry, table, null);
     }
 
     private LedgerEntry Accept(LedgerEntry entry, StoredTable? after, Signature? signature)

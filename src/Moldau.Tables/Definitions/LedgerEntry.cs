@@ -19,7 +19,7 @@ internal sealed record LedgerEntry(string Name)
     /// <summary>Gets the timestamp of that record.</summary>
     public long TimestampMs { get; init; }
 
-    /// <summary>Gets whether a record was taken without a look at its proof, which the client may not read. Such an entry is never stored.</summary>
+    /// <summary>Gets whether the client may not read the proof of a record. Such an entry is never stored.</summary>
     public bool IsProvisional { get; init; }
 
     /// <exception cref="InvalidDataException">The record is damaged.</exception>
@@ -47,6 +47,9 @@ internal sealed record LedgerEntry(string Name)
 
     /// <summary>Returns whether a record was judged. The timestamp tells one that uses an offset again, as after a restore.</summary>
     public bool Covers(in ConsumedRecord record) => record.Offset <= Offset && record.TimestampMs <= TimestampMs;
+
+    /// <summary>Returns whether this entry covers the records of another one, and a later record.</summary>
+    public bool Follows(LedgerEntry other) => Offset > other.Offset && TimestampMs >= other.TimestampMs;
 
     public byte[] ToBytes() =>
         new JsonObject

@@ -5,6 +5,9 @@ namespace Moldau.Tables.Definitions;
 /// <summary>Represents a record of the status topic, for a revision of a table.</summary>
 internal sealed record StoredStatus(long Revision, TableStatus Status)
 {
+    /// <summary>Gets whether a worker that checks no owners has written the record.</summary>
+    public bool IsOfFirstRelease { get; private init; }
+
     /// <exception cref="InvalidDataException">The record is damaged.</exception>
     public static StoredStatus Parse(ReadOnlySpan<byte> value)
     {
@@ -28,11 +31,12 @@ internal sealed record StoredStatus(long Revision, TableStatus Status)
                 : null,
             OwnerUnchecked = json.FindText("ownerUnchecked"),
             AclHolder = json.FindText("aclHolder"),
+            DeniedOwner = json.FindText("deniedOwner"),
             Gaps = [.. json.Objects("gaps").Select(ParseGap)],
             GapCount = json.Number("gapCount"),
             Columns = [.. json.Objects("columns").Select(static column => new TableColumn(column.Text("name"), column.Text("type")))],
         };
-        return new StoredStatus(json.Number("revision"), status);
+        return new StoredStatus(json.Number("revision"), status) { IsOfFirstRelease = !json.ContainsKey("aclHolder") };
     }
 
     public static TableGap ParseGap(JsonObject gap) =>
@@ -80,6 +84,7 @@ internal sealed record StoredStatus(long Revision, TableStatus Status)
                 : null,
             ["ownerUnchecked"] = Status.OwnerUnchecked,
             ["aclHolder"] = Status.AclHolder,
+            ["deniedOwner"] = Status.DeniedOwner,
             ["gaps"] = Status.Gaps.Select(ToJson).ToJsonArray(),
             ["gapCount"] = Status.GapCount,
             ["columns"] = Status.Columns.Select(static each => new JsonObject { ["name"] = each.Name, ["type"] = each.Type }).ToJsonArray(),

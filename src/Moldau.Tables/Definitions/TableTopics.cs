@@ -59,38 +59,15 @@ internal sealed class TableTopics(KafkaClient client)
     }
 
     /// <summary>Returns the latest readable status of some tables, by their ids.</summary>
-    public async Task<Dictionary<string, StoredStatus>> ReadStatusesAsync(
-        IReadOnlyCollection<StoredTable> tables,
-        CancellationToken cancellation
-    )
+    public Task<Dictionary<string, StoredStatus>> ReadStatusesAsync(IReadOnlyCollection<StoredTable> tables, CancellationToken cancellation)
     {
         HashSet<string> ids = [.. tables.Select(static table => table.Id)];
-        Dictionary<string, NullableBytes> latest = [];
-        await ReadAsync(
-            TableAdmin.StatusTopic,
-            [.. tables.Select(static table => table.Slot).Distinct()],
-            record =>
-            {
-                if (Encoding.UTF8.GetString(record.Key.Span) is var id && ids.Contains(id))
-                    latest[id] = record.Value;
-                return default;
-            },
-            cancellation
-        );
-        Dictionary<string, StoredStatus> statuses = [];
-        foreach ((string id, NullableBytes value) in latest)
-        {
-            try
-            {
-                statuses[id] = StoredStatus.Parse(value.Span);
-            }
-            catch (InvalidDataException)
-            {
-                // The table is pending until its worker replaces the record.
-            }
-        }
-        return statuses;
+        return ReadStatusesAsync([.. tables.Select(static table => table.Slot).Distinct()], ids.Contains, cancellation);
     }
+
+    /// <summary>Returns the latest readable status of all tables of a slot, by their ids.</summary>
+    public Task<Dictionary<string, StoredStatus>> ReadSlotAsync(int slot, CancellationToken cancellation) =>
+        ReadStatusesAsync([slot], static key => key.All(char.IsAsciiHexDigit), cancellation);
 
     /// <summary>Returns an offset of each partition.</summary>
     public async Task<Dictionary<TopicPartition, long>> ListOffsetsAsync(
@@ -145,5 +122,38 @@ internal sealed class TableTopics(KafkaClient client)
                 heard = client.Scheduler.Time.GetTimestamp();
             }
         }
+    }
+
+    private async Task<Dictionary<string, StoredStatus>> ReadStatusesAsync(
+        int[] slots,
+        Func<string, bool> isWanted,
+        CancellationToken cancellation
+    )
+    {
+        Dictionary<string, NullableBytes> latest = [];
+        await ReadAsync(
+            TableAdmin.StatusTopic,
+            slots,
+            record =>
+            {
+                if (Encoding.UTF8.GetString(record.Key.Span) is var id && isWanted(id))
+                    latest[id] = record.Value;
+                return default;
+            },
+            cancellation
+        );
+        Dictionary<string, StoredStatus> statuses = [];
+        foreach ((string id, NullableBytes value) in latest)
+        {
+            try
+            {
+                statuses[id] = StoredStatus.Parse(value.Span);
+            }
+            catch (InvalidDataException)
+            {
+                // The table is pending until its worker replaces the record.
+            }
+        }
+        return statuses;
     }
 }

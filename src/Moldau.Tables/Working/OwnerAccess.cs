@@ -10,7 +10,7 @@ namespace Moldau.Tables.Working;
 
 /// <summary>Represents whether the owner of a table may read its topic.</summary>
 /// <param name="HasAcl">Whether an ACL allows it.</param>
-/// <param name="Unchecked">Why the answer is unknown; null if it is known.</param>
+/// <param name="Unchecked">Why the present answer is unknown; null if it is known. Lost access then stays lost.</param>
 internal readonly record struct OwnerVerdict(bool HasAcl = false, bool IsLost = false, string? Unchecked = null);
 
 /// <summary>Evaluates the ACLs of the cluster for the owners of tables, whatever the worker itself may read. Thread-safe.</summary>
@@ -24,9 +24,9 @@ internal sealed class OwnerAccess(WorkerContext context)
 
     /// <param name="table">A table with an owner.</param>
     /// <param name="since">A time before which the ACLs must not have been read.</param>
-    /// <param name="hadAcl">Whether an ACL has allowed it before.</param>
+    /// <param name="status">The status of the table, with the results of earlier checks.</param>
     /// <exception cref="KafkaException">The cluster does not answer.</exception>
-    public async Task<OwnerVerdict> JudgeAsync(StoredTable table, DateTimeOffset since, bool hadAcl, CancellationToken cancellation)
+    public async Task<OwnerVerdict> JudgeAsync(StoredTable table, DateTimeOffset since, TableStatus status, CancellationToken cancellation)
     {
         ClusterAcls acls = await turns.RunAsync(
             async () => latest is { } known && known.Time >= since && IsRecent(known) ? known : latest = await ReadAsync(cancellation),
@@ -35,8 +35,9 @@ internal sealed class OwnerAccess(WorkerContext context)
         (string owner, string topic) = (table.Definition.Owner!, table.Definition.Topic);
         if (acls.Refusal == ErrorCode.SecurityDisabled)
             return default;
+        bool wasLost = status.DeniedOwner == owner && table.OwnerBasis != AccessBasis.SuperUser;
         if (acls.Authorizer is null)
-            return new(Unchecked: "the worker cannot read the ACLs, for which it needs Describe on the cluster");
+            return new(IsLost: wasLost, Unchecked: "the worker cannot read the ACLs, for which it needs Describe on the cluster");
         if (new Access(Principal.Parse(owner), "", acls.Authorizer).Allows(AclOperation.Read, ResourceType.Topic, topic))
             return new(HasAcl: true);
         var ofTopic = new AclFilter(ResourceType.Topic, topic, PatternType.Match, null, null, AclOperation.Any, AclPermission.Any);
@@ -44,7 +45,7 @@ internal sealed class OwnerAccess(WorkerContext context)
         {
             AccessBasis.SuperUser => default,
             AccessBasis.AclOrOpenTopic when !acls.Entries.Any(ofTopic.Matches) => default,
-            AccessBasis.Unknown when !hadAcl => new(
+            AccessBasis.Unknown when status.AclHolder != owner && !wasLost => new(
                 Unchecked: $"no ACL has allowed {owner} to read '{topic}', and the brokers do not show their super users"
             ),
             _ => new(IsLost: true),

@@ -15,6 +15,9 @@ internal sealed record Pacing
     /// <summary>Gets how old the ACLs may be by which the owner of a table is checked.</summary>
     public TimeSpan Access { get; init; } = TimeSpan.FromSeconds(10);
 
+    /// <summary>Gets the interval at which the ledger is read without a new definition.</summary>
+    public TimeSpan Ledger { get; init; } = TimeSpan.FromMinutes(1);
+
     /// <summary>Gets the interval at which files are merged.</summary>
     public TimeSpan Merge { get; init; } = TimeSpan.FromMinutes(1);
 

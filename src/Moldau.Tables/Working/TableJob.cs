@@ -81,6 +81,8 @@ internal sealed class TableJob(WorkerContext context, StoredTable table, TableSt
         while (await context.Scheduler.PauseAsync(context.Pacing.Poll, cancellation))
         {
             WatchStore();
+            if (context.Retention.Problem is { } problem)
+                progress.Warn("ledger", new TableException(TableFailure.Topic, problem), ReportInterval);
             if (progress.Version == version && context.Now < due)
                 continue;
             // A run measures its own lag, unless it waits for a store.

@@ -107,11 +107,13 @@ internal sealed class TableProgress(WorkerContext context, TableDefinition defin
         lock (gate)
         {
             string? holder = verdict.HasAcl ? definition.Owner : status.AclHolder;
-            if ((holder, verdict.Unchecked) == (status.AclHolder, status.OwnerUnchecked))
+            string? denied = verdict.IsLost ? definition.Owner : null;
+            string? doubt = verdict.IsLost ? null : verdict.Unchecked;
+            if ((holder, denied, doubt) == (status.AclHolder, status.DeniedOwner, status.OwnerUnchecked))
                 return;
-            if (verdict.Unchecked is { } reason)
-                context.Logger.OwnerUnchecked(definition.Name, reason);
-            status = status with { AclHolder = holder, OwnerUnchecked = verdict.Unchecked };
+            if (doubt is not null)
+                context.Logger.OwnerUnchecked(definition.Name, doubt);
+            status = status with { AclHolder = holder, DeniedOwner = denied, OwnerUnchecked = doubt };
             Version++;
         }
     }

@@ -21,7 +21,7 @@ internal sealed class WorkerContext : IDisposable
             throw new TableException(TableFailure.Invalid, "the memory for tables must be at least 8 MiB");
         (Client, Options, Topics) = (client, options, new TableTopics(client));
         Logger = options.LoggerFactory.CreateLogger("Moldau.Tables");
-        Owners = new OwnerAccess(this);
+        (Owners, Retention) = (new OwnerAccess(this), new RetentionCheck(this));
         Places = new AllowedPlaces(options, client.Scheduler);
         try
         {
@@ -46,6 +46,11 @@ internal sealed class WorkerContext : IDisposable
     public AllowedPlaces Places { get; }
 
     public OwnerAccess Owners { get; }
+
+    public RetentionCheck Retention { get; }
+
+    /// <summary>Gets or sets the ledger that the worker has last saved. It outlasts the worker's consumers and its producer.</summary>
+    public TableLedger? SavedLedger { get; set; }
 
     /// <summary>Gets the turns of merges, of which one runs at a time.</summary>
     public Turnstile Merges { get; } = new();

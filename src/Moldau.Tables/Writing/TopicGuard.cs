@@ -67,13 +67,14 @@ internal sealed class TopicGuard(WorkerContext context, StoredTable table, Uuid 
     {
         if (table.Definition.Owner is not { } owner)
             return;
-        OwnerVerdict verdict = await context.Owners.JudgeAsync(table, progress.Began, progress.Status.AclHolder == owner, cancellation);
+        OwnerVerdict verdict = await context.Owners.JudgeAsync(table, progress.Began, progress.Status, cancellation);
         progress.Show(verdict);
         if (verdict.IsLost)
             throw new TableException(
                 TableFailure.Access,
                 $"its owner {owner} may not read the topic '{table.Definition.Topic}'. The table continues by itself when an ACL allows that, "
                     + $"or after 'moldau table alter {table.Name} --owner USER'"
+                    + (verdict.Unchecked is { } reason ? $". This is the result of an earlier check: {reason}" : "")
             );
     }
 
