@@ -136,8 +136,8 @@ public sealed class SegmentValidator : IDisposable
 
     private long EndIfMovedDown(in PlacedBatch batch) => NextOffset + (batch.LastOffset - batch.BaseOffset) + 1;
 
-    // Only a single batch that stands out is damaged. Where neighbours with one epoch contradict the table, the table is wrong, or the epochs of the cluster
-    // have started over after the loss of its metadata.
+    // Only a single batch that stands out is damaged. Where neighbours contradict the table with epochs that are in order, the table
+    // is wrong, or the epochs of the cluster have started over after the loss of its metadata.
     private bool HasRightEpoch(in PlacedBatch batch)
     {
         int expected = EpochAt(batch.BaseOffset);
@@ -163,7 +163,7 @@ public sealed class SegmentValidator : IDisposable
 
     private bool Seconds(PlacedBatch? neighbour, in PlacedBatch batch) =>
         neighbour is { IsLegacy: false } other
-        && other.Epoch == batch.Epoch
+        && (other.Position < batch.Position ? other.Epoch <= batch.Epoch : other.Epoch >= batch.Epoch)
         && EpochAt(other.BaseOffset) is >= 0 and var expected
         && expected != other.Epoch;
 

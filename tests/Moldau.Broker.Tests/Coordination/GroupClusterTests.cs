@@ -34,23 +34,7 @@ public sealed class GroupClusterTests
     [InlineData(3)]
     public void No_committed_offset_goes_back_when_coordinators_are_killed(ulong seed) => ClusterWorld.Run(seed, async cluster =>
         {
-            RawClient admin = await cluster.ConnectAsync(1);
-            await admin.AskAsync(
-                new CreateTopicsRequest
-                {
-                    TimeoutMs = 30_000,
-                    Topics =
-                    [
-                        new()
-                        {
-                            Name = "t",
-                            NumPartitions = 1,
-                            ReplicationFactor = 3,
-                        },
-                    ],
-                },
-                7
-            );
+            await CreateTopicAsync(cluster);
             var writer = new CoordinatorClient(cluster, "g");
             var reader = new CoordinatorClient(cluster, "g");
             int killed = 0;
@@ -73,22 +57,7 @@ public sealed class GroupClusterTests
     [Fact]
     public void A_coordinator_that_is_cut_off_gives_no_offsets_for_transactions() => ClusterWorld.Run(seed: 1, async cluster =>
         {
-            await (await cluster.ConnectAsync(1)).AskAsync(
-                new CreateTopicsRequest
-                {
-                    TimeoutMs = 30_000,
-                    Topics =
-                    [
-                        new()
-                        {
-                            Name = "t",
-                            NumPartitions = 1,
-                            ReplicationFactor = 3,
-                        },
-                    ],
-                },
-                7
-            );
+            await CreateTopicAsync(cluster);
             var writer = new CoordinatorClient(cluster, "g");
             Assert.Equal(ErrorCode.None, await CommitAsync(writer, 1));
             RawClient former = await cluster.ConnectAsync(writer.Node);
@@ -138,6 +107,26 @@ public sealed class GroupClusterTests
             },
             ("group.initial.rebalance.delay.ms", "10")
         );
+
+    private static async Task CreateTopicAsync(ClusterWorld cluster)
+    {
+        var request = new CreateTopicsRequest
+        {
+            TimeoutMs = 30_000,
+            Topics =
+            [
+                new()
+                {
+                    Name = "t",
+                    NumPartitions = 1,
+                    ReplicationFactor = 3,
+                },
+            ],
+        };
+        CreateTopicsResponse response = await (await cluster.ConnectAsync(1)).AskAsync(request, 7);
+        Assert.True(response.Topics[0].ErrorCode == 0, response.Topics[0].ErrorMessage);
+        await cluster.UntilAsync(() => Array.TrueForAll([1, 2, 3], id => cluster.Replica(id, "t") is not null));
+    }
 
     private static async Task<ErrorCode> CommitAsync(CoordinatorClient client, long offset)
     {
