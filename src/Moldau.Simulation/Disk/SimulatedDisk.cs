@@ -223,7 +223,7 @@ public sealed class SimulatedDisk : IFileSystem
         CheckClosed(node, from);
         CheckClosed(replaced, to);
         if (replaced is FolderNode || (replaced is not null && node is FolderNode))
-            throw new DiskException(DiskFailure.Io, to, $"{to} exists");
+            throw new DiskException(node is FolderNode ? DiskFailure.Io : DiskFailure.Denied, to, $"{to} exists");
         CheckName(newName, to);
         Begin(DiskOperationKind.Rename, from, digest: WorldTrace.Digest(to));
         if (oldName != newName)
