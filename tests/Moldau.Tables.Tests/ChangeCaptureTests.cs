@@ -100,6 +100,23 @@ public sealed class ChangeCaptureTests
         });
 
     [Fact]
+    public Task A_column_that_changes_from_bytes_to_text_gets_a_second_column() =>
+        RunAsync(async scene =>
+        {
+            await scene.BeginAsync(TableMode.Debezium, Described(1, "bytes"));
+            await scene.WriteAsync(Described(2, "string"));
+            Assert.Equal("c: binary, c_string: string", await scene.ColumnsAsync());
+            Assert.Equal(["{'c':'07CF'}", "{'c_string':'B88='}"], await scene.ValuesAsync());
+
+            static ProducerRecord Described(int id, string type) =>
+                Change(
+                    id,
+                    $"{{'schema':{{'type':'struct','fields':[{{'field':'after','type':'struct','fields':[{{'field':'c','type':'{type}'}}]}},"
+                        + "{'field':'op','type':'string'}]},'payload':{'after':{'c':'B88='},'op':'c'}}"
+                );
+        });
+
+    [Fact]
     public Task An_unchanged_TOAST_column_keeps_its_value() =>
         RunAsync(async scene =>
         {

@@ -1,4 +1,5 @@
 using Moldau.Schemas;
+using Moldau.Tables.Decoding;
 using static Moldau.Tables.Tests.MemoryTable;
 
 namespace Moldau.Tables.Tests;
@@ -22,6 +23,17 @@ public sealed class EvolutionTests
         "{'f':1}",
         "{'f_union':{'string':'a'}}"
     )]
+    [InlineData("'bytes'", "'ab'", "'string'", "'ab'", "f: binary, f_string: string", "{'f':'6162'}", "{'f_string':'ab'}")]
+    [InlineData("'string'", "'ab'", "'bytes'", "'ab'", "f: string, f_binary: binary", "{'f':'ab'}", "{'f_binary':'6162'}")]
+    [InlineData(
+        "{'type':'array','items':'bytes'}",
+        "['ab']",
+        "{'type':'array','items':'string'}",
+        "['ab']",
+        "f: list<binary>, f_list: list<string>",
+        "{'f':['6162']}",
+        "{'f_list':['ab']}"
+    )]
     [InlineData("'null'", "null", "['null','int']", "1", "f: int", "{}", "{'f':1}")]
     public void Old_and_new_types_can_alternate(
         string oldType,
@@ -41,6 +53,26 @@ public sealed class EvolutionTests
         Assert.Equal(columns, table.Columns);
         Assert.Equal([oldRow, newRow, oldRow], table.Rows());
     }
+
+    [Fact]
+    public void A_table_of_the_first_release_keeps_text_in_a_column_of_bytes() =>
+        Assert.Equal(
+            ["{'f':'61'}", "{'f':'62'}"],
+            new MemoryTable(isLegacy: true)
+                .AddAvro(Record("{'name':'f','type':'bytes'}"), "{'f':'a'}")
+                .AddAvro(Record("{'name':'f','type':'string'}"), "{'f':'b'}")
+                .Rows()
+        );
+
+    [Fact]
+    public void A_whole_value_of_text_fits_a_column_of_bytes() =>
+        Assert.Equal(
+            ["{'value':'FF'}", "{'value':'61'}"],
+            new MemoryTable()
+                .Add(RecordDecoder.Of(ColumnFormat.Bytes, null)!, [0xFF])
+                .Add(RecordDecoder.Of(ColumnFormat.Text, null)!, [0x61])
+                .Rows()
+        );
 
     [Fact]
     public void An_incompatible_type_is_refused() =>
@@ -89,6 +121,7 @@ public sealed class EvolutionTests
     [Theory]
     [InlineData("int32", "08 01", "bool", "08 01", "{'f':1}", "{'f_boolean':true}")]
     [InlineData("int32", "08 01", "E", "08 01", "{'f':1}", "{'f_string':'B'}")]
+    [InlineData("bytes", "0A 01 61", "string", "0A 01 61", "{'f':'61'}", "{'f_string':'a'}")]
     [InlineData("E", "08 01", "int64", "08 01", "{'f':'B'}", "{'f_long':1}")]
     [InlineData("string", "0A 01 61", "repeated string", "0A 01 61", "{'f':'a'}", "{'f_list':['a']}")]
     [InlineData("repeated string", "0A 01 61", "string", "0A 01 61", "{'f':['a']}", "{'f_string':'a'}")]

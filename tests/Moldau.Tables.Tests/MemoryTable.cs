@@ -23,12 +23,14 @@ internal sealed class MemoryTable
     private RowBatch batch;
     private BoundDecoder? bound;
 
-    public MemoryTable()
+    /// <param name="isLegacy">Whether the table is one of the first release.</param>
+    public MemoryTable(bool isLegacy = false)
     {
         var columns = new SchemaEvolution(IcebergType.StructOf([]), 0, []);
         layout.AddTo(columns, null, null);
         Dictionary<string, string> properties = new() { [ColumnOrigin.Key] = ColumnOrigin.ToProperty(columns.Schema) };
         table = new TableMetadata(MetadataFile.Create(Guid.Empty, "/t", columns.Schema, properties, 0));
+        layout = RowLayout.For(layout.Definition, isLegacy ? table : null);
         batch = new RowBatch(table, layout, 0);
     }
 

@@ -51,7 +51,7 @@ internal abstract class RecordDecoder
 
     private sealed class RawDecoder(TypeKind kind) : RecordDecoder
     {
-        public override Shape Shape { get; } = new(kind);
+        public override Shape Shape { get; } = new(kind) { IsRaw = true };
 
         public override void Read(ReadOnlySpan<byte> data, Binding target, int slot)
         {

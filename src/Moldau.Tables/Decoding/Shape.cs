@@ -45,6 +45,9 @@ internal class Shape(TypeKind kind, params Shape[] children)
     /// </summary>
     public bool IsLogical { get; init; }
 
+    /// <summary>Gets whether this is a whole key or value as the record has it, so that its text and its bytes are the same encoding.</summary>
+    public bool IsRaw { get; init; }
+
     public bool IsRecord => kind == TypeKind.Struct && !IsUnion;
 
     public string TypeName => IsUnion ? "union" : IcebergType.NameOf(kind);

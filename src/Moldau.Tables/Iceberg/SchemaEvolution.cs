@@ -49,6 +49,9 @@ internal sealed class SchemaEvolution(IcebergType schema, int lastId, IReadOnlyC
     /// <summary>Gets whether a field gets another column for each change of its type, as a database allows any.</summary>
     public bool AllowsAnyChange { get; init; }
 
+    /// <summary>Gets whether a field that changes from bytes to text stays in its column as UTF-8, as in the tables of the first release.</summary>
+    public bool KeepsTextAsBytes { get; init; }
+
     /// <summary>Returns the source of the top-level column for a field of values.</summary>
     public static string SourceOf(string field) => IsReserved(field) ? ValuePrefix + field : field;
 
@@ -97,7 +100,15 @@ internal sealed class SchemaEvolution(IcebergType schema, int lastId, IReadOnlyC
     private static bool IsReserved(string name) =>
         name.StartsWith(OwnPrefix, StringComparison.OrdinalIgnoreCase) || EngineColumns.Contains(name, StringComparer.OrdinalIgnoreCase);
 
-    private static Fit FitOf(IcebergField column, Shape shape) =>
+    private static string SuffixOf(Shape shape, List<IcebergField> known) =>
+        shape switch
+        {
+            { IsLogical: true } => shape.Kind == TypeKind.Long ? "time" : "decimal",
+            { IsJson: true } when known.Exists(static field => field.Type.Kind == TypeKind.String) => "json",
+            _ => shape.TypeName,
+        };
+
+    private Fit FitOf(IcebergField column, Shape shape) =>
         (column.Type.Kind, shape.Kind) switch
         {
             (TypeKind.List, TypeKind.List) => FitOf(column.Type.Fields[0], shape.Children[0]),
@@ -110,13 +121,15 @@ internal sealed class SchemaEvolution(IcebergType schema, int lastId, IReadOnlyC
             _ => FitOf(column.Type, shape),
         };
 
-    private static Fit FitOf(IcebergType type, Shape shape) =>
+    private Fit FitOf(IcebergType type, Shape shape) =>
         (type.Kind, shape.Kind) switch
         {
             (TypeKind.Decimal, TypeKind.Decimal) => type.Scale == shape.Scale ? Fit.Yes : Fit.Beside,
             var (have, want) when have == want => Fit.Yes,
             (TypeKind.Int, TypeKind.Long) or (TypeKind.Long, TypeKind.Int) or (TypeKind.Float, TypeKind.Double) => Fit.Yes,
-            (TypeKind.Double, TypeKind.Int or TypeKind.Long or TypeKind.Float) or (TypeKind.Binary, TypeKind.String) => Fit.Yes,
+            (TypeKind.Double, TypeKind.Int or TypeKind.Long or TypeKind.Float) => Fit.Yes,
+            // A reader could not tell the rows with text from those with bytes.
+            (TypeKind.Binary, TypeKind.String) => shape.IsRaw || KeepsTextAsBytes ? Fit.Yes : Fit.Beside,
             (>= TypeKind.Int and <= TypeKind.TimestampTz, >= TypeKind.Int and <= TypeKind.TimestampTz) => Fit.Beside,
             (TypeKind.String, TypeKind.Binary or TypeKind.Date or TypeKind.TimestampTz) => Fit.Beside,
             (TypeKind.Date or TypeKind.TimestampTz, TypeKind.String) => Fit.Beside,
@@ -125,14 +138,6 @@ internal sealed class SchemaEvolution(IcebergType schema, int lastId, IReadOnlyC
             _ when shape.IsUnion || (type.Kind == TypeKind.Struct && type.Find(shape.TypeName) is not null) => Fit.Beside,
             _ when shape.IsCompatibleWith(type) => Fit.Beside,
             _ => Fit.No,
-        };
-
-    private static string SuffixOf(Shape shape, List<IcebergField> known) =>
-        shape switch
-        {
-            { IsLogical: true } => shape.Kind == TypeKind.Long ? "time" : "decimal",
-            { IsJson: true } when known.Exists(static field => field.Type.Kind == TypeKind.String) => "json",
-            _ => shape.TypeName,
         };
 
     private void Set(List<IcebergField> fields)

@@ -64,7 +64,11 @@ internal sealed class RowBatch
     /// <exception cref="SchemaDataException">They do not fit.</exception>
     public static SchemaEvolution Evolve(TableMetadata table, RowLayout layout, RecordDecoder? key, RecordDecoder? value)
     {
-        var evolution = new SchemaEvolution(table.Schema, table.LastColumnId, table.PartitionNames) { AllowsAnyChange = layout.IsDebezium };
+        var evolution = new SchemaEvolution(table.Schema, table.LastColumnId, table.PartitionNames)
+        {
+            AllowsAnyChange = layout.IsDebezium,
+            KeepsTextAsBytes = layout.IsLegacy,
+        };
         layout.AddTo(evolution, key, value);
         return evolution;
     }

@@ -40,7 +40,7 @@ internal sealed class RowLayout(TableDefinition definition, bool holdsErrors = f
         );
 
     /// <summary>Gets the column with the key as it is.</summary>
-    public Shape RawKey { get; } = new(definition.KeyFormat == ColumnFormat.Text ? TypeKind.String : TypeKind.Binary);
+    public Shape RawKey { get; } = new(definition.KeyFormat == ColumnFormat.Text ? TypeKind.String : TypeKind.Binary) { IsRaw = true };
 
     /// <summary>Gets the column by which an upsert finds a row. Where it is null, the identity follows from <see cref="RawKey"/>.</summary>
     public Shape KeyId { get; } = new(TypeKind.Binary);
