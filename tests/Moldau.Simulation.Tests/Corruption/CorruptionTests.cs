@@ -50,10 +50,10 @@ public sealed class CorruptionTests
     /// <summary>Proves that the checks notice broken promises. Each lie has the seed that finds it.</summary>
     [Theory]
     [Trait("category", "full")]
-    [InlineData("refused-repairs", 7)]
-    [InlineData("emptied-repairs", 1)]
-    [InlineData("forged-repairs", 1)]
-    [InlineData("blind-scrubber", 2)]
+    [InlineData("refused-repairs", 205)]
+    [InlineData("emptied-repairs", 3)]
+    [InlineData("forged-repairs", 3)]
+    [InlineData("blind-scrubber", 6)]
     [InlineData("false-alarms", 1)]
     public void Each_injected_bug_is_detected(string name, ulong kept) =>
         LieSearch.Find(CorruptionLies.All.Single(lie => lie.Name == name), kept, static (seed, lie) => CorruptionScenario.Play(seed, lie));

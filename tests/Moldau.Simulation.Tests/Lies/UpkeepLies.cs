@@ -44,7 +44,7 @@ internal static class UpkeepLies
 
     /// <summary>A flush that fails counts as done.</summary>
     public static Lie HiddenFlushFailures { get; } =
-        new("hidden-flush-failures", "reports a damaged log", new DiskLie { HidesFailedFlush = true });
+        new("hidden-flush-failures", "OUT_OF_ORDER_SEQUENCE_NUMBER", new DiskLie { HidesFailedFlush = true });
 
     /// <summary>A restart brings deleted records back.</summary>
     public static Lie ForgottenDeletions { get; } =

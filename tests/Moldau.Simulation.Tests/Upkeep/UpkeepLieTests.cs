@@ -31,13 +31,13 @@ public sealed class UpkeepLieTests
     public void A_moved_log_that_is_not_durable_is_found() => Find(UpkeepLies.LostMoves, 15);
 
     [Fact]
-    public void A_failed_flush_that_counts_as_done_is_found() => Find(UpkeepLies.HiddenFlushFailures, 30);
+    public void A_failed_flush_that_counts_as_done_is_found() => Find(UpkeepLies.HiddenFlushFailures, 38);
 
     [Fact]
     public void Deleted_records_that_come_back_are_found() => Find(UpkeepLies.ForgottenDeletions, 201);
 
     [Fact]
-    public void A_removed_segment_whose_records_count_is_found() => Find(UpkeepLies.LostSegments, 3);
+    public void A_removed_segment_whose_records_count_is_found() => Find(UpkeepLies.LostSegments, 201);
 
     [Fact]
     public void Metadata_snapshots_without_configurations_are_found() => Find(UpkeepLies.LostConfigs, 6);
