@@ -71,6 +71,46 @@ public sealed class CallPolicyTests
         Assert.Empty(driver.Problems);
     }
 
+    [Theory, InlineData(1, 2), InlineData(32, 40), InlineData(200, 1000)]
+    public async Task The_driver_finishes_a_backlog_however_often_the_calls_pause_and_recover(int parallel, int failsOneIn)
+    {
+        TopologyDriver driver = Calling(
+            _ => attempts % failsOneIn == 1 ? new HttpRequestException("refused") : null,
+            static calls => calls.PauseOn<HttpRequestException>(),
+            parallel
+        );
+        string[] records = [.. Enumerable.Range(0, 600).Select(static i => $"k{i} x")];
+        await CatchUpAsync(driver, records);
+        Assert.Equal(records, await driver.TakeAsync());
+    }
+
+    [Fact]
+    public async Task The_driver_returns_during_an_outage_although_the_calls_of_another_operator_succeed()
+    {
+        bool isDown = true;
+        TopologyDriver driver = Drive(
+            app =>
+                app.DeadLetters("failed")
+                    .Stream<string, string>("in")
+                    .SelectAsync(static (value, _) => Task.FromResult(value), parallel: 1)
+                    .SelectAsync(
+                        (value, _) => isDown ? throw new InvalidOperationException("refused") : Task.FromResult(value),
+                        parallel: 4
+                    )
+                    .To("out"),
+            TopologyDriverOptions.LikeAnInstance with
+            {
+                Partitions = 1,
+            }
+        );
+        string[] records = [.. Enumerable.Range(0, 600).Select(static i => $"k{i} x")];
+        await CatchUpAsync(driver, records);
+        Assert.Matches("are paused.*refused", Assert.Single(driver.Problems));
+        isDown = false;
+        await driver.AdvanceAsync(Seconds(1));
+        Assert.Equal(records, await driver.TakeAsync());
+    }
+
     [Theory, InlineData(30, 4), InlineData(30, 1), InlineData(1, 4), InlineData(3, 1)]
     public async Task An_outage_that_no_rule_names_costs_no_record_and_keeps_the_order_of_each_key(int keys, int parallel)
     {
@@ -112,7 +152,7 @@ public sealed class CallPolicyTests
             TopologyDriver driver = Calling(static value => value[0] == 'x' ? new FormatException() : null, parallel: random.Next(1, 9));
             await CatchUpAsync(driver, records);
 
-            // The driver returns to the test after 100 attempts of paused calls.
+            // The driver returns to the test after 100 failures in a row of paused calls.
             for (int i = 0; i < 5; i++)
                 await driver.AdvanceAsync(Seconds(1));
             ILookup<bool, string> isBad = records.ToLookup(static record => record.Contains('x', StringComparison.Ordinal));

@@ -135,6 +135,12 @@ internal abstract class AsyncCall
     /// <summary>Gets the time after which a running call is reported.</summary>
     public virtual TimeSpan WarnAfter => TimeSpan.FromSeconds(30);
 
+    /// <summary>Gets whether the delegate of the application has failed in the latest run.</summary>
+    public virtual bool HasFailed => false;
+
+    /// <summary>Gets whether the call is a retry or a probe, which has a <see cref="Delay"/>.</summary>
+    public virtual bool IsRepeated => false;
+
     /// <summary>Returns how long the shell waits before it runs the call, which may be a retry or the probe of a pause.</summary>
     public virtual TimeSpan Delay(IScheduler scheduler) => TimeSpan.Zero;
 

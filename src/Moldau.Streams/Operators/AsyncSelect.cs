@@ -346,6 +346,10 @@ internal sealed class AsyncSelect<TKey, TValue, TResult>
 
         public override TimeSpan WarnAfter => owner.policy.WarnAfter ?? base.WarnAfter;
 
+        public override bool HasFailed => Failure is not null;
+
+        public override bool IsRepeated => Wait is not null;
+
         public Message<TKey, TValue> Message => message;
 
         public Origin? Origin => origin;

@@ -12,6 +12,7 @@ internal sealed class MemoryTask : ITaskHost
     private readonly TaskId id;
     private readonly List<ProducerRecord> uncommitted = [];
     private readonly Dictionary<TopicPartition, int> positions = [];
+    private readonly Dictionary<string, int> failuresOfOperator = [];
 
     public MemoryTask(MemoryApplication application, TaskId id)
     {
@@ -38,12 +39,24 @@ internal sealed class MemoryTask : ITaskHost
 
     private AsyncCall NextCall => application.Options.DelaysCalls ? Calls[^1] : Calls[0];
 
+    /// <summary>
+    /// Returns whether the calls of an operator have failed so many times in a row in the current pause, and an instance would now wait before
+    /// it tries a failing operator again.
+    /// </summary>
+    public bool WaitsAfter(int failures) =>
+        failuresOfOperator.Values.Any(count => count >= failures)
+        && Calls.TrueForAll(call => call.IsRepeated || failuresOfOperator.GetValueOrDefault(call.Operator) == 0);
+
+    /// <summary>Forgets the failures that <see cref="WaitsAfter"/> counts.</summary>
+    public void ResetFailures() => failuresOfOperator.Clear();
+
     /// <summary>Forgets all that is not committed.</summary>
     public void Restart()
     {
         uncommitted.Clear();
         Calls.Clear();
         Stores.Clear();
+        ResetFailures();
         IReadOnlyList<string> topics = application.Topology.SubTopologies[id.SubTopology].SourceTopics;
         TaskOffset[] committed =
         [
@@ -108,21 +121,25 @@ internal sealed class MemoryTask : ITaskHost
 #pragma warning restore RS0030
         cancellation.ThrowIfCancellationRequested();
         Core.Complete(call);
+        if (Core.HasPausedCalls)
+            failuresOfOperator[call.Operator] = call.HasFailed ? failuresOfOperator.GetValueOrDefault(call.Operator) + 1 : 0;
+        else
+            ResetFailures();
 
         // A retry has a delay, so it ends after the other calls.
         if (application.Options.DelaysCalls && !Core.HasPausedCalls && Calls.Remove(call))
             Calls.Insert(0, call);
     }
 
-    /// <summary>Commits, unless the calls are paused after one more attempt. Returns whether it has.</summary>
-    public async Task<bool> CommitAsync(CancellationToken cancellation)
+    /// <summary>Commits, unless the calls are paused after one more attempt.</summary>
+    public async Task CommitAsync(CancellationToken cancellation)
     {
         while (!Core.Flush())
         {
             if (Calls.Count > 0)
                 await RunAsync(Core.HasPausedCalls ? Calls[0] : NextCall, cancellation);
             if (Core.HasPausedCalls)
-                return false;
+                return;
         }
 
         foreach (TaskOffset offset in Core.TakeOffsets())
@@ -130,7 +147,6 @@ internal sealed class MemoryTask : ITaskHost
         foreach (ProducerRecord record in uncommitted)
             application.Append(record);
         uncommitted.Clear();
-        return true;
     }
 
     public IOrderedStore OpenStore(StoreDescription store) =>

@@ -17,11 +17,10 @@ public sealed class TopologyDriver
     // A topology that writes to its own source topic can go round for ever.
     private const int StepsMax = 1_000_000;
 
-    // Attempts of paused calls, after which the driver returns to the test. It does not wait between attempts.
-    private const int ProbesMax = 100;
+    // Failures in a row of an operator in a pause, after which the driver returns to the test. It does not wait between attempts.
+    private const int FailuresMax = 100;
 
     private readonly Dictionary<string, int> read = [];
-    private readonly Dictionary<MemoryTask, int> probes = [];
     private bool isStopped;
 
     /// <summary>Initializes a driver with empty topics.</summary>
@@ -225,7 +224,7 @@ public sealed class TopologyDriver
 
     private async Task SettleAsync(CancellationToken cancellation)
     {
-        probes.Clear();
+        Application.Tasks.ForEach(static task => task.ResetFailures());
         for (int steps = 0; !isStopped && await StepAsync(cancellation); steps++)
         {
             if (steps == StepsMax)
@@ -239,9 +238,7 @@ public sealed class TopologyDriver
     private async Task<bool> StepAsync(CancellationToken cancellation)
     {
         foreach (
-            MemoryTask task in Application
-                .Tasks.Where(task => probes.GetValueOrDefault(task) < ProbesMax)
-                .OrderBy(static task => task.NextTimeMs)
+            MemoryTask task in Application.Tasks.Where(static task => !task.WaitsAfter(FailuresMax)).OrderBy(static task => task.NextTimeMs)
         )
         {
             try
@@ -250,8 +247,7 @@ public sealed class TopologyDriver
                 await task.ProcessAsync(cancellation);
                 if (!task.Core.NeedsCommit && task.Calls.Count == 0)
                     continue;
-                if (!await task.CommitAsync(cancellation))
-                    probes[task] = probes.GetValueOrDefault(task) + 1;
+                await task.CommitAsync(cancellation);
             }
             catch (Exception e)
             {

@@ -12,14 +12,10 @@ public sealed class SameAnswerTests
     /// <summary>MOLDAU_FIRST_SEED and MOLDAU_SEEDS or MOLDAU_MINUTES choose the cases.</summary>
     [Fact]
     public Task Results_are_the_same_live_on_a_backlog_and_after_deploys() =>
-        SeedSeries.RunAsync(SeedSeries.Setting("MOLDAU_FIRST_SEED", 0), SeedSeries.Setting("MOLDAU_SEEDS", 20) / 2, static async seed =>
-        {
-            foreach (bool isLive in new[] { true, false })
-            {
-                string differences = await new Run(seed, ignoresWatermarks: false).PlayAsync(isLive);
-                Assert.True(differences.Length == 0, $"{(isLive ? "live" : "backlog")}: {differences}");
-            }
-        });
+        SeedSeries.RunAsync(SeedSeries.Setting("MOLDAU_FIRST_SEED", 0), SeedSeries.Setting("MOLDAU_SEEDS", 20) / 2, CheckAsync);
+
+    [Fact]
+    public Task A_backlog_with_many_short_pauses_of_three_operators_gives_all_results() => CheckAsync(203698);
 
     [Fact]
     public async Task The_seeds_notice_time_that_ignores_records_in_flight()
@@ -27,6 +23,15 @@ public sealed class SameAnswerTests
         int seed = 0;
         while ((await new Run(seed, ignoresWatermarks: true).PlayAsync(isLive: false)).Length == 0)
             Assert.InRange(++seed, 0, 10);
+    }
+
+    private static async Task CheckAsync(int seed)
+    {
+        foreach (bool isLive in new[] { true, false })
+        {
+            string differences = await new Run(seed, ignoresWatermarks: false).PlayAsync(isLive);
+            Assert.True(differences.Length == 0, $"{(isLive ? "live" : "backlog")}: {differences}");
+        }
     }
 
     private sealed class Run
@@ -66,6 +71,8 @@ public sealed class SameAnswerTests
             await StepAsync(random.Next(40 * Application.Tasks.Count));
             await driver.RestartAsync();
             string differences = GeneratedResults.Differences(model, Application.Topics.Of("out"), Application.Topics.Of("tables"));
+            if (differences.Length > 0)
+                differences = string.Join("; ", driver.Problems.Prepend(differences));
             return differences + driver.Warnings.FirstOrDefault(static warning => warning.StartsWith("Late", StringComparison.Ordinal));
         }
 
