@@ -7,8 +7,8 @@ namespace Moldau.Simulation.Tests.Clusters;
 public sealed class ClusterLieTests
 {
     [Theory]
-    [InlineData("lost-records", 203)]
-    [InlineData("lost-commits", 211)]
+    [InlineData("lost-records", 206)]
+    [InlineData("lost-commits", 218)]
     [InlineData("lost-metadata", 206)]
     [InlineData("lost-votes", 3)]
     [InlineData("forgotten-sequences", 510)]
@@ -16,7 +16,7 @@ public sealed class ClusterLieTests
     [InlineData("hidden-flush-failures", 211)]
     [InlineData("damaged-logs", 5)]
     [InlineData("granted-votes", 6)]
-    [InlineData("early-metadata", 509)]
+    [InlineData("early-metadata", 216)]
     [InlineData("early-records", 203)]
     [InlineData("strayed-metadata", 7)]
     [InlineData("strayed-records", 7)]

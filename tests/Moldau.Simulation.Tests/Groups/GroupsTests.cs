@@ -35,12 +35,12 @@ public sealed class GroupsTests
 
     /// <summary>Proves that the checks notice broken promises. Each lie has the seed that finds it.</summary>
     [Theory]
-    [InlineData("shared-partitions", 3)]
+    [InlineData("shared-partitions", 6)]
     [InlineData("shared-tasks", 201)]
     [InlineData("earlier-epochs", 202)]
-    [InlineData("unheard-revocations", 3)]
+    [InlineData("unheard-revocations", 10)]
     [InlineData("earlier-offsets", 1)]
-    [InlineData("lost-acceptances", 2)]
+    [InlineData("lost-acceptances", 203)]
     [InlineData("accepted-releases", 8)]
     [InlineData("shared-records", 207)]
     [InlineData("endless-deliveries", 2)]

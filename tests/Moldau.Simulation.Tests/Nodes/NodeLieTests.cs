@@ -21,7 +21,7 @@ public sealed class NodeLieTests
     [Fact]
     public void Lost_commits_are_found() => FindLostCommits();
 
-    internal static ulong FindLostCommits() => Find(NodeLies.LostCommits, 202);
+    internal static ulong FindLostCommits() => Find(NodeLies.LostCommits, 19);
 
     private static ulong Find(Lie lie, ulong kept) => LieSearch.Find(lie, kept, static (seed, lie) => NodeScenario.Play(seed, lie)).Seed;
 }

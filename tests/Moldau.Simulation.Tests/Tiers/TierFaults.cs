@@ -68,6 +68,7 @@ internal sealed class TierFaults(SimulatedWorld world, SimulatedCluster cluster,
         node.Host.Disk.Faults.Clear();
         others.Disarm();
         world.Driver.Note($"wipes the tiered logs of {node.Host.Name}");
+        node.MayBeDamaged = true;
         foreach (string directory in node.Directories.Where(node.Host.Disk.DirectoryExists))
         {
             foreach (string folder in node.Host.Disk.ListDirectories(directory).ToList())

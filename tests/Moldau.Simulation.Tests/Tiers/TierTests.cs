@@ -61,7 +61,7 @@ public sealed class TierTests
     [InlineData("hidden-aborts", 1)]
     [InlineData("hidden-producers", 2)]
     [InlineData("unfinished-uploads", 1)]
-    [InlineData("deleted-neighbours", 1)]
+    [InlineData("deleted-neighbours", 2)]
     [InlineData("kept-objects", 1)]
     [InlineData("excess-deletions", 6)]
     [InlineData("late-look-ups", 1)]
