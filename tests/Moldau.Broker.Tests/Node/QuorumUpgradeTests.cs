@@ -62,7 +62,7 @@ public sealed class QuorumUpgradeTests
                     ],
                 };
                 Assert.Equal(ErrorCode.None, (ErrorCode)(await client.AskAsync(join, 0)).ErrorCode);
-                await cluster.UntilAsync(() => cluster.Node(5).Part<QuorumPart>().Raft.Status.Voters.Nodes.Count() == 4);
+                await cluster.UntilAsync(() => cluster.Node(5).Part<QuorumPart>().Raft.Status.Voters.Nodes.Length == 4);
                 Assert.Equal([2, 3, 4, 5], cluster.Node(5).Part<QuorumPart>().Raft.Status.Voters.Nodes.Select(static voter => voter.Id));
             },
             ("controller.quorum.voters", "2@node2:9093,3@node3:9093,4@node4:9093")
