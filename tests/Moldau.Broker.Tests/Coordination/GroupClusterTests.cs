@@ -125,7 +125,9 @@ public sealed class GroupClusterTests
         };
         CreateTopicsResponse response = await (await cluster.ConnectAsync(1)).AskAsync(request, 7);
         Assert.True(response.Topics[0].ErrorCode == 0, response.Topics[0].ErrorMessage);
-        await cluster.UntilAsync(() => Array.TrueForAll([1, 2, 3], id => cluster.Replica(id, "t") is not null));
+        await cluster.UntilAsync(() =>
+            Array.TrueForAll([1, 2, 3], id => cluster.Node(id).Context.Metadata.Image.Topics.Find("t") is not null)
+        );
     }
 
     private static async Task<ErrorCode> CommitAsync(CoordinatorClient client, long offset)
