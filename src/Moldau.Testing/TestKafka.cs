@@ -45,7 +45,8 @@ public sealed class TestKafka : IAsyncDisposable
     public string BootstrapServers => nodes.BootstrapServers;
 
     /// <summary>Gets the address of the schema registry (<c>schema.registry.url</c>), which has the REST API of Confluent's.</summary>
-    /// <exception cref="InvalidOperationException">Neither <see cref="TestKafkaOptions.SchemaRegistry"/> nor <c>moldau.registry.listener</c> is set.</exception>
+    /// <exception cref="InvalidOperationException">Neither <see cref="TestKafkaOptions.SchemaRegistry"/> nor
+    /// <c>moldau.registry.listener</c> is set.</exception>
     public string SchemaRegistryUrl =>
         nodes.RegistryUrl
         ?? throw new InvalidOperationException("this cluster has no schema registry: start it with TestKafkaOptions.SchemaRegistry = true");

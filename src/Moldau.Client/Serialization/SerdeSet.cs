@@ -93,7 +93,8 @@ public sealed class SerdeSet
     }
 
     /// <summary>
-    /// Returns the serializer of a type whose values must read back as they were written, such as state. For the types of <see cref="WithJson(JsonSerializerOptions)"/> it
+    /// Returns the serializer of a type whose values must read back as they were written, such as state. For the types of
+    /// <see cref="WithJson(JsonSerializerOptions)"/> it
     /// also reads properties without a public setter, which JSON would silently drop.
     /// </summary>
     /// <param name="place">Where the values are written.</param>

@@ -4,7 +4,8 @@ using Moldau.Processes;
 
 namespace Moldau.Cli.Tests.Tables;
 
-/// <summary>Runs a node with tables, metrics, a console and a registry. The user admin may do everything, eve nothing, and ann and bob what a test allows.</summary>
+/// <summary>Runs a node with tables, metrics, a console and a registry. The user admin may do everything, eve nothing, and ann and bob what
+/// a test allows.</summary>
 public sealed class TablesNode : IAsyncLifetime
 {
     public const string Password = "secret";
