@@ -144,8 +144,11 @@ public sealed class LogStore
     /// <summary>Gets the logs whose folders were missing at the start.</summary>
     public VanishedLogs Vanished { get; }
 
-    /// <summary>Gets the logs that this node leaves as they are.</summary>
-    internal UntouchedLogs Untouched { get; } = new();
+    /// <summary>
+    /// Gets the logs that this node leaves as they are for Apache Kafka: those of topics with tiered storage, whose older segments are
+    /// elsewhere, and until the metadata is known those that look like them.
+    /// </summary>
+    internal UnopenedLogs Untouched { get; } = new();
 
     /// <summary>Gets the partitions whose logs this node leaves as they are.</summary>
     public IEnumerable<TopicPartition> UntouchedPartitions => Untouched.Partitions;

@@ -30,6 +30,10 @@ internal sealed class TopicSettings(DynamicConfig config)
         return (own.Count > 0 ? last = Resolve(last, layers, own) : defaults = Resolve(defaults, layers, Nothing)).Settings;
     }
 
+    /// <summary>Returns whether a topic prefers a leader that may lack records to having none.</summary>
+    public bool AllowsUncleanElection(MetadataImage image, string topic) =>
+        config.LayersOf(image.Configs).Topic(image.Configs.Of(ConfigResource.Topic(topic))).Get(TopicKeys.UncleanLeaderElectionEnable);
+
     /// <summary>Returns whether a topic has tiered storage.</summary>
     public static bool IsTiered(MetadataImage image, string topic) =>
         image.Configs.Of(ConfigResource.Topic(topic)).TryGetValue(TopicKeys.RemoteStorageEnable.Name, out string? text)

@@ -71,6 +71,11 @@ internal sealed class PartitionApplier(
         {
             store.SettleAbandonedCopies(name => next.Topics.Find(name.Topic)?.Partition(name.Partition)?.DirectoryOf(options.NodeId));
             PutStraysAside(next);
+            store.Vanished.Identify(name =>
+                next.Topics.Find(name.Topic) is { } topic && topic.Partition(name.Partition)?.Replicas.Contains(options.NodeId) == true
+                    ? topic.Id
+                    : null
+            );
         }
 
         foreach (PartitionChange change in changes.Deletes)
@@ -327,9 +332,7 @@ internal sealed class PartitionApplier(
                     return Unserved(change);
                 }
 
-                log = isStarted
-                    ? null
-                    : store.Vanished.Replace(name, change.TopicId, config, DirectoryFor(change.After!), change.After!.Replicas.Length == 1);
+                log = store.Vanished.Replace(name, change.TopicId, config, DirectoryFor(change.After!), change.After!.Replicas.Length == 1);
                 log ??= creations.Create((change.TopicId, change.Partition), () => Create(name, change, config));
             }
 

@@ -78,6 +78,9 @@ internal sealed class LastRun
     {
         try
         {
+            if (directory.HasLostJournal)
+                LostJournalFile.Remove(directory.Files, directory.Path);
+            directory.HasLostJournal = false;
             if (!directory.Files.FileExists(Path.Join(directory.Path, OffsetCheckpointFile.HighWatermark)))
                 OffsetCheckpoints.WriteHighWatermarks(directory, store);
             if (!directory.IsOffline)

@@ -105,6 +105,9 @@ public sealed class LogDirectory
     /// </summary>
     internal bool MayHaveLostRecords { get; set; }
 
+    /// <summary>Gets whether the journal was corrupt or missing since the broker last registered, so that any log may have lost its end.</summary>
+    public bool HasLostJournal { get; internal set; }
+
     internal Cleaning.LogCleaner Cleaner => store.LogCleaner;
 
     internal IFileSystem Files => store.Files;

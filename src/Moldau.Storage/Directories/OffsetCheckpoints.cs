@@ -141,6 +141,11 @@ internal static class OffsetCheckpoints
             }
 
             offsets.AddRange(store.Untouched.EntriesOf(directory, name).Where(entry => entry.Key != without));
+            offsets.AddRange(
+                store
+                    .Vanished.Logs.EntriesOf(directory, name)
+                    .Where(entry => entry.Key != without && !logs.Exists(log => log.Partition == entry.Key))
+            );
             try
             {
                 OffsetCheckpointFile.Write(directory.Files, directory.Path, name, offsets);

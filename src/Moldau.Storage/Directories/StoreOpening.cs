@@ -94,7 +94,7 @@ internal sealed class StoreOpening(LogStore store, IProgress<RecoveryProgress>? 
         foreach (TopicPartition partition in directory.Checkpointed[OffsetCheckpointFile.HighWatermark])
         {
             if (!found.Contains(partition) && !lastRun.WasRemoved(partition) && checkpointsOf(partition) is { HighWatermark: > 0 } stored)
-                store.Vanished.Add(new FoundLog(directory, partition, Path.Join(directory.Path, partition.ToString()), stored));
+                store.Vanished.Logs.Add(new FoundLog(directory, partition, Path.Join(directory.Path, partition.ToString()), stored));
         }
     }
 
@@ -323,6 +323,7 @@ internal sealed class StoreOpening(LogStore store, IProgress<RecoveryProgress>? 
         // The lock file exists, in lower case only.
         directory.IgnoresCase = store.Files.FileExists(Path.Join(directory.Path, ".LOCK"));
         directory.HasFailedBefore = FailedFlushFile.Exists(store.Files, directory.Path);
+        directory.HasLostJournal = LostJournalFile.Exists(store.Files, directory.Path);
         directory.LastRegistration = LastRun.Read(store.Files, directory.Path);
         directory.WasClean = CleanShutdownFile.Exists(store.Files, directory.Path);
         if (directory.WasClean)

@@ -9,7 +9,8 @@ namespace Moldau.Storage.Files;
 /// </summary>
 internal sealed unsafe class UncachedFile : IFile
 {
-    private const int Alignment = Limits.BlockBytes;
+    private const int Alignment = Limits.BlockBytes,
+        PieceBytes = 512 * 1024;
     private const FileOptions NoBuffering = (FileOptions)0x20000000; // FILE_FLAG_NO_BUFFERING
 
     private readonly PhysicalFile file;
@@ -88,7 +89,7 @@ internal sealed unsafe class UncachedFile : IFile
         int bytes = readsAhead ? capacity : (int)Math.Min(capacity, RoundUp(position - bufferStart + wanted));
         try
         {
-            bufferLength = (int)Math.Min(file.Read(bufferStart, new Span<byte>(buffer, bytes)), Length - bufferStart);
+            bufferLength = (int)Math.Min(ReadInPieces(bytes), Length - bufferStart);
         }
         catch (DiskException) when (readsAhead)
         {
@@ -96,5 +97,14 @@ internal sealed unsafe class UncachedFile : IFile
             readsAhead = false;
             Fill(position, wanted);
         }
+    }
+
+    // A flush of the node may have to wait for the read that the device is working on.
+    private int ReadInPieces(int bytes)
+    {
+        int total = 0;
+        for (int read = PieceBytes; read == PieceBytes && total < bytes; total += read)
+            read = file.Read(bufferStart + total, new Span<byte>(buffer + total, Math.Min(PieceBytes, bytes - total)));
+        return total;
     }
 }

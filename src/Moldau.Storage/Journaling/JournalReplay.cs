@@ -114,8 +114,9 @@ internal sealed class JournalReplay(LogDirectory directory, ILookup<TopicPartiti
             directory.Report(new DamagedFile(file.Key, where + first.Problem + others, IsRepaired: false, Remedy));
         }
 
-        directory.MayHaveLostRecords = HasStoredEnds = true;
+        directory.MayHaveLostRecords = directory.HasLostJournal = HasStoredEnds = true;
         ForgetRegistration();
+        LostJournalFile.Write(directory.Files, directory.Path);
         ProvenEnds.Write(directory.Files, directory.Path, Ends);
     }
 

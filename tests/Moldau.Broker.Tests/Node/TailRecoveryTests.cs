@@ -19,7 +19,8 @@ public sealed class TailRecoveryTests
     private const int Compared = 800,
         Awaited = 801,
         NotCompared = 802,
-        Incomplete = 803;
+        Incomplete = 803,
+        Waiting = 804;
     private const int Controller = 4;
     private const string Journal = "/data/moldau.journal-0";
 
@@ -53,6 +54,42 @@ public sealed class TailRecoveryTests
             Assert.All(Enumerable.Range(0, partitions), partition => Assert.NotEqual(1, Registration(partition).Leader));
             Assert.Contains(lines.Of(902), static line => line.StartsWith($"{Journal} is corrupt", StringComparison.Ordinal));
             Assert.Equal(DamageStates.Repaired, StateOfJournal());
+        });
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void The_last_broker_in_sync_waits_for_the_others_if_it_has_lost_its_journal(bool isRestarted) =>
+        Run(async () =>
+        {
+            Task started = await LoseJournalOfLastInSyncAsync();
+            Assert.Contains("t-0", lines.Of(Waiting).First(), StringComparison.Ordinal);
+            Assert.Contains("back: 2, 3.", lines.Of(Waiting).First(), StringComparison.Ordinal);
+            if (isRestarted)
+            {
+                cluster.Kill(1);
+                started = cluster.StartAsync(1);
+                await PassAsync(2 * TailComparison.LongWait);
+            }
+
+            Assert.False(started.IsCompleted);
+            await cluster.StartAllAsync(2, 3);
+            await started;
+            await AssertNothingLostAsync(1, 2, 3);
+        });
+
+    [Fact]
+    public void The_last_broker_in_sync_does_not_wait_if_unclean_elections_are_allowed() =>
+        Run(async () =>
+        {
+            await LoseJournalOfLastInSyncAsync();
+            cluster.Kill(1);
+
+            await cluster.StartWithAsync(1, ("unclean.leader.election.enable", "true"));
+
+            await cluster.UntilAsync(() => Registration(0).Leader == 1);
+            Assert.InRange(cluster.Replica(1, "t")!.Log.LogEndOffset.Value, 0, 10);
+            Assert.False(Disk.FileExists("/data/moldau.lost-journal"));
         });
 
     [Theory]
@@ -322,6 +359,22 @@ public sealed class TailRecoveryTests
         await PassAsync(othersAfter);
         await cluster.StartAllAsync(others ?? [2, 3]);
         await first;
+    }
+
+    // Returns the start of broker 1.
+    private async Task<Task> LoseJournalOfLastInSyncAsync()
+    {
+        await CreateAndWriteAsync(16, records: 20, 1, 2, 3);
+        cluster.Kill(2);
+        cluster.Kill(3);
+        await cluster.UntilAsync(() => Registration(0).Isr is [1]);
+        CutPower();
+        Shorten(records: 10);
+        Array.ForEach([Journal, "/data/moldau.journal-1"], Disk.DeleteFile);
+        Task started = cluster.StartAsync(1);
+        await cluster.StartAsync(Controller);
+        await PassAsync(2 * TailComparison.LongWait);
+        return started;
     }
 
     private string StateOfJournal() =>

@@ -1,3 +1,4 @@
+using System.Buffers.Binary;
 using Moldau.Broker.Node.Parts;
 using Moldau.Broker.Partitions;
 using Moldau.Broker.Repair;
@@ -125,6 +126,24 @@ public sealed class TierRepairTests
             await RecheckAsync();
             Assert.Equal(DamageState.Repaired, changes[^1]);
             Assert.Equal(Enumerable.Range(0, Written), await ReadAsync(0, Written));
+        });
+
+    [Theory]
+    [InlineData(new[] { 0, 7, 8, 20, 39 }, true)]
+    [InlineData(new[] { 38, 39 }, false)]
+    public void The_gaps_of_a_compacted_copy_are_believed_and_a_single_gap_is_not(int[] removed, bool isBelieved) =>
+        Run(async () =>
+        {
+            byte[] following = Stored()[..BatchBytes];
+            BinaryPrimitives.WriteInt64BigEndian(following, PerSegment);
+            world.Node.Context.RepairSources.Add(new OtherCopy([.. Stored(), .. following]) { FirstOffset = 0, Removed = removed });
+            await DamageAsync("missing");
+            await MeetAsync(20);
+
+            Assert.Equal(isBelieved ? [] : [(DamageState.Lost, 38, PerSegment)], Open);
+            if (!isBelieved)
+                await AcceptAsync(38, PerSegment);
+            Assert.Equal(Enumerable.Range(0, Written).Except(removed), await ReadAsync(0, Written));
         });
 
     [Theory]
@@ -322,11 +341,19 @@ public sealed class TierRepairTests
         /// <summary>Gets or sets the first offset that it has; null while it does not answer.</summary>
         public long? FirstOffset { get; set; }
 
+        /// <summary>Gets the offsets that compaction has removed.</summary>
+        public int[] Removed { get; init; } = [];
+
         public Task<RepairRead> ReadAsync(HostedPartition partition, long offset, int maxBytes, CancellationToken cancellation) =>
             Task.FromResult(
                 FirstOffset is null ? RepairRead.Unreachable("it is down")
                 : offset < FirstOffset ? RepairRead.Absent("it begins later")
-                : RepairRead.Of(log.AsMemory((int)offset * BatchBytes))
+                : RepairRead.Of(
+                    log.Chunk(BatchBytes)
+                        .Where((_, at) => at >= offset && !Removed.Contains(at))
+                        .SelectMany(static batch => batch)
+                        .ToArray()
+                )
             );
     }
 }

@@ -76,7 +76,7 @@ internal sealed record FileKind(string Name, string Pattern, Stake Stake = Stake
         new("scrub progress", @"/moldau\.scrub"),
         new("tier cache", @"\.cold\.tmp", Weight: 2),
         new("quarantine", @"/moldau\.quarantine\.[^/]*"),
-        new("marker", @"/\.lock|/move-complete|/moldau\.failed-flush"),
+        new("marker", @"/\.lock|/move-complete|/moldau\.failed-flush|/moldau\.lost-journal"),
         new("leftover", @"\.(deleted|cleaned|tmp|part)"),
     ];
 

@@ -128,6 +128,23 @@ public sealed class LastRunTests
         Assert.Equal(5, await RestartAsync());
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_vanished_log_is_remembered_until_the_metadata_has_accounted_for_it(bool isAssigned)
+    {
+        await CrashAsync(5);
+        var name = new TopicPartition("ta", 0);
+        disk.DeleteDirectory("/a/ta-0");
+        Assert.Equal(-1, await RestartAsync());
+
+        await using TestStore store = await TestStore.Open(disk, "/a,/b");
+        store.Logs.Vanished.Identify(_ => isAssigned ? new Uuid(1, 1) : null);
+        PartitionLog? log = store.Logs.Vanished.Replace(name, new Uuid(1, 1), LogConfig.Default, IdOf(1), isOnlyReplica: true);
+
+        Assert.Equal(isAssigned ? 1 : null, log?.LogEndOffset.Value);
+    }
+
     [Fact]
     public async Task A_deleted_topic_is_not_lost()
     {

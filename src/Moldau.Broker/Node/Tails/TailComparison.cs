@@ -33,7 +33,7 @@ internal sealed class TailComparison(NodeContext node, IReadOnlyList<LogTail> ta
     private readonly DirectoryThreads threads = new(node.Scheduler);
     private readonly List<LogTail> open = [.. tails];
     private readonly HashSet<LogTail> grown = [];
-    private readonly long began = node.Scheduler.Time.GetTimestamp();
+    private long began;
     private volatile TaskCompletionSource wake = new();
     private TimeSpan majoritySince = TimeSpan.MaxValue;
     private bool hasReportedWait;
@@ -57,6 +57,7 @@ internal sealed class TailComparison(NodeContext node, IReadOnlyList<LogTail> ta
     /// <summary>Compares the logs, and completes when the copied records are flushed.</summary>
     public async Task RunAsync(CancellationToken cancellation)
     {
+        began = node.Scheduler.Time.GetTimestamp();
         while (open.Count > 0)
         {
             wake = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);

@@ -62,6 +62,8 @@ internal sealed class TailRecovery(
         var comparison = new TailComparison(node, tails, sources, isDamaged);
         try
         {
+            if (node.Options.Durability == FlushPolicy.Fsync)
+                await new LastReplicaWait(node, Array.FindAll(tails, static tail => tail.IsEndUnknown), sources).RunAsync(cancellation);
             await comparison.RunAsync(cancellation);
         }
         finally
@@ -74,7 +76,8 @@ internal sealed class TailRecovery(
         AdmitLosses(comparison);
     }
 
-    private static PartitionRegistration? RegistrationOf(MetadataImage image, PartitionLog log) =>
+    /// <summary>Returns the metadata of the partition of a log; null if there is none.</summary>
+    public static PartitionRegistration? RegistrationOf(MetadataImage image, PartitionLog log) =>
         log.TopicId == Uuid.Zero ? null : image.Topics.Find(log.TopicId)?.Partition(log.Partition.Partition);
 
     // Returns null if the log need not or cannot be compared.

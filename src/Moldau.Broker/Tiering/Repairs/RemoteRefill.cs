@@ -19,6 +19,9 @@ internal sealed class RemoteRefill(StagedSegment staged, TieredPartition partiti
 
     private const int ReadBytes = 2 << 20;
 
+    // A source that has lost records without knowing it shows a gap too, so one gap alone is not believed.
+    private bool wasCompacted = staged.ShowsCompaction;
+
     public PatchedLog Log { get; } = new(staged.Scratch);
 
     /// <summary>Gets the gaps of the log that have offsets at or above the log start.</summary>
@@ -60,15 +63,24 @@ internal sealed class RemoteRefill(StagedSegment staged, TieredPartition partiti
         return walk.MoveNext() ? walk.Current.BaseOffset.Value : -1;
     }
 
-    // Returns the offset after the batches that a source has given; null if none has any.
+    private static int CountGaps(ReadOnlySpan<byte> batches, long next)
+    {
+        int gaps = 0;
+        for (var walk = new RecordBatchEnumerator(batches); walk.MoveNext(); next = walk.Current.LastOffset + 1)
+            gaps += StagedSegment.LacksOffsets(walk.Current, next) ? 1 : 0;
+        return gaps;
+    }
+
+    // Returns the offset up to which a source has continued the range; null if none has.
     private async Task<long?> TakeAsync(long offset, long to, List<Refusal> refusals, CancellationToken cancellation)
     {
         foreach (IRepairSource source in sources)
         {
             cancellation.ThrowIfCancellationRequested();
             RepairRead read = await source.ReadAsync(partition.Hosted, offset, ReadBytes, cancellation);
+            wasCompacted |= CountGaps(read.Batches.Span, offset) > 1;
             (long next, int bytes) = Continue(read.Batches.Span, offset, to);
-            if (bytes > 0)
+            if (next > offset)
             {
                 await Log.AddAsync(read.Batches[..bytes]);
                 Used.Add(source.Name);
@@ -76,7 +88,10 @@ internal sealed class RemoteRefill(StagedSegment staged, TieredPartition partiti
             }
 
             if (read.Outcome == RepairOutcome.Read)
-                read = RepairRead.Absent($"its batch at offset {offset} is damaged, or is not the one that the segment had");
+                read = RepairRead.Absent($"its batch at offset {offset} is missing or damaged, or is not the one that the segment had") with
+                {
+                    ResumesAt = BaseOffsetOf(read.Batches),
+                };
             refusals.Add(new Refusal(source, read));
         }
 
@@ -90,10 +105,12 @@ internal sealed class RemoteRefill(StagedSegment staged, TieredPartition partiti
         for (var walk = new RecordBatchEnumerator(batches); walk.MoveNext(); )
         {
             RecordBatchHeader batch = walk.Current;
-            bool follows = batch.IsLegacy
-                ? batch.BaseOffset >= next
-                : batch.BaseOffset == next && batch.LeaderEpoch == staged.EpochAt(next);
-            if (!follows || batch.LastOffset >= to || !RecordBatch.IsValid(walk.CurrentBytes))
+            if (!RecordBatch.IsValid(walk.CurrentBytes))
+                break;
+            if (wasCompacted && !batch.IsLegacy && batch.BaseOffset >= to)
+                return (to, bytes);
+            bool follows = batch.BaseOffset == next || (batch.BaseOffset > next && (wasCompacted || batch.IsLegacy));
+            if (!follows || batch.LastOffset >= to || !(batch.IsLegacy || batch.LeaderEpoch == staged.EpochAt(batch.BaseOffset)))
                 break;
             (next, bytes) = (batch.LastOffset.Value + 1, walk.Position + batch.SizeInBytes);
         }

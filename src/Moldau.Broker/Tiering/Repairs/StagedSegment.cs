@@ -3,6 +3,7 @@ using Moldau.Broker.Tiering.Cache;
 using Moldau.Broker.Tiering.Objects;
 using Moldau.ObjectStores;
 using Moldau.Protocol;
+using Moldau.Protocol.Batches;
 using Moldau.Storage.Indexes;
 using Moldau.Storage.Integrity;
 using Moldau.Tiering;
@@ -42,6 +43,13 @@ internal sealed class StagedSegment(RemoteSegment segment, SegmentObjects object
 
     /// <summary>Gets whether the log may be intact, but is compressed or encrypted in a way that only the unreadable manifest describes.</summary>
     public bool MayBeEncoded { get; private set; }
+
+    /// <summary>Gets whether the intact batches lack offsets: the topic was compacted before it was tiered.</summary>
+    public bool ShowsCompaction { get; private set; }
+
+    /// <summary>Returns whether offsets are missing within a batch, or between it and the offset that is expected next.</summary>
+    public static bool LacksOffsets(in RecordBatchHeader batch, long next) =>
+        !batch.IsLegacy && (batch.BaseOffset > next || (batch.Count <= batch.LastOffsetDelta && !GapBatch.Is(batch)));
 
     /// <summary>Returns an index, which is empty if the segment has none; null if it cannot be read.</summary>
     public byte[]? IndexOf(SegmentIndexKind kind) => indexes.GetValueOrDefault(kind);
@@ -119,8 +127,9 @@ internal sealed class StagedSegment(RemoteSegment segment, SegmentObjects object
         Queue<(long Offset, int Position)> entries = OffsetEntries();
         bool fits = true;
         using var validator = new SegmentValidator(scratch.Content, Bounds);
-        while (validator.MoveNext())
+        for (long next = Bounds.BaseOffset; validator.MoveNext(); next = validator.Damage?.To ?? validator.NextOffset)
         {
+            ShowsCompaction |= validator.Damage is null && LacksOffsets(validator.Header, next);
             if (validator.Damage is { } range)
                 Damage.Add(
                     (isShort || !hasLog) && range.EndPosition == segment.SizeBytes ? range with { Kind = DamageKind.Missing } : range

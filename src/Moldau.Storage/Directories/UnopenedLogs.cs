@@ -6,11 +6,8 @@ using Moldau.Storage.Recovery;
 
 namespace Moldau.Storage.Directories;
 
-/// <summary>
-/// Holds the logs that this node leaves as they are: those of topics with tiered storage, whose older segments are elsewhere, and until
-/// the metadata is known those that look like them. Their entries in the checkpoint files are kept for Apache Kafka. Thread-safe.
-/// </summary>
-internal sealed class UntouchedLogs
+/// <summary>Holds logs that are not open, and whose entries in the checkpoint files are kept. Thread-safe.</summary>
+internal sealed class UnopenedLogs
 {
     private readonly ConcurrentDictionary<TopicPartition, FoundLog> logs = new();
 
@@ -19,6 +16,9 @@ internal sealed class UntouchedLogs
 
     /// <summary>Returns whether a partition has such a log.</summary>
     public bool Contains(TopicPartition partition) => logs.ContainsKey(partition);
+
+    /// <summary>Returns the log of a partition; null if there is none.</summary>
+    public FoundLog? Find(TopicPartition partition) => logs.TryGetValue(partition, out FoundLog log) ? log : null;
 
     /// <summary>Adds a log that is not open.</summary>
     public void Add(in FoundLog log) => logs[log.Partition] = log;
