@@ -320,6 +320,19 @@ public sealed class PartitionLog
             return true;
         });
 
+    /// <summary>Replaces the topic id if it is a corrupt form of that of the topic with the log's name. Blocking.</summary>
+    public void CorrectTopicId(Uuid expected)
+    {
+        try
+        {
+            TopicIdCheck.Correct(log, expected);
+        }
+        catch (IOException broken)
+        {
+            HandleFailure(broken);
+        }
+    }
+
     /// <summary>Runs the flushes that must precede the first append, such as that of the topic id. Blocking the first time.</summary>
     /// <exception cref="IOException">The directory fails, or resources are missing.</exception>
     public void PrepareFirstAppend()

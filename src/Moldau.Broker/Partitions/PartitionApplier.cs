@@ -158,10 +158,12 @@ internal sealed class PartitionApplier(
         {
             if (log.Partition.Topic == TopicNames.ClusterMetadata)
                 continue;
-            TopicImage? topic = log.TopicId == Uuid.Zero ? image.Topics.Find(log.Partition.Topic) : image.Topics.Find(log.TopicId);
-            if (topic?.Partition(log.Partition.Partition) is { } known && known.Replicas.Contains(options.NodeId))
-                continue;
-            store.PutAside(log.Partition);
+            TopicImage? topic = image.Topics.Find(log.Partition.Topic);
+            if (topic is not null)
+                log.CorrectTopicId(topic.Id);
+            bool isAssigned = topic?.Partition(log.Partition.Partition)?.Replicas.Contains(options.NodeId) == true;
+            if (!isAssigned || (log.TopicId != Uuid.Zero && log.TopicId != topic!.Id))
+                store.PutAside(log.Partition);
         }
 
         foreach (TopicPartition left in store.UntouchedPartitions)

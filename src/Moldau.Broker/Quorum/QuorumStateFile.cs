@@ -1,3 +1,4 @@
+using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Moldau.Protocol;
@@ -19,13 +20,15 @@ internal sealed class QuorumStateFile(IFileSystem files, string folder)
     private const string DataVersion = "data_version";
     private const int BytesMax = 64 * 1024;
 
-    /// <summary>Reads the file. Returns the initial state if it does not exist.</summary>
+    /// <summary>Reads the file from the device, because the page cache could hide damage. Returns the initial state if it does not exist.</summary>
     /// <exception cref="MetadataLogCorruptException">The file is damaged.</exception>
     public ElectionState Read()
     {
-        string? text = AtomicFile.Read(files, folder, Name, BytesMax);
-        if (text is null)
+        string path = Path.Join(folder, Name);
+        if (!files.FileExists(path))
             return ElectionState.Initial;
+        using IFile file = files.OpenUncached(path);
+        string text = Encoding.UTF8.GetString(AtomicFile.ReadAll(file, path, BytesMax));
         try
         {
             var json = (JsonObject)(JsonNode.Parse(text) ?? throw new JsonException("null"));
@@ -44,7 +47,7 @@ internal sealed class QuorumStateFile(IFileSystem files, string folder)
         catch (Exception broken)
             when (broken is JsonException or InvalidOperationException or FormatException or InvalidCastException or ArgumentException)
         {
-            throw new MetadataLogCorruptException(Path.Join(folder, Name), $"not a quorum state: {broken.Message}", broken);
+            throw new MetadataLogCorruptException(path, $"not a quorum state: {broken.Message}", broken);
         }
     }
 

@@ -1,3 +1,4 @@
+using System.Numerics;
 using Moldau.Protocol;
 using Moldau.Storage.Checkpoints;
 using Moldau.Storage.Directories;
@@ -9,6 +10,9 @@ namespace Moldau.Storage.Integrity;
 /// <summary>Keeps <c>partition.metadata</c> and <see cref="TopicIdMark"/> equal: a wrong id would make the log a stray. Blocking.</summary>
 internal static class TopicIdCheck
 {
+    // Two random ids are this close once in 10^26 times. A character of the file has six bits.
+    private const int DamagedBitsMax = 8;
+
     /// <summary>Determines the topic id of a log that is being opened, whose segments are known.</summary>
     public static void Open(LogState log, IReadOnlyList<string> names)
     {
@@ -25,7 +29,7 @@ internal static class TopicIdCheck
             log.Directory.Report(new DamagedFile(damage.Path, damage.Reason, false, "the topic of the log is unknown"));
         }
         else if (known is null && stored is { } id && !names.Any(TopicIdMark.HasName))
-            Mark(log, id);
+            Mark(log, id, wasLost: names.Contains(SegmentList.Name));
         else if (known is not null && isTorn)
             Rewrite(log);
         else if (known is not null && known != stored)
@@ -41,7 +45,7 @@ internal static class TopicIdCheck
         if (id == Uuid.Zero)
             return;
         if (log.Partition != WellKnown.ClusterMetadata && !log.Files.FileExists(TopicIdMark.PathOf(log.Folder, id)))
-            Mark(log, id);
+            Mark(log, id, wasLost: true);
         string path = PathOf(log);
         try
         {
@@ -51,6 +55,28 @@ internal static class TopicIdCheck
         catch (CheckpointException damaged)
         {
             Heal(log, damaged.Reason);
+        }
+    }
+
+    /// <summary>
+    /// Gives a log the id of the topic with its name if its own differs in a few bits only. The file was then damaged while it had no mark,
+    /// as in a log of Apache Kafka or of an earlier release.
+    /// </summary>
+    public static void Correct(LogState log, Uuid expected)
+    {
+        Uuid wrong = log.TopicId;
+        int bits =
+            BitOperations.PopCount((ulong)(wrong.MostSignificant ^ expected.MostSignificant))
+            + BitOperations.PopCount((ulong)(wrong.LeastSignificant ^ expected.LeastSignificant));
+        if (wrong == Uuid.Zero || bits is 0 or > DamagedBitsMax)
+            return;
+        lock (log.SwapGate)
+        {
+            log.Files.DeleteFile(TopicIdMark.PathOf(log.Folder, wrong));
+            lock (log.Gate)
+                log.TopicId = expected;
+            Mark(log, expected, wasLost: false);
+            Heal(log, ProblemOf(wrong));
         }
     }
 
@@ -64,11 +90,14 @@ internal static class TopicIdCheck
     private static void Rewrite(LogState log) =>
         AtomicFile.Write(log.Files, log.Folder, PartitionMetadataFile.Name, PartitionMetadataFile.Format(log.TopicId));
 
-    private static void Mark(LogState log, Uuid id)
+    // The first marks are not flushed, because the first start of this release creates one for every log.
+    private static void Mark(LogState log, Uuid id, bool wasLost)
     {
         try
         {
             TopicIdMark.Write(log.Files, log.Folder, id);
+            if (wasLost)
+                log.Files.FlushDirectory(log.Folder);
         }
         catch (DiskException shortage) when (log.Directory.StaysOnlineAfter(shortage))
         {

@@ -368,6 +368,26 @@ public sealed class ReplicaRepairTests
         });
 
     [Fact]
+    public void A_changed_topic_id_without_its_mark_does_not_make_the_log_a_stray() =>
+        DamagedCluster.Run(async cluster =>
+        {
+            await cluster.CreateAsync(1);
+            const string Metadata = "/data/t-0/partition.metadata";
+            Uuid id = cluster.Log(1).TopicId;
+            byte[] intact = cluster.Disk(1).Read(Metadata);
+            await cluster.RestartAsync(1, () =>
+            {
+                cluster.Disk(1).Lose($"/data/t-0/moldau.topic-id.{id}");
+                using IFile file = cluster.World.Machines[0].Disk.Open(Metadata, FileOpen.ReadWrite);
+                file.Write(intact.Length - 10, intact[^10] == 'A' ? "B"u8 : "A"u8);
+                file.Flush();
+            });
+
+            Assert.Equal(DamagedCluster.Values(0, 40), await cluster.ConsumeAsync(0));
+            Assert.Equal(intact, cluster.Disk(1).Read(Metadata));
+        });
+
+    [Fact]
     public void A_batch_that_is_sent_again_while_its_first_copy_is_damaged_is_not_appended_twice() =>
         DamagedCluster.Run(async cluster =>
         {

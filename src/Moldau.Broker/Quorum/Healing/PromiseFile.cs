@@ -44,7 +44,7 @@ internal sealed class PromiseFile(IFileSystem files, string folder, int nodeId) 
         isDamaged = false;
         if (!files.FileExists(Path))
             return null;
-        using IFile stored = files.Open(Path, FileOpen.Read);
+        using IFile stored = files.OpenUncached(Path);
         SlotContent[] slots = [.. new[] { Read(stored, 0), Read(stored, SlotDistance) }.OfType<SlotContent>()];
         isDamaged = slots.Length == 0;
         // An operator may have copied the folder from another node.
