@@ -57,11 +57,11 @@ internal sealed class LogDamage(LogState log)
     /// <summary>Reads what the last run knew, before the segments are opened.</summary>
     public OpeningDamage BeginOpening(IReadOnlyList<string> names)
     {
-        (IReadOnlyList<OffsetRange> ranges, OffsetRange? missed) = DamageFile.Read(log, names, out bool hasFile);
+        (OpeningDamage remembered, OffsetRange? missed) = DamageFile.Read(log, names, out bool hasFile);
         saved = hasFile ? null : "";
         if (missed is not null)
             Miss(missed);
-        return Opening = new OpeningDamage(ranges);
+        return Opening = remembered;
     }
 
     /// <summary>Records that the state of the producers was built without some batches.</summary>
@@ -123,8 +123,9 @@ internal sealed class LogDamage(LogState log)
         }
 
         Set(segment, all);
-        if (Opening is null)
-            log.Directory.Listener.Damaged(log.Ticket.Owner);
+        // A log that is still being loaded has no owner, who will look at its damage first.
+        if (Opening is null && log.Ticket is { } ticket)
+            log.Directory.Listener.Damaged(ticket.Owner);
         return true;
     }
 

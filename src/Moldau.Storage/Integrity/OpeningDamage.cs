@@ -5,10 +5,13 @@ namespace Moldau.Storage.Integrity;
 
 /// <summary>Collects the signs of damage while a log is opened, and examines them when its end is known.</summary>
 /// <param name="remembered">The offsets that were damaged in the last run.</param>
-internal sealed class OpeningDamage(IReadOnlyList<OffsetRange> remembered)
+internal sealed class OpeningDamage(IReadOnlyList<OffsetRange> remembered, IReadOnlyList<long> missingEnds)
 {
     /// <summary>Gets the offsets that were damaged in the last run. A gap there is no compaction.</summary>
     public IReadOnlyList<OffsetRange> Remembered => remembered;
+
+    /// <summary>Gets the ends of those ranges that had no bytes.</summary>
+    public IReadOnlyList<long> MissingEnds => missingEnds;
 
     /// <summary>Gets or sets the base offset of an empty segment that stands in for first segments that retention may have removed.</summary>
     public long DoubtfulStart { get; set; } = -1;

@@ -22,8 +22,11 @@ public readonly record struct SegmentBounds(long BaseOffset, long NextOffset, in
     /// <summary>Gets whether the log may be compacted. Otherwise a first gap does not pass before a batch that is followed by damage.</summary>
     public bool IsCompacted { get; init; } = true;
 
-    /// <summary>Gets the ends of known damage, at which a batch may follow a gap in any case; null if there is none.</summary>
-    public IReadOnlyList<long>? DamageEnds { get; init; }
+    /// <summary>
+    /// Gets the ends of known damage without bytes, at which a batch may follow a gap in any case; null if there is none. At the end of
+    /// other damage, such a batch would be the damaged one with a raised base offset.
+    /// </summary>
+    public IReadOnlyList<long>? MissingEnds { get; init; }
 
     /// <summary>Gets a function that returns the position of the first index entry at or after a position, or -1; null without an index.</summary>
     public Func<int, int>? IndexedPosition { get; init; }

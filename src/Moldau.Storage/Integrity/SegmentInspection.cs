@@ -74,7 +74,9 @@ internal sealed class SegmentInspection : IDisposable
         return new SegmentBounds(segment.BaseOffset, isLast ? end.Offset : log.NextOffsetOf(segment), isLast ? end.Position : segment.Size)
         {
             Epochs = log.Epochs.Entries,
-            DamageEnds = segment.Damage is [] ? null : Array.ConvertAll(segment.Damage, static range => range.To),
+            MissingEnds = segment.Damage is []
+                ? null
+                : [.. from range in segment.Damage where range.EndPosition == range.Position select range.To],
             IsCompacted = log.Config.Compact || log.CleanedTo >= 0 || log.Damage.WasCompacted || log.Damage.Opening is not null,
             IndexedPosition = position => IndexedPosition(segment, position),
         };

@@ -127,7 +127,7 @@ public sealed class SegmentValidator : IDisposable
         if (reader.ReadHeader(batch.End, out PlacedBatch next) is not null)
             return batch.IsLegacy
                 || hasGaps
-                || bounds.DamageEnds?.Contains(batch.BaseOffset) == true
+                || bounds.MissingEnds?.Contains(batch.BaseOffset) == true
                 || batch.LastOffset + 1 == bounds.GapsEnd
                 || (batch.LastOffset < bounds.GapsEnd && (bounds.IsCompacted || batch.End >= bounds.Size));
         long end = EndIfMovedDown(batch);
@@ -141,6 +141,8 @@ public sealed class SegmentValidator : IDisposable
     private bool HasRightEpoch(in PlacedBatch batch)
     {
         int expected = EpochAt(batch.BaseOffset);
+        if (expected < 0 && PrecedesItsEpoch(batch))
+            return false;
         if (batch.Epoch == expected || (expected < 0 && batch.Epoch == previous?.Epoch))
             return true;
         PlacedBatch? next = reader.ReadHeader(batch.End, out PlacedBatch found) is null && !found.IsLegacy ? found : null;
@@ -154,6 +156,15 @@ public sealed class SegmentValidator : IDisposable
             || (batch.Epoch >= before && batch.Epoch <= after)
             || reader.Verify(found) is not null;
     }
+
+    // A table that may be outdated is right about the start of an epoch that the next batch has: each epoch has one start.
+    private bool PrecedesItsEpoch(in PlacedBatch batch) =>
+        bounds.Epochs is { Count: > 0 } all
+        && EpochTable.EpochAt(all, batch.BaseOffset).Value is var stored
+        && stored > batch.Epoch
+        && reader.ReadHeader(batch.End, out PlacedBatch next) is null
+        && !next.IsLegacy
+        && next.Epoch == stored;
 
     // Epochs fall only when those of the cluster start over, and then the table has the new one before its first batch is flushed.
     private bool FallsBack(in PlacedBatch batch) =>

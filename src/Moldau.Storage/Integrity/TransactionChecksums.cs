@@ -36,7 +36,8 @@ internal sealed class TransactionChecksums(LogState log)
         var rebuild = new TransactionIndexRebuild(log);
         foreach (LogSegment segment in log.Segments)
         {
-            bool isUnlisted = Below(segment, complete).Length > Below(segment, end).Length;
+            // Recovery keeps the entries below its start, and so all that were misdirected from an earlier segment.
+            bool isUnlisted = Below(segment, complete).Length > Below(segment, end).Length || !Below(segment, segment.BaseOffset).IsEmpty;
             if (isUnlisted || LineOf(segment, end) != expected.GetValueOrDefault(segment.BaseOffset.ToString(CultureInfo.InvariantCulture)))
                 rebuild.Correct(segment, isDamage: !MayDiffer(segment, checkpoints.Clean));
         }

@@ -100,7 +100,7 @@ internal sealed class SegmentRecovery(LogState log, LogCheckpoints checkpoints, 
             Epochs = storedEpochs,
             IsCompacted = checkpoints.IsForeign || checkpoints.CleanedTo >= 0,
             // Batches that were appended after a missing tail follow a gap.
-            DamageEnds = [.. log.Damage.Opening!.Remembered.Select(static range => range.To)],
+            MissingEnds = log.Damage.Opening!.MissingEnds,
             EpochsEnd = checkpoints.ProvenEnd,
             GapsEnd = segment != log.Active ? long.MaxValue : Math.Max(checkpoints.ProvenEnd, checkpoints.HighWatermark),
         };

@@ -35,8 +35,8 @@ internal sealed class IndexScrub
     private IndexComparison Comparison =>
         comparison ??= new IndexComparison(
             segment.BaseOffset,
-            Read(segment.Offsets.File.Path, offsets, IndexReading.Offsets),
-            Read(segment.Times.File.Path, times, IndexReading.Times)
+            Read(segment.Offsets.File.Path, offsets, OffsetIndex.EntryBytes, IndexReading.Offsets),
+            Read(segment.Times.File.Path, times, TimeIndex.EntryBytes, IndexReading.Times)
         );
 
     /// <summary>Compares the entries up to the batch at which a validator stands.</summary>
@@ -84,7 +84,12 @@ internal sealed class IndexScrub
     }
 
     // Entries that were written after the view was taken belong to batches that are not read.
-    private (string, IReadOnlyList<T>) Read<T>(string path, IndexFile.View view, Func<IFileSystem, string, IndexContent<T>> read)
+    private (string, IReadOnlyList<T>) Read<T>(
+        string path,
+        IndexFile.View view,
+        int entryBytes,
+        Func<IFileSystem, string, IndexContent<T>> read
+    )
     {
         if (!view.Exists && !isClosed)
             return (path, []);
@@ -94,7 +99,7 @@ internal sealed class IndexScrub
             // The only entry of a time index may be all zeros, like preallocated space.
             if (content.Entries.Count < view.InFile && (view != times || segment.Largest.TimestampMs != 0))
                 damage ??= new FileDamage(path, null, $"{content.Entries.Count} of {view.InFile} entries are left");
-            else if (isClosed)
+            else if (isClosed || content.Damage?.Position < (long)view.InFile * entryBytes)
                 damage ??= content.Damage;
             return (path, [.. content.Entries.Take(view.InFile)]);
         }

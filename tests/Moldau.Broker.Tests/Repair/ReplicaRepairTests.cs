@@ -368,6 +368,21 @@ public sealed class ReplicaRepairTests
         });
 
     [Fact]
+    public void A_last_batch_whose_base_offset_is_raised_by_its_length_stays_damaged_in_a_second_recovery() =>
+        DamagedCluster.Run(async cluster =>
+        {
+            await cluster.CreateAsync(1);
+            await cluster.WriteAsync(3);
+            await cluster.RestartAsync(1, static () => { });
+            await cluster.RestartAsync(1, () => cluster.Flip(1, 42, at: RecordBatchLayout.Length - 1), isKilled: true);
+            await cluster.RestartAsync(1, static () => { }, isKilled: true);
+            await cluster.PassAsync(5);
+
+            Assert.Equal(DamagedCluster.Values(0, 43), await cluster.ConsumeAsync(0));
+            Assert.Equal(43, cluster.Log(1).LogEndOffset.Value);
+        });
+
+    [Fact]
     public void A_changed_topic_id_without_its_mark_does_not_make_the_log_a_stray() =>
         DamagedCluster.Run(async cluster =>
         {
