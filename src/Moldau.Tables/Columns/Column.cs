@@ -44,18 +44,7 @@ internal sealed class Column(IcebergField declared, ColumnBudget budget)
     public bool Has(int slot) => Count > 0 && slots[Count - 1] == slot;
 
     /// <summary>Returns the index of a slot's value; negative for null. Fastest for rising slots.</summary>
-    public int IndexOf(int slot)
-    {
-        if (slot < Count && slots[slot] == slot)
-            return slot;
-        if (cursor < Count && slots[cursor] == slot)
-            return cursor++;
-        if (cursor <= Count && (cursor == Count || slots[cursor] > slot) && (cursor == 0 || slots[cursor - 1] < slot))
-            return -1;
-        int found = slots.AsSpan(0, Count).BinarySearch(slot);
-        cursor = found < 0 ? ~found : found + 1;
-        return found;
-    }
+    public int IndexOf(int slot) => slot < Count && slots[slot] == slot ? slot : Search(slot);
 
     public Column? FindSource(string source) => Array.Find(Children, child => child.Field.Source == source);
 
@@ -95,12 +84,9 @@ internal sealed class Column(IcebergField declared, ColumnBudget budget)
         }
         budget.Spend(ValueBytes);
         if (Count == slots.Length)
-        {
-            Array.Resize(ref slots, Math.Max(16, Count * 2));
-            Array.Resize(ref values, slots.Length);
-        }
-        (slots[Count], values[Count]) = (slot, value);
-        Count++;
+            Grow();
+        int index = Count++;
+        (slots[index], values[index]) = (slot, value);
     }
 
     public void Set(int slot, ReadOnlySpan<byte> bytes)
@@ -134,15 +120,8 @@ internal sealed class Column(IcebergField declared, ColumnBudget budget)
     /// <summary>Removes the values from a slot on.</summary>
     public void Truncate(int slot)
     {
-        int before = Count;
-        while (Count > 0 && slots[Count - 1] >= slot)
-            Count--;
-        if (Count == before)
-            return;
-        if (dataLength > 0)
-            dataLength = Count == 0 ? 0 : (int)(values[Count - 1] >> 32) + (int)values[Count - 1];
-        foreach (Column child in Children)
-            child.Truncate(Kind == TypeKind.Struct ? Count : StartOf(Count));
+        if (Count > 0 && slots[Count - 1] >= slot)
+            RemoveFrom(slot);
     }
 
     /// <summary>Removes all values. Memory is kept for the next batch only if this one has used a good part of it.</summary>
@@ -155,6 +134,35 @@ internal sealed class Column(IcebergField declared, ColumnBudget budget)
         (Count, dataLength, cursor) = (0, 0, 0);
         foreach (Column child in Children)
             child.Clear();
+    }
+
+    private void Grow()
+    {
+        Array.Resize(ref slots, Math.Max(16, Count * 2));
+        Array.Resize(ref values, slots.Length);
+    }
+
+    // Separate method, so that IndexOf is inlined for a column without nulls.
+    private int Search(int slot)
+    {
+        if (cursor < Count && slots[cursor] == slot)
+            return cursor++;
+        if (cursor <= Count && (cursor == Count || slots[cursor] > slot) && (cursor == 0 || slots[cursor - 1] < slot))
+            return -1;
+        int found = slots.AsSpan(0, Count).BinarySearch(slot);
+        cursor = found < 0 ? ~found : found + 1;
+        return found;
+    }
+
+    // Separate method, so that Truncate is inlined: JSON calls it for each property, and mostly there is nothing to remove.
+    private void RemoveFrom(int slot)
+    {
+        while (Count > 0 && slots[Count - 1] >= slot)
+            Count--;
+        if (dataLength > 0)
+            dataLength = Count == 0 ? 0 : (int)(values[Count - 1] >> 32) + (int)values[Count - 1];
+        foreach (Column child in Children)
+            child.Truncate(Kind == TypeKind.Struct ? Count : StartOf(Count));
     }
 
     private void CopyChildren(Column source, int from, int slot)

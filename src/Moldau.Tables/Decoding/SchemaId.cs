@@ -10,15 +10,18 @@ namespace Moldau.Tables.Decoding;
 /// <summary>Represents a key or value, with the header that names its schema if it has one.</summary>
 internal readonly record struct Payload(ReadOnlyMemory<byte> Bytes, NullableBytes Header = default)
 {
-    public static Payload Of(in ConsumedRecord record, bool isKey)
+    public static Payload Of(in ConsumedRecord record, bool isKey) =>
+        new((isKey ? record.Key : record.Value).Memory, record.Headers.Count == 0 ? default : FindHeader(record.Headers, isKey));
+
+    private static NullableBytes FindHeader(RecordHeaders headers, bool isKey)
     {
         NullableBytes found = default;
-        foreach (RecordHeader header in record.Headers)
+        foreach (RecordHeader header in headers)
         {
             if (header.Key.Span.SequenceEqual(isKey ? "__key_schema_id"u8 : "__value_schema_id"u8))
                 found = header.Value;
         }
-        return new Payload((isKey ? record.Key : record.Value).Memory, found);
+        return found;
     }
 }
 

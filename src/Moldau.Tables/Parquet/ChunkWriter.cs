@@ -73,15 +73,21 @@ internal sealed class ChunkWriter
     {
         ReadOnlySpan<byte> definitions = CollectionsMarshal.AsSpan(source.Definitions);
         ReadOnlySpan<byte> repetitions = CollectionsMarshal.AsSpan(source.Repetitions);
-        (int limit, long bytes, int max, bool isSized) = (entry + PageEntries, 0, leaf.DefinitionMax, leaf.HasBytes && !hasDictionary);
-        for (; entry < definitions.Length && ((entry < limit && bytes < PageBytes) || repetitions[entry] != 0); entry++)
-        {
-            if (definitions[entry] != max)
-                continue;
-            bytes += isSized ? (int)source.Values[value] : 0;
-            value++;
-        }
-        return (entry, value);
+        (int end, byte max) = (Math.Min(entry + PageEntries, definitions.Length), (byte)leaf.DefinitionMax);
+        if (leaf.HasBytes && !hasDictionary)
+            end = entry + CountWithinPage(definitions[entry..end], max, CollectionsMarshal.AsSpan(source.Values)[value..]);
+        while (end < definitions.Length && repetitions[end] != 0)
+            end++;
+        return (end, value + definitions[entry..end].Count(max));
+    }
+
+    // Returns the number of entries up to the value with which the page has its size.
+    private static int CountWithinPage(ReadOnlySpan<byte> definitions, byte max, ReadOnlySpan<long> ranges)
+    {
+        int count = 0;
+        for ((long bytes, int next) = (0, 0); count < definitions.Length && bytes < PageBytes; count++)
+            bytes += definitions[count] == max ? (int)ranges[next++] : 0;
+        return count;
     }
 
     private void WriteLevels(ReadOnlySpan<byte> levels, int max)
@@ -111,16 +117,25 @@ internal sealed class ChunkWriter
             HybridRle.PackBits(values, 1, page);
             return;
         }
+        if (leaf.Physical is PhysicalType.Int64 or PhysicalType.Double && BitConverter.IsLittleEndian)
+        {
+            page.Write(MemoryMarshal.AsBytes(values));
+            return;
+        }
+        int bytes = values.Length * SizeOf(leaf, 0);
+        foreach (long range in leaf.Physical == PhysicalType.Bytes ? values : [])
+            bytes += (int)range;
+        Span<byte> target = page.GetSpan(bytes + sizeof(long));
         foreach (long value in values)
         {
             // The low bytes of the eight are a smaller number, or the length of a range.
             int size = SizeOf(leaf, value);
-            Span<byte> target = page.GetSpan(size + sizeof(long));
             BinaryPrimitives.WriteInt64LittleEndian(target, value);
             if (leaf.HasBytes)
                 source.BytesOf(value).CopyTo(target[(size - (int)value)..]);
-            page.Advance(size);
+            target = target[size..];
         }
+        page.Advance(bytes);
     }
 
     private void EndPage(PageKind kind, int count, PageEncoding encoding, ArrayBufferWriter<byte> output)

@@ -54,10 +54,7 @@ internal sealed class LeafBounds(TableLeaf leaf, MetricsMode mode)
                 Include(Decimals.Read(source.BytesOf(value)));
         }
         else
-        {
-            foreach (long value in distinct)
-                Include(source.BytesOf(value));
-        }
+            AddBytes(source, distinct);
     }
 
     public void Add(LeafBounds other)
@@ -123,6 +120,23 @@ internal sealed class LeafBounds(TableLeaf leaf, MetricsMode mode)
         }
         if (min <= max)
             AddIntegers([min, max]);
+    }
+
+    // Copies only the two bounds. Among rising keys, each value is the largest so far.
+    private void AddBytes(LeafValues source, ReadOnlySpan<long> values)
+    {
+        ReadOnlySpan<byte> min = source.BytesOf(values[0]),
+            max = min;
+        foreach (long value in values)
+        {
+            ReadOnlySpan<byte> bytes = source.BytesOf(value);
+            if (bytes.SequenceCompareTo(max) > 0)
+                max = bytes;
+            else if (bytes.SequenceCompareTo(min) < 0)
+                min = bytes;
+        }
+        Include(min);
+        Include(max);
     }
 
     private void Include(Int128 value) => (lowest, highest) = (Int128.Min(lowest, value), Int128.Max(highest, value));

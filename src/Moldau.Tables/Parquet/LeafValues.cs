@@ -1,5 +1,6 @@
 using System.Runtime.InteropServices;
 using Moldau.Tables.Columns;
+using Moldau.Tables.Iceberg;
 
 namespace Moldau.Tables.Parquet;
 
@@ -62,8 +63,11 @@ internal sealed class LeafValues
         Clear();
         Column[] path = PathOf(root, leaf);
         Heap = path[^1].Data;
-        if (path is [{ Field.IsRequired: false } flat])
-            ShredFlat(flat, rows);
+        Values.EnsureCapacity(path[^1].Count);
+        // Lists without elements, as the headers mostly are, have the levels of a leaf at the top level.
+        Column top = path[0];
+        if (!top.Field.IsRequired && (path.Length == 1 || (top.Kind != TypeKind.Struct && top.StartOf(top.Count) == 0)))
+            ShredFlat(top, rows, hasValues: path.Length == 1);
         else
         {
             foreach (int row in rows)
@@ -71,7 +75,7 @@ internal sealed class LeafValues
         }
     }
 
-    private void ShredFlat(Column column, ReadOnlySpan<int> rows)
+    private void ShredFlat(Column column, ReadOnlySpan<int> rows, bool hasValues)
     {
         Extend(Repetitions, rows.Length).Clear();
         Span<byte> definitions = Extend(Definitions, rows.Length);
@@ -81,16 +85,20 @@ internal sealed class LeafValues
             if (column.IndexOf(rows[i]) is not (>= 0 and var index))
                 continue;
             definitions[i] = 1;
-            Values.Add(column[index]);
+            if (hasValues)
+                Values.Add(column[index]);
         }
     }
 
     private void Shred(Column[] path, PathStep[] steps, int depth, int slot, int repetition)
     {
+        int index = path[depth].IndexOf(slot);
+        // The index of a struct is the slot of its fields.
+        while (index >= 0 && path[depth].Kind == TypeKind.Struct && depth < path.Length - 1)
+            index = path[++depth].IndexOf(index);
         Column column = path[depth];
-        int index = column.IndexOf(slot);
         if (index < 0 && column.Field.IsRequired)
-            throw new InvalidDataException($"the column '{column.Field.Name}' is required, but a record has no value for it");
+            throw Missing(column);
         if (index < 0)
             Add(steps[depth].Definition - 1, repetition);
         else if (depth == path.Length - 1)
@@ -98,8 +106,6 @@ internal sealed class LeafValues
             Add(steps[depth].Definition, repetition);
             Values.Add(column[index]);
         }
-        else if (steps[depth + 1].Repetition == steps[depth].Repetition)
-            Shred(path, steps, depth + 1, index, repetition);
         else if (column.StartOf(index) == column[index])
             Add(steps[depth].Definition, repetition);
         else
@@ -108,6 +114,10 @@ internal sealed class LeafValues
                 Shred(path, steps, depth + 1, element, repetition);
         }
     }
+
+    // Separate method, so that the recursion does not prepare a message at each call.
+    private static InvalidDataException Missing(Column column) =>
+        new($"the column '{column.Field.Name}' is required, but a record has no value for it");
 
     private void Add(int definition, int repetition)
     {

@@ -1,3 +1,4 @@
+using System.IO.Hashing;
 using System.Numerics;
 using System.Runtime.InteropServices;
 
@@ -9,6 +10,9 @@ internal sealed class ValueDictionary
     private const int EntriesMax = 1 << 17,
         BytesMax = 2 * 1024 * 1024,
         SampleSize = 16_384;
+
+    // HashCode has a random seed, so that records cannot be made to collide.
+    private static readonly long Seed = HashCode.Combine(0);
 
     // Open addressing: the index of an entry plus one.
     private readonly List<int> buckets = [];
@@ -30,10 +34,10 @@ internal sealed class ValueDictionary
         Span<int> table = LeafValues.Extend(buckets, 2 * (int)BitOperations.RoundUpToPowerOf2((uint)Math.Min(values.Length, EntriesMax)));
         table.Clear();
         Span<int> indexes = LeafValues.Extend(Indexes, values.Length);
-        (long entryBytes, long plainBytes, bool hasBytes) = (0, 0, leaf.HasBytes);
+        (long entryBytes, long plainBytes, bool hasBytes, int leastSize) = (0, 0, leaf.HasBytes, ChunkWriter.SizeOf(leaf, 0));
         for (int i = 0; i < values.Length; i++)
         {
-            int size = hasBytes ? 4 + (int)values[i] : ChunkWriter.SizeOf(leaf, 0);
+            int size = leastSize + (hasBytes ? (int)values[i] : 0);
             ref int bucket = ref hasBytes ? ref Find(table, source, values[i]) : ref Find(table, values[i]);
             if (bucket == 0)
             {
@@ -48,7 +52,6 @@ internal sealed class ValueDictionary
         return entryBytes + ((long)values.Length * HybridRle.WidthOf(Entries.Count) / 8) < plainBytes;
     }
 
-    // HashCode has a random seed, so that records cannot be made to collide.
     private ref int Find(Span<int> table, long value)
     {
         int at = HashCode.Combine((int)value, (int)(value >> 32)) & (table.Length - 1);
@@ -60,9 +63,7 @@ internal sealed class ValueDictionary
     private ref int Find(Span<int> table, LeafValues source, long value)
     {
         ReadOnlySpan<byte> bytes = source.BytesOf(value);
-        var hash = new HashCode();
-        hash.AddBytes(bytes);
-        int at = hash.ToHashCode() & (table.Length - 1);
+        int at = (int)XxHash128.HashToUInt128(bytes, Seed) & (table.Length - 1);
         while (table[at] != 0 && !source.BytesOf(Entries[table[at] - 1]).SequenceEqual(bytes))
             at = (at + 1) & (table.Length - 1);
         return ref table[at];

@@ -109,7 +109,7 @@ internal sealed class RowBatch
     )
     {
         // The table of errors takes every record.
-        int row = Begin(reason is null ? record : null);
+        int row = reason is null ? Begin(record) : Begin();
         try
         {
             ChangeKind kind = value.Read(row);
@@ -154,7 +154,7 @@ internal sealed class RowBatch
     /// <summary>Adds a row whose columns a function sets, with the rescued values that it returns.</summary>
     public void AddCopy(Func<int, List<RescuedValue>> fill)
     {
-        int row = Begin(null);
+        int row = Begin();
         if (fill(row) is { Count: > 0 } values)
             own.Rescued.SetBytes(row, RescuedValue.ToColumn(values));
         partitions.Add(row);
@@ -184,10 +184,15 @@ internal sealed class RowBatch
         return new Binding(column, shape, [.. shape.Children.Select(child => Bind(child, ids, scratch))]);
     }
 
-    private int Begin(in ConsumedRecord? bounded)
+    // Begins a row whose size the record limits.
+    private int Begin(in ConsumedRecord record)
     {
-        if (bounded is { } record)
-            budget.BeginRow((long)record.Key.Length + record.Value.Length);
+        budget.BeginRow((long)record.Key.Length + record.Value.Length);
+        return Begin();
+    }
+
+    private int Begin()
+    {
         rescued.Clear();
         return Root.Open(Root.Count);
     }
@@ -244,14 +249,16 @@ internal sealed class RowBatch
 
     private bool FitsRawColumn(ReadOnlySpan<byte> key) => layout.RawKey.Kind != TypeKind.String || Utf8.IsValid(key);
 
-    private void Complete(in ConsumedRecord record, ChangeOrder order, ReadOnlySpan<byte> identity, int row)
+    private void Complete(in ConsumedRecord record, in ChangeOrder order, ReadOnlySpan<byte> identity, int row)
     {
         own.Partition.SetInteger(row, order.Partition);
         own.Offset.SetInteger(row, order.Offset);
         Set(own.Time, order.Time);
         Set(source.Time, order.SourceTime);
         Set(source.Position, order.SourcePosition);
-        SetHeaders(record.Headers, row);
+        own.Headers.Open(row);
+        if (record.Headers.Count > 0)
+            AddHeaders(record.Headers);
         if (rescued.Count > 0)
             own.Rescued.SetBytes(row, RescuedValue.ToColumn(rescued));
         if (Changes is not null && NeedsId(RequireKey(record)))
@@ -274,9 +281,8 @@ internal sealed class RowBatch
         }
     }
 
-    private void SetHeaders(RecordHeaders headers, int row)
+    private void AddHeaders(RecordHeaders headers)
     {
-        own.Headers.Open(row);
         Binding pair = own.Headers.Children[0];
         foreach (RecordHeader header in headers)
         {

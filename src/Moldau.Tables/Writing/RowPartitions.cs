@@ -37,8 +37,11 @@ internal sealed class RowPartitions(PartitionPlan plan, Column[] path)
     public List<(PartitionValue Partition, ReadOnlyMemory<int> Rows)> Split()
     {
         int[] ends = new int[partitions.Count];
-        foreach (int partition in partitionOfRow.Where(static number => number != Removed))
-            ends[partition]++;
+        foreach (int partition in partitionOfRow)
+        {
+            if (partition != Removed)
+                ends[partition]++;
+        }
         int[] rows = new int[ends.Sum()];
         List<(PartitionValue, ReadOnlyMemory<int>)> groups = [];
         int start = 0;
