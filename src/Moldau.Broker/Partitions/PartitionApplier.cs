@@ -334,7 +334,7 @@ internal sealed class PartitionApplier(
                     return Unserved(change);
                 }
 
-                log = store.Vanished.Replace(name, change.TopicId, config, DirectoryFor(change.After!), change.After!.Replicas.Length == 1);
+                log = store.Vanished.Replace(name, change.TopicId, config, DirectoryFor(change.After!), IsLastCandidate(change.After!));
                 log ??= creations.Create((change.TopicId, change.Partition), () => Create(name, change, config));
             }
 
@@ -372,6 +372,11 @@ internal sealed class PartitionApplier(
             return null;
         }
     }
+
+    // Such a replica will lead whatever its log has, and the others will follow it.
+    private bool IsLastCandidate(PartitionRegistration known) =>
+        known.Replicas.Length == 1
+        || (known.Isr.IsEmpty && known.Elr.IsEmpty ? known.LastKnownElr : known.Isr.Concat(known.Elr)).SequenceEqual([options.NodeId]);
 
     // Returns whether the partition is postponed until its log has been filled from the backup.
     private bool IsRefilled(PartitionChange change, PartitionLog? log, LogConfig config)

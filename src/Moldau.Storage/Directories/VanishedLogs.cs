@@ -32,11 +32,11 @@ public sealed class VanishedLogs
     }
 
     /// <summary>
-    /// Accounts for a missing log, after <see cref="Identify"/> and on the same thread. The only replica gets a log whose records are all
-    /// damaged, so that their offsets are not used again. Returns null if the log is to begin empty. Blocking.
+    /// Accounts for a missing log, after <see cref="Identify"/> and on the same thread. A replica that will lead gets a log whose records are all
+    /// damaged, so that they are repaired, and their offsets not used again. Returns null if the log is to begin empty. Blocking.
     /// </summary>
     /// <exception cref="IOException">The directory fails, or resources are missing. The call can be repeated.</exception>
-    public PartitionLog? Replace(TopicPartition partition, Uuid topicId, LogConfig config, Uuid? assignedDirectory, bool isOnlyReplica)
+    public PartitionLog? Replace(TopicPartition partition, Uuid topicId, LogConfig config, Uuid? assignedDirectory, bool willLead)
     {
         if (Logs.Find(partition) is not { } lost)
             return null;
@@ -45,8 +45,8 @@ public sealed class VanishedLogs
             isOwn =
                 topics.GetValueOrDefault(partition) == topicId
                 && (lost.Checkpoints.Clean || (isSlowToDelete && assignedDirectory == lost.Directory.Id));
-        PartitionLog? log = isOwn && isOnlyReplica ? OpenAsDamaged(lost, topicId, config) : null;
-        if (isOwn && !isOnlyReplica)
+        PartitionLog? log = isOwn && willLead ? OpenAsDamaged(lost, topicId, config) : null;
+        if (isOwn && !willLead)
             lost.Directory.Report(new DamagedFile(lost.Folder, "the folder is missing", true, "the log is copied again from the leader"));
         Logs.Take(partition);
         return log;

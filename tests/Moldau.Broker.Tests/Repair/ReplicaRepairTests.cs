@@ -383,6 +383,19 @@ public sealed class ReplicaRepairTests
         });
 
     [Fact]
+    public void The_last_replica_in_sync_that_has_lost_its_folder_is_filled_from_one_that_returns() =>
+        DamagedCluster.Run(async cluster =>
+        {
+            await cluster.CreateAsync(1, 2);
+            await cluster.World.StopAsync(2);
+            await cluster.RestartAsync(1, () => cluster.World.Machines[0].Disk.DeleteDirectory("/data/t-0"));
+
+            await cluster.World.StartAsync(2);
+
+            await cluster.AssertEqualAsync(2, 1);
+        });
+
+    [Fact]
     public void A_changed_topic_id_without_its_mark_does_not_make_the_log_a_stray() =>
         DamagedCluster.Run(async cluster =>
         {

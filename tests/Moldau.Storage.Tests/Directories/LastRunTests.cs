@@ -140,7 +140,7 @@ public sealed class LastRunTests
 
         await using TestStore store = await TestStore.Open(disk, "/a,/b");
         store.Logs.Vanished.Identify(_ => isAssigned ? new Uuid(1, 1) : null);
-        PartitionLog? log = store.Logs.Vanished.Replace(name, new Uuid(1, 1), LogConfig.Default, IdOf(1), isOnlyReplica: true);
+        PartitionLog? log = store.Logs.Vanished.Replace(name, new Uuid(1, 1), LogConfig.Default, IdOf(1), willLead: true);
 
         Assert.Equal(isAssigned ? 1 : null, log?.LogEndOffset.Value);
     }

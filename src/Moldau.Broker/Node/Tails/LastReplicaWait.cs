@@ -40,7 +40,7 @@ internal sealed partial class LastReplicaWait(NodeContext node, IReadOnlyList<Lo
         LogLevel.Warning,
         "This broker may have lost the last records of {Logs} partitions, such as {Example}, and is the only one that could lead them. It does "
             + "not start until the brokers with their other replicas are back: {Brokers}. To give up what only they have, unregister them, or "
-            + "start this broker once with unclean.leader.election.enable=true"
+            + "start this broker once with unclean.leader.election.enable=true, unless the topic or the cluster sets it to false"
     )]
     private static partial void Waiting(ILogger logger, int logs, string example, string brokers);
 

@@ -71,7 +71,7 @@ internal sealed class RemoteRefill(StagedSegment staged, TieredPartition partiti
         return gaps;
     }
 
-    // Returns the offset up to which a source has continued the range; null if none has.
+    // Returns the offset up to which a source has continued the range; null if none has. A gap counts only if no source has more.
     private async Task<long?> TakeAsync(long offset, long to, List<Refusal> refusals, CancellationToken cancellation)
     {
         foreach (IRepairSource source in sources)
@@ -79,27 +79,35 @@ internal sealed class RemoteRefill(StagedSegment staged, TieredPartition partiti
             cancellation.ThrowIfCancellationRequested();
             RepairRead read = await source.ReadAsync(partition.Hosted, offset, ReadBytes, cancellation);
             wasCompacted |= CountGaps(read.Batches.Span, offset) > 1;
-            (long next, int bytes) = Continue(read.Batches.Span, offset, to);
-            if (next > offset)
-            {
-                await Log.AddAsync(read.Batches[..bytes]);
-                Used.Add(source.Name);
+            if (await TryAddAsync(source, read, offset, to, passesGaps: false) is { } next)
                 return next;
+            if (read.Outcome == RepairOutcome.Read)
+            {
+                string reason = $"its batch at offset {offset} is missing or damaged, or is not the one that the segment had";
+                read = read with { Outcome = RepairOutcome.Absent, Reason = reason, ResumesAt = BaseOffsetOf(read.Batches) };
             }
 
-            if (read.Outcome == RepairOutcome.Read)
-                read = RepairRead.Absent($"its batch at offset {offset} is missing or damaged, or is not the one that the segment had") with
-                {
-                    ResumesAt = BaseOffsetOf(read.Batches),
-                };
             refusals.Add(new Refusal(source, read));
         }
 
-        return null;
+        Refusal? nearest = refusals.Where(static each => !each.Read.Batches.IsEmpty).MinBy(static each => each.Read.ResumesAt);
+        return wasCompacted && nearest is not null && (isForced || HaveAllAnswered(refusals))
+            ? await TryAddAsync(nearest.Source, nearest.Read, offset, to, passesGaps: true)
+            : null;
+    }
+
+    private async Task<long?> TryAddAsync(IRepairSource source, RepairRead read, long offset, long to, bool passesGaps)
+    {
+        (long next, int bytes) = Continue(read.Batches.Span, offset, to, passesGaps);
+        if (next == offset)
+            return null;
+        await Log.AddAsync(read.Batches[..bytes]);
+        Used.Add(source.Name);
+        return next;
     }
 
     // The same epoch at an offset means the same records. An old, compressed message names only its last offset.
-    private (long Next, int Bytes) Continue(ReadOnlySpan<byte> batches, long next, long to)
+    private (long Next, int Bytes) Continue(ReadOnlySpan<byte> batches, long next, long to, bool passesGaps)
     {
         int bytes = 0;
         for (var walk = new RecordBatchEnumerator(batches); walk.MoveNext(); )
@@ -107,9 +115,9 @@ internal sealed class RemoteRefill(StagedSegment staged, TieredPartition partiti
             RecordBatchHeader batch = walk.Current;
             if (!RecordBatch.IsValid(walk.CurrentBytes))
                 break;
-            if (wasCompacted && !batch.IsLegacy && batch.BaseOffset >= to)
+            if (passesGaps && !batch.IsLegacy && batch.BaseOffset >= to)
                 return (to, bytes);
-            bool follows = batch.BaseOffset == next || (batch.BaseOffset > next && (wasCompacted || batch.IsLegacy));
+            bool follows = batch.BaseOffset == next || (batch.BaseOffset > next && (passesGaps || batch.IsLegacy));
             if (!follows || batch.LastOffset >= to || !(batch.IsLegacy || batch.LeaderEpoch == staged.EpochAt(batch.BaseOffset)))
                 break;
             (next, bytes) = (batch.LastOffset.Value + 1, walk.Position + batch.SizeInBytes);
