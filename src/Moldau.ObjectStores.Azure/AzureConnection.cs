@@ -24,6 +24,7 @@ internal static class AzureConnection
         // Not the newest version, which emulators and Azure Stack refuse.
         var options = new BlobClientOptions(BlobClientOptions.ServiceVersion.V2023_11_03)
         {
+            EncryptionScope = settings.Text(EncryptionScope),
             Retry =
             {
                 MaxRetries = Retries,

@@ -5,6 +5,7 @@ using Azure.Storage.Blobs;
 using Azure.Storage.Blobs.Models;
 using Azure.Storage.Blobs.Specialized;
 using Moldau.Protocol.Transport;
+using MsalServiceException = Microsoft.Identity.Client.MsalServiceException;
 
 namespace Moldau.ObjectStores.Azure;
 
@@ -20,6 +21,7 @@ internal sealed class AzureObjectStore(StoreSettings settings, IScheduler schedu
     )
 {
     private readonly BlobContainerClient container = AzureConnection.Create(settings);
+    private readonly string? scope = settings.Text(StoreKeys.EncryptionScope);
 
     protected override int PartBytes => settings.Number(StoreKeys.BlockSize) ?? base.PartBytes;
 
@@ -27,8 +29,17 @@ internal sealed class AzureObjectStore(StoreSettings settings, IScheduler schedu
 
     private string Service => container.Uri.Authority;
 
+    /// <summary>Returns whether a login has failed because Entra ID cannot be reached, or is failing itself.</summary>
+    public static bool IsOutage(Exception? failure) =>
+        failure
+            is SocketException
+                or RequestFailedException { Status: 408 or 429 or >= 500 }
+                or MsalServiceException { StatusCode: 408 or 429 or >= 500 }
+        || (failure is not null && IsOutage(failure.InnerException));
+
     protected override async Task<bool> WriteAsync(string name, ReadOnlyMemory<byte> content, bool replaces, CancellationToken cancellation)
     {
+        await CheckEncryptionAsync(cancellation);
         var options = new BlobUploadOptions { Conditions = replaces ? null : new BlobRequestConditions { IfNoneMatch = ETag.All } };
         try
         {
@@ -108,10 +119,9 @@ internal sealed class AzureObjectStore(StoreSettings settings, IScheduler schedu
                 $"{settings.Quote(failure.Message)}. Check that {Service} can be reached"
             ),
             // An outage of Entra ID is no wrong key.
-            AuthenticationFailedException
-            and not CredentialUnavailableException when failure.GetBaseException() is SocketException cause => new(
+            AuthenticationFailedException and not CredentialUnavailableException when IsOutage(failure) => new(
                 ObjectStoreFailure.Unavailable,
-                $"{cause.Message}. Check that Entra ID can be reached"
+                $"{settings.Quote(failure.GetBaseException().Message)}. Check that Entra ID can be reached"
             ),
             AuthenticationFailedException => new(
                 ObjectStoreFailure.Denied,
@@ -135,6 +145,22 @@ internal sealed class AzureObjectStore(StoreSettings settings, IScheduler schedu
         };
 
     private BlockBlobClient Blob(string name) => container.GetBlockBlobClient(name);
+
+    private Task CheckEncryptionAsync(CancellationToken cancellation) =>
+        scope is null
+            ? Task.CompletedTask
+            : RequireEncryptionAsync(
+                StoreKeys.EncryptionScope,
+                async name =>
+                {
+                    BlobContentInfo written = await BeginOffThreadAsync(
+                        () => Blob(name).UploadAsync(HttpBodies.AsStream(Array.Empty<byte>()), new BlobUploadOptions(), cancellation),
+                        cancellation
+                    );
+                    return string.Equals(written.EncryptionScope, scope, StringComparison.OrdinalIgnoreCase);
+                },
+                cancellation
+            );
 
     private async Task<BlobDownloadStreamingResult> DownloadAsync(string name, HttpRange range, CancellationToken cancellation) =>
         await BeginOffThreadAsync(
@@ -164,6 +190,7 @@ internal sealed class AzureObjectStore(StoreSettings settings, IScheduler schedu
 
         public async Task AddAsync(ReadOnlyMemory<byte> part, CancellationToken cancellation)
         {
+            await store.CheckEncryptionAsync(cancellation);
             // Random, so that two uploads of a name do not replace each other's blocks.
             byte[] random = new byte[16];
             store.Scheduler.FillRandom(random);

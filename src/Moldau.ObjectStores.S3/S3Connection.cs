@@ -36,7 +36,7 @@ internal sealed class S3Connection
     [DynamicDependency(DynamicallyAccessedMemberTypes.PublicConstructors, typeof(AmazonSecurityTokenServiceConfig))]
     public AmazonS3Client Create()
     {
-        // R2, OVH and Google refuse the checksums that the SDK sends by default. The signature covers the content.
+        // R2, OVH and Google refuse the checksums that the SDK sends by default. The store sends Content-MD5.
         bool hasChecksums = settings.Flag(ChecksumCheck) == true;
         var config = new AmazonS3Config
         {

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using System.Security.Cryptography;
 using Amazon.Runtime;
 using Amazon.S3;
 using Amazon.S3.Model;
@@ -17,6 +18,7 @@ internal sealed class S3ObjectStore : BoundedObjectStore
     private readonly Lazy<AmazonS3Client> client;
     private readonly string bucket;
     private readonly S3StorageClass? storageClass;
+    private readonly ServerSideEncryptionMethod? encryption;
 
     public S3ObjectStore(StoreSettings settings, IScheduler scheduler)
         : base($"s3://{settings.Text(StoreKeys.Bucket)}/{settings.Prefix}".TrimEnd('/'), settings.Prefix, CallTimeOf(settings), scheduler)
@@ -27,6 +29,7 @@ internal sealed class S3ObjectStore : BoundedObjectStore
         client = new Lazy<AmazonS3Client>(connection.Create, LazyThreadSafetyMode.PublicationOnly);
         bucket = settings.Text(StoreKeys.Bucket)!;
         storageClass = settings.Text(StoreKeys.StorageClass) is { } name ? S3StorageClass.FindValue(name) : null;
+        encryption = settings.Text(StoreKeys.Encryption) is { } method ? ServerSideEncryptionMethod.FindValue(method) : null;
     }
 
     protected override int PartBytes => settings.Number(StoreKeys.PartSize) ?? base.PartBytes;
@@ -38,19 +41,10 @@ internal sealed class S3ObjectStore : BoundedObjectStore
 
     protected override async Task<bool> WriteAsync(string name, ReadOnlyMemory<byte> content, bool replaces, CancellationToken cancellation)
     {
-        var request = new PutObjectRequest
-        {
-            BucketName = bucket,
-            Key = name,
-            InputStream = HttpBodies.AsStream(content),
-            ContentType = "application/octet-stream",
-            StorageClass = storageClass,
-            UseChunkEncoding = false,
-            IfNoneMatch = replaces ? null : "*",
-        };
+        await CheckEncryptionAsync(cancellation);
         try
         {
-            await SendAsync(s3 => s3.PutObjectAsync(request, cancellation), cancellation);
+            await SendObjectAsync(name, content, replaces, cancellation);
             return true;
         }
         catch (AmazonS3Exception failure) when (!replaces && failure.StatusCode == HttpStatusCode.PreconditionFailed)
@@ -135,6 +129,7 @@ internal sealed class S3ObjectStore : BoundedObjectStore
                 ObjectStoreFailure.Invalid,
                 "no region is known. Add ?region=NAME to the URL, or set AWS_REGION"
             ),
+            _ when CredentialService.FindOutage(failure) is { } outage => new(ObjectStoreFailure.Unavailable, outage),
             // The SDK's search for credentials throws these.
             AmazonClientException or AmazonServiceException or ProcessAWSCredentialException => connection.NoCredentials(failure),
             ArgumentException or InvalidOperationException or FormatException => new(
@@ -149,6 +144,49 @@ internal sealed class S3ObjectStore : BoundedObjectStore
         if (client.IsValueCreated)
             client.Value.Dispose();
     }
+
+    // Object Lock needs a checksum with each object and part. Content-MD5 is the one that all services accept.
+#pragma warning disable CA5351 // It detects damage in transit; the signature protects the content.
+    private static string ChecksumOf(ReadOnlyMemory<byte> content) => Convert.ToBase64String(MD5.HashData(content.Span));
+#pragma warning restore CA5351
+
+    private Task CheckEncryptionAsync(CancellationToken cancellation) =>
+        encryption is null
+            ? Task.CompletedTask
+            : RequireEncryptionAsync(
+                StoreKeys.Encryption,
+                async name =>
+                    (await SendObjectAsync(name, Array.Empty<byte>(), replaces: true, cancellation)).ServerSideEncryptionMethod?.Value
+                    == encryption.Value,
+                cancellation
+            );
+
+    private Task<PutObjectResponse> SendObjectAsync(
+        string name,
+        ReadOnlyMemory<byte> content,
+        bool replaces,
+        CancellationToken cancellation
+    ) =>
+        SendAsync(
+            s3 =>
+                s3.PutObjectAsync(
+                    new PutObjectRequest
+                    {
+                        BucketName = bucket,
+                        Key = name,
+                        InputStream = HttpBodies.AsStream(content),
+                        MD5Digest = ChecksumOf(content),
+                        ContentType = "application/octet-stream",
+                        StorageClass = storageClass,
+                        ServerSideEncryptionMethod = encryption,
+                        ServerSideEncryptionKeyManagementServiceKeyId = settings.Text(StoreKeys.KmsKey),
+                        UseChunkEncoding = false,
+                        IfNoneMatch = replaces ? null : "*",
+                    },
+                    cancellation
+                ),
+            cancellation
+        );
 
     private StoreRefusal Explain(AmazonS3Exception answer, string said) =>
         (answer.ErrorCode, (int)answer.StatusCode) switch
@@ -207,7 +245,14 @@ internal sealed class S3ObjectStore : BoundedObjectStore
                 InputStream = HttpBodies.AsStream(part),
                 UseChunkEncoding = false,
             };
-            UploadPartResponse response = await store.SendAsync(s3 => s3.UploadPartAsync(request, cancellation), cancellation);
+            UploadPartResponse response = await store.SendAsync(
+                s3 =>
+                {
+                    request.MD5Digest = ChecksumOf(part);
+                    return s3.UploadPartAsync(request, cancellation);
+                },
+                cancellation
+            );
             sent.Add(new PartETag(sent.Count + 1, response.ETag));
         }
 
@@ -228,12 +273,15 @@ internal sealed class S3ObjectStore : BoundedObjectStore
 
         private async Task<string> BeginAsync(CancellationToken cancellation)
         {
+            await store.CheckEncryptionAsync(cancellation);
             var request = new InitiateMultipartUploadRequest
             {
                 BucketName = store.bucket,
                 Key = name,
                 ContentType = "application/octet-stream",
                 StorageClass = store.storageClass,
+                ServerSideEncryptionMethod = store.encryption,
+                ServerSideEncryptionKeyManagementServiceKeyId = store.settings.Text(StoreKeys.KmsKey),
             };
             return (await store.SendAsync(s3 => s3.InitiateMultipartUploadAsync(request, cancellation), cancellation)).UploadId;
         }

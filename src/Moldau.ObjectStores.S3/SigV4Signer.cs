@@ -78,6 +78,8 @@ internal sealed class SigV4Signer(SigningOptions options, IScheduler scheduler, 
                         or ArgumentException
             )
         {
+            if (CredentialService.FindOutage(failure) is { } outage)
+                throw new ObjectStoreException(ObjectStoreFailure.Unavailable, outage);
             throw NoCredentials(
                 string.Concat(failure.Message.TakeWhile(static letter => !char.IsControl(letter)).Take(300)).TrimEnd('.', ' ')
             );

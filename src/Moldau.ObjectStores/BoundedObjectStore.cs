@@ -16,6 +16,8 @@ public abstract class BoundedObjectStore(string address, string prefix, TimeSpan
     /// <summary>The time of a call unless another is set. A part of 8 MiB then needs 140 KB/s.</summary>
     public static readonly TimeSpan DefaultCallTime = TimeSpan.FromSeconds(60);
 
+    private volatile bool isEncryptionConfirmed;
+
     /// <inheritdoc/>
     public string Address => address;
 
@@ -125,6 +127,28 @@ public abstract class BoundedObjectStore(string address, string prefix, TimeSpan
         Task<T>? begun = null;
         await scheduler.RunBlockingOn("object stores", () => begun = request()).WaitAsync(cancellation);
         return await begun!;
+    }
+
+    /// <summary>
+    /// Returns when the service has confirmed server-side encryption, for an empty object. Some services ignore the request for it, and no
+    /// data may reach those.
+    /// </summary>
+    /// <param name="setting">The key that asks for encryption.</param>
+    /// <param name="writeEmpty">Writes an empty object under a name, and returns whether the answer confirms the encryption.</param>
+    /// <param name="cancellation">Ends the requests.</param>
+    protected async Task RequireEncryptionAsync(string setting, Func<string, Task<bool>> writeEmpty, CancellationToken cancellation)
+    {
+        if (isEncryptionConfirmed)
+            return;
+        string name = Prefix + "moldau-check/encryption";
+        bool isConfirmed = await writeEmpty(name);
+        await IgnoreFailureAsync(RemoveAsync([name], cancellation));
+        if (!isConfirmed)
+            throw new StoreRefusal(
+                ObjectStoreFailure.Invalid,
+                $"the service ignores {setting}. Turn on its encryption, or remove that key"
+            );
+        isEncryptionConfirmed = true;
     }
 
     /// <summary>Writes an object. Returns false if it exists and may not be replaced.</summary>

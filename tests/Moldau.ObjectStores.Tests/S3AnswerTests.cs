@@ -5,7 +5,7 @@ namespace Moldau.ObjectStores.Tests;
 public sealed class S3AnswerTests
 {
     [Fact]
-    public async Task No_request_has_a_checksum_or_a_chunked_signature()
+    public async Task No_request_has_a_newer_checksum_than_MD5_or_a_chunked_signature()
     {
         await using var service = new FakeService(FakeService.Answer("200 OK"));
         using IObjectStore store = Open(service, "storage.s3.storage.class=STANDARD_IA");

@@ -28,6 +28,9 @@ public sealed class StoreServer : IAsyncDisposable
     /// <summary>The key that Microsoft publishes for its emulators.</summary>
     public const string AzuriteKey = "Eby8vdM02xNOcqFlqUwJPLlmEtlCDXJ1OUzFT50uSRZ6IFsuFq2UVErCz4I6tq/K1SZFPTOtr/KBHBeksoGMGw==";
 
+    /// <summary>The name of MinIO's key for server-side encryption.</summary>
+    public const string KmsKey = "moldau-key";
+
     private const int Ports = 9;
 
     private readonly StoreServerKind _kind;
@@ -144,6 +147,7 @@ public sealed class StoreServer : IAsyncDisposable
                 ["MINIO_UPDATE"] = "off",
                 ["MINIO_CALLHOME_ENABLE"] = "off",
                 ["MINIO_BROWSER"] = "off",
+                ["MINIO_KMS_SECRET_KEY"] = $"{KmsKey}:{Convert.ToBase64String(new byte[32])}",
                 ["MINIO_ROOT_USER"] = AccessKey,
                 ["MINIO_ROOT_PASSWORD"] = SecretKey,
             }

@@ -71,13 +71,22 @@ internal static class StoreOptions
     public static void Check(ConfigValues values, ICollection<string> warnings)
     {
         if (Find(values) is { } settings)
-            Check(settings, values, warnings);
+            CheckKeys(values.Get(PrefixKey)!, settings.UnknownKeys, settings.IneffectiveKeys, warnings);
     }
 
     /// <summary>Checks the keys with which <see cref="OpenOther"/> opens a store.</summary>
     /// <exception cref="StoreSettingException">The URL or a key is invalid.</exception>
-    public static void CheckOther(string url, ConfigValues values, ICollection<string> warnings) =>
-        Check(StoreSettings.ParseOther(url, PluginKeys(values)), values, warnings);
+    public static void CheckOther(string url, ConfigValues values, ICollection<string> warnings)
+    {
+        // The keys are those of the node's own store, which may be of another kind.
+        StoreSettings other = StoreSettings.ParseOther(url, PluginKeys(values));
+        CheckKeys(
+            values.Get(PrefixKey)!,
+            other.UnknownKeys,
+            other.IneffectiveKeys.Where(static key => !StoreSettings.IsEncryptionKey(key)),
+            warnings
+        );
+    }
 
     /// <summary>Opens the store without a request. Returns null if tiered storage is off, or only reads origins.</summary>
     /// <exception cref="ConfigException">The settings are invalid or name no store, or its provider is missing.</exception>
@@ -112,7 +121,7 @@ internal static class StoreOptions
         StoreSettings.ParseOther(url, PluginKeys(values)).Open(scheduler, providers);
 
     /// <summary>Reports the keys of a store that are unknown or have no effect.</summary>
-    /// <exception cref="ConfigException">An unknown key looks like a typo.</exception>
+    /// <exception cref="ConfigException">An unknown key looks like a typo, or the store cannot encrypt as a key asks.</exception>
     public static void CheckKeys(string prefix, IEnumerable<string> unknowns, IEnumerable<string> ineffective, ICollection<string> warnings)
     {
         foreach (string unknown in unknowns)
@@ -122,12 +131,11 @@ internal static class StoreOptions
             warnings.Add($"{prefix}{unknown}: no key of a store, and ignored");
         }
 
+        if (ineffective.FirstOrDefault(StoreSettings.IsEncryptionKey) is { } encryption)
+            throw ConfigException.Secret(prefix + encryption, "it is for another kind of store, so the objects would not be encrypted");
         foreach (string note in EffectNotes.Each(ineffective.Select(key => (prefix + key, KeyEffect.None))))
             warnings.Add(note);
     }
-
-    private static void Check(StoreSettings settings, ConfigValues values, ICollection<string> warnings) =>
-        CheckKeys(values.Get(PrefixKey)!, settings.UnknownKeys, settings.IneffectiveKeys, warnings);
 
     private static T Translate<T>(ConfigValues values, Func<T> read)
     {

@@ -18,7 +18,10 @@ internal sealed class HdfsObjectStore(StoreSettings settings, IScheduler schedul
         settings.Text(StoreKeys.HdfsToken) is { } token
             ? $"delegation={Uri.EscapeDataString(token)}"
             : $"user.name={Uri.EscapeDataString(UserOf(settings))}"
-    );
+    )
+    {
+        Time = scheduler.Time,
+    };
 
     private volatile bool hasSeenRoot;
 

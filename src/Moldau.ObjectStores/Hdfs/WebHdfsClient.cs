@@ -31,6 +31,9 @@ internal sealed class WebHdfsClient(Uri[] nameNodes, string login) : IDisposable
     // A page of a listing has 1,000 entries of about 400 bytes.
     private const int JsonBytesMax = 16 * 1024 * 1024;
 
+    /// <summary>How long a NameNode may take to answer before the next one is asked.</summary>
+    public static readonly TimeSpan AnswerTime = TimeSpan.FromSeconds(5);
+
     private readonly HttpClient http = DirectHttp.CreateClient(
         new DirectHttp(TimeSpan.FromSeconds(5)),
         Timeout.InfiniteTimeSpan,
@@ -38,10 +41,13 @@ internal sealed class WebHdfsClient(Uri[] nameNodes, string login) : IDisposable
     );
     private volatile int active;
 
+    /// <summary>Gets the clock.</summary>
+    public required TimeProvider Time { get; init; }
+
     /// <summary>Sends a request that a NameNode answers. An empty answer is <see cref="JsonValueKind.Undefined"/>.</summary>
     public async Task<JsonElement> AskAsync(HttpMethod method, string path, string operation, CancellationToken cancellation)
     {
-        using HttpResponseMessage response = await SendToNameNodeAsync(method, path, operation, cancellation);
+        using HttpResponseMessage response = await SendToNameNodeAsync(method, path, operation, method == HttpMethod.Get, cancellation);
         return response.IsSuccessStatusCode ? await ReadJsonAsync(response, cancellation) : throw Unexpected(response);
     }
 
@@ -54,7 +60,8 @@ internal sealed class WebHdfsClient(Uri[] nameNodes, string login) : IDisposable
         CancellationToken cancellation
     )
     {
-        HttpResponseMessage first = await SendToNameNodeAsync(method, path, operation, cancellation);
+        // Nothing changes before the DataNode is asked.
+        HttpResponseMessage first = await SendToNameNodeAsync(method, path, operation, isRepeatable: true, cancellation);
         // A gateway, such as HttpFS, answers a read itself.
         if (first.IsSuccessStatusCode && content is null)
             return first;
@@ -93,35 +100,43 @@ internal sealed class WebHdfsClient(Uri[] nameNodes, string login) : IDisposable
             : Unexpected(response);
     }
 
-    // Tries the next NameNode only if the request has surely had no effect.
+    private static bool HadNoEffect(Exception failure) =>
+        failure
+            is WebHdfsException
+                or HttpRequestException { HttpRequestError: HttpRequestError.ConnectionError or HttpRequestError.NameResolutionError };
+
+    // Tries the next NameNode only if the request has surely had no effect. If none answers in time, the active one may just be slow: a
+    // second pass waits for as long as the call may take.
     private async Task<HttpResponseMessage> SendToNameNodeAsync(
         HttpMethod method,
         string path,
         string operation,
+        bool isRepeatable,
         CancellationToken cancellation
     )
     {
         string target = $"/webhdfs/v1{string.Join('/', path.Split('/').Select(Uri.EscapeDataString))}?op={operation}&{login}";
-        for (int first = active, attempt = 0; ; attempt++)
+        for (int first = active, attempt = 0, passes = 1; ; attempt++)
         {
             int index = (first + attempt) % nameNodes.Length;
+            bool isLimited = isRepeatable && nameNodes.Length > 1 && attempt < nameNodes.Length;
+            using var late = new CancellationTokenSource(isLimited ? AnswerTime : Timeout.InfiniteTimeSpan, Time);
+            using var either = CancellationTokenSource.CreateLinkedTokenSource(late.Token, cancellation);
             try
             {
-                return await SendAsync(method, new Uri(nameNodes[index].AbsoluteUri.TrimEnd('/') + target), null, cancellation);
+                return await SendAsync(method, new Uri(nameNodes[index].AbsoluteUri.TrimEnd('/') + target), null, either.Token);
             }
             catch (Exception failure)
                 when (failure is HttpRequestException or OperationCanceledException or WebHdfsException { Kind: "StandbyException" })
             {
-                // Also after a timeout, so that the next call does not wait for a NameNode that hangs.
+                // Also at the end of a call, so that the next one does not wait for a NameNode that hangs.
                 active = (index + 1) % nameNodes.Length;
-                bool hadNoEffect =
-                    failure
-                    is WebHdfsException
-                        or HttpRequestException
-                        {
-                            HttpRequestError: HttpRequestError.ConnectionError or HttpRequestError.NameResolutionError
-                        };
-                if (!hadNoEffect || attempt == nameNodes.Length - 1)
+                passes = late.IsCancellationRequested ? 2 : passes;
+                if (
+                    cancellation.IsCancellationRequested
+                    || !(isRepeatable || HadNoEffect(failure))
+                    || attempt == passes * nameNodes.Length - 1
+                )
                     throw;
             }
         }

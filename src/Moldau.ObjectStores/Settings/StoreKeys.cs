@@ -2,7 +2,9 @@ using System.Globalization;
 
 namespace Moldau.ObjectStores;
 
-/// <summary>Declares the keys of a store, as Aiven's plugin spells them after <c>rsm.config.</c>. It has no keys for HDFS.</summary>
+/// <summary>
+/// Declares the keys of a store, as Aiven's plugin spells them after <c>rsm.config.</c>. It has no keys for HDFS or server-side encryption.
+/// </summary>
 internal static class StoreKeys
 {
     public const string Section = "storage.",
@@ -20,6 +22,8 @@ internal static class StoreKeys
         CallTimeout = "storage.s3.api.call.timeout",
         AttemptTimeout = "storage.s3.api.call.attempt.timeout",
         LegacyMd5 = "storage.s3.legacy.md5.plugin.enabled",
+        Encryption = "storage.s3.server.side.encryption",
+        KmsKey = "storage.s3.sse.kms.key.id",
         CredentialsProvider = "storage.aws.credentials.provider.class",
         CredentialsFile = "storage.aws.credentials.file",
         AccessKey = "storage.aws.access.key.id",
@@ -34,10 +38,15 @@ internal static class StoreKeys
         ConnectionString = "storage.azure.connection.string",
         AzureEndpoint = "storage.azure.endpoint.url",
         BlockSize = "storage.azure.upload.block.size",
+        EncryptionScope = "storage.azure.encryption.scope",
         HdfsRoot = "storage.hdfs.root",
         HdfsEndpoints = "storage.hdfs.endpoint.url",
         HdfsUser = "storage.hdfs.user",
         HdfsToken = "storage.hdfs.delegation.token";
+
+    /// <summary>The values of <see cref="Encryption"/> for SSE-S3 and SSE-KMS.</summary>
+    public const string SseS3 = "AES256",
+        SseKms = "aws:kms";
 
     private const int Mebibyte = 1024 * 1024;
 
@@ -56,6 +65,10 @@ internal static class StoreKeys
             [CallTimeout] = (StoreKind.S3, Between(1, int.MaxValue)),
             [AttemptTimeout] = (StoreKind.S3, Between(1, int.MaxValue)),
             [LegacyMd5] = (StoreKind.S3, Flag),
+            [Encryption] = (StoreKind.S3, static name =>
+                name is SseS3 or SseKms ? null : $"expected {SseS3} (SSE-S3) or {SseKms} (SSE-KMS)"
+            ),
+            [KmsKey] = (StoreKind.S3, Any),
             [CredentialsProvider] = (StoreKind.S3, Name),
             [CredentialsFile] = (StoreKind.S3, Any),
             [AccessKey] = (StoreKind.S3, Any),
@@ -70,6 +83,7 @@ internal static class StoreKeys
             [ConnectionString] = (StoreKind.Azure, Any),
             [AzureEndpoint] = (StoreKind.Azure, Endpoint),
             [BlockSize] = (StoreKind.Azure, Between(100 * 1024, 1024 * Mebibyte)),
+            [EncryptionScope] = (StoreKind.Azure, Name),
             [HdfsRoot] = (StoreKind.Hdfs, static path => path.Trim('/') is { Length: > 0 } inner ? ObjectKeys.FindProblem(inner) : null),
             [HdfsEndpoints] = (StoreKind.Hdfs, static list =>
                 list.Split(',').Select(Endpoint).FirstOrDefault(static found => found is not null)

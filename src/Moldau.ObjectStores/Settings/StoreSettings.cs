@@ -49,13 +49,12 @@ public sealed class StoreSettings
         values
             .Keys.Where(key =>
                 StoreKeys.All.TryGetValue(key, out var known)
-                && (
-                    known.Kind != Kind
-                    || (key == StoreKeys.Overwrite && Flag(key) == false)
-                    || (key == StoreKeys.LegacyMd5 && Flag(key) == true)
-                )
+                && (known.Kind != Kind || (key is StoreKeys.Overwrite or StoreKeys.LegacyMd5 && Flag(key) == false))
             )
             .Order(StringComparer.Ordinal);
+
+    /// <summary>Returns whether a key asks for server-side encryption, and so must not be ignored.</summary>
+    public static bool IsEncryptionKey(string key) => key is StoreKeys.Encryption or StoreKeys.KmsKey or StoreKeys.EncryptionScope;
 
     /// <summary>Parses a folder or a URL.</summary>
     /// <exception cref="StoreSettingException">It describes no store.</exception>
@@ -114,6 +113,11 @@ public sealed class StoreSettings
             ),
         };
 
+    /// <summary>
+    /// Returns whether other settings name the same objects. False does not prove that they differ: a store can have two names.
+    /// </summary>
+    public bool IsSamePlace(StoreSettings other) => Kind == other.Kind && Prefix == other.Prefix && Place().SequenceEqual(other.Place());
+
     /// <summary>Returns an environment variable; null if it is empty or not set.</summary>
     internal static string? Variable(string name) => Environment.GetEnvironmentVariable(name) is { Length: > 0 } value ? value : null;
 
@@ -160,6 +164,15 @@ public sealed class StoreSettings
         : value.Length == 0 ? "it may not be empty"
         : known.Check(value);
 
+    private string?[] Place() =>
+        Kind switch
+        {
+            StoreKind.Directory => [Path.TrimEndingDirectorySeparator(Path.GetFullPath(values[StoreKeys.Root]))],
+            StoreKind.S3 => [Text(StoreKeys.Bucket), Text(StoreKeys.S3Endpoint)?.TrimEnd('/')],
+            StoreKind.Azure => [Text(StoreKeys.Container), Text(StoreKeys.Account), Text(StoreKeys.AzureEndpoint)?.TrimEnd('/')],
+            _ => [Text(StoreKeys.HdfsRoot), Text(StoreKeys.HdfsEndpoints)],
+        };
+
     private void Check()
     {
         foreach ((string key, string value) in values.OrderBy(static pair => pair.Key, StringComparer.Ordinal))
@@ -167,6 +180,8 @@ public sealed class StoreSettings
             if (FindProblem(key, value) is { } problem)
                 throw new StoreSettingException(key, problem);
         }
+        if (values.ContainsKey(StoreKeys.KmsKey) && Text(StoreKeys.Encryption) != StoreKeys.SseKms)
+            throw new StoreSettingException(StoreKeys.KmsKey, $"it needs {StoreKeys.Encryption}={StoreKeys.SseKms}");
         if (ObjectKeys.FindProblem(Prefix + "x") is { } wrong)
             throw new StoreSettingException(
                 values.ContainsKey(StoreKeys.Prefix) ? StoreKeys.Prefix : null,
