@@ -30,6 +30,9 @@ public sealed record NodeConfiguration(NodeOptions Options, IReadOnlyList<string
         new("share.coordinator.state.topic.min.isr", "1"),
     ];
 
+    /// <summary>Gets whether the node belongs to a drill: a restored cluster whose origin may still run.</summary>
+    internal bool IsDrill { get; init; }
+
     /// <summary>Reads and validates a configuration without access to configuration providers.</summary>
     /// <inheritdoc cref="Load(string, IEnumerable{KeyValuePair{string, string}}, IConfigSources)"/>
     public static NodeConfiguration Load(string? fileText, IEnumerable<KeyValuePair<string, string>> sets) =>

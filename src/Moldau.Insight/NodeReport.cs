@@ -22,7 +22,7 @@ public enum InsightParts
     /// <summary>All metrics, as text.</summary>
     Metrics = 16,
 
-    /// <summary>The object store, and what the tiered partitions have in it.</summary>
+    /// <summary>The object store, what the tiered partitions have in it, and the backup.</summary>
     Tier = 32,
 
     /// <summary>Damage, and the progress of the scrubber.</summary>
@@ -64,6 +64,9 @@ public sealed record NodeReport
 
     /// <summary>Gets or sets the state of tiered storage; null if it was not asked for, or the release of the node has none.</summary>
     public TierReport? Tier { get; set; }
+
+    /// <summary>Gets or sets the state of the backup; null if it was not asked for, or the node keeps or reports none.</summary>
+    public BackupReport? Backup { get; set; }
 
     /// <summary>Gets or sets damage and scrubbing; null if they were not asked for, or the release of the node knows neither.</summary>
     public IntegrityReport? Integrity { get; set; }

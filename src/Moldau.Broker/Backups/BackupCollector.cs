@@ -16,6 +16,10 @@ internal sealed class BackupCollector(BackupServices services)
 
     private HashSet<string> unneededRounds = [];
     private long nextSweepMs;
+    private volatile SavedLog[] damaged = [];
+
+    /// <summary>Gets the descriptions whose catalogs the last sweep could not read.</summary>
+    public IReadOnlyList<SavedLog> Damaged => damaged;
 
     /// <summary>
     /// Deletes the rounds that were not needed at the last call either, and sweeps if that is due. Called once in a round.
@@ -42,10 +46,9 @@ internal sealed class BackupCollector(BackupServices services)
 
     private async Task SweepAsync(BackupGarbage garbage, List<string> lists, long nowMs, CancellationToken cancellation)
     {
-        foreach (PublishedLog[] some in garbage.Logs.Where(static each => each.Log.Catalog is not null).Chunk(BackupReader.RequestsAtOnce))
-            Array.ForEach(await Task.WhenAll(some.Select(each => services.Reader.ReadCatalogAsync(each.Log, cancellation))), catalog =>
-                garbage.Keep(catalog)
-            );
+        await KeepCatalogsAsync(garbage, cancellation);
+        DateTimeOffset? salvagedAt = await FindSalvageAsync(cancellation);
+        int salvaged = 0;
         HashSet<string> listed = await ReadListsAsync(lists, cancellation);
         List<string> due = [],
             found = [];
@@ -53,7 +56,9 @@ internal sealed class BackupCollector(BackupServices services)
         {
             if (!garbage.Contains(each.Key, nowMs - 2 * services.Options.RoundMsMax))
                 continue;
-            if (listed.Contains(each.Key))
+            if (each.Modified <= salvagedAt)
+                salvaged++;
+            else if (listed.Contains(each.Key))
                 due.Add(each.Key);
             else if (found.Count < ListedMax)
                 found.Add(each.Key);
@@ -64,6 +69,50 @@ internal sealed class BackupCollector(BackupServices services)
         await services.PutAsync(BackupKeys.GarbageList(services.NowMs, services.Random()), BackupCodec.EncodeGarbage(next), cancellation);
         await DeleteAsync(lists, cancellation);
         services.Logger.BackupSwept(due.Count, found.Count);
+        if (salvaged > 0)
+            services.Logger.BackupKeepsSalvaged(salvaged, BackupKeys.Salvage);
+    }
+
+    private async Task KeepCatalogsAsync(BackupGarbage garbage, CancellationToken cancellation)
+    {
+        List<SavedLog> unreadable = [];
+        IEnumerable<SavedLog> logs = garbage.Logs.Select(static each => each.Log).Where(static log => log.Catalog is not null);
+        foreach (SavedLog[] some in logs.Chunk(BackupReader.RequestsAtOnce))
+        {
+            ImmutableArray<SavedSegment>?[] catalogs = await Task.WhenAll(some.Select(log => TryReadCatalogAsync(log, cancellation)));
+            foreach ((SavedLog log, ImmutableArray<SavedSegment>? catalog) in some.Zip(catalogs))
+            {
+                if (catalog is { } segments)
+                    garbage.Keep(segments);
+                else
+                    unreadable.Add(log);
+            }
+        }
+
+        unreadable.ForEach(garbage.KeepAll);
+        damaged = [.. unreadable];
+    }
+
+    private async Task<ImmutableArray<SavedSegment>?> TryReadCatalogAsync(SavedLog log, CancellationToken cancellation)
+    {
+        try
+        {
+            return await services.Reader.ReadCatalogAsync(log, cancellation);
+        }
+        catch (BackupException failure)
+        {
+            services.Failed($"Reading the segments of {log.Partition} in the backup", failure);
+            return null;
+        }
+    }
+
+    // By the clock of the store, like the times that it is compared with.
+    private async Task<DateTimeOffset?> FindSalvageAsync(CancellationToken cancellation)
+    {
+        DateTimeOffset? latest = null;
+        await foreach (ObjectInfo each in services.Store.ListAsync(BackupKeys.Salvage, cancellation))
+            latest = latest > each.Modified ? latest : each.Modified;
+        return latest;
     }
 
     private async Task<HashSet<string>> ReadListsAsync(List<string> lists, CancellationToken cancellation)
@@ -76,10 +125,10 @@ internal sealed class BackupCollector(BackupServices services)
                 if (await services.Reader.GetAsync(list, cancellation) is { } content)
                     listed.UnionWith(BackupCodec.DecodeGarbage(list, content));
             }
-            catch (BackupException damaged)
+            catch (BackupException failure)
             {
                 // This sweep lists its objects again.
-                services.Failed("Reading the garbage of the backup", damaged);
+                services.Failed("Reading the garbage of the backup", failure);
             }
         }
 

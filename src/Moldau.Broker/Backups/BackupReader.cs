@@ -4,7 +4,9 @@ using Moldau.ObjectStores;
 using Moldau.Protocol.Batches;
 using Moldau.Storage.Files;
 using Moldau.Storage.Integrity;
+using Moldau.Tiering;
 using Moldau.Tiering.Backups;
+using Moldau.Tiering.Objects;
 
 namespace Moldau.Broker.Backups;
 
@@ -47,6 +49,35 @@ internal sealed class BackupReader(IObjectStore store)
         }
     }
 
+    /// <summary>Returns a state with only the newest metadata that can be decoded.</summary>
+    public async Task<BackupState> ReadMetadataAsync(CancellationToken cancellation)
+    {
+        var keys = new SortedSet<string>(await ListAsync(BackupKeys.AllMetadata, cancellation), StringComparer.Ordinal);
+        return (await ReadMetadataAsync(BackupState.Empty, keys, static (_, _) => { }, cancellation)).State;
+    }
+
+    /// <summary>Returns the names of the partitions that a take-over has found damaged.</summary>
+    public async Task<IReadOnlySet<string>> ReadSalvagedAsync(CancellationToken cancellation)
+    {
+        HashSet<string> partitions = [];
+        foreach (string key in await ListAsync(BackupKeys.SalvagedLogs, cancellation))
+        {
+            if (await GetAsync(key, cancellation) is { } content)
+                partitions.UnionWith(BackupCodec.DecodeGarbage(key, content));
+        }
+
+        return partitions;
+    }
+
+    /// <summary>Returns the sizes of the objects with a prefix, by key.</summary>
+    public async Task<Dictionary<string, long>> ListSizesAsync(string prefix, CancellationToken cancellation)
+    {
+        Dictionary<string, long> sizes = [];
+        await foreach (ObjectInfo each in store.ListAsync(prefix, cancellation))
+            sizes[each.Key] = each.SizeBytes;
+        return sizes;
+    }
+
     /// <summary>Returns the keys with a prefix, in order.</summary>
     public async Task<List<string>> ListAsync(string prefix, CancellationToken cancellation)
     {
@@ -62,6 +93,19 @@ internal sealed class BackupReader(IObjectStore store)
         log.Catalog is { } key
             ? BackupCodec.DecodeCatalog(key, await GetAsync(key, cancellation) ?? throw Missing(key), log.Partition)
             : [];
+
+    /// <summary>Returns the segments of a partition whose manifests can be read, whether a catalog names them or not.</summary>
+    public async Task<List<RemoteSegment>> FindSegmentsAsync(RemotePartition partition, CancellationToken cancellation)
+    {
+        List<string> keys = await ListAsync(SegmentKey.FolderOf(partition), cancellation);
+        List<RemoteSegment> found = [];
+        foreach (
+            string[] some in keys.Where(static key => key.EndsWith(SegmentKey.ManifestSuffix, StringComparison.Ordinal))
+                .Chunk(RequestsAtOnce)
+        )
+            found.AddRange((await Task.WhenAll(some.Select(key => ReadSegmentAsync(key, cancellation)))).OfType<RemoteSegment>());
+        return found;
+    }
 
     /// <summary>Returns the batches of a piece.</summary>
     public async Task<byte[]> ReadAsync(TailPiece piece, CancellationToken cancellation)
@@ -173,6 +217,24 @@ internal sealed class BackupReader(IObjectStore store)
         }
 
         return (without, null);
+    }
+
+    private async Task<RemoteSegment?> ReadSegmentAsync(string manifestKey, CancellationToken cancellation)
+    {
+        try
+        {
+            return
+                await GetAsync(manifestKey, cancellation) is { } json
+                && SegmentManifest.Parse(json).Segment is { Epochs.IsEmpty: false } segment
+                && SegmentKey.Of(segment).Path + SegmentKey.ManifestSuffix == manifestKey
+                ? segment
+                : null;
+        }
+        catch (InvalidDataException)
+        {
+            // Its offsets are reported as a gap.
+            return null;
+        }
     }
 
     private BackupException Missing(string key) => new($"the object {key} of the backup is missing in {store.Address}");

@@ -6,6 +6,7 @@ using Moldau.Broker.Tiering;
 using Moldau.Broker.Tiering.Objects;
 using Moldau.ObjectStores;
 using Moldau.Protocol.Transport;
+using Moldau.Tiering;
 using Moldau.Tiering.Backups;
 
 namespace Moldau.Broker.Backups;
@@ -19,6 +20,8 @@ internal sealed class BackupServices(BackupOptions options, IObjectStore store, 
     private readonly WarningLimiter warnings = new(scheduler.Time, Limits.RepeatedWarning, burst: 5);
     private long failures,
         writtenBytes;
+    private volatile BackupFailure? lastFailure;
+    private volatile IReadOnlySet<string>? salvaged;
 
     public required SegmentObjects Objects { get; init; }
 
@@ -26,6 +29,11 @@ internal sealed class BackupServices(BackupOptions options, IObjectStore store, 
 
     /// <summary>Gets the function that returns the tier of a tiered partition; null while it is not known.</summary>
     public required Func<HostedPartition, TierView?> TierOf { get; init; }
+
+    /// <summary>Gets the function that returns whether a partition may have segments that are only in the store of an origin.</summary>
+    public required Func<HostedPartition, bool> NeedsOrigin { get; init; }
+
+    public EmptyLeaderGuard EmptyLeaders { get; } = new();
 
     public BackupOptions Options => options;
 
@@ -49,6 +57,8 @@ internal sealed class BackupServices(BackupOptions options, IObjectStore store, 
 
     public long Failures => Volatile.Read(ref failures);
 
+    public BackupFailure? LastFailure => lastFailure;
+
     public long WrittenBytes => Volatile.Read(ref writtenBytes);
 
     /// <summary>Returns whether an exception is a failure of the store, its content or the disk, and not a bug.</summary>
@@ -71,6 +81,13 @@ internal sealed class BackupServices(BackupOptions options, IObjectStore store, 
         Wrote(content.Length);
     }
 
+    /// <summary>Returns whether the take-over that has made this cluster found the backup of a partition damaged.</summary>
+    public async Task<bool> WasSalvagedAsync(RemotePartition partition, CancellationToken cancellation)
+    {
+        await Tails.RunAsync(async () => salvaged ??= await Reader.ReadSalvagedAsync(cancellation), cancellation);
+        return salvaged!.Contains(partition.ToString());
+    }
+
     /// <summary>Counts bytes that were written.</summary>
     public void Wrote(int bytes) => Interlocked.Add(ref writtenBytes, bytes);
 
@@ -78,6 +95,7 @@ internal sealed class BackupServices(BackupOptions options, IObjectStore store, 
     public void Failed(string what, Exception failure)
     {
         Interlocked.Increment(ref failures);
+        lastFailure = new BackupFailure($"{what} failed: {failure.Message}", NowMs);
         int times;
         lock (warnings)
         {
@@ -88,3 +106,6 @@ internal sealed class BackupServices(BackupOptions options, IObjectStore store, 
         logger.BackupFailed(what, failure.Message, times);
     }
 }
+
+/// <summary>Represents a failure of the backup, and its time.</summary>
+internal sealed record BackupFailure(string Message, long TimeMs);

@@ -32,6 +32,7 @@ internal sealed class LogSaver(HostedPartition hosted, BackupServices services)
 
     private readonly RemotePartition name = new(hosted.TopicId, hosted.Name.Topic, hosted.Name.Partition);
     private volatile SaveResult? result;
+    private bool isHoldLogged;
 
     public HostedPartition Hosted => hosted;
 
@@ -72,9 +73,13 @@ internal sealed class LogSaver(HostedPartition hosted, BackupServices services)
     )
     {
         SaveResult? last = ResultAfter(stored, services.NowMs) ?? await AdoptAsync(stored, cancellation);
-        bool isAnew = false,
+        // Otherwise the description would go on naming the objects that the salvage could not read.
+        bool isAnew =
+                last is not null
+                && Restoring.LogSource.IsRestoredSince(last.Log, cut.Epoch)
+                && await services.WasSalvagedAsync(name, cancellation),
             hasBacklog = false;
-        while (Describe() is { } log)
+        while (Describe() is { } log && !IsHeld(last, cut))
         {
             SavePlan plan = isAnew ? SavePlan.Anew(log) : SavePlan.Continue(last?.Log, last?.Catalog ?? [], log);
             var step = new SaveStep(name, log, plan, cut, LogVersion.After(last?.Log.Version, cut.Epoch), services)
@@ -145,6 +150,15 @@ internal sealed class LogSaver(HostedPartition hosted, BackupServices services)
             cancellation
         );
         return adopted;
+    }
+
+    private bool IsHeld(SaveResult? last, LogCut cut)
+    {
+        if (last is null || !services.EmptyLeaders.Holds(last.Log, Log, cut.Epoch))
+            return false;
+        if (!isHoldLogged)
+            services.Logger.BackupHeld(name, last.Log.StartOffset, last.Log.EndOffset - 1);
+        return isHoldLogged = true;
     }
 
     private SaveResult? Known(SavedLog? stored) =>

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Moldau.Broker.Configuration;
 using Moldau.Metadata;
+using Moldau.Metadata.Configuration;
 using Moldau.Metadata.Image;
 using Moldau.Protocol;
 using Moldau.Tiering.Backups;
@@ -16,6 +17,13 @@ internal sealed class MetadataSaver(BackupServices services, TopicSettings setti
 
     // The store may never have had these: a topic can come and go between two rounds.
     private readonly SortedDictionary<Uuid, SavedTopic> deleted = [];
+    private bool isCarryingLogged;
+
+    /// <summary>Gets what keeps a newly formatted cluster from replacing the backup.</summary>
+    public required HistoryGuard History { get; init; }
+
+    /// <summary>Returns whether a state has secrets that this node cannot encrypt again. They stay as they are.</summary>
+    public bool CarriesSecrets(BackupState state) => services.Options.Secret is null && state.Metadata?.Secrets.Length > 0;
 
     /// <summary>Notes deleted topics until the store has them as such. Thread-safe.</summary>
     public void NoteDeleted(IEnumerable<SavedTopic> topics)
@@ -62,15 +70,29 @@ internal sealed class MetadataSaver(BackupServices services, TopicSettings setti
     /// <exception cref="BackupException">The backup is that of another cluster, or of another history of this one.</exception>
     public async Task<BackupState> SaveAsync(BackupState state, MetadataImage image, RoundHeader round, CancellationToken cancellation)
     {
-        SavedMetadata? saved = state.Metadata;
-        if (saved is not null && saved.ClusterId != clusterId)
+        if (state.Metadata is { } saved && saved.ClusterId != clusterId)
         {
             throw new BackupException(
                 $"{services.Store.Address} has the backup of the cluster {saved.ClusterId}, and this is the cluster {clusterId}. "
-                    + $"Give this one another prefix, or delete the objects below {BackupKeys.Root} if they are not needed"
+                    + "'moldau restore' brings that cluster back. Give this one another store or prefix"
             );
         }
 
+        History.Check(state, image);
+        if (CarriesSecrets(state) && !isCarryingLogged)
+        {
+            isCarryingLogged = true;
+            services.Logger.BackupCarriesSecrets(BackupConfigKeys.Secret.Name);
+        }
+
+        state = await WriteAsync(state, image, round, cancellation);
+        await History.RememberAsync(state, image);
+        return state;
+    }
+
+    private async Task<BackupState> WriteAsync(BackupState state, MetadataImage image, RoundHeader round, CancellationToken cancellation)
+    {
+        SavedMetadata? saved = state.Metadata;
         long offset = image.Provenance.LastContainedOffset;
         if (saved?.Offset > offset)
         {
@@ -78,7 +100,8 @@ internal sealed class MetadataSaver(BackupServices services, TopicSettings setti
             return image.Provenance.LastContainedLogTimeMs - BackupKeys.TimeOfMetadata(state.MetadataKey!) > services.Options.AgeMs
                 ? throw new BackupException(
                     $"the metadata log has gone back from offset {saved!.Offset} to {offset}, as after copies of directories were put "
-                        + $"back. Delete the objects below {BackupKeys.Root} in {services.Store.Address} to begin a new backup"
+                        + $"back. The backup is newer: 'moldau restore --from {services.Store.Address} --data DIR --take-over' brings it "
+                        + $"back. Only to give it up and begin a new one, delete the objects below {BackupKeys.Root}"
                 )
                 : state;
         }
@@ -97,6 +120,7 @@ internal sealed class MetadataSaver(BackupServices services, TopicSettings setti
             .RecordsOf(image, settings.Of(image, "").Log)
             .ToLookup(PortableMetadata.IsSecret);
         BackupOptions options = services.Options;
+        byte[] sealedBefore = saved?.Secrets ?? [];
         ImmutableArray<SavedTopic> before = saved?.Topics ?? [];
         lock (deleted)
         {
@@ -118,7 +142,7 @@ internal sealed class MetadataSaver(BackupServices services, TopicSettings setti
                 options.DeletedTopicMs + options.AgeMs
             ),
             Records = PortableMetadata.Encode(bySecrecy[false]),
-            Secrets = options.Secret is { } secret ? Seal(PortableMetadata.Encode(bySecrecy[true]), secret, saved?.Secrets ?? []) : [],
+            Secrets = options.Secret is { } secret ? Seal(PortableMetadata.Encode(bySecrecy[true]), secret, sealedBefore) : sealedBefore,
             SecretCount = bySecrecy[true].Count(),
         };
     }

@@ -1,6 +1,7 @@
 using Moldau.Broker.Controllers;
 using Moldau.Broker.Partitions;
 using Moldau.Broker.Publishing;
+using Moldau.Insight;
 using Moldau.Metadata.Image;
 using Moldau.Protocol;
 using Moldau.Protocol.Transport;
@@ -15,6 +16,9 @@ namespace Moldau.Broker.Backups;
 internal sealed class NodeBackup(BackupServices services, RoundWriter writer, MetadataSaver topics, BrokerSession session, int nodeId)
     : IMetadataObserver
 {
+    // Bounds each list of a report.
+    private const int ReportedMax = 10_000;
+
     // How long a node that stops takes for its last round.
     private static readonly TimeSpan StopTime = TimeSpan.FromSeconds(5);
 
@@ -30,7 +34,10 @@ internal sealed class NodeBackup(BackupServices services, RoundWriter writer, Me
     private volatile int ledByKafka;
     private volatile bool isStarted;
     private volatile MetadataImage observed = MetadataImage.Empty;
-    private bool isBehind;
+    private volatile int failedRounds;
+    private volatile string? roundFailure;
+    private bool isBehind,
+        hasLostStore;
 
     /// <summary>Gets the state in the store, as it was read or written last.</summary>
     public BackupState State => writer.State;
@@ -44,6 +51,9 @@ internal sealed class NodeBackup(BackupServices services, RoundWriter writer, Me
     /// <summary>Gets the number of partitions whose leader is a broker of Apache Kafka, which saves nothing.</summary>
     public int LedByKafka => ledByKafka;
 
+    // After a start the state is as old as the stop was long, until the other nodes have had their rounds too.
+    private bool IsTooOld => Math.Min(AgeMs, services.NowMs - startedMs) > services.Options.AgeMs;
+
     /// <summary>Starts the rounds.</summary>
     public void Start()
     {
@@ -54,6 +64,8 @@ internal sealed class NodeBackup(BackupServices services, RoundWriter writer, Me
     /// <inheritdoc/>
     public void MetadataChanged(MetadataDelta delta, MetadataImage image)
     {
+        if (!ReferenceEquals(delta.Image.Topics, image.Topics))
+            topics.History.NoteDeleted(delta.Topics().Deleted);
         // Before the start, the node replays deletions of long ago.
         bool hasDeleted = isStarted && services.Options.DeletedTopicMs > 0 && delta.Topics().Deleted.Any();
         if (hasDeleted)
@@ -71,6 +83,52 @@ internal sealed class NodeBackup(BackupServices services, RoundWriter writer, Me
         observed.Topics.Find(topicId) is not null
         || topics.IsUnsaved(topic => topic.Id == topicId)
         || State.Metadata?.Topics.Any(topic => topic.Id == topicId) != false;
+
+    /// <summary>
+    /// Returns whether the backup has records of a partition that its leader has lost. The tier must keep its segments then.
+    /// </summary>
+    public bool Holds(HostedPartition partition) => writer.FindHeld(partition) is not null;
+
+    /// <summary>
+    /// Gives up the saved records that a leader has lost, if the order names all of them. The partition is then saved again.
+    /// </summary>
+    public void GiveUp(GapOrder order)
+    {
+        HostedPartition? partition = writer.Led.FirstOrDefault(each => each.Name == new TopicPartition(order.Topic, order.Partition));
+        if (partition is null || writer.FindHeld(partition) is not { } held || order.From > held.StartOffset || order.To < held.EndOffset)
+            return;
+        services.EmptyLeaders.GiveUp(held);
+        Request();
+    }
+
+    /// <summary>Returns the state of the backup for the doctor. Takes time in proportion to the partitions.</summary>
+    public BackupReport Report()
+    {
+        BackupState state = State;
+        IEnumerable<HeldBackup> held = writer
+            .Led.Select(writer.FindHeld)
+            .OfType<SavedLog>()
+            .Select(static log => new HeldBackup(log.Partition.Topic, log.Partition.Partition, log.StartOffset, log.EndOffset));
+        IEnumerable<string> damaged =
+            from log in collector.Damaged
+            where state.Find(log.Partition.TopicId, log.Partition.Partition)?.Log.Catalog == log.Catalog
+            select log.Partition.ToString();
+        return new BackupReport
+        {
+            Store = services.Store.Address,
+            AgeMs = coverage is null ? null : AgeMs,
+            IsBehind = IsTooOld,
+            Oldest = coverage?.Oldest?.ToString(),
+            FailedRounds = failedRounds,
+            Failure = roundFailure
+                ?? (services.LastFailure is { } last && services.NowMs - last.TimeMs < services.Options.AgeMs ? last.Message : null),
+            LostStore = services.Claim.Objection,
+            CarriesSecrets = topics.CarriesSecrets(state),
+            DependentPartitions = writer.Led.Count(services.NeedsOrigin),
+            Held = [.. held.Take(ReportedMax)],
+            Damaged = [.. damaged.Take(ReportedMax)],
+        };
+    }
 
     /// <summary>Called before the log of a deleted topic is closed. Blocking.</summary>
     public void Deleting(HostedPartition partition)
@@ -110,16 +168,27 @@ internal sealed class NodeBackup(BackupServices services, RoundWriter writer, Me
             (isDone, isWanted) = (isLast, false);
             long beganMs = services.NowMs,
                 nextMs = (beganMs / intervalMs + 1) * intervalMs;
-            TimeSpan patience = isDone ? StopTime / 2 : TimeSpan.FromMilliseconds(intervalMs * 2.0 / 3);
             // Without a session the node may no longer lead what it would confirm.
-            bool isWritten =
-                !session.HasEnded && await TryAsync("A round of the backup", () => writer.WriteAsync(observed, patience, stopping.Token));
+            bool isWritten = !session.HasEnded && await TryRoundAsync(isDone);
             Review();
             if (isWritten && !isDone && await WaitAsync(nextMs - intervalMs / 6))
                 await LookAsync();
             if (!isDone)
                 await WaitAsync(isWritten ? nextMs : Math.Min(nextMs, services.NowMs + intervalMs / 4));
         }
+    }
+
+    private async Task<bool> TryRoundAsync(bool isFinal)
+    {
+        TimeSpan patience = isFinal ? StopTime / 2 : TimeSpan.FromMilliseconds(services.Options.IntervalMs * 2.0 / 3);
+        bool isWritten = await TryAsync("A round of the backup", () => writer.WriteAsync(observed, patience, isFinal, stopping.Token));
+        roundFailure = isWritten ? null : services.LastFailure?.Message;
+        failedRounds = isWritten ? 0 : failedRounds + 1;
+        string? objection = services.Claim.Objection;
+        if (objection is not null && !hasLostStore)
+            services.Logger.StoreLost(objection);
+        hasLostStore = objection is not null;
+        return isWritten;
     }
 
     // Returns false if a round is wanted before that time.
@@ -175,11 +244,9 @@ internal sealed class NodeBackup(BackupServices services, RoundWriter writer, Me
         if (count > 0 && ledByKafka == 0)
             services.Logger.BackupLacksKafkaLeaders(count);
         ledByKafka = count;
-        long ageMs = AgeMs;
-        // After a start the state is as old as the stop was long, until the other nodes have had their rounds too.
-        bool isNowBehind = Math.Min(ageMs, services.NowMs - startedMs) > services.Options.AgeMs;
+        bool isNowBehind = IsTooOld;
         if (isNowBehind && !isBehind)
-            services.Logger.BackupBehind(ageMs / 1000, coverage?.Oldest?.ToString() ?? "the whole cluster");
+            services.Logger.BackupBehind(AgeMs / 1000, coverage?.Oldest?.ToString() ?? "the whole cluster");
         else if (isBehind && !isNowBehind)
             services.Logger.BackupCaughtUp();
         isBehind = isNowBehind;

@@ -27,6 +27,12 @@ internal sealed class RoundWriter(BackupServices services, MetadataSaver metadat
     private volatile BackupState state = BackupState.Empty;
     private long lastTimeMs;
 
+    /// <summary>Gets the security features of the node.</summary>
+    public required Protections Protections { get; init; }
+
+    /// <summary>Gets the partitions that this node leads and saves.</summary>
+    public IEnumerable<HostedPartition> Led => hosted.All.Where(partition => CutOf(partition, 0) is not null);
+
     /// <summary>Gets the state in the store, as it was read or written last.</summary>
     public BackupState State => state;
 
@@ -36,10 +42,14 @@ internal sealed class RoundWriter(BackupServices services, MetadataSaver metadat
     /// <summary>Writes a round.</summary>
     /// <param name="image">The metadata.</param>
     /// <param name="patience">How long the round waits for partitions. The work of the others goes on, for a later round.</param>
+    /// <param name="isLast">Whether the node is stopping.</param>
     /// <param name="cancellation">Ends the round and the work of the partitions.</param>
-    public async Task WriteAsync(MetadataImage image, TimeSpan patience, CancellationToken cancellation)
+    public async Task WriteAsync(MetadataImage image, TimeSpan patience, bool isLast, CancellationToken cancellation)
     {
-        var header = new RoundHeader(nodeId, run, lastTimeMs = Math.Max(services.NowMs, lastTimeMs + 1));
+        var header = new RoundHeader(nodeId, run, lastTimeMs = Math.Max(services.NowMs, lastTimeMs + 1))
+        {
+            Traits = new WriterTraits(services.Options.IntervalMs, Protections, isLast),
+        };
         ReleaseExpiredFinals(header.TimeMs);
         List<(LogSaver Saver, LogCut Cut)> cuts = Cut(image, header.TimeMs);
         await services.Claim.EnsureAsync(cancellation);
@@ -64,10 +74,16 @@ internal sealed class RoundWriter(BackupServices services, MetadataSaver metadat
             finished.RemoveRange(0, ended.Length);
     }
 
+    /// <summary>Returns the description of a partition that this node leads without any of its saved records; otherwise null.</summary>
+    public SavedLog? FindHeld(HostedPartition partition) =>
+        CutOf(partition, 0) is { } cut && StoredOf(partition) is { } stored && services.EmptyLeaders.Holds(stored, partition.Log, cut.Epoch)
+            ? stored
+            : null;
+
     /// <summary>Holds the unsaved records of a partition whose topic is deleted, for the next round. Blocking.</summary>
     public void HoldRest(HostedPartition partition)
     {
-        if (CutOf(partition, services.NowMs) is not { } cut)
+        if (CutOf(partition, services.NowMs) is not { } cut || FindHeld(partition) is not null)
             return;
         LogSaver? saver;
         lock (gate)
@@ -108,8 +124,12 @@ internal sealed class RoundWriter(BackupServices services, MetadataSaver metadat
         {
             foreach (HostedPartition partition in hosted.All.OrderBy(static each => !TopicNames.IsInternal(each.Name.Topic)))
             {
-                if (image.Topics.Find(partition.TopicId) is not null && CutOf(partition, timeMs) is { } cut)
-                    cuts.Add((savers.GetValueOrDefault(partition) ?? (savers[partition] = new LogSaver(partition, services)), cut));
+                if (image.Topics.Find(partition.TopicId) is null || CutOf(partition, timeMs) is not { } cut)
+                    continue;
+                // The backup of such a partition would be lost with another cluster's store, so it has no time at which it is complete.
+                if (services.NeedsOrigin(partition))
+                    cut = cut with { TimeMs = null };
+                cuts.Add((savers.GetValueOrDefault(partition) ?? (savers[partition] = new LogSaver(partition, services)), cut));
             }
 
             leftBehind.RemoveAll(static work => work.IsCompleted);

@@ -56,6 +56,7 @@ internal static class NodeComposition
         var reporter = new NodeReporter(node.Options.NodeId, node.Events, node.Outcomes.Clients, storage.Partitions, monitoring.Metrics)
         {
             Tier = () => tiering?.Monitor,
+            Backup = () => backup?.Backup.Report(),
             Integrity = () => integrity.Reporter.Report(),
             Settings = () => ClusterWideSettings.Report(node.Options.Values, node.Store?.Address),
         };
@@ -79,7 +80,7 @@ internal static class NodeComposition
         if (tiering is not null)
             Add(new StoreClaimPart(node, storage, tiering));
         if (backup is not null)
-            Add(new BackupRoundsPart(node, backup));
+            Add(new BackupRoundsPart(node, storage, backup));
         Add(new AuditPart(node));
         Add(life);
         return parts;

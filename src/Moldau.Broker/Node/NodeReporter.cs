@@ -32,6 +32,9 @@ internal sealed class NodeReporter(int node, EventLog events, ClientTable client
     /// <summary>Gets what returns the state of tiered storage, or null on a node without a store.</summary>
     public Func<TierMonitor?> Tier { get; init; } = static () => null;
 
+    /// <summary>Gets what returns the state of the backup, or null on a node without one.</summary>
+    public Func<BackupReport?> Backup { get; init; } = static () => null;
+
     /// <summary>Gets what returns the damage and the progress of the scrubber.</summary>
     public required Func<IntegrityReport> Integrity { get; init; }
 
@@ -58,6 +61,7 @@ internal sealed class NodeReporter(int node, EventLog events, ClientTable client
     public NodeReport Report(InsightParts parts) =>
         ReportedMetrics.AddTo(ReadActivity(parts), parts, metrics) with
         {
+            Backup = parts.HasFlag(InsightParts.Tier) ? Backup() : null,
             Integrity = parts.HasFlag(InsightParts.Integrity) ? Integrity() : null,
             Settings = parts.HasFlag(InsightParts.Settings) ? Settings() : null,
         };

@@ -45,7 +45,7 @@ internal sealed class SegmentExpiry(TieredPartition partition)
         bool hasMoved = log.Config.IsTiered && MoveStart(view, epoch);
         TierView latest = partition.View ?? view;
         RemoteSegment[] garbage = [.. Garbage(latest, log, epoch).Where(each => !MayBeReplacement(latest, each)).Take(DeletionsPerTurn)];
-        if (!hasMoved && garbage.Length == 0)
+        if ((!hasMoved && garbage.Length == 0) || services.KeepsSegments(partition.Hosted))
             return;
         await services.Deletions.RunAsync(() => DeleteAsync(garbage, epoch, cancellation), cancellation);
         partition.Wake();

@@ -23,6 +23,10 @@ internal sealed class StoreClaim(IObjectStore store, Func<string> clusterId, Tim
     public const int MarkerBytesMax = 1024;
 
     private long trustedUntilMs = long.MinValue;
+    private volatile string? objection;
+
+    /// <summary>Gets why the store is not that of this cluster, as the last reading of the marker has shown; null if it is.</summary>
+    public string? Objection => objection;
 
     /// <summary>
     /// Gets whether the node only reads the store of another cluster, which its deletions do not reach. It claims nothing.
@@ -39,8 +43,8 @@ internal sealed class StoreClaim(IObjectStore store, Func<string> clusterId, Tim
     {
         if (time.MonotonicMs < Volatile.Read(ref trustedUntilMs))
             return;
-        if (await FindObjectionAsync(cancellation) is { } objection)
-            throw new TierException(objection);
+        if (await FindObjectionAsync(cancellation) is { } found)
+            throw new TierException(found);
     }
 
     /// <summary>Claims the store if it has no owner. Returns why this cluster may not use it; null if it may.</summary>
@@ -54,10 +58,12 @@ internal sealed class StoreClaim(IObjectStore store, Func<string> clusterId, Tim
             owner = await ReadOrClaimAsync(own, cancellation);
         if (owner != own)
         {
-            return $"the store {store.Address} belongs to the cluster {owner}, and this is the cluster {own}. Give each cluster a prefix "
+            return objection =
+                $"the store {store.Address} belongs to the cluster {owner}, and this is the cluster {own}. Give each cluster a prefix "
                 + $"of its own. If the other cluster is gone, 'moldau restore --take-over' brings it back from its backup. Only if its data is not needed, delete the object {Key}";
         }
 
+        objection = null;
         Volatile.Write(ref trustedUntilMs, askedMs + (long)Trust.TotalMilliseconds);
         return null;
     }
@@ -69,7 +75,7 @@ internal sealed class StoreClaim(IObjectStore store, Func<string> clusterId, Tim
             byte[]? marker = await store.GetAsync(Key, MarkerBytesMax, cancellation);
             // A volume that is unmounted leaves an empty folder, which must not get the segments.
             if (marker is null && Volatile.Read(ref trustedUntilMs) != long.MinValue)
-                throw new TierException($"{MissingMarker(store)}. If its objects are lost, restart the node");
+                throw new TierException(objection = $"{MissingMarker(store)}. If its objects are lost, restart the node");
             if (marker is null && await store.PutIfAbsentAsync(Key, Encoding.UTF8.GetBytes(own + "\n"), cancellation))
                 return own;
             marker ??= await store.GetAsync(Key, MarkerBytesMax, cancellation);

@@ -36,6 +36,14 @@ internal sealed class TierServices(DynamicConfig config, IScheduler scheduler, I
     /// <summary>Gets or sets a function that returns whether a deleted topic keeps its segments, because it can be restored.</summary>
     public Func<Protocol.Uuid, bool> KeepsDeleted { get; set; } = static _ => false;
 
+    /// <summary>
+    /// Gets or sets a function that returns whether a leader deletes no segments, because the backup has their last copy.
+    /// </summary>
+    public Func<Partitions.HostedPartition, bool> KeepsSegments { get; set; } = static _ => false;
+
+    /// <summary>Gets the store if it reads from origins and writes to one of its own; otherwise null.</summary>
+    public IObjectStore? StoreWithOrigins { get; init; }
+
     public IScheduler Scheduler => scheduler;
 
     public ILogger Logger => logger;

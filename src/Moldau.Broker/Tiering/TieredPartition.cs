@@ -37,6 +37,7 @@ internal sealed class TieredPartition
         copier = new SegmentCopier(this);
         expiry = new SegmentExpiry(this);
         readBack = new CopyReadBack(this);
+        Origin = services.StoreWithOrigins is { } store ? new OriginCopier(this, store) : null;
     }
 
     public HostedPartition Hosted { get; }
@@ -48,6 +49,11 @@ internal sealed class TieredPartition
     public TierServices Services { get; }
 
     public TierCounts Counts { get; } = new();
+
+    /// <summary>
+    /// Gets what copies the segments of a restored partition to the cluster's own store; null if there is no need or no store.
+    /// </summary>
+    public OriginCopier? Origin { get; }
 
     public bool IsLeader => Hosted.Leadership.Leader == Services.NodeId;
 
@@ -164,6 +170,8 @@ internal sealed class TieredPartition
             return await TryAsync(TierWork.Copying, Counts.Copies, () => ReplaceDamagedAsync(epoch, cancellation)) && isConfirmed;
         bool isExpired = await TryAsync("Deleting from the tier", Counts.Deletions, () => expiry.RunAsync(epoch, cancellation));
         bool isCopied = await TryAsync(TierWork.Copying, Counts.Copies, () => copier.RunAsync(epoch, leads: true, cancellation));
+        if (Origin is { IsDone: false })
+            isCopied &= await TryAsync("Copying from the origin's store", null, () => Origin.RunAsync(cancellation));
         return isConfirmed && isExpired && isCopied;
     }
 

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Moldau.Broker;
+using Moldau.Broker.Backups.Restoring;
 using Moldau.Broker.Configuration;
 using Moldau.Broker.Peers;
 using Moldau.Client;
@@ -16,7 +17,7 @@ namespace Moldau.Hosting.Services;
 /// <summary>
 /// Keeps a copy of a node's directory from starting beside its original, whose place in the quorum, registration and store it would take.
 /// The directory remembers the address of its last run. A node with another address asks there: if it has moved, nobody answers in its
-/// name.
+/// name. A restored directory does not start at the address of a node of its origin either, or without the origin's security.
 /// </summary>
 internal sealed class CopyGuard(ServiceContext context) : INodeService
 {
@@ -60,10 +61,11 @@ internal sealed class CopyGuard(ServiceContext context) : INodeService
 
     private async Task<INodeService> CheckAsync()
     {
+        await CheckRestoredAsync();
         if (
             ReadLast() is not var (host, port, clusterId)
             || AddressIn(options.Listeners) == $"{host}:{port}"
-            || !await AnswersAsync(host, port, clusterId)
+            || !await AnswersAsync(host, port, clusterId, options.NodeId)
             || IsInUse()
         )
             return this;
@@ -71,6 +73,40 @@ internal sealed class CopyGuard(ServiceContext context) : INodeService
             $"{options.MetadataLogDir} is a copy: node {options.NodeId} of its cluster runs at {host}:{port}. 'moldau storage detach' makes copies "
                 + "a cluster of their own. To move the node instead, stop it there first"
         );
+    }
+
+    // With the advertised address of the origin, clients and built-in services of this cluster would write to that one.
+    private async Task CheckRestoredAsync()
+    {
+        if (ReadRestored() is not { } restored)
+            return;
+        if (restored.FindObjection(options) is { } objection)
+            throw new NodeStartException(objection);
+        if (restored.OriginId is not { } origin || OwnIn(options.Listeners) is not { AdvertisedPort: > 0 } own)
+            return;
+        if (await AnswersAsync(own.AdvertisedHost, own.AdvertisedPort, origin, nodeId: null))
+        {
+            throw new NodeStartException(
+                $"this node advertises {own.AdvertisedHost}:{own.AdvertisedPort}, where the cluster {origin} still runs, from whose backup it was "
+                    + "restored. Give it other addresses, or stop that cluster"
+            );
+        }
+    }
+
+    // The start reports a directory that cannot be read. A file that is there must be understood, since it may require security.
+    private RestoredSettings? ReadRestored()
+    {
+        try
+        {
+            if (!files.FileExists(Path.Join(options.MetadataLogDir, RestoredSettings.FileName)))
+                return null;
+        }
+        catch (IOException)
+        {
+            return null;
+        }
+
+        return RestoredSettings.Read(files, options.MetadataLogDir);
     }
 
     // Then the node that answers runs on this very directory, which the start reports.
@@ -87,12 +123,13 @@ internal sealed class CopyGuard(ServiceContext context) : INodeService
         }
     }
 
-    private string? AddressIn(IEnumerable<ListenerOptions> listeners)
+    private string? AddressIn(IEnumerable<ListenerOptions> listeners) =>
+        OwnIn(listeners) is { } own ? string.Create(CultureInfo.InvariantCulture, $"{own.AdvertisedHost}:{own.AdvertisedPort}") : null;
+
+    private ListenerOptions? OwnIn(IEnumerable<ListenerOptions> listeners)
     {
         string name = IsBroker ? NodeSecurity.ListenerOfBrokers(options.Values) : options.ControllerListeners[0].Name;
-        return listeners.FirstOrDefault(each => string.Equals(each.Name, name, StringComparison.OrdinalIgnoreCase)) is { } own
-            ? string.Create(CultureInfo.InvariantCulture, $"{own.AdvertisedHost}:{own.AdvertisedPort}")
-            : null;
+        return listeners.FirstOrDefault(each => string.Equals(each.Name, name, StringComparison.OrdinalIgnoreCase));
     }
 
     // The start reports a directory that cannot be read.
@@ -114,7 +151,8 @@ internal sealed class CopyGuard(ServiceContext context) : INodeService
         }
     }
 
-    private async Task<bool> AnswersAsync(string host, int port, string clusterId)
+    // Without an id, any node of the cluster counts.
+    private async Task<bool> AnswersAsync(string host, int port, string clusterId, int? nodeId)
     {
         var peer = new PeerConnection(context.Node.Transport, context.Node.Scheduler, () => new ClientOptions
             {
@@ -132,10 +170,13 @@ internal sealed class CopyGuard(ServiceContext context) : INodeService
             );
             // Another node of the cluster may have got the address.
             return answer.ClusterId == clusterId
-                && answer
-                    .Brokers.Where(each => each.Host == host && each.Port == port)
-                    .Select(static each => each.BrokerId)
-                    .SequenceEqual([options.NodeId]);
+                && (
+                    nodeId is null
+                    || answer
+                        .Brokers.Where(each => each.Host == host && each.Port == port)
+                        .Select(static each => each.BrokerId)
+                        .SequenceEqual([nodeId.Value])
+                );
         }
         catch (Exception silent)
             when (silent

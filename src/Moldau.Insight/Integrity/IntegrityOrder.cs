@@ -26,4 +26,8 @@ public sealed record ScrubOrder
 /// <param name="From">The first offset.</param>
 /// <param name="To">The offset after the last one.</param>
 /// <param name="IsForced">Whether to do so also while a place that may have a copy does not answer.</param>
-public sealed record GapOrder(string Topic, int Partition = 0, long From = 0, long To = 0, bool IsForced = false);
+public sealed record GapOrder(string Topic, int Partition = 0, long From = 0, long To = 0, bool IsForced = false)
+{
+    /// <summary>Gets or sets whether the records are those of a <see cref="HeldBackup"/>, and not damaged ones.</summary>
+    public bool IsInBackup { get; set; }
+}

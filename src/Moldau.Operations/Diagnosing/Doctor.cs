@@ -13,6 +13,7 @@ internal static class Doctor
     [
         BrokerRules.Apply,
         DamageRules.Apply,
+        BackupRules.Apply,
         TierBacklogRules.Apply,
         TierRules.Apply,
         DifferenceRules.Apply,

@@ -24,6 +24,13 @@ internal static class RuleNames
     public const string TierReplicaWaits = "tier-replica-waits";
     public const string TierFailing = "tier-failing";
     public const string TierMetadata = "tier-metadata";
+    public const string StoreLost = "store-lost";
+    public const string BackupFailing = "backup-failing";
+    public const string BackupBehind = "backup-behind";
+    public const string BackupHeld = "backup-held";
+    public const string BackupDamaged = "backup-damaged";
+    public const string BackupDependent = "backup-dependent";
+    public const string BackupSecret = "backup-secret";
     public const string PartitionsUnhealthy = "partitions-unhealthy";
     public const string MoveStuck = "move-stuck";
     public const string ReplicaFailed = "replica-failed";

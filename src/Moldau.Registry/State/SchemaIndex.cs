@@ -20,6 +20,9 @@ internal sealed class SchemaIndex
     // The last ids that have a record of their own.
     private ImmutableSortedDictionary<string, int> recordedIds = NoIds;
 
+    /// <summary>Gets the contexts that have given out ids.</summary>
+    public IEnumerable<string> Contexts => lastIds.Keys;
+
     public SchemaIndex Copy() => (SchemaIndex)MemberwiseClone();
 
     public void Add(SchemaEntry entry)

@@ -26,13 +26,16 @@ public static class BackupCodec
             writer.WriteUuid(round.Header.Run);
             writer.WriteVarlong(round.Header.TimeMs);
             WriteAll(writer, round.Logs, Write);
+            // At the end, where earlier releases do not look.
+            if (round.Header.Traits is not { } traits)
+                return;
+            writer.WriteVarint(traits.IntervalMs);
+            writer.WriteVarint((int)traits.Protections);
+            writer.WriteBool(traits.IsStopping);
         });
 
     /// <summary>Decodes a round.</summary>
-    public static BackupRound DecodeRound(string key, byte[] content) =>
-        Open('R', key, content, static (ref r) =>
-            new BackupRound(new RoundHeader(r.ReadVarint(), r.ReadUuid(), r.ReadVarlong()), ReadAll(ref r, ReadLog))
-        );
+    public static BackupRound DecodeRound(string key, byte[] content) => Open('R', key, content, ReadRound);
 
     /// <summary>Encodes the segments of a partition.</summary>
     public static byte[] Encode(ImmutableArray<SavedSegment> catalog) => Seal('C', writer => WriteAll(writer, catalog, Write));
@@ -123,6 +126,15 @@ public static class BackupCodec
     private static void WriteText(WireWriter writer, string text) => writer.WriteString(text, compact: true);
 
     private static string ReadText(ref WireReader reader) => reader.ReadString(compact: true);
+
+    private static BackupRound ReadRound(ref WireReader r)
+    {
+        var header = new RoundHeader(r.ReadVarint(), r.ReadUuid(), r.ReadVarlong());
+        ImmutableArray<SavedLog> logs = ReadAll(ref r, ReadLog);
+        if (r.Remaining > 0)
+            header = header with { Traits = new WriterTraits(r.ReadVarint(), (Protections)r.ReadVarint(), r.ReadBool()) };
+        return new BackupRound(header, logs);
+    }
 
     private static void Write(WireWriter writer, SavedLog log)
     {

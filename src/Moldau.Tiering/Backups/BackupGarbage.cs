@@ -15,6 +15,7 @@ public sealed class BackupGarbage
     private readonly HashSet<Uuid> topics;
     private readonly HashSet<string> needed = new(StringComparer.Ordinal);
     private readonly HashSet<Uuid> segments = [];
+    private readonly HashSet<(Uuid TopicId, int Partition)> unknown = [];
 
     /// <summary>Initializes the rules for a state that has metadata.</summary>
     public BackupGarbage(BackupState state)
@@ -43,6 +44,11 @@ public sealed class BackupGarbage
     /// <summary>Adds the catalog of one of <see cref="Logs"/>. All must be added before <see cref="Contains"/> is asked.</summary>
     public void Keep(IEnumerable<SavedSegment> catalog) => segments.UnionWith(catalog.Select(static saved => saved.Segment.Id));
 
+    /// <summary>
+    /// Takes the place of <see cref="Keep"/> for a catalog that cannot be read: it may name any segment of its partition.
+    /// </summary>
+    public void KeepAll(SavedLog log) => unknown.Add(log.Key);
+
     /// <summary>Returns whether an object other than a round is garbage. Objects that the backup has not written never are.</summary>
     /// <param name="key">The key.</param>
     /// <param name="openSinceMs">The time from which rounds may still be unfinished.</param>
@@ -54,7 +60,7 @@ public sealed class BackupGarbage
             return string.CompareOrdinal(key, state.MetadataKey) < 0;
         if (BackupKeys.TimeOf(key) is { } timeMs)
             return timeMs < openSinceMs && !key.StartsWith(BackupKeys.GarbageLists, StringComparison.Ordinal);
-        if (BackupKeys.ParseOwn(key) is not { } own || segments.Contains(own.Id))
+        if (BackupKeys.ParseOwn(key) is not { } own || segments.Contains(own.Id) || unknown.Contains((own.TopicId, own.Partition)))
             return false;
         // An upload for a later version may take any time.
         return !topics.Contains(own.TopicId)

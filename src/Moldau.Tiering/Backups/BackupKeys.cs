@@ -21,6 +21,14 @@ public static class BackupKeys
     /// <summary>The prefix of the lists of objects that are no longer needed.</summary>
     public const string GarbageLists = Root + "garbage/";
 
+    /// <summary>
+    /// The prefix of what a take-over of a damaged backup leaves. While objects have it, nothing that is older than them is garbage.
+    /// </summary>
+    public const string Salvage = Root + "salvage/";
+
+    /// <summary>The prefix of the lists of partitions that such a take-over has found damaged.</summary>
+    public const string SalvagedLogs = Salvage + "partitions-";
+
     private const string Bundles = Root + "tails/",
         Catalogs = Root + "catalogs/";
     private const int IdChars = 22,
@@ -68,6 +76,9 @@ public static class BackupKeys
     /// <summary>Returns whether a segment was written by the backup, and not by the tier.</summary>
     public static bool IsOwn(Uuid id) => (id.MostSignificant & OwnMask) == OwnMark;
 
+    /// <summary>Returns the version of the description for which an own segment or a catalog was written.</summary>
+    public static LogVersion VersionOf(Uuid ownId) => new((int)(ownId.LeastSignificant >> 32), (int)ownId.LeastSignificant);
+
     /// <summary>Returns the key of a catalog. It ends as the keys of segments do.</summary>
     public static string Catalog(RemotePartition partition, Uuid ownId) =>
         $"{Catalogs}{partition.TopicId}/{partition.Partition}/{Number(0)}-{ownId}.catalog";
@@ -84,7 +95,7 @@ public static class BackupKeys
             && int.TryParse(number, NumberStyles.None, CultureInfo.InvariantCulture, out int partition)
             && Uuid.TryParse(name.Substring(OffsetChars + 1, IdChars), out Uuid id)
             && IsOwn(id)
-            ? new OwnObject(topicId, partition, id, new LogVersion((int)(id.LeastSignificant >> 32), (int)id.LeastSignificant))
+            ? new OwnObject(topicId, partition, id, VersionOf(id))
             : null;
     }
 

@@ -14,6 +14,9 @@ public sealed record BackupRound(RoundHeader Header, ImmutableArray<SavedLog> Lo
 /// <param name="TimeMs">When the node read its metadata and the high watermarks. Rises within a run.</param>
 public sealed record RoundHeader(int NodeId, Uuid Run, long TimeMs)
 {
+    /// <summary>Gets what a restore has to know of the node; null if its release does not tell.</summary>
+    public WriterTraits? Traits { get; init; }
+
     /// <summary>Gets the key of the round's object.</summary>
     public string Key => field ??= BackupKeys.Round(this);
 
@@ -22,4 +25,27 @@ public sealed record RoundHeader(int NodeId, Uuid Run, long TimeMs)
 
     /// <inheritdoc/>
     public override int GetHashCode() => HashCode.Combine(Run, TimeMs);
+}
+
+/// <summary>Describes the node that has written a round.</summary>
+/// <param name="IntervalMs">The time between its rounds.</param>
+/// <param name="Protections">How it protects its data.</param>
+/// <param name="IsStopping">Whether the round is its last one, at a graceful shutdown.</param>
+public readonly record struct WriterTraits(int IntervalMs, Protections Protections, bool IsStopping);
+
+/// <summary>Specifies the security features of a broker that are in its file, and so not in the backup.</summary>
+[Flags]
+public enum Protections
+{
+    /// <summary>Everybody who reaches the broker may do everything.</summary>
+    None = 0,
+
+    /// <summary>A listener uses TLS.</summary>
+    Tls = 1,
+
+    /// <summary>A listener uses SASL.</summary>
+    Sasl = 2,
+
+    /// <summary>The broker checks ACLs.</summary>
+    Authorizer = 4,
 }

@@ -65,7 +65,7 @@ public sealed record SavePlan(
             : needed;
         long ownBytes = own.Sum(static each => (long)each.Segment.SizeBytes) + tail.Sum(static each => (long)each.SizeBytes);
         // The backup is not compacted: it takes the compacted log again when that is much smaller.
-        if (start > log.LogEndOffset || first > needed || ownBytes > log.CompactedBytes * 3 / 2 + SmallPieceBytes)
+        if (start > log.LogEndOffset || first > needed || HasLostAll(saved, log) || ownBytes > log.CompactedBytes * 3 / 2 + SmallPieceBytes)
             return Anew(log) with { HasDiverged = hasDiverged };
         long from =
             tail is [.., var last] ? last.EndOffset
@@ -133,7 +133,20 @@ public sealed record SavePlan(
         return end;
     }
 
-    private static SegmentEpoch EpochAt(ImmutableArray<SegmentEpoch> epochs, long offset) =>
+    /// <summary>
+    /// Returns whether a log has none of the saved records, and has not deleted them: it ends before them, or a later leader has begun it
+    /// at their offsets. So it is after the election of an empty replica. A log whose epochs are merely unknown does not count.
+    /// </summary>
+    public static bool HasLostAll(SavedLog saved, LeaderLog log)
+    {
+        long start = Math.Max(saved.StartOffset, log.StartOffset);
+        return start < saved.EndOffset
+            && CommonEnd(saved, log, start) <= start
+            && (log.LogEndOffset <= start || EpochAt(log.Epochs, start).Epoch > EpochAt(saved.Epochs, start).Epoch);
+    }
+
+    /// <summary>Returns the leader epoch of an offset, which is -1 before the first one.</summary>
+    public static SegmentEpoch EpochAt(ImmutableArray<SegmentEpoch> epochs, long offset) =>
         epochs.LastOrDefault(epoch => epoch.StartOffset <= offset, new SegmentEpoch(-1, 0));
 
     private static IEnumerable<SavedSegment> Tiered(LeaderLog log, long start) =>

@@ -17,6 +17,13 @@ public sealed record SegmentManifest(ChunkIndex Chunks, ImmutableArray<IndexRang
     // The names in the JSON, by SegmentIndexKind.
     internal static readonly ImmutableArray<string> IndexNames = ["offset", "timestamp", "producerSnapshot", "leaderEpoch", "transaction"];
 
+    /// <summary>Gets the size of the object with the indexes.</summary>
+    public long IndexesBytes => Indexes.Max(static range => range?.Position + (long?)range?.SizeBytes) ?? 0;
+
+    /// <summary>Gets the index with which that object ends.</summary>
+    public SegmentIndexKind LastIndex =>
+        Enum.GetValues<SegmentIndexKind>().MaxBy(kind => Find(kind) is { SizeBytes: > 0 } range ? range.Position : -1);
+
     /// <summary>Reads a manifest.</summary>
     /// <exception cref="InvalidDataException">The manifest is damaged, of an unknown version, or that of an encrypted segment.</exception>
     public static SegmentManifest Parse(ReadOnlyMemory<byte> json) => ManifestReader.Read(json);

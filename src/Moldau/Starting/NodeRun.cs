@@ -13,7 +13,7 @@ internal static class NodeRun
     {
         foreach (string warning in configuration.Warnings)
             Terminal.Warning(warning);
-        using var host = new ServerProcess(minimumLevel, format: format);
+        using var host = new ServerProcess(minimumLevel, format: format, isDrill: configuration.IsDrill);
         ILogger logger = host.Loggers.CreateLogger("Moldau");
         using var signals = new StopSignals();
         bool isService = OperatingSystem.IsWindows() && WindowsService.IsService;

@@ -18,7 +18,8 @@ internal sealed class ServerProcess : IDisposable
     /// <param name="minimumLevel">The minimum level to log.</param>
     /// <param name="nodes">The number of nodes in this process.</param>
     /// <param name="format">How the log is written.</param>
-    public ServerProcess(LogLevel minimumLevel, int nodes = 1, LogFormat format = LogFormat.Text)
+    /// <param name="isDrill">Whether the nodes belong to a drill, whose telemetry would mix with that of its origin.</param>
+    public ServerProcess(LogLevel minimumLevel, int nodes = 1, LogFormat format = LogFormat.Text, bool isDrill = false)
     {
 #pragma warning disable RS0030 // The composition root chooses the clock.
         Time = TimeProvider.System;
@@ -32,7 +33,7 @@ internal sealed class ServerProcess : IDisposable
         };
         memory = new NativeMemoryTrimmer(Time);
         pages = new StartupPages(Time);
-        telemetry = TelemetryExport.IsWanted ? new TelemetryExport() : null;
+        telemetry = TelemetryExport.IsWanted && !isDrill ? new TelemetryExport() : null;
     }
 
     /// <summary>Gets the clock.</summary>

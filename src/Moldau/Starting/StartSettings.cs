@@ -36,11 +36,20 @@ internal sealed record StartSettings(string? ConfigFile, string? DataDirectory, 
     /// <summary>Gets <c>--tables</c>: the places below which tables may be written.</summary>
     public IReadOnlyList<string> Tables { get; init; } = [];
 
+    /// <summary>Gets the keys that are used instead of those in the file; null for all of those.</summary>
+    public IReadOnlyList<KeyValuePair<string, string>>? FileKeys { get; init; }
+
     /// <summary>Returns the node's configuration.</summary>
     /// <exception cref="ConfigException">The configuration is invalid.</exception>
     /// <exception cref="IOException">The file cannot be read.</exception>
     public NodeConfiguration Load() =>
-        NodeConfiguration.Load(ConfigFile is null ? null : ReadFile(ConfigFile), Overrides(), new HostConfigSources());
+        NodeConfiguration.Load(
+            ConfigFile is null ? null
+                : FileKeys is null ? ReadFile(ConfigFile)
+                : "",
+            [.. FileKeys ?? [], .. Overrides()],
+            new HostConfigSources()
+        );
 
     /// <summary>Returns the configuration as <see cref="Load"/> does, with the defaults that a restore has left in the directory.</summary>
     public NodeConfiguration LoadWithRestored(IFileSystem files)
@@ -52,14 +61,7 @@ internal sealed record StartSettings(string? ConfigFile, string? DataDirectory, 
             is not { } restored
         )
             return isAsGiven ? plain : Load();
-        string[] given = [.. plain.Options.Values.Given.Keys, .. plain.Options.Values.Others.Keys];
-        StartSettings settings = this with
-        {
-            Sets = [.. restored.Besides(given).Select(static each => $"{each.Key}={each.Value}"), .. Sets],
-        };
-        if (ConfigFile is null && Cluster is null && restored.Cluster is not null)
-            settings = settings with { Cluster = restored.Cluster, Node = restored.Node };
-        return settings.Load();
+        return new RestoredStart(restored, plain.Options).Load(this);
     }
 
     // Options that lack the addresses of a restored cluster are valid too, but a backup needs the store that the directory may name.

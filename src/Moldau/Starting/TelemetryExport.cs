@@ -12,8 +12,10 @@ namespace Moldau.Starting;
 /// </summary>
 internal sealed class TelemetryExport : IDisposable
 {
-    private const string Endpoint = "OTEL_EXPORTER_OTLP_ENDPOINT",
-        Source = "Moldau.Broker";
+    /// <summary>The variable that names the collector.</summary>
+    public const string Endpoint = "OTEL_EXPORTER_OTLP_ENDPOINT";
+
+    private const string Source = "Moldau.Broker";
 
     private readonly MeterProvider metrics;
     private readonly TracerProvider traces;

@@ -57,12 +57,12 @@ public sealed class BackupMishapTests
         );
 
     [Fact]
-    public void A_restore_names_the_offsets_whose_oldest_segments_are_gone() =>
+    public void A_restore_names_the_offsets_whose_oldest_segments_retention_may_have_deleted() =>
         Play(
             static async (world, store) =>
             {
                 SavedCluster cluster = await SavedCluster.StartAsync(world, store, 1);
-                await cluster.CreateAsync("events", 1, SavedCluster.Tiered);
+                await cluster.CreateAsync("events", 1, [.. SavedCluster.Tiered, "retention.bytes=12000"]);
                 await cluster.ProduceAsync("events", 0, 60);
                 await cluster.PauseAsync(SavedCluster.Age);
                 await cluster.SavedAsync();

@@ -12,14 +12,13 @@ using Moldau.Protocol;
 using Moldau.Security;
 using Moldau.Simulation.Tests.Nodes;
 using Moldau.Tiering.Backups;
+using static Moldau.Simulation.Tests.Backups.BackupChecks;
 
 namespace Moldau.Simulation.Tests.Backups;
 
 /// <summary>Clusters keep a backup, and are restored from it.</summary>
 public sealed class BackupTests
 {
-    private static readonly TimeSpan TwoSweeps = 10 * SavedCluster.Age;
-
     [Fact]
     public void A_cluster_that_is_lost_under_faults_is_restored_with_everything_up_to_the_time_of_its_backup()
     {
@@ -344,6 +343,7 @@ public sealed class BackupTests
                     options with
                     {
                         TakesOver = true,
+                        IsForced = true,
                     }
                 );
                 await cluster.ProduceAsync("events", 100, 40);
@@ -353,6 +353,11 @@ public sealed class BackupTests
                 await cluster.ProduceAsync("events", 200, 40);
                 await restored.PauseAsync(SavedCluster.Age);
                 Assert.Equal(changes, ofOld.RequestsOf(StoreRequestKind.Put) + ofOld.RequestsOf(StoreRequestKind.Delete));
+                Assert.Contains(
+                    $"belongs to the cluster {restored.Report.ClusterId}",
+                    cluster.Backup.Report().LostStore,
+                    StringComparison.Ordinal
+                );
                 SavedCluster again = await SavedCluster.RestoreAsync(world, store, "again", 1);
                 Assert.Equal(
                     Enumerable.Range(0, 80).Select(static each => $"{each}"),
@@ -382,6 +387,7 @@ public sealed class BackupTests
                 Assert.Contains("--salvage", refusal.Message, StringComparison.Ordinal);
                 IReadOnlyList<string> left = used!.Nodes[0].Files.ListFiles(SavedCluster.Data);
                 Assert.Equal((true, false), (left.Contains("restore-is-unfinished"), left.Contains("meta.properties")));
+                await ClusterRestore.RunAsync(used with { Salvages = true }, world.Driver.Scheduler, default);
                 refusal = await Assert.ThrowsAsync<BackupException>(() => ClusterRestore.RunAsync(used, world.Driver.Scheduler, default));
                 Assert.Contains("is not empty", refusal.Message, StringComparison.Ordinal);
                 SavedCluster restored = await SavedCluster.RestoreAsync(world, store, "new", 1, static options =>

@@ -71,13 +71,15 @@ internal sealed class SavedCluster
     /// <param name="nodes">Their number.</param>
     /// <param name="change">Changes the options.</param>
     /// <param name="own">The store of a drill, in which it keeps a backup.</param>
+    /// <param name="before">Runs before the restore, when the machines exist.</param>
     public static async Task<SavedCluster> RestoreAsync(
         SimulatedWorld world,
         IObjectStore origin,
         string name,
         int nodes,
         Func<RestoreOptions, RestoreOptions>? change = null,
-        IObjectStore? own = null
+        IObjectStore? own = null,
+        Func<SavedCluster, RestoreOptions, Task>? before = null
     )
     {
         var cluster = new SavedCluster(world, name, nodes);
@@ -87,6 +89,8 @@ internal sealed class SavedCluster
             OpenOrigin = static url => throw new BrokenPromiseException($"the backup names the origin {url}"),
         };
         options = change?.Invoke(options) ?? options;
+        if (before is not null)
+            await before(cluster, options);
         cluster.Report = await ClusterRestore.RunAsync(options, world.Driver.Scheduler, CancellationToken.None);
         // What was not flushed does not count.
         foreach (SimulatedNode node in cluster.Nodes)

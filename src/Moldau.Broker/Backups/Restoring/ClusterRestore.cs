@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using System.Collections.Immutable;
-using System.Text;
 using Moldau.Broker.Controllers;
 using Moldau.Broker.Tiering;
 using Moldau.Broker.Tiering.Objects;
@@ -27,39 +26,46 @@ internal sealed class ClusterRestore
     private readonly RestoreOptions options;
     private readonly IScheduler scheduler;
     private readonly BackupState state;
+    private readonly SortedDictionary<string, string> skipped;
     private readonly SavedMetadata saved;
     private readonly BackupReader reader;
     private readonly SegmentObjects objects;
     private readonly NewDirectories directories;
+    private readonly StoreTakeOver? takeOver;
     private readonly ConcurrentDictionary<RemotePartition, FilledLog> filled = new();
-    private readonly ConcurrentQueue<string> damages = new();
-    private readonly long nowMs;
+    private readonly ConcurrentQueue<RestoreDamage> damage = new();
 
-    private ClusterRestore(RestoreOptions options, BackupState state, IScheduler scheduler)
+    private ClusterRestore(RestoreOptions options, BackupState state, SortedDictionary<string, string> skipped, IScheduler scheduler)
     {
-        (this.options, this.state, this.scheduler, saved) = (options, state, scheduler, state.Metadata!);
-        IObjectStore store = saved.Origins.IsEmpty
-            ? options.Store
-            : new ReadThroughStore(options.Store, [.. saved.Origins.Select(options.OpenOrigin)]);
+        (this.options, this.state, this.skipped, this.scheduler, saved) = (options, state, skipped, scheduler, state.Metadata!);
+        IObjectStore[] origins = [.. saved.Origins.Select(url => new RetryingStore(options.OpenOrigin(url), scheduler, options.Retrying))];
         reader = new BackupReader(options.Store);
-        objects = new SegmentObjects(store, new SegmentObjectOptions(), scheduler);
+        objects = new SegmentObjects(
+            origins.Length == 0 ? options.Store : new ReadThroughStore(options.Store, origins),
+            new SegmentObjectOptions(),
+            scheduler
+        );
         directories = new NewDirectories(options.Nodes, scheduler);
-        nowMs = scheduler.Time.GetUtcNow().ToUnixTimeMilliseconds();
+        takeOver = options.TakesOver ? new StoreTakeOver(options.Store, state, skipped.Keys.ToHashSet(), scheduler) : null;
     }
 
-    /// <summary>Restores the newest state of a backup.</summary>
-    /// <exception cref="BackupException">A directory is not empty, or the backup is missing or damaged.</exception>
+    private long NowMs => scheduler.Time.GetUtcNow().ToUnixTimeMilliseconds();
+
+    /// <summary>Restores the newest state of a backup, and resumes a restore that was interrupted in the same directories.</summary>
+    /// <exception cref="BackupException">
+    /// A directory is not empty, the backup is missing or damaged, or its cluster still writes.
+    /// </exception>
     /// <exception cref="ObjectStoreException">The store has failed.</exception>
     /// <exception cref="IOException">A disk has failed.</exception>
     public static async Task<RestoreReport> RunAsync(RestoreOptions options, IScheduler scheduler, CancellationToken cancellation)
     {
-        await scheduler.RunBlocking(() => NewDirectories.RequireEmpty(options.Nodes));
-        SortedSet<string> skipped = new(StringComparer.Ordinal);
+        await scheduler.RunBlocking(() => NewDirectories.RequireUsable(options.Nodes));
+        options = options with { Store = new RetryingStore(options.Store, scheduler, options.Retrying) };
+        SortedDictionary<string, string> skipped = new(StringComparer.Ordinal);
         BackupState state = await ReadStateAsync(options, skipped, cancellation);
         try
         {
-            RestoreReport report = await new ClusterRestore(options, state, scheduler).RunAsync(cancellation);
-            return report with { Warnings = [.. report.Warnings, .. skipped] };
+            return await new ClusterRestore(options, state, skipped, scheduler).RunAsync(cancellation);
         }
         catch (Exception failure) when (failure is TierException or MetadataReplayException)
         {
@@ -67,13 +73,18 @@ internal sealed class ClusterRestore
         }
     }
 
-    private static async Task<BackupState> ReadStateAsync(RestoreOptions options, SortedSet<string> skipped, CancellationToken cancellation)
+    // Notes a warning for the key of each object that a salvage skips.
+    private static async Task<BackupState> ReadStateAsync(
+        RestoreOptions options,
+        SortedDictionary<string, string> skipped,
+        CancellationToken cancellation
+    )
     {
         BackupState state = await new BackupReader(options.Store).RefreshAsync(BackupState.Empty, Skip, cancellation);
         if (state.Cover() is null)
         {
             throw new BackupException(
-                skipped.Min
+                skipped.Values.FirstOrDefault()
                     ?? $"{options.Store.Address} has no backup. Name the store of a cluster that has run with {BackupConfigKeys.Enable.Name}=true, with its prefix. Tiered segments alone cannot be restored"
             );
         }
@@ -87,11 +98,9 @@ internal sealed class ClusterRestore
         {
             if (!options.Salvages)
                 throw new BackupException($"{failure.Message}. With --salvage the restore keeps what it can read", failure);
-            skipped.Add(
-                key.StartsWith(BackupKeys.AllMetadata, StringComparison.Ordinal)
-                    ? $"The latest changes of topics, users, permissions and settings are lost, because {failure.Message}."
-                    : $"Some partitions may be in an earlier state, because {failure.Message}."
-            );
+            skipped[key] = key.StartsWith(BackupKeys.AllMetadata, StringComparison.Ordinal)
+                ? $"The latest changes of topics, users, permissions and settings are lost, because {failure.Message}."
+                : $"Some partitions may be in an earlier state, because {failure.Message}.";
         }
     }
 
@@ -99,28 +108,31 @@ internal sealed class ClusterRestore
     {
         List<MetadataRecord> secrets = OpenSecrets();
         MetadataImage image = NewMetadataLog.Replay([.. PortableMetadata.Decode(saved.Records), .. secrets]);
-        List<TopicSource> topics = await new RestorePlanner(state, reader, objects, Damaged).PlanAsync(
-            [.. saved.LiveTopics],
-            image,
-            options.DownloadBytes,
-            cancellation
-        );
+        if (takeOver is not null && !options.IsForced)
+            await takeOver.WatchAsync(options.Progress, cancellation);
+        var planner = new RestorePlanner(state, reader, objects, Damaged)
+        {
+            NowMs = NowMs,
+            Image = image,
+            Progress = options.Progress,
+        };
+        List<TopicSource> topics = await planner.PlanAsync([.. saved.LiveTopics], options.DownloadBytes, cancellation);
         if (topics.Exists(static each => each.IsTiered) && !topics.Exists(static each => each.Topic.Name == TopicNames.RemoteLogMetadata))
             topics.Add(EmptySource(TierMetadataTopic.Describe(RandomIds.Next(scheduler))));
         int clamped = await FillAsync(topics, cancellation);
-        string clusterId = RandomIds.Next(scheduler).ToString();
-        long offset = saved.Offset + NewMetadataLog.OffsetJump;
-        var settings = new RestoredSettings(1, options.Cluster, [.. StoreSettings(topics.Exists(static each => each.IsTiered))]);
-        IEnumerable<ImmutableArray<Uuid>> ids = directories.Ids.Select(static id => ImmutableArray.Create(id));
-        await directories.WriteMetadataAsync(
-            NewMetadataLog.Records(image, ids, topics.SelectMany(each => RecordsOf(each, image)), nowMs),
-            offset,
-            settings,
-            nowMs
-        );
-        if (options.TakesOver)
-            await TakeOverAsync(clusterId, offset, cancellation);
-        await directories.FormatAsync(clusterId);
+        var settings = new RestoredSettings(1, options.Cluster, [.. StoreSettings(topics.Exists(static each => each.IsTiered))])
+        {
+            OriginId = saved.ClusterId,
+            DrillOf = options.TakesOver ? null : options.Url,
+            Required = options.IsUnsecured ? Protections.None : SavedProtections.Of(state, image),
+        };
+        string clusterId = await FormatAsync(topics, image, settings, cancellation);
+        RestoreDamage[] found =
+        [
+            .. damage
+                .OrderBy(static each => each.Partition.Topic, StringComparer.Ordinal)
+                .ThenBy(static each => (each.Partition.Partition, each.From)),
+        ];
         return new RestoreReport(
             clusterId,
             saved.ClusterId,
@@ -130,9 +142,46 @@ internal sealed class ClusterRestore
         {
             ClampedOffsets = clamped,
             Secrets = secrets.Count,
-            Warnings = [.. RestoreWarnings.Of(state, secrets.Count, image, topics), .. damages.Order(StringComparer.Ordinal)],
+            Damage = found,
+            ResumedBytes = directories.ResumedBytes,
+            Required = settings.Required,
+            Warnings =
+            [
+                .. RestoreWarnings.Of(state, secrets.Count, image, topics),
+                .. RestoreWarnings.OfSalvage(found, skipped.Values, options.TakesOver),
+            ],
             Settings = settings.Keys,
         };
+    }
+
+    // Returns the id of the new cluster.
+    private async Task<string> FormatAsync(
+        List<TopicSource> topics,
+        MetadataImage image,
+        RestoredSettings settings,
+        CancellationToken cancellation
+    )
+    {
+        string clusterId = RandomIds.Next(scheduler).ToString();
+        long offset = saved.Offset + NewMetadataLog.OffsetJump;
+        List<MetadataRecord> records = NewMetadataLog.Records(
+            image,
+            directories.Brokers,
+            topics.SelectMany(each => RecordsOf(each, image)),
+            NowMs
+        );
+        await directories.WriteMetadataAsync(records, offset, settings, NowMs);
+        if (takeOver is not null)
+        {
+            if (!options.IsForced)
+                await takeOver.RequireSilenceAsync(cancellation);
+            if (!damage.IsEmpty || skipped.Count > 0)
+                await takeOver.PreserveAsync(damage, cancellation);
+            await takeOver.CompleteAsync(clusterId, offset, cancellation);
+        }
+
+        await directories.FormatAsync(clusterId);
+        return clusterId;
     }
 
     private static TopicSource EmptySource(SavedTopic topic) =>
@@ -149,19 +198,20 @@ internal sealed class ClusterRestore
                     ?? throw new BackupException($"the secrets of the backup were encrypted with another {BackupConfigKeys.Secret.Name}")
             );
 
-    private void Damaged(RemotePartition partition, string reason)
+    private void Damaged(RestoreDamage found)
     {
         if (!options.Salvages)
-            throw new BackupException($"{partition} cannot be restored: {reason}. With --salvage the restore keeps what it can read");
-        damages.Enqueue($"{partition} lacks records, because {reason}.");
+            throw new BackupException(
+                $"{found.Partition} cannot be restored: {found.Reason}. With --salvage the restore keeps what it can read"
+            );
+        damage.Enqueue(found);
     }
 
     // The owner of the store may restore a deleted topic, and has to delete its segments in the end.
     private async Task<List<TopicSource>> DeletedAsync(CancellationToken cancellation) =>
         options.TakesOver
-            ? await new RestorePlanner(state, reader, objects, static (_, _) => { }).PlanAsync(
+            ? await new RestorePlanner(state, reader, objects, static _ => { }) { NowMs = NowMs }.PlanAsync(
                 [.. saved.Topics.Except(saved.LiveTopics)],
-                MetadataImage.Empty,
                 long.MaxValue,
                 cancellation
             )
@@ -170,39 +220,42 @@ internal sealed class ClusterRestore
     // Returns the number of clamped offsets.
     private async Task<int> FillAsync(List<TopicSource> topics, CancellationToken cancellation)
     {
+        PlacedLog[] all =
+        [
+            .. from topic in topics
+            from log in topic.Logs
+            select new PlacedLog(topic, log, directories.Place(topic.Topic.Replicas))
+            {
+                Supplement = options.SupplementOf(topic.Topic.Name),
+            },
+        ];
+        ILookup<int, RemoteSegment> tier = TierMetadataTopic.Distribute(
+            [.. topics, .. await DeletedAsync(cancellation)],
+            topics.Find(static each => each.Topic.Name == TopicNames.RemoteLogMetadata)?.Topic.Partitions ?? 1
+        );
         bool isComplete = false;
         try
         {
-            await directories.OpenAsync();
-            (TopicSource Topic, LogSource Log, int[] Replicas)[] all =
-            [
-                .. topics.SelectMany(static topic => topic.Logs, (topic, log) => (topic, log, directories.Place(topic.Topic.Replicas))),
-            ];
-            ILookup<int, RemoteSegment> tier = TierMetadataTopic.Distribute(
-                [.. topics, .. await DeletedAsync(cancellation)],
-                topics.Find(static each => each.Topic.Name == TopicNames.RemoteLogMetadata)?.Topic.Partitions ?? 1
+            await directories.OpenAsync(all, isResumable: !options.Salvages);
+            var bytes = new StepCounter(
+                RestoreStep.Downloading,
+                all.SelectMany(static log => log.Source.Parts).Sum(static part => (long)part.SizeBytes),
+                options.Progress
             );
-            // The groups come last, when the ends of their partitions are known.
-            GroupStateRewriter? rewriter = null;
-            foreach (bool isOfGroups in (bool[])[false, true])
-            {
-                rewriter = isOfGroups
-                    ? new GroupStateRewriter(filled.ToDictionary(static each => each.Key, static each => each.Value.EndOffset), nowMs)
-                    : null;
-                await BackupReader.ForEachAsync(
-                    all.Where(each => GroupStateRewriter.Rewrites(each.Topic.Topic.Name) == isOfGroups),
+            bytes.Add(directories.ResumedBytes);
+            Task FillSomeAsync(GroupStateRewriter? rewriter) =>
+                BackupReader.ForEachAsync(
+                    all.Where(log => GroupStateRewriter.Rewrites(log.Name.Topic) == (rewriter is not null)),
                     PartitionsAtOnce,
-                    async each =>
-                    {
-                        filled[each.Log.Log.Partition] = await FillAsync(each.Topic, each.Log, each.Replicas, tier, rewriter, cancellation);
-                        options.Progress?.Invoke(filled.Count, all.Length);
-                    },
+                    async log => filled[log.Source.Log.Partition] = await FillAsync(log, tier, rewriter, bytes, cancellation),
                     cancellation
                 );
-            }
-
+            await FillSomeAsync(null);
+            // The groups come last, when the ends of their partitions are known.
+            var groups = new GroupStateRewriter(filled.ToDictionary(static each => each.Key, static each => each.Value.EndOffset), NowMs);
+            await FillSomeAsync(groups);
             isComplete = true;
-            return rewriter!.Clamped;
+            return groups.Clamped;
         }
         finally
         {
@@ -211,37 +264,29 @@ internal sealed class ClusterRestore
     }
 
     private async Task<FilledLog> FillAsync(
-        TopicSource topic,
-        LogSource source,
-        int[] replicas,
+        PlacedLog log,
         ILookup<int, RemoteSegment> tier,
         GroupStateRewriter? rewriter,
+        StepCounter bytes,
         CancellationToken cancellation
     )
     {
-        RemotePartition partition = source.Log.Partition;
-        PartitionLog[] logs = await directories.CreateAsync(topic, partition.Partition, replicas);
+        (LogSource source, TopicPartition name) = (log.Source, log.Name);
+        bool isOfTier = name.Topic == TopicNames.RemoteLogMetadata;
+        PartitionLog[] logs = await directories.CreateAsync(log);
         var filler = new LogFiller(source, logs, scheduler)
         {
-            Rewrite = rewriter is null ? null : batch => rewriter.Rewrite(partition.Topic, batch, source.LeaderEpoch),
+            Rewrite = rewriter is null ? null : batch => rewriter.Rewrite(name.Topic, batch, source.LeaderEpoch),
+            Damaged = Damaged,
+            ResumeOffset = directories.ResumeOffsetOf(name),
+            Progress = isOfTier ? null : bytes,
+            Supplement = log.Supplement,
         };
-        try
-        {
-            await filler.DownloadAsync(reader, objects, cancellation);
-        }
-        catch (BackupException failure)
-        {
-            Damaged(partition, failure.Message);
-        }
-
-        if (partition.Topic == TopicNames.RemoteLogMetadata)
-        {
-            foreach (byte[] batch in TierMetadataTopic.Batches(tier[partition.Partition], source.LeaderEpoch, nowMs))
-                await filler.AppendAsync(batch);
-        }
-
-        await filler.FinishAsync(nowMs);
-        return new FilledLog(replicas, logs[0].LogStartOffset, filler.EndOffset, logs[0].SizeInBytes, filler.Aborted);
+        await filler.DownloadAsync(reader, objects, cancellation);
+        foreach (byte[] batch in isOfTier ? TierMetadataTopic.Batches(tier[name.Partition], source.LeaderEpoch, NowMs) : [])
+            await filler.AppendAsync(batch);
+        await filler.FinishAsync(NowMs);
+        return new FilledLog(log.Replicas, logs[0].LogStartOffset, filler.EndOffset, logs[0].SizeInBytes, filler.Aborted);
     }
 
     private IEnumerable<MetadataRecord> RecordsOf(TopicSource source, MetadataImage image)
@@ -250,11 +295,7 @@ internal sealed class ClusterRestore
         IEnumerable<PartitionRegistration> partitions =
             from log in source.Logs
             let replicas = filled[log.Log.Partition].Replicas
-            select NewMetadataLog.Partition(
-                [.. replicas.Select(node => (node, directories.Ids[node - 1]))],
-                [.. replicas],
-                log.LeaderEpoch
-            );
+            select NewMetadataLog.Partition([.. replicas.Select(node => (node, directories.IdOf(node)))], [.. replicas], log.LeaderEpoch);
         IEnumerable<KeyValuePair<string, string>> configs =
             source.IsTiered == source.WasTiered ? topic.Configs : topic.Configs.Add(new(TopicKeys.RemoteStorageEnable.Name, "true"));
         return NewMetadataLog
@@ -273,14 +314,6 @@ internal sealed class ClusterRestore
         ImmutableArray<string> origins = options.TakesOver ? saved.Origins : [options.Url, .. saved.Origins];
         if (hasTieredTopics && !origins.IsEmpty)
             yield return new(BackupConfigKeys.Origins.Name, string.Join(',', origins));
-    }
-
-    // The metadata stop the backup of the old cluster, and the marker its tier. The new one continues both.
-    private async Task TakeOverAsync(string clusterId, long offset, CancellationToken cancellation)
-    {
-        SavedMetadata next = saved with { ClusterId = clusterId, Offset = offset - 1 };
-        await options.Store.PutAsync(BackupKeys.Metadata(next.Offset, nowMs, nodeId: 0), BackupCodec.Encode(next), cancellation);
-        await options.Store.PutAsync(StoreClaim.Key, Encoding.UTF8.GetBytes(clusterId + "\n"), cancellation);
     }
 
     private RestoredTopic Summarize(TopicSource source)

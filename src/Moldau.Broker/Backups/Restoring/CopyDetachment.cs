@@ -141,7 +141,7 @@ internal sealed class CopyDetachment(IFileSystem files, IReadOnlyList<IReadOnlyL
                 .Topic(saved.Name, saved.Id, partitions, image.Features.MetadataVersion!.Value)
                 .Concat(saved.Configs.Select(config => PortableMetadata.Config(ConfigResource.Topic(saved.Name), config.Key, config.Value)))
             select record;
-        return NewMetadataLog.Records(portable, directories, topics, nowMs);
+        return NewMetadataLog.Records(portable, directories.Select(static (own, index) => (index + 1, own)), topics, nowMs);
     }
 
     // Copies are made at different times, so that only one replica counts as being in sync: the leader if it was copied.
@@ -174,7 +174,14 @@ internal sealed class CopyDetachment(IFileSystem files, IReadOnlyList<IReadOnlyL
         string folder = NewMetadataLog.FolderIn(directory);
         files.DeleteDirectory(folder + Staged);
         files.DeleteDirectory(folder + Replaced);
-        NewMetadataLog.Write(files, folder + Staged, records, NewMetadataLog.OffsetJump, onlyVoter, nowMs);
+        NewMetadataLog.Write(
+            files,
+            folder + Staged,
+            records,
+            NewMetadataLog.OffsetJump,
+            onlyVoter is { } id ? NewMetadataLog.OnlyVoter(id) : null,
+            nowMs
+        );
         if (files.DirectoryExists(folder))
             files.Rename(folder, folder + Replaced);
         files.Rename(folder + Staged, folder);

@@ -1,7 +1,4 @@
 using System.Collections.Immutable;
-using Moldau.Broker.Tiering;
-using Moldau.Broker.Tiering.Objects;
-using Moldau.ObjectStores;
 using Moldau.Tiering;
 using Moldau.Tiering.Backups;
 
@@ -34,6 +31,19 @@ internal sealed record LogSource(SavedLog Log, ImmutableArray<SavedSegment> Remo
         : Log.Tail is [var piece, ..] ? piece.OpenTransactions
         : Log.OpenTransactions;
 
+    /// <summary>Gets the segments and pieces that go to the disk, in order.</summary>
+    public IEnumerable<LogPart> Parts =>
+        Downloads
+            .Select(static each => new LogPart($"{each.Segment.Id}", each.StartOffset, each.EndOffset, each.Segment.SizeBytes))
+            .Concat(
+                Log.Tail.Select(static each => new LogPart(
+                    $"{BackupKeys.Bundle(each.Bundle)}:{each.Position}",
+                    each.StartOffset,
+                    each.EndOffset,
+                    each.SizeBytes
+                ))
+            );
+
     /// <summary>Returns the source of a partition that the backup lacks.</summary>
     public static LogSource Empty(RemotePartition partition) =>
         new(
@@ -57,47 +67,12 @@ internal sealed record LogSource(SavedLog Log, ImmutableArray<SavedSegment> Remo
         ).From(log.StartOffset);
 
     /// <summary>
-    /// Returns the source without what the store no longer has, and the last missing segment if it is not one that expired.
+    /// Returns whether a leader epoch follows from a restore of a description. The old cluster may have had a few epochs more.
     /// </summary>
-    /// <param name="objects">Reads the manifests.</param>
-    /// <param name="listed">The segments that a listing has shown.</param>
-    /// <param name="cancellation">Ends the reads.</param>
-    public async Task<(LogSource Source, SavedSegment? Lost)> WithoutMissingAsync(
-        SegmentObjects objects,
-        IReadOnlySet<Protocol.Uuid> listed,
-        CancellationToken cancellation
-    )
-    {
-        (long start, bool hasOlder) = (Log.StartOffset, false);
-        SavedSegment? lost = null;
-        foreach (SavedSegment each in Remote)
-        {
-            if (listed.Contains(each.Segment.Id) || await ExistsAsync(objects, each.Segment, cancellation))
-            {
-                hasOlder = true;
-                continue;
-            }
+    public static bool IsRestoredSince(SavedLog saved, int leaderEpoch) => leaderEpoch - saved.Version.LeaderEpoch >= EpochJump * 9 / 10;
 
-            // The tier's retention deletes the oldest segments before the backup learns of it.
-            start = Math.Max(start, each.EndOffset);
-            lost = hasOlder || !each.IsTiered ? each : lost;
-        }
-
-        return (From(start), lost);
-    }
-
-    private static async Task<bool> ExistsAsync(SegmentObjects objects, RemoteSegment segment, CancellationToken cancellation)
-    {
-        try
-        {
-            await objects.ReadManifestAsync(segment, cancellation);
-            return true;
-        }
-        catch (TierException failure) when (failure.InnerException is ObjectStoreException { Failure: ObjectStoreFailure.NoSuchObject })
-        {
-            return false;
-        }
-    }
+    /// <summary>Returns the source without some of the oldest segments that stay in the store.</summary>
+    public LogSource WithoutOldest(int count) => (this with { Remote = Remote[count..] }).From(Log.StartOffset);
 
     private LogSource From(long start)
     {
@@ -110,3 +85,10 @@ internal sealed record LogSource(SavedLog Log, ImmutableArray<SavedSegment> Remo
         };
     }
 }
+
+/// <summary>Represents a segment or a piece of a tail that is downloaded.</summary>
+/// <param name="Name">Identifies its bytes.</param>
+/// <param name="StartOffset">The first offset.</param>
+/// <param name="EndOffset">The offset after the last one.</param>
+/// <param name="SizeBytes">The size.</param>
+internal readonly record struct LogPart(string Name, long StartOffset, long EndOffset, int SizeBytes);

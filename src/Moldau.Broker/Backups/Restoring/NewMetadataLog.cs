@@ -72,12 +72,12 @@ internal static class NewMetadataLog
 
     /// <summary>Returns the records of the snapshot.</summary>
     /// <param name="image">The metadata without nodes and topics.</param>
-    /// <param name="directories">The directories of each node, by id from 1 on.</param>
+    /// <param name="directories">The id and the directories of each broker.</param>
     /// <param name="topics">The records of the topics.</param>
     /// <param name="nowMs">The time.</param>
     public static List<MetadataRecord> Records(
         MetadataImage image,
-        IEnumerable<ImmutableArray<Uuid>> directories,
+        IEnumerable<(int Node, ImmutableArray<Uuid> Ids)> directories,
         IEnumerable<MetadataRecord> topics,
         long nowMs
     )
@@ -85,36 +85,35 @@ internal static class NewMetadataLog
         // A new producer with the id of an old one would have its records taken for duplicates. The time keeps apart the clusters that are
         // made from one origin.
         long nextProducerId = Math.Max(image.NextProducerId + ProducerIdJump, nowMs * 1000);
-        IEnumerable<MetadataRecord> brokers = directories.Select(
-            (own, index) =>
-                new BrokerRegistration
-                {
-                    Id = index + 1,
-                    Epoch = BrokerEpoch,
-                    IncarnationId = Uuid.Zero,
-                    Listeners = [],
-                    SupportedFeatures = ImmutableSortedDictionary<string, LevelRange>.Empty,
-                    Fenced = true,
-                    Directories = own,
-                }.ToRecord(image.Features.MetadataVersion!.Value)
+        IEnumerable<MetadataRecord> brokers = directories.Select(own =>
+            new BrokerRegistration
+            {
+                Id = own.Node,
+                Epoch = BrokerEpoch,
+                IncarnationId = Uuid.Zero,
+                Listeners = [],
+                SupportedFeatures = ImmutableSortedDictionary<string, LevelRange>.Empty,
+                Fenced = true,
+                Directories = own.Ids,
+            }.ToRecord(image.Features.MetadataVersion!.Value)
         );
         return [.. ImageWriter.Write(image with { NextProducerId = nextProducerId }), .. brokers, .. topics];
     }
+
+    /// <summary>Returns the quorum of a single node without a configuration, which corrects its address when it starts.</summary>
+    public static VoterSet OnlyVoter(Uuid directory) =>
+        new([new InitialController((BrokerId)1, "127.0.0.1", 9092, directory).ToVoter("PLAINTEXT")]);
 
     /// <summary>Writes the snapshot into a new folder. Blocking.</summary>
     /// <param name="files">The file system.</param>
     /// <param name="folder">The folder of the metadata log.</param>
     /// <param name="records">The records.</param>
     /// <param name="offset">The offset after the snapshot.</param>
-    /// <param name="onlyVoter">The directory of a single node; null if the configuration names the voters.</param>
+    /// <param name="voters">The voters; null if the configuration names them.</param>
     /// <param name="nowMs">The time.</param>
-    public static void Write(IFileSystem files, string folder, List<MetadataRecord> records, long offset, Uuid? onlyVoter, long nowMs)
+    public static void Write(IFileSystem files, string folder, List<MetadataRecord> records, long offset, VoterSet? voters, long nowMs)
     {
         files.CreateDirectory(folder);
-        // The node corrects its address when it starts.
-        VoterSet? voters = onlyVoter is { } id
-            ? new VoterSet([new InitialController((BrokerId)1, "127.0.0.1", 9092, id).ToVoter("PLAINTEXT")])
-            : null;
         using var writer = new SnapshotWriter(
             files,
             folder,

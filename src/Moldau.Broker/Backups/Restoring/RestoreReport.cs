@@ -15,6 +15,15 @@ internal sealed record RestoreReport(string ClusterId, string OriginClusterId, C
     /// <summary>Gets the number of SCRAM credentials, delegation tokens and sensitive settings that were restored.</summary>
     public int Secrets { get; init; }
 
+    /// <summary>Gets the objects that a salvage could not read.</summary>
+    public IReadOnlyList<RestoreDamage> Damage { get; init; } = [];
+
+    /// <summary>Gets the bytes that an interrupted restore had downloaded, and that were kept.</summary>
+    public long ResumedBytes { get; init; }
+
+    /// <summary>Gets the security features without which the new brokers do not start.</summary>
+    public Protections Required { get; init; }
+
     /// <summary>Gets what the operator has to know, as sentences.</summary>
     public IReadOnlyList<string> Warnings { get; init; } = [];
 

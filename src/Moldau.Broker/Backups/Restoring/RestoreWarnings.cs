@@ -20,7 +20,12 @@ internal static class RestoreWarnings
     {
         SavedMetadata saved = state.Metadata!;
         string key = BackupConfigKeys.Secret.Name;
-        if (secrets < saved.SecretCount)
+        if (secrets > 0 && secrets != saved.SecretCount)
+        {
+            yield return $"The {secrets} SCRAM credentials, delegation tokens and sensitive settings are those from before the brokers ran "
+                + $"without {key}. The cluster had {saved.SecretCount} in the end: check the users.";
+        }
+        else if (secrets < saved.SecretCount)
         {
             yield return $"{saved.SecretCount} SCRAM credentials, delegation tokens and sensitive settings are not restored: "
                 + (saved.Secrets.Length == 0 ? $"the cluster has run without {key}." : $"they are encrypted, and {key} was not given.");
@@ -43,6 +48,20 @@ internal static class RestoreWarnings
             .Select(static config => $"{config.Key}={config.Value}");
         if (List(defaults) is { } kept)
             yield return $"These defaults of the old cluster are settings of all brokers now, which override their files: {kept}.";
+    }
+
+    /// <summary>Returns the warnings of a salvage.</summary>
+    /// <param name="damage">The objects of partitions that could not be read.</param>
+    /// <param name="skipped">The warnings about rounds and metadata.</param>
+    /// <param name="tookOver">Whether the new cluster owns the store.</param>
+    public static IEnumerable<string> OfSalvage(IReadOnlyList<RestoreDamage> damage, IReadOnlyCollection<string> skipped, bool tookOver)
+    {
+        foreach (string warning in damage.Select(static each => each.ToString()).Concat(skipped))
+            yield return warning;
+        if (damage.Any(static each => each.From < each.To))
+            yield return "A transaction that was open at the start of a gap may have lost records, or its outcome.";
+        if (tookOver && damage.Count + skipped.Count > 0)
+            yield return $"The new cluster deletes none of the present objects of the backup until you delete those below {BackupKeys.Salvage}.";
     }
 
     private static IEnumerable<string> Shortened(BackupState state, IReadOnlyList<TopicSource> topics) =>

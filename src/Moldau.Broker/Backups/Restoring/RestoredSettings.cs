@@ -3,6 +3,7 @@ using Moldau.Broker.Configuration;
 using Moldau.Metadata.Configuration;
 using Moldau.Storage.Checkpoints;
 using Moldau.Storage.Files;
+using Moldau.Tiering.Backups;
 
 namespace Moldau.Broker.Backups.Restoring;
 
@@ -18,9 +19,23 @@ internal sealed record RestoredSettings(int Node, string? Cluster, IReadOnlyList
     /// <summary>The name of the file.</summary>
     public const string FileName = "restored.properties";
 
+    /// <summary>The key of <see cref="DrillOf"/>.</summary>
+    public const string DrillKey = "drill.of";
+
     private const string NodeKey = "node",
-        ClusterKey = "cluster";
+        ClusterKey = "cluster",
+        OriginKey = "origin.cluster.id",
+        RequiredKey = "requires";
     private const int FileBytesMax = 1 << 20;
+
+    /// <summary>Gets the id of the cluster whose backup was restored; null after an earlier release, and for a detached copy.</summary>
+    public string? OriginId { get; init; }
+
+    /// <summary>Gets the store of that cluster if it was not taken over; otherwise null.</summary>
+    public string? DrillOf { get; init; }
+
+    /// <summary>Gets the security features without which a broker does not start.</summary>
+    public Protections Required { get; init; }
 
     /// <summary>Reads the file of a directory. Returns null if there is none.</summary>
     /// <exception cref="IOException">It cannot be read.</exception>
@@ -35,12 +50,31 @@ internal sealed record RestoredSettings(int Node, string? Cluster, IReadOnlyList
                 keys[key] = value;
             keys.Remove(ClusterKey, out string? cluster);
             keys.Remove(NodeKey, out string? node);
-            return new RestoredSettings(int.Parse(node ?? "1", CultureInfo.InvariantCulture), cluster, [.. keys]);
+            keys.Remove(OriginKey, out string? origin);
+            keys.Remove(DrillKey, out string? drill);
+            keys.Remove(RequiredKey, out string? required);
+            return new RestoredSettings(int.Parse(node ?? "1", CultureInfo.InvariantCulture), cluster, [.. keys])
+            {
+                OriginId = origin,
+                DrillOf = drill,
+                Required = required is { Length: > 0 } ? Enum.Parse<Protections>(required, ignoreCase: true) : Protections.None,
+            };
         }
-        catch (Exception malformed) when (malformed is FormatException or OverflowException)
+        catch (Exception malformed) when (malformed is FormatException or OverflowException or ArgumentException)
         {
             throw new CheckpointException(Path.Join(directory, FileName), malformed.Message);
         }
+    }
+
+    /// <summary>Returns why a node must not start with a configuration; null if it may.</summary>
+    public string? FindObjection(NodeOptions options)
+    {
+        Protections lacking = NodeRoles.OrBoth(options.Values).IsBroker ? Required & ~NodeProtections.Of(options) : Protections.None;
+        return lacking == Protections.None
+            ? null
+            : $"{options.MetadataLogDir} is restored from a cluster with {NodeProtections.Describe(Required)}, and this node would serve its data "
+                + $"without {NodeProtections.Describe(lacking)}. Start it with --config and the file of a secured node. Only to run it unprotected, "
+                + $"remove the line '{RequiredKey}' from {Path.Join(options.MetadataLogDir, FileName)}";
     }
 
     /// <summary>Returns the settings that a configuration leaves open. It may name its store in the words of Aiven's plugin.</summary>
@@ -56,12 +90,23 @@ internal sealed record RestoredSettings(int Node, string? Cluster, IReadOnlyList
     /// <summary>Writes the file. Blocking.</summary>
     public void Write(IFileSystem files, string directory)
     {
-        IEnumerable<KeyValuePair<string, string>> place = Cluster is null ? [] : [new(NodeKey, $"{Node}"), new(ClusterKey, Cluster)];
+        (string Key, string? Value)[] facts =
+        [
+            (NodeKey, Cluster is null ? null : $"{Node}"),
+            (ClusterKey, Cluster),
+            (OriginKey, OriginId),
+            (DrillKey, DrillOf),
+            (RequiredKey, Required == Protections.None ? null : $"{Required}"),
+        ];
+        IEnumerable<KeyValuePair<string, string>> known =
+            from fact in facts
+            where fact.Value is not null
+            select KeyValuePair.Create(fact.Key, fact.Value);
         AtomicFile.Write(
             files,
             directory,
             FileName,
-            $"# Defaults of 'moldau start' for this directory.\n{PropertiesLines.Of(place.Concat(Keys))}"
+            $"# Defaults of 'moldau start' for this directory.\n{PropertiesLines.Of(known.Concat(Keys))}"
         );
     }
 }

@@ -88,24 +88,20 @@ internal sealed class TopicRefill(BackupServices services, Func<BackupState> kno
     {
         BackupState state = await services.Reader.RefreshAsync(known(), cancellation);
         // Waiting does not bring back a damaged object: the partition gets what can be read.
-        void Damaged(RemotePartition _, string reason) => services.Logger.TopicRestoreDamaged(name, reason);
-        LogSource source = await new RestorePlanner(state, services.Reader, services.Objects, Damaged).PlanAsync(name, cancellation);
+        void Damaged(RestoreDamage damage) => services.Logger.TopicRestoreDamaged(name, damage.ToString());
+        var planner = new RestorePlanner(state, services.Reader, services.Objects, Damaged) { NowMs = services.NowMs };
+        LogSource source = await planner.PlanAsync(name, cancellation);
         // The markers of open transactions get the epoch in which the partition returns.
         source = source with { Log = source.Log with { Version = new LogVersion(leaderEpoch - LogSource.EpochJump, 0) } };
         var filler = new LogFiller(
             log.Config.IsTiered ? source : LogSource.Of(source.Log, source.Downloads, downloads: true),
             [log],
             services.Scheduler
-        );
-        try
+        )
         {
-            await filler.DownloadAsync(services.Reader, services.Objects, cancellation);
-        }
-        catch (BackupException failure)
-        {
-            Damaged(name, failure.Message);
-        }
-
+            Damaged = Damaged,
+        };
+        await filler.DownloadAsync(services.Reader, services.Objects, cancellation);
         await filler.FinishAsync(services.NowMs);
         await FlushAsync(log, isWanted, cancellation);
         await services.Scheduler.RunBlockingOn(log.Directory.Path, () =>

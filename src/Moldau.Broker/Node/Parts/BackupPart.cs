@@ -21,6 +21,8 @@ internal sealed class BackupPart(
 
     public NodeBackup Backup { get; private set; } = null!;
 
+    public HistoryGuard History { get; private set; } = null!;
+
     public TopicReturn Returns { get; private set; } = null!;
 
     public override IEnumerable<IMetadataObserver> MetadataObservers => [Backup];
@@ -32,13 +34,24 @@ internal sealed class BackupPart(
             Objects = tiering.Services.Objects,
             Claim = tiering.Services.Claim,
             TierOf = hosted => tiering.Tier.Find(hosted.TopicId, hosted.Name.Partition)?.View,
+            NeedsOrigin = hosted =>
+                tiering.Services.StoreWithOrigins is not null
+                && hosted.Log.Config.IsTiered
+                && tiering.Tier.Find(hosted.TopicId, hosted.Name.Partition)?.Origin?.IsDone != true,
         };
         int nodeId = node.Options.NodeId;
         IReadOnlyList<string> origins = node.Options.Values.Get(BackupConfigKeys.Origins) ?? [];
-        var metadata = new MetadataSaver(Services, new TopicSettings(node.DynamicConfig), storage.Identity.ClusterId, origins);
+        History = new HistoryGuard(Services, node.Files, node.Options.MetadataLogDir, storage.Identity.MetadataDirectoryId);
+        var metadata = new MetadataSaver(Services, new TopicSettings(node.DynamicConfig), storage.Identity.ClusterId, origins)
+        {
+            History = History,
+        };
         Backup = new NodeBackup(
             Services,
-            new RoundWriter(Services, metadata, storage.Partitions, nodeId, node.IncarnationId),
+            new RoundWriter(Services, metadata, storage.Partitions, nodeId, node.IncarnationId)
+            {
+                Protections = NodeProtections.Of(node.Options),
+            },
             metadata,
             node.Session,
             nodeId
@@ -48,6 +61,7 @@ internal sealed class BackupPart(
         partitions.Changes.TopicDeleting = Backup.Deleting;
         node.RepairSources.Add(new BackupRepairSource(Services, tiering.Services.Reads, () => Backup.State));
         tiering.Services.KeepsDeleted = Backup.Keeps;
+        tiering.Services.KeepsSegments = Backup.Holds;
         return Task.CompletedTask;
     }
 
@@ -55,18 +69,20 @@ internal sealed class BackupPart(
 }
 
 /// <summary>
-/// Runs the rounds of the backup. It starts after the registration, and so stops while the node still leads its partitions.
+/// Runs the rounds of the backup, or ends the start of an empty cluster that would replace it. It starts after the registration, and so
+/// stops while the node still leads its partitions.
 /// </summary>
-internal sealed class BackupRoundsPart(NodeContext node, BackupPart backup) : NodePart
+internal sealed class BackupRoundsPart(NodeContext node, StoragePart storage, BackupPart backup) : NodePart
 {
-    public override Task StartAsync(CancellationToken cancellation)
+    public override async Task StartAsync(CancellationToken cancellation)
     {
+        if (await backup.History.StartAsync(storage.Identity.ClusterId, node.Metadata, cancellation) is { } objection)
+            throw new NodeStartException(objection);
         BackupOptions options = backup.Services.Options;
         node.Logger.BackupStarted(node.Options.NodeId, node.Store!.Address, options.AgeMs);
         if (options.Secret is null)
             node.Logger.BackupWithoutSecrets(BackupConfigKeys.Secret.Name);
         backup.Backup.Start();
-        return Task.CompletedTask;
     }
 
     public override Task StopAsync(bool clean) => backup.Backup.StopAsync(clean);

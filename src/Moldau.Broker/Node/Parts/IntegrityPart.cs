@@ -16,6 +16,7 @@ internal sealed class IntegrityPart : NodePart, IIntegrityOrders
     private readonly StoragePart storage;
     private readonly JournalRecovery journals;
     private RepairPart? repairs;
+    private BackupPart? backup;
 
     /// <summary>Subscribes to the ledger at once: opening the logs, which precedes the start of this part, finds damage too.</summary>
     public IntegrityPart(NodeContext node, StoragePart storage)
@@ -43,7 +44,11 @@ internal sealed class IntegrityPart : NodePart, IIntegrityOrders
         return Task.CompletedTask;
     }
 
-    public override void HasStarted(NodePart part) => repairs ??= part as RepairPart;
+    public override void HasStarted(NodePart part)
+    {
+        repairs ??= part as RepairPart;
+        backup ??= part as BackupPart;
+    }
 
     public void StartScrub(ScrubOrder order, Access caller, string? clientId)
     {
@@ -65,11 +70,18 @@ internal sealed class IntegrityPart : NodePart, IIntegrityOrders
                 .With(EventField.Partition, order.Partition)
                 .With(EventField.FirstOffset, order.From)
                 .With(EventField.LastOffset, order.To - 1)
-                .With(EventField.Reason, order.IsForced ? "forced, although a copy may exist" : null)
+                .With(
+                    EventField.Reason,
+                    order.IsInBackup ? "the backup gives them up"
+                        : order.IsForced ? "forced, although a copy may exist"
+                        : null
+                )
                 .By(caller, clientId)
         );
+        if (order.IsInBackup)
+            backup?.Backup.GiveUp(order);
         // A node that is only a controller has no replicas.
-        if (repairs is null)
+        if (order.IsInBackup || repairs is null)
             return;
         var partition = new TopicPartition(order.Topic, order.Partition);
         var gap = new AcceptedGap(order.From, order.To, order.IsForced);

@@ -45,6 +45,10 @@ internal sealed class TieringPart(NodeContext node, IObjectStore store, StorageP
             {
                 IsReadOnly = StoreOptions.IsReadOnly(node.Options.Values),
             },
+            StoreWithOrigins =
+                node.Options.Values.Get(BackupConfigKeys.Origins) is { Count: > 0 } && !StoreOptions.IsReadOnly(node.Options.Values)
+                    ? store
+                    : null,
             Probe = new CopyProbe(objects, node.Scheduler.Time),
             Session = node.Session,
             Repair = new TierRepair(node.Damage, node.Scheduler),

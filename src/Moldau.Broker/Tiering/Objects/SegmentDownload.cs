@@ -47,9 +47,7 @@ internal sealed class SegmentDownload(RemoteSegment segment, SegmentObjects obje
     {
         while (!(await NextAsync(cancellation)).IsEmpty) { }
 
-        SegmentIndexKind last = Enum.GetValues<SegmentIndexKind>()
-            .MaxBy(kind => manifest!.Find(kind) is { SizeBytes: > 0 } range ? range.Position : -1);
-        await objects.ReadIndexAsync(segment, manifest!, last, cancellation);
+        await objects.ReadIndexAsync(segment, manifest!, manifest!.LastIndex, cancellation);
     }
 
     private void Validate()

@@ -228,7 +228,7 @@ internal sealed class SegmentObjects(IObjectStore store, SegmentObjectOptions op
     }
 
     // A noted prefix outside the store's cannot be reached. The objects may have been copied with the store, so they are looked for here.
-    private string PathOf(RemoteSegment segment)
+    internal string PathOf(RemoteSegment segment)
     {
         var noted = CustomMetadata.Parse(segment.CustomMetadata);
         string path = BelowStore(noted.ObjectPrefix) + (noted.ObjectKey ?? SegmentKey.Of(segment).Path);

@@ -25,7 +25,8 @@ internal static class RestoreCommand
 
     private static readonly Option<string> Data = new("--data")
     {
-        Description = "A new or empty directory. With --cluster it gets a directory for each node: node1, node2 and so on.",
+        Description =
+            "A new or empty directory, or that of an interrupted restore. With --cluster or --node-config it gets a directory for each node: node1, node2 and so on.",
         HelpName = "DIR",
         Required = true,
     };
@@ -36,9 +37,27 @@ internal static class RestoreCommand
         HelpName = "HOST:PORT,...",
     };
 
+    private static readonly Option<string[]> Node = new("--node-config")
+    {
+        Description =
+            "The properties file of a new node, for its id, roles and place in the quorum. Repeat it for each node, instead of --cluster.",
+        HelpName = "FILE",
+        DefaultValueFactory = static _ => [],
+    };
+
     private static readonly Option<bool> TakeOver = new("--take-over")
     {
         Description = "Make the new cluster the owner of the store, which the old one then cannot use. Otherwise it only reads from it.",
+    };
+
+    private static readonly Option<bool> Force = new("--force")
+    {
+        Description = "With --take-over: do not check whether the old cluster still writes to the store.",
+    };
+
+    private static readonly Option<bool> Unsecured = new("--unsecured")
+    {
+        Description = "Let the new nodes start without the TLS, SASL and authorizer of the old ones.",
     };
 
     private static readonly Option<string> Download = new("--download")
@@ -56,7 +75,7 @@ internal static class RestoreCommand
     private static readonly Option<string?> Config = new("--config", "-c")
     {
         Description =
-            $"A node's properties file, for the credentials of the store and {BackupConfigKeys.Secret.Name}. That may also be in {SecretVariable}.",
+            $"A node's properties file, for the credentials of the store and {BackupConfigKeys.Secret.Name}. That may also be in {SecretVariable}. Default: the first --node-config.",
         HelpName = "FILE",
     };
 
@@ -76,7 +95,10 @@ internal static class RestoreCommand
             From,
             Data,
             Cluster,
+            Node,
             TakeOver,
+            Force,
+            Unsecured,
             Download,
             Salvage,
             Config,
@@ -86,7 +108,8 @@ internal static class RestoreCommand
         command.SetAction(static (parsed, _) => RunAsync(parsed));
         return command.WithExamples(
             "moldau restore --from s3://bucket/prod --data drill",
-            "moldau restore --from /mnt/store --data new --take-over --cluster host1:9092,host2:9092,host3:9092"
+            "moldau restore --from /mnt/store --data new --take-over --cluster host1:9092,host2:9092,host3:9092",
+            "moldau restore --from /mnt/store --data new --take-over --node-config broker.properties --node-config controller.properties"
         );
     }
 
@@ -103,30 +126,23 @@ internal static class RestoreCommand
     private static async Task<int> RunAsync(ParseResult parsed)
     {
         string url = Portable(parsed.GetValue(From)!);
-        string? cluster = parsed.GetValue(Cluster);
-        string[] directories = DirectoriesOf(parsed.GetValue(Data)!, cluster);
+        if (parsed.GetValue(Force) && !parsed.GetValue(TakeOver))
+            throw new UsageException("--force needs --take-over");
+        var nodes = RestoreNodes.Of(parsed.GetValue(Data)!, parsed.GetValue(Cluster), parsed.GetValue(Node)!);
         ConfigValues values = ValuesOf(parsed, url);
         List<IObjectStore> stores = [];
         using var signals = new StopSignals();
-        var progress = new ProgressLine("Restoring", Terminal.IsInteractive ? Console.Error : null, OfflineNode.Scheduler.Time);
+        var progress = new RestoreProgressDisplay(Console.Error, Terminal.IsInteractive, OfflineNode.Scheduler.Time);
         try
         {
-            var options = new RestoreOptions(Open(url), url, [.. directories.Select(static each => new NewNode(OfflineNode.Files, each))])
+            RestoreOptions options = OptionsOf(parsed, url, nodes, values, Open) with
             {
-                Cluster = cluster,
-                Secret = (values.Get(BackupConfigKeys.Secret) ?? Environment.GetEnvironmentVariable(SecretVariable))?.Trim()
-                    is { Length: > 0 } secret
-                    ? secret
-                    : null,
-                DownloadBytes = DownloadBytesOf(parsed.GetValue(Download)!),
-                TakesOver = parsed.GetValue(TakeOver),
-                Salvages = parsed.GetValue(Salvage),
-                OpenOrigin = Open,
-                Progress = (done, all) => progress.Show(done, all, $"{done} of {all} partitions"),
+                Progress = progress.Show,
+                Retrying = progress.Retrying,
             };
             RestoreReport report = await ClusterRestore.RunAsync(options, OfflineNode.Scheduler, signals.Token);
             progress.End();
-            RestoreOutput.Write(report, options, parsed.GetValue(Json));
+            RestoreOutput.Write(report, options, nodes, parsed.GetValue(Json));
             return ExitCode.Success;
         }
         finally
@@ -142,27 +158,40 @@ internal static class RestoreCommand
         }
     }
 
+    private static RestoreOptions OptionsOf(
+        ParseResult parsed,
+        string url,
+        RestoreNodes nodes,
+        ConfigValues values,
+        Func<string, IObjectStore> open
+    ) =>
+        new(open(url), url, nodes.Nodes)
+        {
+            Cluster = parsed.GetValue(Cluster),
+            Secret = (values.Get(BackupConfigKeys.Secret) ?? Environment.GetEnvironmentVariable(SecretVariable))?.Trim()
+                is { Length: > 0 } secret
+                ? secret
+                : null,
+            DownloadBytes = DownloadBytesOf(parsed.GetValue(Download)!),
+            TakesOver = parsed.GetValue(TakeOver),
+            IsForced = parsed.GetValue(Force),
+            IsUnsecured = parsed.GetValue(Unsecured),
+            Salvages = parsed.GetValue(Salvage),
+            OpenOrigin = open,
+            SupplementOf = SchemaIdSupplement.For,
+        };
+
     private static ConfigValues ValuesOf(ParseResult parsed, string url)
     {
         // The file need not name a store of its own.
         string[] sets = [.. KeyValueParser.ForNode(parsed.GetValue(Set)), $"{BackupConfigKeys.Enable.Name}=false"];
-        ConfigValues values = new StartSettings(parsed.GetValue(Config), null, null, sets).Load().Options.Values;
+        ConfigValues values = new StartSettings(parsed.GetValue(Config) ?? parsed.GetValue(Node)!.FirstOrDefault(), null, null, sets)
+            .Load()
+            .Options.Values;
         List<string> warnings = [];
         StoreOptions.CheckOther(url, values, warnings);
         warnings.ForEach(static warning => Terminal.Warning(warning));
         return values;
-    }
-
-    private static string[] DirectoriesOf(string data, string? cluster)
-    {
-        if (string.IsNullOrWhiteSpace(data) || Path.GetFullPath(data).Contains(','))
-            throw new UsageException("--data: expected a directory, without a comma in its path");
-        string root = Path.TrimEndingDirectorySeparator(Path.GetFullPath(data));
-        if (cluster is null)
-            return [root];
-        int count = ClusterAddresses.Parse(cluster).Length;
-        NewDirectories.RequireEmpty([new NewNode(OfflineNode.Files, root)]);
-        return [.. Enumerable.Range(1, count).Select(node => Path.Join(root, $"node{node}"))];
     }
 
     private static long DownloadBytesOf(string text) =>

@@ -1,17 +1,19 @@
 using System.Globalization;
 using System.Text.Json.Nodes;
+using Moldau.Broker.Backups;
 using Moldau.Broker.Backups.Restoring;
 using Moldau.Metadata.Configuration;
 using Moldau.Operations.Diagnosing;
 using Moldau.Operations.Formats;
 using Moldau.Output;
+using Moldau.Tiering.Backups;
 
 namespace Moldau.Commands.Stores;
 
 /// <summary>Prints what a restore has made, and how to go on.</summary>
 internal static class RestoreOutput
 {
-    public static void Write(RestoreReport report, RestoreOptions options, bool json)
+    public static void Write(RestoreReport report, RestoreOptions options, RestoreNodes nodes, bool json)
     {
         Listing topics = List(report, json);
         if (json)
@@ -27,6 +29,9 @@ internal static class RestoreOutput
                     ["clampedOffsets"] = report.ClampedOffsets,
                     ["secrets"] = report.Secrets,
                     ["directories"] = new JsonArray([.. options.Nodes.Select(static node => (JsonNode)node.Directory)]),
+                    ["resumedBytes"] = report.ResumedBytes,
+                    ["secured"] = report.Required != Protections.None,
+                    ["gaps"] = new JsonArray([.. report.Damage.Where(static each => each.From < each.To).Select(GapOf)]),
                     ["topics"] = topics.ToJson(),
                     ["warnings"] = new JsonArray([.. report.Warnings.Select(static warning => (JsonNode)warning)]),
                 }
@@ -35,11 +40,21 @@ internal static class RestoreOutput
         }
 
         topics.Write(json: false);
-        foreach (string line in Lines(report, options))
+        foreach (string line in Lines(report, options).Concat(StartLines(report, options, nodes)))
             Console.Out.WriteLine(Terminal.Printable(line));
         foreach (string warning in report.Warnings)
             Terminal.Warning(warning);
     }
+
+    private static JsonNode GapOf(RestoreDamage gap) =>
+        new JsonObject
+        {
+            ["topic"] = gap.Partition.Topic,
+            ["partition"] = gap.Partition.Partition,
+            ["firstOffset"] = gap.From,
+            ["lastOffset"] = gap.To - 1,
+            ["reason"] = gap.Reason,
+        };
 
     private static Listing List(RestoreReport report, bool json)
     {
@@ -68,8 +83,10 @@ internal static class RestoreOutput
 
     private static IEnumerable<string> Lines(RestoreReport report, RestoreOptions options)
     {
-        string others = report.Coverage.UnsavedPartitions > 0 ? ", except in the partitions named below" : "";
+        string others = report.Coverage.UnsavedPartitions > 0 || report.Damage.Count > 0 ? ", except in the partitions named below" : "";
         yield return "";
+        if (report.ResumedBytes > 0)
+            yield return $"Resumed an interrupted restore, which had downloaded {ByteSize.Text(report.ResumedBytes)}.";
         yield return $"Restored the cluster {report.OriginClusterId} as {report.ClusterId}.";
         yield return $"It has everything up to {Time(report.Coverage.CompleteAtMs)}{others}. Topics, users, permissions and settings are those of {Time(report.Coverage.NewestAtMs)}.";
         yield return $"Open transactions aborted: {report.Topics.Sum(static topic => topic.AbortedTransactions)}. Offsets of groups moved back to the end of their partition: {report.ClampedOffsets}. Secrets restored: {report.Secrets}.";
@@ -79,13 +96,20 @@ internal static class RestoreOutput
         : report.Settings.Count > 0
             ? $"The new cluster reads old records from {options.Store.Address}, and never writes there. It has no backup."
         : "The new cluster needs nothing more from the store. It has no backup.";
+    }
+
+    private static IEnumerable<string> StartLines(RestoreReport report, RestoreOptions options, RestoreNodes nodes)
+    {
+        bool isSecured = report.Required != Protections.None;
+        if (isSecured)
+            yield return $"The old cluster had {NodeProtections.Describe(report.Required)}. The new brokers start only with a file that has them too.";
         yield return options.Nodes.Count == 1
             ? "Start it with:"
             : "Copy each directory to the machine of its node, and start the nodes with:";
-        foreach (NewNode node in options.Nodes)
-            yield return $"  {ShellCommand.Of("start").With("--data", node.Directory)}";
+        foreach (ShellCommand command in nodes.StartCommands(needsFiles: isSecured))
+            yield return $"  {command}";
         if (options.TakesOver && options.Secret is not null)
-            yield return $"Give the nodes {BackupConfigKeys.Secret.Name} too: without it their backup has no users and other secrets.";
+            yield return $"The nodes need {BackupConfigKeys.Secret.Name} too: without it their backup saves no changes of users and other secrets.";
     }
 
     private static string Time(long ms) =>

@@ -31,6 +31,11 @@ internal static class TopicAcceptGapCommand
         Description = "Also while a replica or the object store, which may have an intact copy, does not answer.",
     };
 
+    private static readonly Option<bool> Backup = new("--backup")
+    {
+        Description = "Instead, give up the records that only the backup has since an empty replica became the leader.",
+    };
+
     // A broker asks all sources once more before it answers, and waits for those that hang.
     private static readonly TimeSpan UsualDeadline = TimeSpan.FromMinutes(5);
 
@@ -42,6 +47,7 @@ internal static class TopicAcceptGapCommand
                     Topic,
                     Offsets,
                     Force,
+                    Backup,
                     DryRun.Option,
                     Confirmation.Yes,
                 },
@@ -55,6 +61,13 @@ internal static class TopicAcceptGapCommand
         PlanExecution.ThrowIfCannotAsk(session);
         Dictionary<TopicPartition, IReadOnlyList<int>> replicas = await ReplicasAsync(session);
         ClusterDescription cluster = await session.Admin.Cluster.DescribeAsync(session.Cancellation);
+        if (session.Parsed.GetValue(Backup))
+        {
+            return session.Parsed.GetValue(Offsets) is null && !session.Parsed.GetValue(Force)
+                ? await HeldBackupRelease.RunAsync(session, cluster, replicas.Keys)
+                : throw new UsageException("--backup gives up all saved records of a partition, and takes neither --offsets nor --force");
+        }
+
         int[] brokers = [.. replicas.Values.SelectMany(static each => each).Distinct()];
         ClusterIntegrity integrity = await ClusterIntegrity.AskAsync(session, cluster, brokers, null, session.Timeout);
         GapPlan[] plans =

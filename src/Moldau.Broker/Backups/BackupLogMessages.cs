@@ -1,0 +1,32 @@
+using Microsoft.Extensions.Logging;
+using Moldau.Tiering;
+
+namespace Moldau.Broker.Backups;
+
+/// <summary>The messages about a backup that is protected from its own cluster, and about the store of a restored cluster.</summary>
+internal static partial class BackupLogMessages
+{
+    [LoggerMessage(
+        9200,
+        LogLevel.Error,
+        "The leader of {Partition} has none of the offsets {First} to {Last}, which the backup has. The backup keeps them, and does not save the new records of the partition. See 'moldau doctor'"
+    )]
+    public static partial void BackupHeld(this ILogger logger, RemotePartition partition, long first, long last);
+
+    [LoggerMessage(
+        9201,
+        LogLevel.Warning,
+        "The backup has encrypted secrets, and this broker lacks {Key}. It keeps them as they are, so changes of SCRAM users, delegation tokens and sensitive settings are not saved"
+    )]
+    public static partial void BackupCarriesSecrets(this ILogger logger, string key);
+
+    [LoggerMessage(9202, LogLevel.Error, "This cluster has lost its store, and has neither a backup nor a working tier: {Reason}")]
+    public static partial void StoreLost(this ILogger logger, string reason);
+
+    [LoggerMessage(
+        9203,
+        LogLevel.Warning,
+        "The backup keeps {Objects} objects that it does not need, because a salvage could not read everything. Delete the objects below {Prefix} to release them"
+    )]
+    public static partial void BackupKeepsSalvaged(this ILogger logger, int objects, string prefix);
+}

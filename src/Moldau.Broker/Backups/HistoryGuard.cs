@@ -1,0 +1,118 @@
+using Moldau.Broker.Publishing;
+using Moldau.Metadata.Image;
+using Moldau.ObjectStores;
+using Moldau.Protocol;
+using Moldau.Storage.Checkpoints;
+using Moldau.Storage.Files;
+using Moldau.Tiering.Backups;
+
+namespace Moldau.Broker.Backups;
+
+/// <summary>
+/// Keeps a cluster whose disks were formatted with its old id from replacing its backup. Offsets do not tell, since the new metadata log
+/// overtakes the old one. Topic ids do: a cluster continues a backup if it has, or has deleted, one of its topics. Used by one loop, except
+/// for <see cref="NoteDeleted"/>.
+/// </summary>
+/// <param name="services">The services of the backup.</param>
+/// <param name="files">The file system.</param>
+/// <param name="directory">The directory of the metadata log.</param>
+/// <param name="directoryId">Its id, which changes when it is formatted.</param>
+internal sealed class HistoryGuard(BackupServices services, IFileSystem files, string directory, Uuid directoryId)
+{
+    // Names the metadata that this node has accepted last. It may have deleted all their topics just before a crash.
+    private const string FileName = "moldau-backup";
+    private const int FileBytesMax = 1024,
+        DeletedMax = 100_000;
+
+    // The first round checks again if the store is slower.
+    private static readonly TimeSpan AnswerTime = TimeSpan.FromSeconds(3);
+
+    // A broker that has just joined may find the first topic in the backup before it finds it in the metadata log.
+    private static readonly TimeSpan LagTime = TimeSpan.FromSeconds(2);
+
+    private readonly HashSet<Uuid> deleted = [];
+    private readonly long startedMs = services.NowMs;
+    private string? remembered;
+
+    /// <summary>Notes topics that the metadata log has deleted. Thread-safe.</summary>
+    public void NoteDeleted(IEnumerable<TopicImage> topics)
+    {
+        lock (deleted)
+        {
+            if (deleted.Count > DeletedMax)
+                deleted.Clear();
+            deleted.UnionWith(topics.Select(static topic => topic.Id));
+        }
+    }
+
+    /// <summary>Returns why a node that has registered must not start; null if it may, or the store does not tell.</summary>
+    public async Task<string?> StartAsync(string clusterId, MetadataCache metadata, CancellationToken cancellation)
+    {
+        await OnDiskAsync(() => remembered = AtomicFile.Read(files, directory, FileName, FileBytesMax));
+        using var late = new CancellationTokenSource(AnswerTime, services.Scheduler.Time);
+        BackupState state;
+        try
+        {
+            state = await services.Reader.ReadMetadataAsync(late.Token);
+        }
+        catch (Exception failure) when (failure is ObjectStoreException or OperationCanceledException)
+        {
+            // The first round meets the failure too, and reports it.
+            return null;
+        }
+
+        cancellation.ThrowIfCancellationRequested();
+        if (state.Metadata?.ClusterId != clusterId || Continues(state, metadata.Image))
+            return null;
+        return await metadata.HoldsWithinAsync(image => Continues(state, image), LagTime, services.Scheduler) ? null : Objection(state);
+    }
+
+    /// <summary>Checks that the metadata of the cluster may replace those of a backup.</summary>
+    /// <exception cref="BackupException">They may not.</exception>
+    public void Check(BackupState state, MetadataImage image)
+    {
+        // Another broker may have saved the first topic a moment before this one learns of it.
+        bool isLagging =
+            state.Metadata?.Offset > image.Provenance.LastContainedOffset && BackupKeys.TimeOfMetadata(state.MetadataKey!) >= startedMs;
+        if (!isLagging && !Continues(state, image))
+            throw new BackupException(Objection(state));
+    }
+
+    /// <summary>Remembers the metadata that the cluster has written, or has continued.</summary>
+    public async Task RememberAsync(BackupState state, MetadataImage image)
+    {
+        string text = TextOf(state);
+        if (text != remembered && Continues(state, image) && await OnDiskAsync(() => AtomicFile.Write(files, directory, FileName, text)))
+            remembered = text;
+    }
+
+    private string TextOf(BackupState state) => $"{directoryId} {state.MetadataKey}";
+
+    private bool Continues(BackupState state, MetadataImage image)
+    {
+        if (state.Metadata is not { } saved || !saved.LiveTopics.Any() || remembered == TextOf(state))
+            return true;
+        lock (deleted)
+            return saved.Topics.Any(topic => image.Topics.Find(topic.Id) is not null || deleted.Contains(topic.Id));
+    }
+
+    private string Objection(BackupState state) =>
+        $"{services.Store.Address} has a backup of the cluster {state.Metadata!.ClusterId} with {state.Metadata.LiveTopics.Count()} topics, "
+        + "and this cluster has that id but none of them, as after its disks were formatted again. The backup has not been changed. Restore "
+        + $"it with 'moldau restore --from {services.Store.Address} --data DIR --take-over'. To begin without its data, use another store or prefix";
+
+    // The file matters only in a rare case, so a full disk must not stop the backup.
+    private async Task<bool> OnDiskAsync(Action work)
+    {
+        try
+        {
+            await services.Scheduler.RunBlockingOn(directory, work);
+            return true;
+        }
+        catch (IOException failure)
+        {
+            services.Failed($"Using {Path.Join(directory, FileName)}", failure);
+            return false;
+        }
+    }
+}

@@ -1,0 +1,21 @@
+using Moldau.Tiering;
+
+namespace Moldau.Broker.Backups.Restoring;
+
+/// <summary>Represents a missing or damaged object of a partition.</summary>
+/// <param name="Partition">The partition.</param>
+/// <param name="Reason">Names the object and what is wrong with it.</param>
+/// <param name="From">The first offset that it costs.</param>
+/// <param name="To">The offset after the last one; <paramref name="From"/> for a catalog, which has no records.</param>
+internal sealed record RestoreDamage(RemotePartition Partition, string Reason, long From = 0, long To = 0)
+{
+    /// <summary>Gets whether the segment stays in the tier, where the cluster treats it like any damaged one.</summary>
+    public bool StaysInTier { get; init; }
+
+    /// <summary>Returns the warning of a salvage.</summary>
+    public override string ToString() =>
+        From >= To ? $"{Partition} has the segments that a listing of the store has shown, because {Reason}."
+        : StaysInTier
+            ? $"{Partition} may lack the offsets {From} to {To - 1}, because {Reason}. Consumers stop at damage there until the object is put back, or 'moldau topic accept-gap' gives it up."
+        : $"{Partition} lacks the offsets {From} to {To - 1}, because {Reason}.";
+}

@@ -1,0 +1,149 @@
+using Moldau.Insight;
+using Moldau.Operations.Diagnosing.Observing;
+using Moldau.Operations.Formats;
+
+namespace Moldau.Operations.Diagnosing.Rules;
+
+/// <summary>Finds what keeps the backup from having the newest state of the cluster.</summary>
+internal static class BackupRules
+{
+    public static IEnumerable<Finding> Apply(Evidence evidence) => Apply(evidence.Insight.Reports);
+
+    /// <summary>Applies the rules to the reports of brokers.</summary>
+    public static IEnumerable<Finding> Apply(IEnumerable<NodeReport> reports)
+    {
+        (int Node, BackupReport Backup)[] all = [.. from each in reports where each.Backup is not null select (each.Node, each.Backup!)];
+        BackupReport[] backups = [.. all.Select(static each => each.Backup)];
+        Finding?[] causes = [StoreLost(backups) ?? Failing(all), .. Held(backups), Dependent(backups)];
+        Finding? behind = causes.Any(static each => each?.Severity > Severity.Notice) ? null : Behind(backups);
+        return causes.Concat([behind, Damaged(backups), Secret(all)]).OfType<Finding>();
+    }
+
+    private static string StateOf(BackupReport backup) =>
+        backup.AgeMs is { } ms ? $"Its newest complete state is {Phrases.Time(ms)} old." : "It has found no saved state there.";
+
+    private static string Brokers(IEnumerable<int> nodes) =>
+        nodes.ToArray() is var ids && ids.Length == 1 ? $"broker {ids[0]}" : $"brokers {Phrases.List(ids.Select(static id => $"{id}"))}";
+
+    private static Finding? StoreLost(BackupReport[] backups) =>
+        Array.Find(backups, static each => each.LostStore is not null) is { } lost
+            ? new Finding(
+                RuleNames.StoreLost,
+                Severity.Critical,
+                Subject.Cluster,
+                $"This cluster has lost its store, so nothing is saved or tiered: {TierRules.Sentence(lost.LostStore!)}",
+                [
+                    new Remedy(
+                        "If a restored cluster has taken the store over, move the clients there and stop this cluster. Its records since the "
+                            + "restore exist only on its disks, and 'moldau topic copy' copies them. Otherwise mount the volume of the store."
+                    ),
+                ]
+            )
+            : null;
+
+    private static Finding? Failing((int Node, BackupReport Backup)[] all)
+    {
+        (int Node, BackupReport Backup)[] failing = [.. all.Where(static each => each.Backup.FailedRounds > 0)];
+        if (failing.Length == 0)
+            return null;
+        BackupReport worst = failing.Select(static each => each.Backup).MaxBy(static each => each.FailedRounds)!;
+        return new Finding(
+            RuleNames.BackupFailing,
+            worst.AgeMs is null || worst.IsBehind ? Severity.Critical
+                : worst.FailedRounds > 1 ? Severity.Warning
+                : Severity.Notice,
+            failing.Length == 1 ? Subject.Broker(failing[0].Node) : Subject.Cluster,
+            $"The backup in {worst.Store} saves nothing of {Brokers(failing.Select(static each => each.Node))}. {StateOf(worst)} "
+                + TierRules.Sentence(worst.Failure ?? "The cause is in the log"),
+            [
+                new Remedy(
+                    "Remove that cause. 'moldau store check' with the configuration of a broker tries its store. The backup goes on by itself."
+                ),
+            ]
+        );
+    }
+
+    private static IEnumerable<Finding> Held(BackupReport[] backups) =>
+        from held in backups.SelectMany(static each => each.Held).OrderBy(static each => each.Partition)
+        group held by held.Topic into topic
+        orderby topic.Key
+        select new Finding(
+            RuleNames.BackupHeld,
+            Severity.Critical,
+            Subject.Topic(topic.Key),
+            $"An empty replica has become the leader of {Phrases.List(topic.Select(static each => $"{each.Topic}-{each.Partition} (saved offsets {each.From} to {each.To - 1})"))}. "
+                + "The backup keeps the lost records, and does not save the new ones there.",
+            [
+                new Remedy(
+                    "To get the records back in place, stop the clients, delete the topic and run 'moldau topic restore'. That gives up what "
+                        + "the empty replicas have received since, and the committed offsets in the topic."
+                ),
+                new Remedy(
+                    "Or read them from a drill ('moldau restore' without --take-over), and then give them up, so that the new records are saved.",
+                    ShellCommand.Of("topic accept-gap", topic.Key).With("--backup")
+                ),
+            ]
+        );
+
+    private static Finding? Dependent(BackupReport[] backups) =>
+        backups.Sum(static each => each.DependentPartitions) is > 0 and var count
+            ? new Finding(
+                RuleNames.BackupDependent,
+                Severity.Warning,
+                Subject.Cluster,
+                $"The backup is not complete: the segments of {Numbers.Of(count, "partition")} are still being copied from the store of the "
+                    + "cluster from which this one was restored.",
+                [
+                    new Remedy(
+                        "Keep that store until this finding is gone. If it stays, look for failed copies.",
+                        ShellCommand.Of("event list").With("--kind", EventCatalog.TierFailed.Name)
+                    ),
+                ]
+            )
+            : null;
+
+    private static Finding? Behind(BackupReport[] backups) =>
+        backups.Where(static each => each.IsBehind).OrderBy(static each => each.Failure is null).FirstOrDefault() is { } late
+            ? new Finding(
+                RuleNames.BackupBehind,
+                Severity.Warning,
+                Subject.Cluster,
+                $"The backup in {late.Store} is older than moldau.backup.age.ms allows. {StateOf(late)}"
+                    + (late.Oldest is null ? "" : $" Furthest behind is {late.Oldest}.")
+                    + (late.Failure is null ? "" : $" {TierRules.Sentence(late.Failure)}"),
+                [
+                    new Remedy(
+                        "Without a failure, that partition has no leader, its leader keeps no backup, or it gets records faster than they are uploaded.",
+                        ShellCommand.Of("cluster status")
+                    ),
+                ]
+            )
+            : null;
+
+    private static Finding? Damaged(BackupReport[] backups) =>
+        backups.SelectMany(static each => each.Damaged).Distinct().ToArray() is { Length: > 0 } partitions
+            ? new Finding(
+                RuleNames.BackupDamaged,
+                Severity.Critical,
+                Subject.Cluster,
+                $"The backup has lost the list of the segments of {Phrases.List(partitions)}. A restore would need --salvage.",
+                [
+                    new Remedy(
+                        "Restart their leaders, which then save these partitions again. Check that no rule of the bucket deletes objects."
+                    ),
+                ]
+            )
+            : null;
+
+    private static Finding? Secret((int Node, BackupReport Backup)[] all) =>
+        all.Where(static each => each.Backup.CarriesSecrets).Select(static each => each.Node).ToArray() is { Length: > 0 } nodes
+            ? new Finding(
+                RuleNames.BackupSecret,
+                Severity.Warning,
+                Subject.Cluster,
+                $"The backup has encrypted secrets, but moldau.backup.secret is missing on {Brokers(nodes)}. A restore may bring back old "
+                    + "SCRAM passwords and deleted users.",
+                [new Remedy("Give each broker the secret, and restart it.")]
+            )
+            : null;
+}

@@ -1,0 +1,20 @@
+using Moldau.Broker.Backups.Restoring;
+using Moldau.Client.Admin;
+using Moldau.Registry;
+
+namespace Moldau.Commands.Stores;
+
+/// <summary>Adds the records to the restored topic of the schema registry with which its ids jump ahead.</summary>
+internal sealed class SchemaIdSupplement : ILogSupplement
+{
+    private readonly SchemaIdJump jump = new();
+
+    /// <summary>Returns the supplement for a partition of a topic; null for all other topics.</summary>
+    public static ILogSupplement? For(string topic) => topic == ServiceTopics.Schemas ? new SchemaIdSupplement() : null;
+
+    /// <inheritdoc/>
+    public void Read(byte[] key, byte[]? value) => jump.Replay(new RegistryRecord(key, value));
+
+    /// <inheritdoc/>
+    public IEnumerable<(byte[] Key, byte[]? Value)> Complete() => jump.Records().Select(static record => (record.Key, record.Value));
+}

@@ -1,0 +1,54 @@
+using System.Globalization;
+using Moldau.Broker.Backups;
+using Moldau.Tiering.Backups;
+using Moldau.Tiering.Objects;
+
+namespace Moldau.Simulation.Tests.Backups;
+
+/// <summary>Provides the steps that the tests of disasters share. Their topic is <c>lines</c>, with one partition.</summary>
+internal static class BackupChecks
+{
+    /// <summary>The time after which garbage has been deleted.</summary>
+    public static readonly TimeSpan TwoSweeps = 10 * SavedCluster.Age;
+
+    /// <summary>Starts a node, and saves records with the numbers from 0 on, in a segment for every 20.</summary>
+    public static async Task<SavedCluster> SavedLinesAsync(
+        SimulatedWorld world,
+        SimulatedObjectStore store,
+        int count,
+        params string[] settings
+    )
+    {
+        SavedCluster cluster = await SavedCluster.StartAsync(world, store, 1);
+        await cluster.CreateAsync("lines", 1, settings);
+        for (int first = 0; first < count; first += 20)
+        {
+            await cluster.ProduceAsync("lines", first, Math.Min(20, count - first));
+            await cluster.SavedAsync();
+        }
+
+        // For the tier.
+        await cluster.PauseAsync(SavedCluster.Age);
+        return cluster;
+    }
+
+    /// <summary>Returns the numbers of the committed records.</summary>
+    public static async Task<IEnumerable<int>> NumbersAsync(SavedCluster cluster) =>
+        (await cluster.ReadAsync("lines")).Select(static each => int.Parse(each.Value!, CultureInfo.InvariantCulture));
+
+    /// <summary>Returns the description and the segments in the backup.</summary>
+    public static async Task<(SavedLog Log, SavedSegment[] Segments)> SavedLogAsync(SimulatedObjectStore store)
+    {
+        var reader = new BackupReader(store.Inner);
+        BackupState state = await reader.RefreshAsync(BackupState.Empty, CancellationToken.None);
+        SavedLog log = state.Logs.Values.Single(static each => each.Log.Partition.Topic == "lines").Log;
+        return (log, [.. await reader.ReadCatalogAsync(log, CancellationToken.None)]);
+    }
+
+    /// <summary>Returns the key of an object of a segment.</summary>
+    public static string KeyOf(SavedSegment saved, string suffix) => SegmentKey.Of(saved.Segment).Path + suffix;
+
+    /// <summary>Cuts an object to half of its size.</summary>
+    public static Task HalveAsync(SimulatedObjectStore store, string key) =>
+        store.Inner.PutAsync(key, store.Memory.Find(key).AsMemory(0, store.Memory.Find(key)!.Length / 2), CancellationToken.None);
+}

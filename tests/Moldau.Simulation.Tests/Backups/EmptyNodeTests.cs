@@ -1,0 +1,193 @@
+using Moldau.Broker.Backups;
+using Moldau.Broker.Node.Parts;
+using Moldau.Broker.Quorum.Formatting;
+using Moldau.Client.Admin;
+using Moldau.Insight;
+using Moldau.Protocol;
+using Moldau.Simulation.Tests.Nodes;
+using Moldau.Tiering.Backups;
+using static Moldau.Simulation.Tests.Backups.BackupChecks;
+using static Moldau.Simulation.Tests.Backups.BackupTests;
+
+namespace Moldau.Simulation.Tests.Backups;
+
+/// <summary>An empty cluster, an empty replica and a broker without the secret do not replace what the backup has.</summary>
+[Trait("category", "full")]
+public sealed class EmptyNodeTests
+{
+    [Fact]
+    public void A_cluster_that_is_formatted_with_its_old_id_does_not_start_however_often_it_tries() =>
+        Play(
+            static async (world, store) =>
+            {
+                int refusals = 0;
+                world.Trace.Lines = line =>
+                    refusals +=
+                        line.Contains("gives up", StringComparison.Ordinal)
+                        && line.Contains("'moldau restore --from", StringComparison.Ordinal)
+                            ? 1
+                            : 0;
+                SavedCluster cluster = await FormatAgainAsync(world, store);
+                string[] before = [.. store.Memory.Keys];
+                _ = StartAgainAsync(cluster, cluster.Nodes[0]);
+                // Each attempt adds records to the new metadata log, which overtakes the saved one.
+                await cluster.UntilAsync(() => refusals == 10 || cluster.Nodes[0].IsServing);
+                Assert.Equal(10, refusals);
+                Assert.Equal(before, store.Memory.Keys);
+            }
+        );
+
+    [Fact]
+    public void Such_a_cluster_saves_nothing_if_it_has_started_while_the_store_was_down() =>
+        Play(
+            static async (world, store) =>
+            {
+                SavedCluster cluster = await FormatAgainAsync(world, store);
+                string[] before = [.. store.Memory.Keys];
+                store.IsDown = true;
+                await StartAgainAsync(cluster, cluster.Nodes[0]);
+                await cluster.CreateAsync("wide", 40);
+                store.IsDown = false;
+                await cluster.PauseAsync(2 * SavedCluster.Age);
+                Assert.Equal(before, store.Memory.Keys);
+                Assert.Contains("'moldau restore --from", cluster.Backup.Report().Failure, StringComparison.Ordinal);
+            }
+        );
+
+    [Fact]
+    public void A_node_that_has_deleted_its_only_topic_just_before_a_crash_starts() =>
+        Play(
+            static async (world, store) =>
+            {
+                SavedCluster cluster = await SavedLinesAsync(world, store, 5);
+                store.IsDown = true;
+                await cluster.Client.Admin.Topics.DeleteAsync(["lines"]);
+                await cluster.LoseAsync();
+                store.IsDown = false;
+                await StartAgainAsync(cluster, cluster.Nodes[0]);
+                await cluster.SavedAsync();
+                Assert.Empty(cluster.Backup.State.Metadata!.LiveTopics);
+            }
+        );
+
+    [Fact]
+    public void The_backup_of_a_replica_whose_disk_was_replaced_stays_until_its_loss_is_accepted() =>
+        Play(
+            static async (world, store) =>
+            {
+                SavedCluster cluster = await SavedCluster.StartAsync(world, store, 3);
+                SimulatedNode leader = cluster.Nodes[2];
+                await CreateOnAsync(cluster, [3]);
+                await cluster.ProduceAsync("lines", 0, 40);
+                await cluster.Client.Admin.Partitions.DeleteRecordsAsync(new Dictionary<TopicPartition, long> { [new("lines", 0)] = 10 });
+                await cluster.SavedAsync();
+                await leader.StopForGoodAsync();
+                leader.Host.Disk.DeleteDirectory(SavedCluster.Data);
+                await StartAgainAsync(cluster, leader);
+                // The new log grows beyond the saved one, and the decision outlives a restart and two sweeps.
+                await cluster.ProduceAsync("lines", 100, 50);
+                await leader.RestartAsync();
+                await cluster.PauseAsync(TwoSweeps);
+                Assert.Equal(Enumerable.Range(10, 30), await NumbersAsync(await SavedCluster.RestoreAsync(world, store, "held", 1)));
+                NodeBackup backup = leader.Running!.Part<BackupPart>().Backup;
+                Assert.Equal([new HeldBackup("lines", 0, 10, 40)], backup.Report().Held);
+                Assert.True(backup.Report().IsBehind);
+
+                backup.GiveUp(new GapOrder("lines", 0, 10, 39));
+                Assert.Single(backup.Report().Held);
+                backup.GiveUp(new GapOrder("lines", 0, 10, 40));
+                await cluster.SavedAsync();
+                Assert.Equal(Enumerable.Range(100, 50), await NumbersAsync(await SavedCluster.RestoreAsync(world, store, "new", 1)));
+            }
+        );
+
+    [Fact]
+    public void After_the_unclean_election_of_an_empty_replica_the_tiered_topic_is_deleted_and_restored_with_its_records() =>
+        Play(
+            static async (world, store) =>
+            {
+                SavedCluster cluster = await SavedCluster.StartAsync(world, store, 4);
+                await CreateOnAsync(cluster, [3, 4], [.. SavedCluster.Tiered, "unclean.leader.election.enable=true"]);
+                await cluster.Nodes[3].StopForGoodAsync();
+                await cluster.ProduceAsync("lines", 0, 60);
+                await cluster.PauseAsync(SavedCluster.Age);
+                await cluster.Nodes[2].StopForGoodAsync();
+                await StartAgainAsync(cluster, cluster.Nodes[3]);
+                await cluster.ProduceAsync("lines", 100, 40);
+                // The tier must not delete the saved segments that are before the start of the new log.
+                await cluster.Client.Admin.Partitions.DeleteRecordsAsync(new Dictionary<TopicPartition, long> { [new("lines", 0)] = 30 });
+                await cluster.PauseAsync(2 * SavedCluster.Age);
+                await cluster.Client.Admin.Topics.DeleteAsync(["lines"]);
+                await cluster.PauseAsync(SavedCluster.Age);
+                (await RestoreTopicAsync(cluster, "lines")).ThrowIfFailed();
+                Assert.Equal(Enumerable.Range(0, 60), await NumbersAsync(cluster));
+            }
+        );
+
+    [Fact]
+    public void A_broker_without_the_secret_carries_the_encrypted_users_on() =>
+        Play(
+            static async (world, store) =>
+            {
+                SavedCluster cluster = await SavedCluster.StartAsync(world, store, 1, $"moldau.backup.secret={SavedCluster.Secret}");
+                await cluster.Client.Admin.ScramUsers.SetAsync("carol", "her password");
+                await cluster.Nodes[0].StopForGoodAsync();
+                cluster.Nodes[0].Properties.Remove("moldau.backup.secret");
+                await StartAgainAsync(cluster, cluster.Nodes[0]);
+                await cluster.CreateAsync("later", 1);
+                await cluster.Client.Admin.ScramUsers.SetAsync("dave", "his password");
+                await cluster.SavedAsync();
+                Assert.True(cluster.Backup.Report().CarriesSecrets);
+                SavedCluster restored = await SavedCluster.RestoreAsync(world, store, "new", 1, static options =>
+                    options with
+                    {
+                        Secret = SavedCluster.Secret,
+                    }
+                );
+                Assert.Equal("carol", (await restored.Client.Admin.ScramUsers.ListAsync()).Single().User);
+                Assert.Contains("had 2 in the end", restored.Report.Warnings.Single(), StringComparison.Ordinal);
+            }
+        );
+
+    private static async Task CreateOnAsync(SavedCluster cluster, int[] replicas, params string[] settings)
+    {
+        var topic = new NewTopic("lines", -1, -1)
+        {
+            Assignment = [replicas],
+            Configs = settings.Select(static each => each.Split('=')).ToDictionary(static each => each[0], static each => each[1]),
+        };
+        (await cluster.Client.Admin.Topics.CreateAsync([topic]))[0].ThrowIfFailed();
+    }
+
+    private static async Task<SavedCluster> FormatAgainAsync(SimulatedWorld world, SimulatedObjectStore store)
+    {
+        SavedCluster cluster = await SavedLinesAsync(world, store, 5);
+        SimulatedNode node = cluster.Nodes[0];
+        await node.StopForGoodAsync();
+        BackupState saved = await SavedCluster.VerifyAsync(store.Memory);
+        node.Host.Disk.DeleteDirectory(SavedCluster.Data);
+        await new StorageFormatter(node.Host.Disk, world.Driver.Scheduler).FormatAsync(
+            new FormatOptions
+            {
+                ClusterId = saved.Metadata!.ClusterId,
+                NodeId = (BrokerId)1,
+                Directories = [SavedCluster.Data],
+                MetadataDirectory = SavedCluster.Data,
+                IsController = true,
+                ControllerListener = "PLAINTEXT",
+                ControllerAddress = (node.Host.Name, SimulatedNode.Port),
+                Quorum = InitialQuorum.Standalone,
+            }
+        );
+        return cluster;
+    }
+
+    private static async Task StartAgainAsync(SavedCluster cluster, SimulatedNode node)
+    {
+        // Until the loop that has supervised it has ended.
+        await cluster.PauseAsync(TimeSpan.FromSeconds(3));
+        node.IsSupervised = true;
+        _ = node.SuperviseAsync();
+        await node.ServingAsync();
+    }
+}
