@@ -25,12 +25,12 @@ public sealed class EncryptionTests
 
     [Theory]
     [Trait("category", "full")]
-    [InlineData("s3://bucket?region=auto", "200 OK", SseS3, "storage.aws.access.key.id=id", "storage.aws.secret.access.key=secret")]
-    [InlineData("azure://box?account=me", "201 Created", Scope, AzureKey)]
-    public async Task No_data_is_sent_to_a_service_that_ignores_the_encryption(string url, string status, params string[] keys)
+    [InlineData("s3://bucket?region=auto", "", "200 OK", SseS3, "storage.aws.access.key.id=id", "storage.aws.secret.access.key=secret")]
+    [InlineData("azure://box?account=me", "/me", "201 Created", Scope, AzureKey)]
+    public async Task No_data_is_sent_to_a_service_that_ignores_encryption(string url, string path, string status, params string[] keys)
     {
         await using var service = new FakeService(FakeService.Answer(status));
-        using IObjectStore store = OpenUrl($"{url}&endpoint={service.Endpoint}", Pairs(keys));
+        using IObjectStore store = OpenUrl($"{url}&endpoint={service.Endpoint}{path}", Pairs(keys));
         string message = await FailsAsync(ObjectStoreFailure.Invalid, () => store.PutAsync("data", Bytes(10), Token));
         Assert.Contains($"ignores {keys[0].Split('=')[0]}", message, StringComparison.Ordinal);
         Assert.All(service.Requests, static head => Assert.Contains("moldau-check/encryption", head, StringComparison.Ordinal));
@@ -41,8 +41,8 @@ public sealed class EncryptionTests
     public async Task Blobs_are_written_in_their_encryption_scope()
     {
         await using var service = new FakeService(FakeService.Answer("201 Created\r\nx-ms-encryption-scope: backups"));
-        using IObjectStore store = OpenUrl($"azure://box?account=me&endpoint={service.Endpoint}", Pairs(Scope, AzureKey));
+        using IObjectStore store = OpenUrl($"azure://box?account=me&endpoint={service.Endpoint}/me", Pairs(Scope, AzureKey));
         await store.PutAsync("data", Bytes(10), Token);
-        Assert.Matches("(?s)^PUT /box/data .*x-ms-encryption-scope: backups", service.Requests.Last());
+        Assert.Matches("(?s)^PUT /me/box/data .*x-ms-encryption-scope: backups", service.Requests.Last());
     }
 }
