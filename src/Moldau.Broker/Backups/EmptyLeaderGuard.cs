@@ -24,7 +24,7 @@ internal sealed class EmptyLeaderGuard
         var leader = new LeaderLog(log.LogStartOffset, log.LogEndOffset, TierView.EpochsOf(log.Epochs));
         // A restore gives the logs of the group coordinators new epochs, and leaves out what the old cluster writes later.
         return SavePlan.HasLostAll(saved, leader)
-            && !LogSource.IsRestoredSince(saved, leader.Epochs is [var first, ..] ? first.Epoch : leaderEpoch)
+            && !LogSource.IsRestoredSince(saved, leaderEpoch)
             && !(givenUp.TryGetValue(saved.Key, out LogVersion version) && version == saved.Version);
     }
 

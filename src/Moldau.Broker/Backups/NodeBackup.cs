@@ -85,9 +85,10 @@ internal sealed class NodeBackup(BackupServices services, RoundWriter writer, Me
         || State.Metadata?.Topics.Any(topic => topic.Id == topicId) != false;
 
     /// <summary>
-    /// Returns whether the backup has records of a partition that its leader has lost. The tier must keep its segments then.
+    /// Returns whether the backup has records of a partition that its leader has lost, or is not known yet. The tier must keep
+    /// its segments then.
     /// </summary>
-    public bool Holds(HostedPartition partition) => writer.FindHeld(partition) is not null;
+    public bool Holds(HostedPartition partition) => State.Metadata is null || writer.FindHeld(partition) is not null;
 
     /// <summary>
     /// Gives up the saved records that a leader has lost, if the order names all of them. The partition is then saved again.

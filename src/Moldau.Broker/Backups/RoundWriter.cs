@@ -90,6 +90,8 @@ internal sealed class RoundWriter(BackupServices services, MetadataSaver metadat
             saver = finals.Count < FinalsMax ? savers.GetValueOrDefault(partition) ?? new LogSaver(partition, services) : null;
         try
         {
+            if (state.Metadata is null)
+                throw new IOException("the backup has not been read yet");
             FinalSave rest = saver?.HoldRest(cut, StoredOf(partition)) ?? throw new IOException("the node is not ready for it");
             lock (gate)
                 finals.Add(rest);

@@ -75,15 +75,24 @@ internal static class BackupRules
                 + "The backup keeps the lost records, and does not save the new ones there.",
             [
                 new Remedy(
-                    "To get the records back in place, stop the clients, delete the topic and run 'moldau topic restore'. That gives up what "
-                        + "the empty replicas have received since, and the committed offsets in the topic."
-                ),
-                new Remedy(
-                    "Or read them from a drill ('moldau restore' without --take-over), and then give them up, so that the new records are saved.",
+                    "Read them from a drill ('moldau restore' without --take-over), and then give them up, so that the new records are saved.",
                     ShellCommand.Of("topic accept-gap", topic.Key).With("--backup")
                 ),
+                .. InPlace(topic.Key),
             ]
         );
+
+    // A deleted internal topic is created again at once, and takes the state of all groups or transactions with it.
+    private static IEnumerable<Remedy> InPlace(string topic) =>
+        topic.StartsWith("__", StringComparison.Ordinal)
+            ? []
+            :
+            [
+                new Remedy(
+                    "Or, unless moldau.backup.deleted.topic.ms is 0: stop the clients, delete the topic and run 'moldau topic restore'. That "
+                        + "gives up what the empty replicas have received since, and the committed offsets in the topic."
+                ),
+            ];
 
     private static Finding? Dependent(BackupReport[] backups) =>
         backups.Sum(static each => each.DependentPartitions) is > 0 and var count
