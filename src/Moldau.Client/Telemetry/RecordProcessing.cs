@@ -12,8 +12,10 @@ public readonly struct RecordProcessing : IDisposable, IEquatable<RecordProcessi
 
     internal RecordProcessing(ConsumerTelemetry telemetry) => this.telemetry = telemetry;
 
+    /// <summary>Returns whether two values represent the same processing.</summary>
     public static bool operator ==(RecordProcessing left, RecordProcessing right) => left.Equals(right);
 
+    /// <summary>Returns whether two values represent different processing.</summary>
     public static bool operator !=(RecordProcessing left, RecordProcessing right) => !left.Equals(right);
 
     /// <summary>Notes that the processing has failed.</summary>
@@ -22,9 +24,12 @@ public readonly struct RecordProcessing : IDisposable, IEquatable<RecordProcessi
     /// <summary>Ends the processing.</summary>
     public void Dispose() => telemetry?.End();
 
+    /// <inheritdoc/>
     public bool Equals(RecordProcessing other) => telemetry == other.telemetry;
 
+    /// <inheritdoc/>
     public override bool Equals(object? obj) => obj is RecordProcessing other && Equals(other);
 
+    /// <inheritdoc/>
     public override int GetHashCode() => telemetry?.GetHashCode() ?? 0;
 }

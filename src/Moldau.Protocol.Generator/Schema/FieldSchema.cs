@@ -3,18 +3,43 @@ namespace Moldau.Protocol.Messages;
 /// <summary>Types of fields and array elements.</summary>
 public enum FieldKind
 {
+    /// <summary>A boolean in one byte.</summary>
     Bool,
+
+    /// <summary>A signed 8-bit integer.</summary>
     Int8,
+
+    /// <summary>A signed 16-bit integer.</summary>
     Int16,
+
+    /// <summary>An unsigned 16-bit integer.</summary>
     UInt16,
+
+    /// <summary>A signed 32-bit integer.</summary>
     Int32,
+
+    /// <summary>An unsigned 32-bit integer.</summary>
     UInt32,
+
+    /// <summary>A signed 64-bit integer.</summary>
     Int64,
+
+    /// <summary>A 64-bit floating-point number.</summary>
     Float64,
+
+    /// <summary>A 128-bit id.</summary>
     Uuid,
+
+    /// <summary>Text in UTF-8.</summary>
     String,
+
+    /// <summary>A sequence of bytes.</summary>
     Bytes,
+
+    /// <summary>Record batches.</summary>
     Records,
+
+    /// <summary>A struct with fields of its own.</summary>
     Struct,
 }
 

@@ -54,8 +54,10 @@ public readonly struct VersionRange : IEquatable<VersionRange>
             && Set(first, open ? short.MaxValue : first, out range);
     }
 
+    /// <summary>Returns whether two ranges contain the same versions.</summary>
     public static bool operator ==(VersionRange left, VersionRange right) => left.Equals(right);
 
+    /// <summary>Returns whether two ranges contain different versions.</summary>
     public static bool operator !=(VersionRange left, VersionRange right) => !left.Equals(right);
 
     /// <inheritdoc/>

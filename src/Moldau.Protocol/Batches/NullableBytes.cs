@@ -33,12 +33,16 @@ public readonly struct NullableBytes : IEquatable<NullableBytes>
     /// <summary>Converts an array; a null array becomes <see cref="Null"/>.</summary>
     public static implicit operator NullableBytes(byte[]? bytes) => bytes is null ? default : new(bytes);
 
+    /// <summary>Converts memory without copying it. The result is not null, even if it is empty.</summary>
     public static implicit operator NullableBytes(ReadOnlyMemory<byte> memory) => new(memory);
 
+    /// <summary>Converts memory without copying it. The result is not null, even if it is empty.</summary>
     public static implicit operator NullableBytes(Memory<byte> memory) => new(memory);
 
+    /// <summary>Returns whether both values are null or have the same content.</summary>
     public static bool operator ==(NullableBytes left, NullableBytes right) => left.Equals(right);
 
+    /// <summary>Returns whether only one value is null, or their contents differ.</summary>
     public static bool operator !=(NullableBytes left, NullableBytes right) => !left.Equals(right);
 
     /// <summary>Returns a copy of the bytes, or null.</summary>
@@ -47,8 +51,10 @@ public readonly struct NullableBytes : IEquatable<NullableBytes>
     /// <summary>Returns whether both values are null or have the same content.</summary>
     public bool Equals(NullableBytes other) => HasValue == other.HasValue && Span.SequenceEqual(other.Span);
 
+    /// <inheritdoc/>
     public override bool Equals(object? obj) => obj is NullableBytes other && Equals(other);
 
+    /// <inheritdoc/>
     public override int GetHashCode()
     {
         HashCode hash = default;

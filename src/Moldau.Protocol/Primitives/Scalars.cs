@@ -67,6 +67,8 @@ public readonly record struct ProducerId(long Value) : IComparable<ProducerId>
 }
 
 /// <summary>A topic name and a partition number.</summary>
+/// <param name="Topic">The name of the topic.</param>
+/// <param name="Partition">The number of the partition, from 0.</param>
 public readonly record struct TopicPartition(string Topic, int Partition)
 {
     /// <summary>Returns <c>topic-partition</c>, the name of the partition's log folder.</summary>

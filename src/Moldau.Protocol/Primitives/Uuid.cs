@@ -7,6 +7,8 @@ namespace Moldau.Protocol;
 /// <summary>
 /// Kafka's 128-bit id: two big-endian 64-bit halves on the wire, 22 characters of URL-safe base64 without padding as text.
 /// </summary>
+/// <param name="MostSignificant">The first 8 bytes.</param>
+/// <param name="LeastSignificant">The last 8 bytes.</param>
 public readonly record struct Uuid(long MostSignificant, long LeastSignificant) : IComparable<Uuid>
 {
     /// <summary>Size on the wire in bytes.</summary>
@@ -69,12 +71,14 @@ public readonly record struct Uuid(long MostSignificant, long LeastSignificant) 
             ? id
             : throw new FormatException($"'{text}' is not a Kafka id: 22 characters of url-safe base64 expected");
 
+    /// <summary>Compares the halves as signed numbers, the most significant one first.</summary>
     public int CompareTo(Uuid other)
     {
         int high = MostSignificant.CompareTo(other.MostSignificant);
         return high != 0 ? high : LeastSignificant.CompareTo(other.LeastSignificant);
     }
 
+    /// <summary>Returns the 22-character text form.</summary>
     public override string ToString()
     {
         Span<byte> bytes = stackalloc byte[Size];
