@@ -1,5 +1,5 @@
 #!/bin/sh
-# Makes the files of a release: archives for Linux, macOS and Windows, packages for Debian and Red Hat, a bill of materials and checksums.
+# Makes the files of a release: archives for Linux, macOS and Windows, packages for Debian, Red Hat and NuGet, a bill of materials and checksums.
 #
 #   deploy/release.sh VERSION OUT [PLATFORM...]
 #
@@ -46,6 +46,7 @@ archive() {
 }
 
 for platform in $platforms; do publish "$platform"; done
+# shellcheck disable=SC2086 # Each platform is an argument.
 (cd "$work" && dotnet run ../../deploy/packages/BillOfMaterials.cs -- "$version" "$out/moldau-$version.cdx.json" notices.txt $platforms)
 for platform in $platforms; do
   cp LICENSE "$work/$platform"
@@ -55,4 +56,6 @@ for platform in $platforms; do
     linux-*) for format in deb rpm; do deploy/packages/linux.sh "$format" "$work/$platform" "$version" "${platform#linux-}" "$out"; done ;;
   esac
 done
+echo "packing for NuGet" >&2
+deploy/packages/nuget.sh "$version" "$out" --artifacts-path "$work/nuget"
 (cd "$out" && sha256sum -- * > "$work/sums" && mv "$work/sums" SHA256SUMS && ls -l)

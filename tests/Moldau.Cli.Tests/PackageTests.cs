@@ -1,5 +1,7 @@
 using System.Diagnostics;
+using System.IO.Compression;
 using System.Text.RegularExpressions;
+using System.Xml.Linq;
 using Moldau.Processes;
 
 namespace Moldau.Cli.Tests;
@@ -71,21 +73,80 @@ public sealed partial class PackageTests : IDisposable
         }
     }
 
+    [Fact]
+    public async Task Packages_pin_each_other_and_have_symbols_and_no_relative_links()
+    {
+        await PackAsync("Moldau.Client");
+
+        string version = VersionOf("Moldau.Client");
+        XElement[] dependencies =
+        [
+            .. Manifest("Moldau.Client", "dependency").Where(static each => IdOf(each).StartsWith("Moldau.", StringComparison.Ordinal)),
+        ];
+        Assert.NotEmpty(dependencies);
+        Assert.All(dependencies, each => Assert.Equal($"[{version}]", (string?)each.Attribute("version")));
+        foreach (string package in dependencies.Select(IdOf).Append("Moldau.Client"))
+        {
+            Assert.Equal(
+                package != "Moldau.Client",
+                Manifest(package, "description").Single().Value.StartsWith("Internal to Moldau", StringComparison.Ordinal)
+            );
+            Assert.DoesNotMatch(@"\]\((?!https?:)", Read(package, "README.md"));
+            using ZipArchive symbols = ZipFile.OpenRead(Path.Combine(Feed, $"{package}.{version}.snupkg"));
+            Assert.Contains(symbols.Entries, entry => entry.Name == $"{package}.pdb");
+        }
+
+        Assert.Contains("Moldau's packages (`README.md`)", Read("Moldau.Protocol", "README.md"), StringComparison.Ordinal);
+
+        static string IdOf(XElement dependency) => (string)dependency.Attribute("id")!;
+    }
+
+    [Fact]
+    public async Task A_release_outranks_the_development_build_and_links_to_the_repository()
+    {
+        Assert.SkipUnless(Path.Exists(Path.Combine(RepositoryFolder.Root, ".git")), "not on this machine: the sources are not a Git clone");
+        await PackAsync("Moldau.Schemas");
+        var development = Version.Parse(VersionOf("Moldau.Schemas"));
+        Directory.Delete(Feed, recursive: true);
+
+        await PackAsync(
+            "Moldau.Schemas",
+            $"-p:Version={development.ToString(3)}",
+            "-p:IsRelease=true",
+            "-p:RepositoryUrl=https://git.example/moldau.git"
+        );
+
+        var release = Version.Parse(VersionOf("Moldau.Schemas"));
+        Assert.True(release > development, $"{release} does not outrank {development}");
+        Assert.Matches(@"\]\(https://git\.example/moldau/blob/\w+/README\.md#packages\)", Read("Moldau.Schemas", "README.md"));
+    }
+
     public void Dispose() => Directory.Delete(folder, recursive: true);
 
     private string VersionOf(string package) =>
         Path.GetFileNameWithoutExtension(Directory.GetFiles(Feed, $"{package}.0*.nupkg").Single())[(package.Length + 1)..];
 
-    private Task PackAsync(string project) =>
-        DotnetAsync(
+    private string Read(string package, string file)
+    {
+        using ZipArchive archive = ZipFile.OpenRead(Path.Combine(Feed, $"{package}.{VersionOf(package)}.nupkg"));
+        using var reader = new StreamReader(archive.GetEntry(file)!.Open());
+        return reader.ReadToEnd();
+    }
+
+    private IEnumerable<XElement> Manifest(string package, string element) =>
+        XDocument.Parse(Read(package, $"{package}.nuspec")).Descendants().Where(each => each.Name.LocalName == element);
+
+    private Task PackAsync(string project, params string[] options) =>
+        DotnetAsync([
             "pack",
             Path.Combine(RepositoryFolder.Root, "src", project),
             "-c",
             RepositoryFolder.Configuration,
             "--no-build",
             "-o",
-            Feed
-        );
+            Feed,
+            .. options,
+        ]);
 
     /// <summary>Builds a program from the first example in the README of a package. Its first argument replaces the address of the
     /// broker.</summary>
