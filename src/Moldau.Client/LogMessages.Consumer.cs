@@ -6,57 +6,57 @@ namespace Moldau.Client;
 internal static partial class LogMessages
 {
     [LoggerMessage(
-        200,
+        2200,
         LogLevel.Warning,
         "The consumer has left group '{Group}' because it was not polled within {Limit} (ConsumerOptions.PollIntervalMax, max.poll.interval.ms). Other members take over its partitions; the next poll joins the group again. Increase the limit, or poll fewer records (PollRecordsMax)"
     )]
     public static partial void LeftForSlowness(this ILogger logger, string group, TimeSpan limit);
 
     [LoggerMessage(
-        201,
+        2201,
         LogLevel.Warning,
         "The coordinator has removed the consumer from group '{Group}' ({Reason}). The consumer has lost its partitions and joins again"
     )]
     public static partial void MembershipLost(this ILogger logger, string group, string reason);
 
-    [LoggerMessage(202, LogLevel.Warning, "The consumer could not join group '{Group}' in {Attempts} attempts; it retries: {Reason}")]
+    [LoggerMessage(2202, LogLevel.Warning, "The consumer could not join group '{Group}' in {Attempts} attempts; it retries: {Reason}")]
     public static partial void JoinFails(this ILogger logger, string group, int attempts, string reason);
 
-    [LoggerMessage(203, LogLevel.Warning, "Heartbeats to the coordinator of group '{Group}' fail; the consumer retries: {Reason}")]
+    [LoggerMessage(2203, LogLevel.Warning, "Heartbeats to the coordinator of group '{Group}' fail; the consumer retries: {Reason}")]
     public static partial void HeartbeatsFail(this ILogger logger, string group, string reason);
 
-    [LoggerMessage(204, LogLevel.Warning, "The automatic commit for group '{Group}' has failed; records may be read again: {Reason}")]
+    [LoggerMessage(2204, LogLevel.Warning, "The automatic commit for group '{Group}' has failed; records may be read again: {Reason}")]
     public static partial void AutoCommitFailed(this ILogger logger, string group, string reason);
 
-    [LoggerMessage(205, LogLevel.Information, "The offsets of topic '{Topic}' are not committed, because the topic was deleted")]
+    [LoggerMessage(2205, LogLevel.Information, "The offsets of topic '{Topic}' are not committed, because the topic was deleted")]
     public static partial void CommitOfDeletedTopic(this ILogger logger, string topic);
 
     [LoggerMessage(
-        206,
+        2206,
         LogLevel.Error,
         "The consumer was removed from group '{Group}', because another consumer has joined with the same GroupInstanceId '{Instance}'"
     )]
     public static partial void InstanceFenced(this ILogger logger, string group, string? instance);
 
     [LoggerMessage(
-        207,
+        2207,
         LogLevel.Warning,
         "The consumer could not leave group '{Group}' within {Limit} while closing; the coordinator removes it after the session timeout"
     )]
     public static partial void CloseTimedOut(this ILogger logger, string group, TimeSpan limit);
 
-    [LoggerMessage(208, LogLevel.Debug, "Group '{Group}', generation {Generation}: {Partitions} partitions")]
+    [LoggerMessage(2208, LogLevel.Debug, "Group '{Group}', generation {Generation}: {Partitions} partitions")]
     public static partial void GroupJoined(this ILogger logger, string group, int generation, int partitions);
 
     [LoggerMessage(
-        209,
+        2209,
         LogLevel.Warning,
         "{Partition}: offset {Position} is not in the log; the consumer continues at its {Place} (auto.offset.reset)"
     )]
     public static partial void PositionReset(this ILogger logger, TopicPartition partition, long position, string place);
 
     [LoggerMessage(
-        210,
+        2210,
         LogLevel.Warning,
         "{Partition}: the log was truncated to offset {End} after the consumer had read up to offset {Position}; it continues at the end of the truncated log"
     )]
@@ -76,11 +76,11 @@ internal static partial class LogMessages
     )]
     public static partial void LocksLost(this ILogger logger, string group, int count, TopicPartition partition, string reason);
 
-    [LoggerMessage(211, LogLevel.Debug, "Group '{Group}': the coordinator has assigned {Partitions} partitions")]
+    [LoggerMessage(2211, LogLevel.Debug, "Group '{Group}': the coordinator has assigned {Partitions} partitions")]
     public static partial void AssignmentChanged(this ILogger logger, string group, int partitions);
 
     [LoggerMessage(
-        212,
+        2212,
         LogLevel.Warning,
         "Share group '{Group}': the leader of {Partition} has refused acknowledgements; their records are delivered again: {Reason}"
     )]

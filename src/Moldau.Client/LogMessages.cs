@@ -3,37 +3,39 @@ using Moldau.Protocol;
 
 namespace Moldau.Client;
 
-/// <summary>Defines the log messages of the client. Event ids: connections and metadata 1-99, producer 100-199, consumer 200-299.</summary>
+/// <summary>
+/// Defines the log messages of the client. Event ids: connections and metadata 2001-2099, producer 2100-2199, consumer 2200-2299, 220 and 221.
+/// </summary>
 internal static partial class LogMessages
 {
-    [LoggerMessage(1, LogLevel.Warning, "No broker responds to metadata requests (bootstrap.servers: {Bootstrap}): {Reason}")]
+    [LoggerMessage(2001, LogLevel.Warning, "No broker responds to metadata requests (bootstrap.servers: {Bootstrap}): {Reason}")]
     public static partial void MetadataRefreshFailed(this ILogger logger, string bootstrap, string reason);
 
-    [LoggerMessage(2, LogLevel.Information, "Metadata requests succeed again")]
+    [LoggerMessage(2002, LogLevel.Information, "Metadata requests succeed again")]
     public static partial void MetadataRefreshed(this ILogger logger);
 
-    [LoggerMessage(3, LogLevel.Warning, "Consumers are waiting for topics that cannot be read yet ({Count}): {Topics}")]
+    [LoggerMessage(2003, LogLevel.Warning, "Consumers are waiting for topics that cannot be read yet ({Count}): {Topics}")]
     public static partial void TopicsMissing(this ILogger logger, int count, string topics);
 
-    [LoggerMessage(4, LogLevel.Error, "The client is closed because of an unhandled exception in its loop '{Loop}'")]
+    [LoggerMessage(2004, LogLevel.Error, "The client is closed because of an unhandled exception in its loop '{Loop}'")]
     public static partial void LoopFailed(this ILogger logger, Exception failure, string loop);
 
     [LoggerMessage(
-        5,
+        2005,
         LogLevel.Warning,
         "{Partition} is read from the beginning: the topic was deleted and created again, so that the position {Position} is invalid"
     )]
     public static partial void TopicRecreated(this ILogger logger, TopicPartition partition, long position);
 
     [LoggerMessage(
-        7,
+        2007,
         LogLevel.Information,
         "The brokers refuse the metrics of the client, which sends no more (enable.metrics.push): {Reason}"
     )]
     public static partial void MetricsRefused(this ILogger logger, string reason);
 
     [LoggerMessage(
-        6,
+        2006,
         LogLevel.Warning,
         "No new access token. The current one is used until {Expiry:u}, and the request is repeated: {Reason}"
     )]

@@ -5,12 +5,12 @@ namespace Moldau.Hosting;
 /// <summary>The messages that the host of the nodes logs.</summary>
 internal static partial class LogMessages
 {
-    [LoggerMessage(1, LogLevel.Warning, "{Warning}")]
+    [LoggerMessage(440, LogLevel.Warning, "{Warning}")]
     public static partial void ConfigurationWarning(this ILogger logger, string warning);
 
-    [LoggerMessage(23, LogLevel.Warning, "A copy of {Directory} will not be recognized as one: {Reason}")]
+    [LoggerMessage(441, LogLevel.Warning, "A copy of {Directory} will not be recognized as one: {Reason}")]
     public static partial void AddressNotRemembered(this ILogger logger, string directory, string reason);
 
-    [LoggerMessage(24, LogLevel.Warning, "The service '{Name}' has not stopped within {Seconds} s; the shutdown continues without it")]
+    [LoggerMessage(442, LogLevel.Warning, "The service '{Name}' has not stopped within {Seconds} s; the shutdown continues without it")]
     public static partial void ServiceNotStopped(this ILogger logger, string name, double seconds);
 }

@@ -5,20 +5,20 @@ namespace Moldau.Web;
 /// <summary>Defines the log messages of the web console and the schema registry.</summary>
 internal static partial class LogMessages
 {
-    [LoggerMessage(2, LogLevel.Information, "The web console is at {Url}")]
+    [LoggerMessage(432, LogLevel.Information, "The web console is at {Url}")]
     public static partial void ServingConsole(this ILogger logger, string url);
 
-    [LoggerMessage(4, LogLevel.Information, "The schema registry is at {Url}")]
+    [LoggerMessage(434, LogLevel.Information, "The schema registry is at {Url}")]
     public static partial void ServingSchemas(this ILogger logger, string url);
 
     [LoggerMessage(
-        3,
+        433,
         LogLevel.Error,
         "The web console or the schema registry failed to answer a request. Clients of the node are not affected. This is a bug: please report it"
     )]
     public static partial void WebFailed(this ILogger logger, Exception failure);
 
-    [LoggerMessage(5, LogLevel.Warning, "The schema registry cannot answer: {Reason}")]
+    [LoggerMessage(435, LogLevel.Warning, "The schema registry cannot answer: {Reason}")]
     public static partial void SchemasUnavailable(this ILogger logger, string reason);
 
     [LoggerMessage(430, LogLevel.Warning, "{Method} {Path} was not answered within {Seconds} s; its connection is closed")]

@@ -6,11 +6,11 @@ namespace Moldau.House.Tests;
 public sealed partial class BrokerFolderTests
 {
     /// <summary>
-    /// From the bottom to the top: a folder uses those before it. The files beside the folders (options, limits, log messages) are open to
-    /// all.
+    /// From the bottom to the top: a folder uses those before it. The files beside the folders (options, limits) are open to all.
     /// </summary>
     private static readonly string[] Layers =
     [
+        "Logging",
         "Scheduling",
         "Metrics",
         "Insight",

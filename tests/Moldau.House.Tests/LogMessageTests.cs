@@ -2,31 +2,37 @@ using System.Text.RegularExpressions;
 
 namespace Moldau.House.Tests;
 
-/// <summary>Operators search the log of a node by event ids.</summary>
+/// <summary>Operators search logs by event ids, and one log can hold the messages of a node, its services and their clients.</summary>
 public sealed partial class LogMessageTests
 {
     [Fact]
-    public void Log_messages_have_unique_event_ids()
+    public void Log_messages_of_all_projects_have_unique_event_ids()
     {
-        // Both kinds of listeners log the same event when they fail to accept.
-        string[] ids =
+        (string Id, string Name)[] messages =
         [
-            .. new[] { "Broker", "Http", "Storage" }
-                .SelectMany(static project => Message().Matches(Repository.Read($"src/Moldau.{project}/LogMessages.cs")))
-                .DistinctBy(static match => match.Value)
-                .Select(static match => match.Groups[1].Value),
-            .. CatalogId()
-                .Matches(Repository.Read("src/Moldau.Insight/Events/EventCatalog.cs"))
-                .Select(static match => match.Groups[1].Value),
+            .. from file in Repository.SourceFiles("src")
+            from Match message in Message().Matches(Repository.Read(file))
+            select (EventId().Match(message.Groups["arguments"].Value).Groups["id"].Value, $"{file}: {message.Groups["name"].Value}"),
+            .. from Match kind in CatalogEntry().Matches(Repository.Read("src/Moldau.Insight/Events/EventCatalog.cs"))
+            select (kind.Groups["id"].Value, $"EventCatalog: {kind.Groups["name"].Value}"),
         ];
-        Assert.True(ids.Length > 50);
-        Assert.DoesNotContain("", ids);
-        Assert.Empty(ids.GroupBy(static id => id).Where(static group => group.Count() > 1).Select(static group => group.Key));
+        string[] problems =
+        [
+            .. from message in messages
+            group message.Name by message.Id into same
+            where same.Key.Length == 0 || same.Count() > 1
+            select $"{(same.Key.Length == 0 ? "no literal id" : same.Key)}: {string.Join(", ", same)}",
+        ];
+        Assert.True(messages.Length > 300);
+        Assert.True(problems.Length == 0, string.Join(Environment.NewLine, problems));
     }
 
-    [GeneratedRegex(@"\[LoggerMessage\(\s*(\d*).*?partial void \w+", RegexOptions.Singleline)]
+    [GeneratedRegex(@"\[LoggerMessage\((?<arguments>.*?)partial void (?<name>\w+)", RegexOptions.Singleline)]
     private static partial Regex Message();
 
-    [GeneratedRegex(@"EventKind \w+ = \w+\(\s*(\d*)")]
-    private static partial Regex CatalogId();
+    [GeneratedRegex(@"(^\s*|\bEventId = |\beventId: )(?<id>\d+)")]
+    private static partial Regex EventId();
+
+    [GeneratedRegex(@"EventKind (?<name>\w+) = \w+\(\s*(?<id>\d*)")]
+    private static partial Regex CatalogEntry();
 }

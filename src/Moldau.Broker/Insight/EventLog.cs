@@ -44,7 +44,7 @@ internal sealed class EventLog(int node, TimeProvider time, ILogger logger)
         return [.. events];
     }
 
-    // Not in LogMessages: ids, levels and the names of the values come from the catalog.
+    // Not a [LoggerMessage]: ids, levels and the names of the values come from the catalog.
     private void Write(EventLine line)
     {
         (Occurrence occurrence, long times) = line;

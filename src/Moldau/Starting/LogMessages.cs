@@ -6,15 +6,15 @@ namespace Moldau.Starting;
 /// <summary>Defines the log messages of the executable.</summary>
 internal static partial class LogMessages
 {
-    [LoggerMessage(1, LogLevel.Information, "{Signal}: stopping; a second signal ends the process at once")]
+    [LoggerMessage(450, LogLevel.Information, "{Signal}: stopping; a second signal ends the process at once")]
     public static partial void StopRequested(this ILogger logger, PosixSignal signal);
 
     [LoggerMessage(20, LogLevel.Information, "Windows stops the service")]
     public static partial void ServiceStopRequested(this ILogger logger);
 
-    [LoggerMessage(21, LogLevel.Warning, "The place {Place} for tables fails a test read: {Reason}")]
+    [LoggerMessage(451, LogLevel.Warning, "The place {Place} for tables fails a test read: {Reason}")]
     public static partial void TablePlaceUnusable(this ILogger logger, string place, string reason);
 
-    [LoggerMessage(22, LogLevel.Error, "The worker for tables has ended because of a defect, and starts again in {Seconds} s")]
+    [LoggerMessage(452, LogLevel.Error, "The worker for tables has ended because of a defect, and starts again in {Seconds} s")]
     public static partial void TableWorkerEnded(this ILogger logger, double seconds);
 }

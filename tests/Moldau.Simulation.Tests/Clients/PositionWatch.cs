@@ -9,7 +9,7 @@ namespace Moldau.Simulation.Tests.Clients;
 internal sealed class PositionWatch : ILoggerFactory, ILogger
 {
     // TopicRecreated, PositionReset, PositionTruncated
-    private static readonly int[] Losses = [5, 209, 210];
+    private static readonly int[] Losses = [2005, 2209, 2210];
 
     public ILogger CreateLogger(string categoryName) => this;
 

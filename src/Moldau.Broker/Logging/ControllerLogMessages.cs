@@ -1,0 +1,38 @@
+using Microsoft.Extensions.Logging;
+
+namespace Moldau.Broker;
+
+/// <summary>Defines the log messages about the controller.</summary>
+internal static partial class ControllerLogMessages
+{
+    [LoggerMessage(10, LogLevel.Information, "Node {NodeId} is the active controller in epoch {Epoch}: {Outcome}")]
+    public static partial void ControllerActive(this ILogger logger, int nodeId, int epoch, string outcome);
+
+    [LoggerMessage(11, LogLevel.Information, "Node {NodeId} is no longer the active controller; its last epoch was {Epoch}")]
+    public static partial void ControllerResigned(this ILogger logger, int nodeId, int epoch);
+
+    [LoggerMessage(12, LogLevel.Warning, "Topic {Topic} cannot be created automatically: {Error} {Reason}. {Remedy}")]
+    public static partial void AutoCreationFailed(this ILogger logger, string topic, string error, string reason, string remedy);
+
+    [LoggerMessage(
+        13,
+        LogLevel.Error,
+        "A controller operation failed; the metadata is unchanged. This is a bug in the node: please report it with the lines below"
+    )]
+    public static partial void ControllerOperationFailed(this ILogger logger, Exception failure);
+
+    [LoggerMessage(
+        14,
+        LogLevel.Error,
+        "A periodic task of the controller failed and is tried again. This is a bug in the node: please report it with the lines below"
+    )]
+    public static partial void ControllerTaskFailed(this ILogger logger, Exception failure);
+
+    [LoggerMessage(
+        15,
+        LogLevel.Information,
+        "Apache Kafka broker {Broker} was cut off from the controller and may forward changes that their clients have given up. "
+            + "The first ones of each client are refused with NOT_CONTROLLER; a client that still waits repeats them"
+    )]
+    public static partial void BacklogRefused(this ILogger logger, int broker);
+}

@@ -1,0 +1,55 @@
+using Microsoft.Extensions.Logging;
+
+namespace Moldau.Broker;
+
+/// <summary>Defines the log messages about the coordinators of groups and transactions.</summary>
+internal static partial class CoordinatorLogMessages
+{
+    [LoggerMessage(60, LogLevel.Debug, "Coordinator of {Partition}: loaded {Records} records")]
+    public static partial void CoordinatorLoaded(this ILogger logger, string partition, int records);
+
+    [LoggerMessage(61, LogLevel.Debug, "Coordinator of {Partition}: unloading")]
+    public static partial void CoordinatorUnloaded(this ILogger logger, string partition);
+
+    [LoggerMessage(
+        62,
+        LogLevel.Error,
+        "Coordinator of {Partition}: the log cannot be read: {Error}. Its groups wait until it can; check the log directory if this lasts"
+    )]
+    public static partial void CoordinatorNotLoaded(this ILogger logger, string partition, string error);
+
+    [LoggerMessage(
+        63,
+        LogLevel.Error,
+        "Coordinator of {Partition}: out of service, because a record in the log is corrupt. Another replica may be intact: stop this node, so that another one takes over the groups, and delete the log of the partition here"
+    )]
+    public static partial void CoordinatorCorrupt(this ILogger logger, string partition, Exception corruption);
+
+    [LoggerMessage(
+        64,
+        LogLevel.Warning,
+        "Coordinator of {Partition}: skipped {Records} records of unknown types, which a later release has written. Upgrade this node"
+    )]
+    public static partial void UnknownCoordinatorRecords(this ILogger logger, string partition, int records);
+
+    [LoggerMessage(
+        65,
+        LogLevel.Error,
+        "Coordinator of {Partition}: an operation failed. This is a bug in the node: please report it with the lines below"
+    )]
+    public static partial void CoordinatorOperationFailed(this ILogger logger, string partition, Exception failure);
+
+    [LoggerMessage(
+        66,
+        LogLevel.Information,
+        "Coordinator of {Partition}: the log has records of another producer; loading the partition again"
+    )]
+    public static partial void CoordinatorOutOfSync(this ILogger logger, string partition);
+
+    [LoggerMessage(
+        67,
+        LogLevel.Warning,
+        "Broker {Broker} does not answer about transactions: {Reason}. Producers wait, and the request is repeated; {Times} since the last message"
+    )]
+    public static partial void TransactionRequestFailed(this ILogger logger, int broker, string reason, int times);
+}

@@ -1,0 +1,102 @@
+using Microsoft.Extensions.Logging;
+
+namespace Moldau.Broker;
+
+/// <summary>Defines the log messages about the ISR, followers, and the comparison of logs after a crash.</summary>
+internal static partial class ReplicationLogMessages
+{
+    [LoggerMessage(50, LogLevel.Information, "Partition {Partition}: the ISR is now {Isr} in partition epoch {PartitionEpoch}")]
+    public static partial void IsrChanged(this ILogger logger, string partition, string isr, int partitionEpoch);
+
+    [LoggerMessage(51, LogLevel.Debug, "Partition {Partition}: the controller has refused a change of the ISR: {Error}")]
+    public static partial void IsrChangeRefused(this ILogger logger, string partition, string error);
+
+    [LoggerMessage(52, LogLevel.Information, "The controller refuses changes of ISRs: {Error}. The broker tries again")]
+    public static partial void IsrChangesRefused(this ILogger logger, string error);
+
+    [LoggerMessage(
+        70,
+        LogLevel.Warning,
+        "Fetching from broker {Leader} failed, {Times} times since the last warning: {Reason}. If this lasts, check that the broker runs and that this node can reach it"
+    )]
+    public static partial void ReplicaFetchFailed(this ILogger logger, int leader, int times, string reason);
+
+    [LoggerMessage(
+        71,
+        LogLevel.Information,
+        "Follower of {Partition}: broker {Leader} refused a fetch in leader epoch {Epoch}: {Error}; retrying"
+    )]
+    public static partial void ReplicaFetchRefused(this ILogger logger, string partition, int leader, int epoch, string error);
+
+    [LoggerMessage(
+        72,
+        LogLevel.Error,
+        "Follower of {Partition}: the records of broker {Leader} were not appended: {Reason}. They are fetched again; if this repeats, check the logs of both brokers with 'moldau log verify'"
+    )]
+    public static partial void ReplicaNotUpdated(this ILogger logger, string partition, int leader, string reason);
+
+    [LoggerMessage(
+        73,
+        LogLevel.Information,
+        "Follower of {Partition}: removes the records from offset {Offset} to {Last}, which broker {Leader} does not have in leader epoch {Epoch}"
+    )]
+    public static partial void ReplicaCut(this ILogger logger, string partition, int leader, int epoch, long offset, long last);
+
+    [LoggerMessage(
+        74,
+        LogLevel.Warning,
+        "Follower of {Partition}: the log continues at offset {Offset} instead of {End}, below its high watermark {HighWatermark}, as that of broker {Leader} in leader epoch {Epoch}. Acknowledged records may be lost: a replica that was not in sync has become the leader"
+    )]
+    public static partial void ReplicaCutBelowHighWatermark(
+        this ILogger logger,
+        string partition,
+        int leader,
+        int epoch,
+        long end,
+        long offset,
+        long highWatermark
+    );
+
+    [LoggerMessage(
+        75,
+        LogLevel.Information,
+        "Follower of {Partition}: the log begins again at offset {Offset}, because broker {Leader} has deleted the records from offset {End} on that would come next"
+    )]
+    public static partial void ReplicaRestarted(this ILogger logger, string partition, int leader, long end, long offset);
+
+    [LoggerMessage(
+        240,
+        LogLevel.Information,
+        "Follower of {Partition}: the log is copied again from offset {Offset}, because broker {Leader} has compacted the records from offset {End} on, "
+            + "and may have removed tombstones or transaction markers that this replica lacks"
+    )]
+    public static partial void ReplicaCopiedAfresh(this ILogger logger, string partition, int leader, long end, long offset);
+
+    [LoggerMessage(
+        800,
+        LogLevel.Information,
+        "After the unclean stop, {Logs} logs were compared with their other replicas. {Grown} of them lacked records at their ends, and {Bytes} bytes were copied"
+    )]
+    public static partial void TailsCompared(this ILogger logger, int logs, int grown, long bytes);
+
+    [LoggerMessage(
+        801,
+        LogLevel.Information,
+        "Before it registers, the broker waits up to {Ms} ms to compare the ends of {Logs} logs with their other replicas ({Brokers})"
+    )]
+    public static partial void TailsAwaited(this ILogger logger, int logs, long ms, string brokers);
+
+    [LoggerMessage(
+        802,
+        LogLevel.Warning,
+        "The ends of {Logs} logs could not be compared with all their replicas ({Brokers}). The broker continues with what the others have"
+    )]
+    public static partial void TailsNotCompared(this ILogger logger, int logs, string brokers);
+
+    [LoggerMessage(
+        803,
+        LogLevel.Warning,
+        "{Logs} logs lack records of another replica, such as {Example}: {Reason}. The broker registers as one that may have lost records, and copies them as a follower"
+    )]
+    public static partial void TailsIncomplete(this ILogger logger, int logs, string example, string reason);
+}

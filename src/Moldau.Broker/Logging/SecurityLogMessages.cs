@@ -1,0 +1,93 @@
+using System.Net;
+using Microsoft.Extensions.Logging;
+
+namespace Moldau.Broker;
+
+/// <summary>Defines the log messages about authentication, certificates and the audit log.</summary>
+internal static partial class SecurityLogMessages
+{
+    [LoggerMessage(
+        82,
+        LogLevel.Warning,
+        "Listener {Listener} uses the certificate {Name}, which is valid only until {Until:u}. Replace it in the same file; no restart is needed"
+    )]
+    public static partial void CertificateExpires(this ILogger logger, string listener, string name, DateTime until);
+
+    [LoggerMessage(83, LogLevel.Error, "Listener {Listener} keeps its certificates, because the new ones cannot be used: {Reason}")]
+    public static partial void CertificatesRefused(this ILogger logger, string listener, string reason);
+
+    [LoggerMessage(
+        84,
+        LogLevel.Warning,
+        "Listener {Listener} closed {Times} connections since the last warning, the latest from {Remote}: too many clients of the address have not logged in (moldau.login.max.connections.per.ip)"
+    )]
+    public static partial void LoginsRefused(this ILogger logger, string listener, int times, EndPoint remote);
+
+    [LoggerMessage(
+        85,
+        LogLevel.Error,
+        "Listener {Listener} uses the certificate {Name}, which {Problem}. Clients refuse it: replace it in the same file, no restart is needed"
+    )]
+    public static partial void CertificateOutdated(this ILogger logger, string listener, string name, string problem);
+
+    [LoggerMessage(
+        90,
+        LogLevel.Information,
+        "Listener {Listener} refused a login from {Remote} ({Times} since the last message): {Reason}"
+    )]
+    public static partial void LoginRefused(this ILogger logger, string listener, EndPoint remote, int times, string reason);
+
+    [LoggerMessage(91, LogLevel.Error, "Listener {Listener} keeps its SASL configuration, because the new one is invalid: {Reason}")]
+    public static partial void SaslNotReconfigured(this ILogger logger, string listener, string reason);
+
+    [LoggerMessage(
+        92,
+        LogLevel.Warning,
+        "Listener {Listener} accepts unsecured access tokens: anyone can log in as anyone. Set sasl.oauthbearer.jwks.endpoint.url to accept signed ones only"
+    )]
+    public static partial void UnsecuredTokensAccepted(this ILogger logger, string listener);
+
+    [LoggerMessage(
+        93,
+        LogLevel.Warning,
+        "Listener {Listener} has accepted a login from {Remote} that Apache Kafka 4 would refuse: {Reason}. Update the client before the cluster goes back to Apache Kafka"
+    )]
+    public static partial void LoginTolerated(this ILogger logger, string listener, EndPoint remote, string reason);
+
+    [LoggerMessage(
+        94,
+        LogLevel.Error,
+        "Listener {Listener} refuses all access tokens: it has no keys to check them. Set sasl.oauthbearer.jwks.endpoint.url, or for development sasl.server.callback.handler.class={Unsecured}, which lets anyone log in as anyone"
+    )]
+    public static partial void TokensUncheckable(this ILogger logger, string listener, string unsecured);
+
+    [LoggerMessage(208, LogLevel.Warning, "Listener {Listener} refused the client at {Remote} ({Times} since the last warning): {Reason}")]
+    public static partial void ClientRefused(this ILogger logger, string listener, EndPoint remote, int times, string reason);
+
+    [LoggerMessage(209, LogLevel.Information, "Listener {Listener} uses the certificate {Name}, which is valid until {Until:u}")]
+    public static partial void CertificateLoaded(this ILogger logger, string listener, string name, DateTime until);
+
+    [LoggerMessage(
+        210,
+        LogLevel.Warning,
+        "Other nodes cannot connect to listener {Listener} with a certificate like that of this node: {Reason}. Nodes are clients of each other: issue certificates with serverAuth and clientAuth, of an authority in the truststore of every node"
+    )]
+    public static partial void CertificateNotForNodes(this ILogger logger, string listener, string reason);
+
+    [LoggerMessage(
+        230,
+        LogLevel.Error,
+        "The audit log {Path} cannot be written: {Reason}. What the node refuses is not recorded until it can; check the path and the space of the disk"
+    )]
+    public static partial void AuditLogFailed(this ILogger logger, string path, string reason);
+
+    [LoggerMessage(
+        231,
+        LogLevel.Error,
+        "The audit log cannot be written to the topic {Topic}: {Reason}. The node tries again; what does not fit into its memory meanwhile is only counted"
+    )]
+    public static partial void AuditTopicFailed(this ILogger logger, string topic, string reason);
+
+    [LoggerMessage(232, LogLevel.Warning, "{Count} records of the audit log were not written before the node stopped")]
+    public static partial void AuditIncomplete(this ILogger logger, int count);
+}

@@ -1,0 +1,55 @@
+using Microsoft.Extensions.Logging;
+
+namespace Moldau.Broker;
+
+/// <summary>Defines the log messages about share groups and their dead letter queues.</summary>
+internal static partial class ShareGroupLogMessages
+{
+    [LoggerMessage(
+        260,
+        LogLevel.Warning,
+        "Share group {GroupId} could not process record {Offset} of {Partition}, and its dead letter in {Topic} lacks its {Omitted}. Where a size is given, it exceeds max.message.bytes of that topic even when it is compressed"
+    )]
+    public static partial void DeadLetterIncomplete(
+        this ILogger logger,
+        string groupId,
+        string partition,
+        long offset,
+        string topic,
+        string omitted
+    );
+
+    [LoggerMessage(261, LogLevel.Warning, "{Count} more warnings about dead letters of share groups were not logged")]
+    public static partial void DeadLetterWarningsDropped(this ILogger logger, int count);
+
+    [LoggerMessage(
+        262,
+        LogLevel.Information,
+        "The offsets of share group {GroupId} for {Topic}-{Partition} were changed or deleted: its locks end, and the next fetch loads them"
+    )]
+    public static partial void ShareStateReplaced(this ILogger logger, string groupId, string topic, int partition);
+
+    [LoggerMessage(
+        263,
+        LogLevel.Warning,
+        "Share group {GroupId} gets no records of {Partition} until its share coordinator answers: {Error} ({Times} times since the last warning)"
+    )]
+    public static partial void ShareStateNotConfirmed(this ILogger logger, string groupId, string partition, string error, int times);
+
+    [LoggerMessage(
+        3000,
+        LogLevel.Warning,
+        "Share group {GroupId} could not process records {First} to {Last} of {Partition}, and they are not in its dead letter queue: {Reason}"
+    )]
+    public static partial void DeadLettersNotCopied(
+        this ILogger logger,
+        string groupId,
+        string partition,
+        long first,
+        long last,
+        string reason
+    );
+
+    [LoggerMessage(3001, LogLevel.Error, "The state of share group {GroupId} for {Partition} could not be loaded")]
+    public static partial void SharePartitionNotLoaded(this ILogger logger, Exception error, string groupId, string partition);
+}
