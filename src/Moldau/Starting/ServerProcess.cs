@@ -10,7 +10,6 @@ namespace Moldau.Starting;
 internal sealed class ServerProcess : IDisposable
 {
     private readonly NativeMemoryTrimmer memory;
-    private readonly StartupPages pages;
     private readonly LineLogger loggers;
     private readonly TelemetryExport? telemetry;
 
@@ -31,7 +30,6 @@ internal sealed class ServerProcess : IDisposable
             LoopFailed = static (_, loop, e) => Environment.FailFast($"{loop}: {e.Message}", e),
         };
         memory = new NativeMemoryTrimmer(Time);
-        pages = new StartupPages(Time);
         telemetry = TelemetryExport.IsWanted ? new TelemetryExport() : null;
     }
 
@@ -50,7 +48,6 @@ internal sealed class ServerProcess : IDisposable
     public void Dispose()
     {
         memory.Dispose();
-        pages.Dispose();
         telemetry?.Dispose();
         loggers.Dispose();
     }
