@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.IO.Hashing;
 using K4os.Compression.LZ4;
 using Moldau.Protocol.Batches;
 
@@ -31,7 +32,7 @@ internal static class Lz4FrameReader
             if (flags.HasFlag(FrameFlags.BlockChecksum))
             {
                 uint checksum = BinaryPrimitives.ReadUInt32LittleEndian(Take(source, ref position, 4));
-                if (checksum != XxHash32.Compute(block))
+                if (checksum != XxHash32.HashToUInt32(block))
                     throw Corrupt("wrong block checksum");
             }
 
@@ -62,7 +63,7 @@ internal static class Lz4FrameReader
         blockBytesMax = 1 << (8 + (2 * (size >> 4)));
         if (flags.HasFlag(FrameFlags.ContentSize))
             Take(source, ref position, 8);
-        byte checksum = (byte)(XxHash32.Compute(source[4..position]) >> 8);
+        byte checksum = (byte)(XxHash32.HashToUInt32(source[4..position]) >> 8);
         if (Take(source, ref position, 1)[0] != checksum && verify)
             throw Corrupt("wrong frame header checksum");
         return position;
