@@ -131,13 +131,14 @@ public sealed class DependencyRuleTests
     }
 
     [Fact]
-    public void A_pure_core_uses_no_package_and_is_guarded_by_the_banned_symbols()
+    public void A_pure_core_uses_only_packages_without_IO_and_is_guarded_by_the_banned_symbols()
     {
+        string[] withoutIO = ["System.Security.Cryptography.Pkcs"];
         string props = Repository.Read("Directory.Build.props");
         foreach (string core in PureCores)
         {
             XDocument file = XDocument.Load(Path.Combine(Repository.Root, "src", core, core + ".csproj"));
-            Assert.Empty(file.Descendants("PackageReference"));
+            Assert.Empty(file.Descendants("PackageReference").Select(static package => (string)package.Attribute("Include")!).Except(withoutIO));
             Assert.Contains($"'{core}'", props);
         }
     }

@@ -1,3 +1,5 @@
+using System.Security.Cryptography;
+using System.Security.Cryptography.Pkcs;
 using System.Security.Cryptography.X509Certificates;
 using Moldau.Fixtures.Certificates;
 using Moldau.Security.Tls;
@@ -110,6 +112,29 @@ public sealed class TrustedEntriesTests
         X509Certificate2 authority = X509CertificateLoader.LoadCertificate(new TestAuthority().Certificate.RawData);
         byte[] store = new X509Certificate2Collection(authority).Export(X509ContentType.Pkcs12, password)!;
         Assert.Equal(authority.Thumbprint, Assert.Single(CertificateStores.ReadTrusted(store, password)).Thumbprint);
+    }
+
+    [Theory]
+    [InlineData(PbeEncryptionAlgorithm.Aes256Cbc, "pässwörd", "pässwörd")]
+    [InlineData(PbeEncryptionAlgorithm.Aes128Cbc, "", null)]
+    [InlineData(PbeEncryptionAlgorithm.TripleDes3KeyPkcs12, "pässwörd", "pässwörd")]
+    [InlineData(PbeEncryptionAlgorithm.TripleDes3KeyPkcs12, "", null)]
+    [InlineData(PbeEncryptionAlgorithm.TripleDes3KeyPkcs12, null, null)]
+    [InlineData(PbeEncryptionAlgorithm.TripleDes3KeyPkcs12, null, "")]
+    public void Only_marked_entries_are_trusted_with_any_cipher_and_password(PbeEncryptionAlgorithm cipher, string? written, string? given)
+    {
+        X509Certificate2 marked = new TestAuthority().Certificate;
+        var contents = new Pkcs12SafeContents();
+        contents.AddCertificate(new TestAuthority().Certificate);
+        // Java's attribute trustedKeyUsage, with the value anyExtendedKeyUsage.
+        contents
+            .AddCertificate(marked)
+            .Attributes.Add(new AsnEncodedData("2.16.840.1.113894.746875.1.1", Convert.FromHexString("0604551D2500")));
+        var store = new Pkcs12Builder();
+        store.AddSafeContentsEncrypted(contents, written, new PbeParameters(cipher, HashAlgorithmName.SHA1, 10));
+        store.SealWithMac(written, HashAlgorithmName.SHA256, 10);
+
+        Assert.Equal(marked.Thumbprint, Assert.Single(CertificateStores.ReadTrusted(store.Encode(), given)).Thumbprint);
     }
 
     [Fact]
