@@ -20,12 +20,13 @@ public sealed class DependencyRuleTests
 
     private static readonly Dictionary<string, string[]> Allowed = new()
     {
-        ["Moldau.Protocol"] = ["Moldau.Protocol.Generator"],
+        ["Moldau.Encodings"] = [],
+        ["Moldau.Protocol"] = ["Moldau.Encodings", "Moldau.Protocol.Generator"],
         ["Moldau.Protocol.Generator"] = [],
         ["Moldau.Runtime"] = ["Moldau.Protocol"],
         ["Moldau.Http"] = ["Moldau.Protocol", "Moldau.Runtime"],
         ["Moldau.Security"] = ["Moldau.Protocol"],
-        ["Moldau.Schemas"] = [],
+        ["Moldau.Schemas"] = ["Moldau.Encodings"],
         ["Moldau.Registry"] = ["Moldau.Schemas"],
         ["Moldau.Raft"] = ["Moldau.Protocol"],
         ["Moldau.Metadata"] = ["Moldau.Protocol", "Moldau.Security"],

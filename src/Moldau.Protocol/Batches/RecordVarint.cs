@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using Moldau.Encodings;
 
 namespace Moldau.Protocol.Batches;
 
@@ -8,9 +9,6 @@ namespace Moldau.Protocol.Batches;
 /// </summary>
 internal static class RecordVarint
 {
-    public const int BytesMax32 = 5;
-    public const int BytesMax64 = 10;
-
     // Marks a number composed of two bytes, in which bit 7 is a data bit.
     private const uint TwoBytes = 0x8000_0000;
 
@@ -31,8 +29,7 @@ internal static class RecordVarint
             if ((raw & (TwoBytes | 0x80)) != 0x80)
             {
                 position = at;
-                raw &= ~TwoBytes;
-                value = (int)(raw >> 1) ^ -(int)(raw & 1);
+                value = ZigZag.Decode32(raw & ~TwoBytes);
                 return true;
             }
         }
@@ -54,8 +51,7 @@ internal static class RecordVarint
             if ((raw & (TwoBytes | 0x80)) != 0x80)
             {
                 position = at;
-                raw &= ~TwoBytes;
-                value = (raw >> 1) ^ -(long)(raw & 1);
+                value = ZigZag.Decode64(raw & ~TwoBytes);
                 return true;
             }
         }
@@ -64,49 +60,24 @@ internal static class RecordVarint
     }
 
     /// <summary>Writes a number and returns the bytes written. The target must have room for the longest number.</summary>
-    public static int Write(Span<byte> target, long value)
-    {
-        ulong raw = (ulong)((value << 1) ^ (value >> 63));
-        int length = 0;
-        for (; raw >= 0x80; raw >>= 7)
-            target[length++] = (byte)(raw | 0x80);
-        target[length++] = (byte)raw;
-        return length;
-    }
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    public static int Write(Span<byte> target, long value) => Varint.Write(target, ZigZag.Encode(value));
 
     /// <summary>Returns the number of bytes that <see cref="Write"/> uses.</summary>
-    public static int SizeOf(long value)
-    {
-        ulong raw = (ulong)((value << 1) ^ (value >> 63));
-        return (70 - System.Numerics.BitOperations.LeadingZeroCount(raw | 1)) / 7;
-    }
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    public static int SizeOf(long value) => Varint.Size(ZigZag.Encode(value));
 
     private static bool TryReadLong32(ReadOnlySpan<byte> source, ref int position, out int value)
     {
-        bool read = TryReadRaw(source, ref position, BytesMax32, out ulong raw);
-        uint narrow = (uint)raw;
-        value = (int)(narrow >> 1) ^ -(int)(narrow & 1);
+        bool read = Varint.TryReadLenient(source, ref position, Varint.BytesMax32, out ulong raw);
+        value = ZigZag.Decode32((uint)raw);
         return read;
     }
 
     private static bool TryReadLong64(ReadOnlySpan<byte> source, ref int position, out long value)
     {
-        bool read = TryReadRaw(source, ref position, BytesMax64, out ulong raw);
-        value = (long)(raw >> 1) ^ -(long)(raw & 1);
+        bool read = Varint.TryReadLenient(source, ref position, Varint.BytesMax64, out ulong raw);
+        value = ZigZag.Decode64(raw);
         return read;
-    }
-
-    private static bool TryReadRaw(ReadOnlySpan<byte> source, ref int position, int bytesMax, out ulong raw)
-    {
-        raw = 0;
-        for (int i = 0; i < bytesMax && position < source.Length; i++)
-        {
-            byte next = source[position++];
-            raw |= (ulong)(next & 0x7f) << (7 * i);
-            if (next < 0x80)
-                return true;
-        }
-
-        return false;
     }
 }

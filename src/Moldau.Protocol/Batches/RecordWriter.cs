@@ -1,3 +1,4 @@
+using Moldau.Encodings;
 using Moldau.Protocol.Compression;
 
 namespace Moldau.Protocol.Batches;
@@ -31,7 +32,7 @@ internal static class RecordWriter
         long body = BodySize(timestampDelta, offsetDelta, key, value, headers);
         int size = checked((int)(RecordVarint.SizeOf(body) + body));
         // RecordVarint.Write needs room for the longest varint, which is more than the record takes.
-        Span<byte> room = target.GetSpan(size + RecordVarint.BytesMax64);
+        Span<byte> room = target.GetSpan(size + Varint.BytesMax64);
         int position = RecordVarint.Write(room, body);
         room[position++] = 0;
         position += RecordVarint.Write(room[position..], timestampDelta);

@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.Text.Unicode;
+using Moldau.Encodings;
 using Moldau.Protocol.Messages;
 
 namespace Moldau.Protocol;

@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.Text;
+using Moldau.Encodings;
 
 namespace Moldau.Protocol;
 
@@ -63,11 +64,7 @@ public ref struct WireReader(ReadOnlyMemory<byte> memory, StringCache? strings =
     }
 
     /// <summary>Reads a zigzag varint of at most 5 bytes.</summary>
-    public int ReadVarint()
-    {
-        uint raw = ReadUnsignedVarint();
-        return (int)(raw >> 1) ^ -(int)(raw & 1);
-    }
+    public int ReadVarint() => ZigZag.Decode32(ReadUnsignedVarint());
 
     /// <summary>Reads a zigzag varint of at most 10 bytes.</summary>
     public long ReadVarlong()
@@ -76,7 +73,7 @@ public ref struct WireReader(ReadOnlyMemory<byte> memory, StringCache? strings =
         if (used <= 0)
             throw Error("varlong", Varint.Reason(used));
         position += used;
-        return (long)(raw >> 1) ^ -(long)(raw & 1);
+        return ZigZag.Decode64(raw);
     }
 
     /// <summary>Reads a string that must not be null.</summary>

@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using Moldau.Encodings;
 
 namespace Moldau.Protocol;
 

@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Buffers.Binary;
 using System.Runtime.CompilerServices;
 using System.Text;
+using Moldau.Encodings;
 
 namespace Moldau.Protocol;
 
@@ -92,13 +93,13 @@ public sealed partial class WireWriter : IDisposable
     public void WriteUuid(Uuid value) => value.Write(Take(Uuid.Size));
 
     /// <summary>Writes an unsigned varint.</summary>
-    public void WriteUnsignedVarint(uint value) => position += Varint.Write(Room(5), value);
+    public void WriteUnsignedVarint(uint value) => position += Varint.Write(Room(Varint.BytesMax32), value);
 
     /// <summary>Writes a zigzag varint.</summary>
-    public void WriteVarint(int value) => WriteUnsignedVarint((uint)((value << 1) ^ (value >> 31)));
+    public void WriteVarint(int value) => WriteUnsignedVarint((uint)ZigZag.Encode(value));
 
     /// <summary>Writes a zigzag varint of 64 bits.</summary>
-    public void WriteVarlong(long value) => position += Varint.Write(Room(10), (ulong)((value << 1) ^ (value >> 63)));
+    public void WriteVarlong(long value) => position += Varint.Write(Room(Varint.BytesMax64), ZigZag.Encode(value));
 
     /// <summary>Writes the length of an array or of bytes; -1 for null.</summary>
     public void WriteCount(int count, bool compact)

@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Buffers.Binary;
 using System.Text;
 using System.Text.Json;
+using Moldau.Encodings;
 
 namespace Moldau.Schemas.Avro;
 
@@ -49,16 +50,7 @@ public static class AvroEncoder
     public static void EncodeJson(AvroSchema schema, string json, IBufferWriter<byte> target) =>
         Encode(schema, AvroJson.Read(schema, json), target);
 
-    internal static void WriteLong(IBufferWriter<byte> target, long value)
-    {
-        Span<byte> buffer = target.GetSpan(10);
-        ulong rest = (ulong)(value << 1) ^ (ulong)(value >> 63);
-        int count = 0;
-        for (; rest >= 0x80; rest >>= 7)
-            buffer[count++] = (byte)(rest | 0x80);
-        buffer[count++] = (byte)rest;
-        target.Advance(count);
-    }
+    internal static void WriteLong(IBufferWriter<byte> target, long value) => Varint.Append(target, ZigZag.Encode(value));
 
     private static void WriteRecord(AvroRecordSchema schema, AvroRecord record, IBufferWriter<byte> target)
     {

@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.Text;
+using Moldau.Encodings;
 
 namespace Moldau.Schemas.Avro;
 
@@ -11,6 +12,7 @@ internal ref struct AvroInput(ReadOnlySpan<byte> data, long valuesMax = long.Max
     private readonly ReadOnlySpan<byte> data = data;
     private readonly List<string> path = [];
     private readonly long max = Math.Min(valuesMax, SchemaLimits.ValuesMax(data.Length));
+    private int position;
     private long counted;
     private AvroJsonReader? defaults;
 
@@ -18,7 +20,11 @@ internal ref struct AvroInput(ReadOnlySpan<byte> data, long valuesMax = long.Max
     public AvroJsonReader Defaults => defaults ??= new AvroJsonReader(SchemaLimits.DefaultStepsMax(data.Length));
 
     /// <summary>Gets or sets the number of bytes that were read.</summary>
-    public int Position { get; set; }
+    public int Position
+    {
+        readonly get => position;
+        set => position = value;
+    }
 
     public readonly int Remaining => data.Length - Position;
 
@@ -56,16 +62,10 @@ internal ref struct AvroInput(ReadOnlySpan<byte> data, long valuesMax = long.Max
 
     public long ReadLong()
     {
-        ulong value = 0;
-        for (int shift = 0; shift < 70; shift += 7)
-        {
-            byte part = Take(1)[0];
-            value |= (ulong)(part & 0x7f) << shift;
-            if (part < 0x80)
-                return (long)(value >> 1) ^ -(long)(value & 1);
-        }
-
-        throw Error("an integer has more than 10 bytes");
+        int start = position;
+        return Varint.TryReadLenient(data, ref position, Varint.BytesMax64, out ulong value)
+            ? ZigZag.Decode64(value)
+            : throw Error(Varint.LenientReason(position - start));
     }
 
     public float ReadFloat() => BinaryPrimitives.ReadSingleLittleEndian(Take(4));

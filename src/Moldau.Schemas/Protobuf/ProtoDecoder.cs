@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Text.Json;
+using Moldau.Encodings;
 using Moldau.Schemas.Text;
 
 namespace Moldau.Schemas.Protobuf;
@@ -47,12 +48,12 @@ public sealed class ProtoDecoder(ParsedProtoSchema schema)
     public static IReadOnlyList<int> ReadIndexes(ref ReadOnlySpan<byte> data)
     {
         ProtoInput input = new(data);
-        long count = Decode(input.ReadVarint());
+        long count = ZigZag.Decode64(input.ReadVarint());
         if (count is < 0 or > IndexesMax)
             throw input.Error($"expected the position of the message type, which has at most {IndexesMax} parts, instead of {count}");
         List<int> indexes = [];
         for (; count > 0; count--)
-            indexes.Add((int)Math.Clamp(Decode(input.ReadVarint()), -1, int.MaxValue));
+            indexes.Add((int)Math.Clamp(ZigZag.Decode64(input.ReadVarint()), -1, int.MaxValue));
         data = data[input.Position..];
         // The first message is so frequent that it needs no more than the count.
         return indexes.Count == 0 ? [0] : indexes;
@@ -71,6 +72,4 @@ public sealed class ProtoDecoder(ParsedProtoSchema schema)
         foreach (int index in indexes)
             Avro.AvroEncoder.WriteLong(target, index);
     }
-
-    private static long Decode(ulong value) => (long)(value >> 1) ^ -(long)(value & 1);
 }

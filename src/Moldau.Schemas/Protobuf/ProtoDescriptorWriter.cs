@@ -1,4 +1,5 @@
 using System.Globalization;
+using Moldau.Encodings;
 
 namespace Moldau.Schemas.Protobuf;
 

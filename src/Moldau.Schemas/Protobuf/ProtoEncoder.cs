@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Moldau.Encodings;
 
 namespace Moldau.Schemas.Protobuf;
 

@@ -1,17 +1,7 @@
 using System.Buffers.Binary;
+using Moldau.Encodings;
 
 namespace Moldau.Schemas.Protobuf;
-
-/// <summary>Defines how the bytes of a field are encoded.</summary>
-internal enum ProtoWireType
-{
-    Varint,
-    Fixed64,
-    Bytes,
-    StartGroup,
-    EndGroup,
-    Fixed32,
-}
 
 /// <summary>Reads the binary encoding. Everything is checked against the bytes that are left.</summary>
 internal ref struct ProtoInput(ReadOnlySpan<byte> data)
@@ -54,16 +44,10 @@ internal ref struct ProtoInput(ReadOnlySpan<byte> data)
 
     public ulong ReadVarint()
     {
-        ulong value = 0;
-        for (int shift = 0; shift < 70; shift += 7)
-        {
-            byte part = Take(1)[0];
-            value |= (ulong)(part & 0x7f) << shift;
-            if (part < 0x80)
-                return value;
-        }
-
-        throw Error("an integer has more than 10 bytes");
+        int start = position;
+        return Varint.TryReadLenient(data, ref position, Varint.BytesMax64, out ulong value)
+            ? value
+            : throw Error(Varint.LenientReason(position - start));
     }
 
     public uint ReadFixed32() => BinaryPrimitives.ReadUInt32LittleEndian(Take(4));

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Moldau.Encodings;
 
 namespace Moldau.Schemas.Protobuf;
 
@@ -69,7 +70,7 @@ internal sealed class ProtoOptionWriter(ProtoTypeTable types)
             ("double", _) when ParseReal(text) is { } real => output.AddFixed(number, BitConverter.DoubleToInt64Bits(real), 8),
             ("fixed32" or "sfixed32", { } whole) => output.AddFixed(number, whole, 4),
             ("fixed64" or "sfixed64", { } whole) => output.AddFixed(number, whole, 8),
-            ("sint32" or "sint64", { } whole) => output.AddNumber(number, (whole << 1) ^ (whole >> 63)),
+            ("sint32" or "sint64", { } whole) => output.AddNumber(number, (long)ZigZag.Encode(whole)),
             _ => output.AddNumber(number, integer),
         };
     }

@@ -1,3 +1,5 @@
+using Moldau.Encodings;
+
 namespace Moldau.Schemas.Protobuf;
 
 /// <summary>Represents an encoded value of a field.</summary>

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text;
 using System.Text.Json;
+using Moldau.Encodings;
 
 namespace Moldau.Schemas.Protobuf;
 
@@ -41,9 +42,9 @@ internal static class ProtoScalar
             // The first cast keeps the compiler from converting all of them to double.
             "int32" or "sfixed32" => (IFormattable)(int)number,
             "uint32" or "fixed32" => (uint)number,
-            "sint32" => (int)((uint)number >> 1) ^ -(int)(number & 1),
+            "sint32" => ZigZag.Decode32((uint)number),
             "int64" or "sfixed64" => (long)number,
-            "sint64" => (long)(number >> 1) ^ -(long)(number & 1),
+            "sint64" => ZigZag.Decode64(number),
             "float" => BitConverter.UInt32BitsToSingle((uint)number),
             "double" => BitConverter.UInt64BitsToDouble(number),
             _ => number,

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text.Json;
+using Moldau.Encodings;
 
 namespace Moldau.Schemas.Protobuf;
 
@@ -31,10 +32,10 @@ internal static class ProtoScalarEncoder
             "double" => output.AddFixed(number, BitConverter.DoubleToInt64Bits(Real(double.MaxValue)), 8),
             "int32" => output.AddNumber(number, Whole(int.MinValue, int.MaxValue)),
             "uint32" => output.AddNumber(number, Whole(0, uint.MaxValue)),
-            "sint32" => output.AddNumber(number, ZigZag(Whole(int.MinValue, int.MaxValue))),
+            "sint32" => output.AddNumber(number, (long)ZigZag.Encode(Whole(int.MinValue, int.MaxValue))),
             "int64" => output.AddNumber(number, Whole(long.MinValue, long.MaxValue)),
             "uint64" => output.AddNumber(number, Whole(0, ulong.MaxValue)),
-            "sint64" => output.AddNumber(number, ZigZag(Whole(long.MinValue, long.MaxValue))),
+            "sint64" => output.AddNumber(number, (long)ZigZag.Encode(Whole(long.MinValue, long.MaxValue))),
             "fixed32" => output.AddFixed(number, Whole(0, uint.MaxValue), 4),
             "sfixed32" => output.AddFixed(number, Whole(int.MinValue, int.MaxValue), 4),
             "fixed64" => output.AddFixed(number, Whole(0, ulong.MaxValue), 8),
@@ -55,8 +56,6 @@ internal static class ProtoScalarEncoder
 
         SchemaDataException Mismatch() => ProtoEncoder.Expected($"a value of the type {type}", path);
     }
-
-    private static long ZigZag(long value) => (value << 1) ^ (value >> 63);
 
     // Both alphabets are allowed, with or without padding.
     private static byte[]? BytesOf(string text)

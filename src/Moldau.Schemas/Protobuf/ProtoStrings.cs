@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Text;
+using Moldau.Encodings;
 
 namespace Moldau.Schemas.Protobuf;
 
@@ -29,6 +30,10 @@ internal static class ProtoStrings
 
         return text.ToString();
     }
+
+    /// <summary>Adds a field with the bytes of a string, unless it is null.</summary>
+    public static ProtoOutput AddText(this ProtoOutput output, int number, string? text) =>
+        text is null ? output : output.AddBytes(number, ToBytes(text));
 
     public static byte[] ToBytes(ReadOnlySpan<char> text)
     {

@@ -1,5 +1,6 @@
 using System.Buffers;
 using Moldau.Client.Serialization;
+using Moldau.Encodings;
 using Moldau.Streams.Tasks;
 
 namespace Moldau.Streams.Formats;
@@ -20,10 +21,7 @@ internal sealed class ChangeSerde<T>(ISerde<T> inner) : ISerde<Change<T>>
         {
             var first = new ByteWriter();
             inner.Serialize(value.New.Value, first, context);
-            uint zigzag = (uint)first.Length << 1;
-            for (; zigzag >= 0x80; zigzag >>= 7)
-                target.Write([(byte)(zigzag | 0x80)]);
-            target.Write([(byte)zigzag]);
+            Varint.Append(target, ZigZag.Encode(first.Length));
             target.Write(first.Span);
         }
 
@@ -63,11 +61,11 @@ internal sealed class ChangeSerde<T>(ISerde<T> inner) : ISerde<Change<T>>
         ReadOnlyMemory<byte> body = data[..^1];
         if (data.Span[^1] < 2)
             return data.Span[^1] == 1 ? new(new(body), default) : new(default, new(body));
-        int zigzag = 0;
         int position = 0;
-        do zigzag |= (body.Span[position] & 0x7f) << (7 * position);
-        while (body.Span[position++] >= 0x80);
-        int length = zigzag >>> 1;
+        bool hasLength = Varint.TryReadLenient(body.Span, ref position, Varint.BytesMax32, out ulong zigzag);
+        int length = ZigZag.Decode32((uint)zigzag);
+        if (!hasLength || length < 0 || length > body.Length - position)
+            throw new FormatException("the change of a regrouped table has an invalid length");
         return new(new(body.Slice(position, length)), new(body[(position + length)..]));
     }
 }

@@ -1,4 +1,5 @@
 using System.Numerics;
+using Moldau.Encodings;
 using Moldau.Schemas;
 using Moldau.Schemas.Protobuf;
 using Moldau.Tables.Columns;
@@ -49,8 +50,8 @@ internal sealed class ProtoRecordDecoder(ParsedProtoSchema schema, string messag
             Reading.Bool => bits == 0 ? 0 : 1,
             Reading.Int32 or Reading.SFixed32 => (int)bits,
             Reading.UInt32 or Reading.Fixed32 => (uint)bits,
-            Reading.SInt32 => (int)((uint)bits >> 1) ^ -(int)(bits & 1),
-            Reading.SInt64 => (long)(bits >> 1) ^ -(long)(bits & 1),
+            Reading.SInt32 => ZigZag.Decode32((uint)bits),
+            Reading.SInt64 => ZigZag.Decode64(bits),
             _ => (long)bits,
         };
 

@@ -1,4 +1,5 @@
 using System.Text;
+using Moldau.Encodings;
 using Moldau.Schemas;
 using Moldau.Schemas.Protobuf;
 using Moldau.Tables.Iceberg;

@@ -1,3 +1,5 @@
+using Moldau.Encodings;
+
 namespace Moldau.Tables.Parquet;
 
 /// <summary>Reads bytes of a Parquet file. Reading beyond their end is an <see cref="InvalidDataException"/>.</summary>
@@ -16,20 +18,12 @@ internal ref struct ByteInput(ReadOnlySpan<byte> bytes)
 
     public ulong ReadVarint()
     {
-        ulong value = 0;
-        for (int shift = 0; shift < 70; shift += 7)
-        {
-            byte part = Take(1)[0];
-            value |= (ulong)(part & 0x7f) << shift;
-            if (part < 0x80)
-                return value;
-        }
-        throw new InvalidDataException("an integer in the Parquet file has more than 10 bytes");
+        int length = 0;
+        if (!Varint.TryReadLenient(Rest, ref length, Varint.BytesMax64, out ulong value))
+            throw new InvalidDataException($"a part of the Parquet file is damaged: {Varint.LenientReason(length)}");
+        Rest = Rest[length..];
+        return value;
     }
 
-    public long ReadSigned()
-    {
-        ulong value = ReadVarint();
-        return (long)(value >> 1) ^ -(long)(value & 1);
-    }
+    public long ReadSigned() => ZigZag.Decode64(ReadVarint());
 }

@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Numerics;
+using Moldau.Encodings;
 
 namespace Moldau.Tables.Parquet;
 
@@ -22,7 +23,7 @@ internal static class HybridRle
             }
             run = run < 0 ? values.Length - at : run;
             Pack(values[packed..at], width, target);
-            ThriftWriter.WriteVarint(target, (ulong)run << 1);
+            Varint.Append(target, (ulong)run << 1);
             for (int shift = 0; shift < width; shift += 8)
                 target.Write([(byte)(int.CreateTruncating(values[at]) >> shift)]);
             packed = at += run;
@@ -95,7 +96,7 @@ internal static class HybridRle
         for (; !values.IsEmpty; values = values[Math.Min(values.Length, RunMax)..])
         {
             ReadOnlySpan<T> run = values[..Math.Min(values.Length, RunMax)];
-            ThriftWriter.WriteVarint(target, (ulong)(((run.Length + 7) / 8 * 2) + 1));
+            Varint.Append(target, (ulong)(((run.Length + 7) / 8 * 2) + 1));
             PackBits(run, width, target);
         }
     }

@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Text;
+using Moldau.Encodings;
 
 namespace Moldau.Tables.Parquet;
 
@@ -26,16 +27,6 @@ internal sealed class ThriftWriter(IBufferWriter<byte> target)
 {
     private readonly Stack<int> outer = [];
     private int lastField;
-
-    public static void WriteVarint(IBufferWriter<byte> target, ulong value)
-    {
-        Span<byte> bytes = target.GetSpan(10);
-        int count = 0;
-        for (; value >= 0x80; value >>= 7)
-            bytes[count++] = (byte)(value | 0x80);
-        bytes[count++] = (byte)value;
-        target.Advance(count);
-    }
 
     public ThriftWriter Int(int field, int value) => Header(field, ThriftType.I32).Item(value);
 
@@ -71,19 +62,19 @@ internal sealed class ThriftWriter(IBufferWriter<byte> target)
         Header(field, ThriftType.List);
         target.Write([(byte)((Math.Min(count, 15) << 4) | (int)type)]);
         if (count >= 15)
-            WriteVarint(target, (ulong)count);
+            Varint.Append(target, (ulong)count);
         return this;
     }
 
     public ThriftWriter Item(long value)
     {
-        WriteVarint(target, (ulong)((value << 1) ^ (value >> 63)));
+        Varint.Append(target, ZigZag.Encode(value));
         return this;
     }
 
     public ThriftWriter Item(ReadOnlySpan<byte> value)
     {
-        WriteVarint(target, (ulong)value.Length);
+        Varint.Append(target, (ulong)value.Length);
         target.Write(value);
         return this;
     }

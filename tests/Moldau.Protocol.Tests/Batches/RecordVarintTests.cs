@@ -1,4 +1,5 @@
 using CsCheck;
+using Moldau.Encodings;
 using Moldau.Protocol.Batches;
 
 namespace Moldau.Protocol.Tests.Batches;
@@ -60,7 +61,7 @@ public sealed class RecordVarintTests
             .Sample(
                 value =>
                 {
-                    byte[] bytes = new byte[RecordVarint.BytesMax64];
+                    byte[] bytes = new byte[Varint.BytesMax64];
                     int length = RecordVarint.Write(bytes, value);
                     Assert.Equal(length, RecordVarint.SizeOf(value));
                     int position = 0;

@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using Moldau.Encodings;
 using Moldau.Protocol.Messages;
 
 namespace Moldau.Protocol.Tests.Messages;

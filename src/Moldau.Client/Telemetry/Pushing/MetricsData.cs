@@ -1,3 +1,6 @@
+using System.Text;
+using Moldau.Encodings;
+
 namespace Moldau.Client.Telemetry.Pushing;
 
 /// <summary>
@@ -14,8 +17,8 @@ internal sealed class MetricsData(IReadOnlyList<string> prefixes, PushedSums? su
     private const int Delta = 1,
         Cumulative = 2;
 
-    private readonly ProtobufWriter data = new();
-    private ProtobufWriter scope = new(),
+    private readonly ProtoOutput data = new();
+    private ProtoOutput scope = new(),
         resource = new();
     private string instance = "";
 
@@ -28,16 +31,16 @@ internal sealed class MetricsData(IReadOnlyList<string> prefixes, PushedSums? su
     /// <param name="write">Adds the metrics.</param>
     public void Add(int id, IEnumerable<KeyValuePair<string, string>> labels, Action<MetricsData> write)
     {
-        (scope, resource, instance) = (new ProtobufWriter(), new ProtobufWriter(), $"{id}");
+        (scope, resource, instance) = (new ProtoOutput(), new ProtoOutput(), $"{id}");
         write(this);
-        if (scope.Length == 0)
+        if (scope.Written.IsEmpty)
             return;
-        var attributes = new ProtobufWriter();
+        var attributes = new ProtoOutput();
         foreach ((string name, string value) in labels)
             WriteLabel(attributes, 1, name, value);
-        resource.Write(1, attributes);
-        resource.Write(2, scope);
-        data.Write(1, resource);
+        resource.AddPart(1, attributes);
+        resource.AddPart(2, scope);
+        data.AddPart(1, resource);
     }
 
     /// <summary>Adds a value that can rise and fall.</summary>
@@ -45,8 +48,8 @@ internal sealed class MetricsData(IReadOnlyList<string> prefixes, PushedSums? su
     {
         if (!IsRequested(name))
             return;
-        var gauge = new ProtobufWriter();
-        gauge.Write(1, Point(value, labels));
+        var gauge = new ProtoOutput();
+        gauge.AddPart(1, Point(value, labels));
         WriteMetric(name, 5, gauge);
     }
 
@@ -66,10 +69,10 @@ internal sealed class MetricsData(IReadOnlyList<string> prefixes, PushedSums? su
     {
         if (!IsRequested(name))
             return;
-        var sum = new ProtobufWriter();
-        sum.Write(1, Point(sums?.TakeDifference(KeyOf(name, labels), total) ?? total, labels));
-        sum.Write(2, (ulong)(sums is null ? Cumulative : Delta));
-        sum.Write(3, isMonotonic ? 1UL : 0);
+        var sum = new ProtoOutput();
+        sum.AddPart(1, Point(sums?.TakeDifference(KeyOf(name, labels), total) ?? total, labels));
+        sum.AddNumber(2, sums is null ? Cumulative : Delta);
+        sum.AddNumber(3, isMonotonic ? 1 : 0);
         WriteMetric(name, 7, sum);
     }
 
@@ -83,34 +86,24 @@ internal sealed class MetricsData(IReadOnlyList<string> prefixes, PushedSums? su
 
     private bool IsRequested(string name) => prefixes.Any(prefix => prefix == "*" || name.StartsWith(prefix, StringComparison.Ordinal));
 
-    private void WriteMetric(string name, int kind, ProtobufWriter points)
-    {
-        var metric = new ProtobufWriter();
-        metric.Write(1, name);
-        metric.Write(kind, points);
-        scope.Write(2, metric);
-    }
+    private void WriteMetric(string name, int kind, ProtoOutput points) => scope.AddPart(2, WithText(name).AddPart(kind, points));
 
-    private ProtobufWriter Point(double value, ReadOnlySpan<KeyValuePair<string, string>> labels)
+    private ProtoOutput Point(double value, ReadOnlySpan<KeyValuePair<string, string>> labels)
     {
-        var point = new ProtobufWriter();
-        point.WriteFixed(2, Nanoseconds(from));
-        point.WriteFixed(3, Nanoseconds(now));
-        point.Write(4, value);
+        var point = new ProtoOutput();
+        point.AddFixed(2, Nanoseconds(from), sizeof(long));
+        point.AddFixed(3, Nanoseconds(now), sizeof(long));
+        point.AddFixed(4, BitConverter.DoubleToInt64Bits(value), sizeof(double));
         foreach ((string name, string text) in labels)
             WriteLabel(point, 7, name, text);
         return point;
     }
 
-    private static void WriteLabel(ProtobufWriter target, int field, string name, string value)
-    {
-        ProtobufWriter label = new(),
-            text = new();
-        text.Write(1, value);
-        label.Write(1, name);
-        label.Write(2, text);
-        target.Write(field, label);
-    }
+    private static void WriteLabel(ProtoOutput target, int field, string name, string value) =>
+        target.AddPart(field, WithText(name).AddPart(2, WithText(value)));
 
-    private static ulong Nanoseconds(DateTimeOffset time) => (ulong)(time - DateTimeOffset.UnixEpoch).Ticks * TimeSpan.NanosecondsPerTick;
+    // Metric, KeyValue and AnyValue all have a string as field 1.
+    private static ProtoOutput WithText(string text) => new ProtoOutput().AddBytes(1, Encoding.UTF8.GetBytes(text));
+
+    private static long Nanoseconds(DateTimeOffset time) => (time - DateTimeOffset.UnixEpoch).Ticks * TimeSpan.NanosecondsPerTick;
 }

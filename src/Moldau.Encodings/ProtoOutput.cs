@@ -1,9 +1,14 @@
-namespace Moldau.Schemas.Protobuf;
+using System.Runtime.InteropServices;
 
-/// <summary>Collects the fields of a message in the binary encoding. Null values are left out.</summary>
+namespace Moldau.Encodings;
+
+/// <summary>Collects the fields of a Protobuf message in the binary encoding. Null values are left out.</summary>
 internal sealed class ProtoOutput
 {
     public List<byte> Bytes { get; } = [];
+
+    /// <summary>Gets the message. The span is valid until the next field is added.</summary>
+    public ReadOnlySpan<byte> Written => CollectionsMarshal.AsSpan(Bytes);
 
     public ProtoOutput AddNumber(int number, long? value)
     {
@@ -21,9 +26,7 @@ internal sealed class ProtoOutput
         return this;
     }
 
-    public ProtoOutput AddText(int number, string? text) => text is null ? this : AddBytes(number, ProtoStrings.ToBytes(text));
-
-    public ProtoOutput AddPart(int number, ProtoOutput? part) => part is null ? this : AddBytes(number, part.Bytes);
+    public ProtoOutput AddPart(int number, ProtoOutput? part) => part is null ? this : AddBytes(number, part.Written);
 
     public ProtoOutput AddGroup(int number, ProtoOutput part)
     {
@@ -31,9 +34,9 @@ internal sealed class ProtoOutput
         return AddTag(number, ProtoWireType.EndGroup);
     }
 
-    public ProtoOutput AddBytes(int number, IReadOnlyCollection<byte> data)
+    public ProtoOutput AddBytes(int number, ReadOnlySpan<byte> data)
     {
-        AddTag(number, ProtoWireType.Bytes).AddVarint(data.Count).Bytes.AddRange(data);
+        AddTag(number, ProtoWireType.Bytes).AddVarint(data.Length).Bytes.AddRange(data);
         return this;
     }
 
@@ -41,10 +44,8 @@ internal sealed class ProtoOutput
 
     private ProtoOutput AddVarint(long value)
     {
-        ulong rest = unchecked((ulong)value);
-        for (; rest >= 0x80; rest >>= 7)
-            Bytes.Add((byte)((rest & 0x7F) | 0x80));
-        Bytes.Add((byte)rest);
+        Span<byte> encoded = stackalloc byte[Varint.BytesMax64];
+        Bytes.AddRange(encoded[..Varint.Write(encoded, (ulong)value)]);
         return this;
     }
 }
