@@ -35,7 +35,7 @@ public sealed class DependencyRuleTests
         ["Moldau.Coordinators"] = ["Moldau.Protocol", "Moldau.Insight"],
         ["Moldau.Replication"] = ["Moldau.Protocol"],
         ["Moldau.Tiering"] = ["Moldau.Protocol"],
-        ["Moldau.ObjectStores"] = ["Moldau.Runtime", "Moldau.Storage", "Moldau.Client"],
+        ["Moldau.ObjectStores"] = ["Moldau.Runtime", "Moldau.Storage"],
         ["Moldau.ObjectStores.S3"] = ["Moldau.ObjectStores"],
         ["Moldau.ObjectStores.Azure"] = ["Moldau.ObjectStores"],
         ["Moldau.Storage"] = ["Moldau.Protocol", "Moldau.Runtime"],

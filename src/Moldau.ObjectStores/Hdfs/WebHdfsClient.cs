@@ -1,7 +1,6 @@
 using System.Net;
 using System.Net.Http.Headers;
 using System.Text.Json;
-using Moldau.Client.Security;
 
 namespace Moldau.ObjectStores.Hdfs;
 
@@ -31,11 +30,12 @@ internal sealed class WebHdfsClient(Uri[] nameNodes, string login) : IDisposable
     // A page of a listing has 1,000 entries of about 400 bytes.
     private const int JsonBytesMax = 16 * 1024 * 1024;
 
-    private readonly HttpClient http = DirectHttp.CreateClient(
-        new DirectHttp(TimeSpan.FromSeconds(5)),
-        Timeout.InfiniteTimeSpan,
-        JsonBytesMax
-    );
+    // Redirects are followed in TransferAsync, which checks where they lead.
+    private readonly HttpClient http = new(new SocketsHttpHandler { AllowAutoRedirect = false, ConnectTimeout = TimeSpan.FromSeconds(5) })
+    {
+        Timeout = Timeout.InfiniteTimeSpan,
+        MaxResponseContentBufferSize = JsonBytesMax,
+    };
     private volatile int active;
 
     /// <summary>Sends a request that a NameNode answers. An empty answer is <see cref="JsonValueKind.Undefined"/>.</summary>
