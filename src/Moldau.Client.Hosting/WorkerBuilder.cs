@@ -1,4 +1,5 @@
 using Moldau.Client.Consuming;
+using Moldau.Client.Failures;
 using Moldau.Client.Hosting.Workers;
 using Moldau.Client.Sharing;
 

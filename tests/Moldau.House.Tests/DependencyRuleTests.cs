@@ -141,10 +141,24 @@ public sealed class DependencyRuleTests
         foreach (string core in PureCores)
         {
             XDocument file = XDocument.Load(Path.Combine(Repository.Root, "src", core, core + ".csproj"));
-            Assert.Empty(file.Descendants("PackageReference").Select(static package => (string)package.Attribute("Include")!).Except(withoutIO));
+            Assert.Empty(
+                file.Descendants("PackageReference").Select(static package => (string)package.Attribute("Include")!).Except(withoutIO)
+            );
             Assert.Contains($"'{core}'", props);
         }
     }
+
+    /// <summary>The source generator runs while the protocol is compiled, and so cannot refer to it: both compile the parser of schemas.</summary>
+    [Fact]
+    public void No_project_compiles_the_sources_of_another_except_the_parser_of_the_generator() =>
+        Assert.Equal(
+            ["../Moldau.Protocol.Generator/Schema/*.cs"],
+            from project in Allowed.Keys
+            from source in XDocument.Load(Path.Combine(Repository.Root, "src", project, project + ".csproj")).Descendants("Compile")
+            let path = (string?)source.Attribute("Include")
+            where path is ['.', '.', ..]
+            select path
+        );
 
     [Fact]
     public void Every_project_is_in_the_solution()

@@ -1,5 +1,6 @@
 using Microsoft.Extensions.DependencyInjection;
 using Moldau.Client.Consuming;
+using Moldau.Client.Failures;
 using Moldau.Client.Telemetry;
 
 namespace Moldau.Client.Hosting.Workers;

@@ -1,4 +1,5 @@
 using Microsoft.Extensions.DependencyInjection;
+using Moldau.Client.Failures;
 
 namespace Moldau.Client.Hosting.Workers;
 

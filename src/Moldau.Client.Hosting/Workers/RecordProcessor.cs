@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Logging;
 using Moldau.Client.Consuming;
+using Moldau.Client.Failures;
 using Moldau.Client.Serialization;
 using Moldau.Protocol.Transport;
 

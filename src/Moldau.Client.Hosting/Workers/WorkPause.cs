@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Logging;
 using Moldau.Client.Consuming;
+using Moldau.Client.Failures;
 using Moldau.Client.Waiting;
 using Moldau.Protocol.Transport;
 

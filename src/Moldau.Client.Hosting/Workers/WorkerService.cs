@@ -3,6 +3,7 @@ using System.Runtime.ExceptionServices;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Moldau.Client.Consuming;
+using Moldau.Client.Failures;
 
 namespace Moldau.Client.Hosting.Workers;
 

@@ -1,4 +1,5 @@
 using Moldau.Client.Consuming;
+using Moldau.Client.Failures;
 using Moldau.Client.Sharing;
 
 namespace Moldau.Client.Hosting.Workers;

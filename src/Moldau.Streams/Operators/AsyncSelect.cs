@@ -1,4 +1,4 @@
-using Moldau.Client.Hosting.Workers;
+using Moldau.Client.Failures;
 using Moldau.Protocol.Transport;
 using Moldau.Streams.Contract;
 using Moldau.Streams.Formats;

@@ -1,4 +1,4 @@
-using Moldau.Client.Hosting.Workers;
+using Moldau.Client.Failures;
 
 namespace Moldau.Streams.Tasks;
 

@@ -1,4 +1,4 @@
-using Moldau.Client.Hosting.Workers;
+using Moldau.Client.Failures;
 using Moldau.Protocol.Transport;
 
 namespace Moldau.Streams.Tasks;

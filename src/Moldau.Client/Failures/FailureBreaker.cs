@@ -1,4 +1,4 @@
-namespace Moldau.Client.Hosting.Workers;
+namespace Moldau.Client.Failures;
 
 /// <summary>
 /// Opens when more than half of the last records have failed. Each record counts once, with its first attempt, so that the retries of a single

@@ -1,6 +1,6 @@
 using Moldau.Client.Serialization;
 
-namespace Moldau.Client.Hosting.Workers;
+namespace Moldau.Client.Failures;
 
 /// <summary>Defines what an exception says about the record that has caused it.</summary>
 internal enum FailureKind

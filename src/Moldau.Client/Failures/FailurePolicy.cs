@@ -1,11 +1,11 @@
 using Moldau.Client.Waiting;
 using Moldau.Protocol.Transport;
 
-namespace Moldau.Client.Hosting.Workers;
+namespace Moldau.Client.Failures;
 
 /// <summary>
-/// Represents the retries, pauses and time limits for a delegate of the application. Moldau.Streams compiles this file too, so that its
-/// asynchronous calls behave like the handlers of workers.
+/// Represents the retries, pauses and time limits for a delegate of the application: the handler of a worker, or an asynchronous call
+/// in Moldau.Streams.
 /// </summary>
 internal record FailurePolicy
 {
