@@ -1,8 +1,5 @@
 using System.Globalization;
 using System.Net;
-using System.Net.Http.Headers;
-using System.Text;
-using System.Text.Json;
 using Moldau.Protocol;
 using Moldau.Security.Sasl.Jaas;
 using Moldau.Security.Sasl.OAuth;
@@ -45,26 +42,19 @@ internal sealed class TokenEndpoint(SaslOptions options)
             scope = options.Scope ?? login?.Option("scope");
         if (id is null || secret is null)
             throw Refused("OAUTHBEARER needs a client id and a client secret (sasl.oauthbearer.client.credentials.client.id and .secret)");
-        using var request = new HttpRequestMessage(HttpMethod.Post, endpoint);
-        request.Headers.Authorization = new AuthenticationHeaderValue(
-            "Basic",
-            Convert.ToBase64String(Encoding.UTF8.GetBytes($"{id}:{secret}"))
-        );
-        request.Headers.Accept.Add(new MediaTypeWithQualityHeaderValue("application/json"));
-        string body =
-            "grant_type=client_credentials" + (string.IsNullOrWhiteSpace(scope) ? "" : $"&scope={Uri.EscapeDataString(scope.Trim())}");
-        request.Content = new StringContent(body, Encoding.ASCII, "application/x-www-form-urlencoded");
+        var grant = new ClientCredentialsGrant(id, secret, string.IsNullOrWhiteSpace(scope) ? null : scope.Trim());
+        using HttpRequestMessage request = grant.CreateWithBasicHeader(endpoint);
         using HttpClient http = CreateHttp(login, options.TokenLogin, endpoint, now);
         using HttpResponseMessage response = http.Send(request);
         using var reader = new StreamReader(response.Content.ReadAsStream());
-        string answer = reader.ReadToEnd();
+        TokenResponse answer = TokenResponse.Parse(reader.ReadToEnd());
         if (response.StatusCode >= HttpStatusCode.InternalServerError)
             throw new HttpRequestException($"the endpoint answered {(int)response.StatusCode}");
         if (!response.IsSuccessStatusCode)
             throw Refused(
-                $"{endpoint} refused the client {id}: {(int)response.StatusCode} {Field(answer, "error")} {Field(answer, "error_description")}".TrimEnd()
+                $"{endpoint} refused the client {id}: {(int)response.StatusCode} {answer.Error} {answer.ErrorDescription}".TrimEnd()
             );
-        return Field(answer, "access_token") ?? Field(answer, "id_token") ?? throw Refused($"the answer of {endpoint} has no access token");
+        return answer.AccessToken ?? answer.IdToken ?? throw Refused($"the answer of {endpoint} has no access token");
     }
 
     private static string Unsecured(JaasEntry? login, DateTimeOffset now)
@@ -90,24 +80,6 @@ internal sealed class TokenEndpoint(SaslOptions options)
             : throw Refused(
                 "OAUTHBEARER needs a token endpoint (sasl.oauthbearer.token.endpoint.url), or unsecuredLoginStringClaim_sub for development"
             );
-    }
-
-    private static string? Field(string json, string name)
-    {
-        try
-        {
-            using JsonDocument document = JsonDocument.Parse(json);
-            return
-                document.RootElement.ValueKind == JsonValueKind.Object
-                && document.RootElement.TryGetProperty(name, out JsonElement value)
-                && value.ValueKind == JsonValueKind.String
-                ? value.GetString()
-                : null;
-        }
-        catch (JsonException)
-        {
-            return null;
-        }
     }
 
     private static KafkaException Refused(string reason) => new(ErrorCode.SaslAuthenticationFailed, reason);

@@ -1,8 +1,10 @@
 using System.Net;
 using System.Net.Http.Headers;
+using System.Text;
 using System.Text.Json.Nodes;
 using Moldau.ObjectStores;
 using Moldau.Protocol.Transport;
+using Moldau.Security.Sasl.OAuth;
 
 namespace Moldau.Tables.Catalogs;
 
@@ -152,24 +154,15 @@ internal sealed class RestClient : IDisposable
         if (token is { } known && time.GetUtcNow() < known.Item2)
             return known.Item1;
         string[] credential = Options.Credential!.Trim().Split(':', 2);
-        Dictionary<string, string> form = new()
-        {
-            ["grant_type"] = "client_credentials",
-            ["client_secret"] = credential[^1],
-            ["scope"] = Options.Scope ?? "catalog",
-        };
-        if (credential.Length > 1)
-            form["client_id"] = credential[0];
-        using var request = new HttpRequestMessage(HttpMethod.Post, Options.TokenUri ?? UriOf("oauth/tokens"))
-        {
-            Content = new FormUrlEncodedContent(form),
-        };
-        JsonObject answer = (await ExchangeAsync(request, cancellation)).ToJson();
-        string issued =
-            answer.FindText("access_token") is { } text && !text.Any(char.IsControl)
-                ? text
-                : throw new TableException(TableFailure.Catalog, $"the login at the catalog '{name}' has given no access token");
-        token = Tuple.Create(issued, time.GetUtcNow().AddSeconds(Math.Clamp(answer.FindNumber("expires_in") ?? 3600, 1, 86_400) * 0.8));
+        var grant = new ClientCredentialsGrant(credential.Length > 1 ? credential[0] : null, credential[^1], Options.Scope ?? "catalog");
+        using HttpRequestMessage request = grant.CreateWithFormFields(Options.TokenUri ?? UriOf("oauth/tokens"));
+        RestAnswer answer = await ExchangeAsync(request, cancellation);
+        if (!answer.IsSuccess)
+            throw new TableException(TableFailure.Catalog, answer.Problem);
+        TokenResponse granted = TokenResponse.Parse(Encoding.UTF8.GetString(answer.Body).TrimStart('\uFEFF'));
+        if (granted.AccessToken is not { } issued || issued.Any(char.IsControl))
+            throw new TableException(TableFailure.Catalog, $"{answer.Problem}, but no access token: check the address of the login");
+        token = Tuple.Create(issued, time.GetUtcNow().AddSeconds(Math.Clamp(granted.ExpiresInSeconds ?? 3600, 1, 86_400) * 0.8));
         return issued;
     }
 
