@@ -89,9 +89,10 @@ internal sealed class IdentityProvider : IDisposable
 
     private object Grant(System.Collections.Specialized.NameValueCollection form, string? authorization)
     {
-        string expected = Convert.ToBase64String(Encoding.UTF8.GetBytes($"{ClientId}:{Uri.EscapeDataString(ClientSecret)}"));
+        string expected = Convert.ToBase64String(Encoding.UTF8.GetBytes($"{ClientId}:{WebUtility.UrlEncode(ClientSecret)}"));
         bool isKnown =
             authorization == $"Basic {expected}"
+            && form["client_id"] == ClientId
             && (
                 form["refresh_token"] == "again"
                 || (
