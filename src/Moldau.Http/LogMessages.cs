@@ -6,7 +6,11 @@ namespace Moldau.Http;
 /// <summary>Defines the log messages of HTTP servers. They go to the log of a node, and share its event ids.</summary>
 internal static partial class LogMessages
 {
-    [LoggerMessage(87, LogLevel.Warning, "Listener {Listener} failed to accept connections, {Times} times since the last warning: {Reason}")]
+    [LoggerMessage(
+        87,
+        LogLevel.Warning,
+        "Listener {Listener} failed to accept connections, {Times} times since the last warning: {Reason}"
+    )]
     public static partial void AcceptFailed(this ILogger logger, string listener, int times, string reason);
 
     [LoggerMessage(
