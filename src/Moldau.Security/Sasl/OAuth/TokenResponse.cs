@@ -16,7 +16,8 @@ internal sealed class TokenResponse
 
     public string? IdToken => Text("id_token");
 
-    public long? ExpiresInSeconds => Find("expires_in", JsonValueKind.Number) is { } value && value.TryGetInt64(out long seconds) ? seconds : null;
+    public long? ExpiresInSeconds =>
+        Find("expires_in", JsonValueKind.Number) is { } value && value.TryGetInt64(out long seconds) ? seconds : null;
 
     public string? Error => Text("error");
 
@@ -37,5 +38,7 @@ internal sealed class TokenResponse
     private string? Text(string name) => Find(name, JsonValueKind.String)?.GetString();
 
     private JsonElement? Find(string name, JsonValueKind kind) =>
-        body.ValueKind == JsonValueKind.Object && body.TryGetProperty(name, out JsonElement value) && value.ValueKind == kind ? value : null;
+        body.ValueKind == JsonValueKind.Object && body.TryGetProperty(name, out JsonElement value) && value.ValueKind == kind
+            ? value
+            : null;
 }
