@@ -20,12 +20,14 @@ public sealed class DependencyRuleTests
 
     private static readonly Dictionary<string, string[]> Allowed = new()
     {
-        ["Moldau.Protocol"] = ["Moldau.Protocol.Generator"],
+        ["Moldau.Encodings"] = [],
+        ["Moldau.Protocol"] = ["Moldau.Encodings", "Moldau.Protocol.Generator"],
         ["Moldau.Protocol.Generator"] = [],
+        ["Moldau.Protocol.Golden"] = ["Moldau.Protocol"],
         ["Moldau.Runtime"] = ["Moldau.Protocol"],
         ["Moldau.Http"] = ["Moldau.Protocol", "Moldau.Runtime"],
         ["Moldau.Security"] = ["Moldau.Protocol"],
-        ["Moldau.Schemas"] = [],
+        ["Moldau.Schemas"] = ["Moldau.Encodings"],
         ["Moldau.Registry"] = ["Moldau.Schemas"],
         ["Moldau.Raft"] = ["Moldau.Protocol"],
         ["Moldau.Metadata"] = ["Moldau.Protocol", "Moldau.Security"],
@@ -33,7 +35,7 @@ public sealed class DependencyRuleTests
         ["Moldau.Coordinators"] = ["Moldau.Protocol", "Moldau.Insight"],
         ["Moldau.Replication"] = ["Moldau.Protocol"],
         ["Moldau.Tiering"] = ["Moldau.Protocol"],
-        ["Moldau.ObjectStores"] = ["Moldau.Runtime", "Moldau.Storage", "Moldau.Client"],
+        ["Moldau.ObjectStores"] = ["Moldau.Runtime", "Moldau.Storage"],
         ["Moldau.ObjectStores.S3"] = ["Moldau.ObjectStores"],
         ["Moldau.ObjectStores.Azure"] = ["Moldau.ObjectStores"],
         ["Moldau.Storage"] = ["Moldau.Protocol", "Moldau.Runtime"],
@@ -77,6 +79,7 @@ public sealed class DependencyRuleTests
             "Moldau.ObjectStores.Azure",
             "Moldau.ObjectStores.S3",
             "Moldau.Operations",
+            "Moldau.Protocol.Golden",
             "Moldau.Registry",
             "Moldau.Registry.Hosting",
             "Moldau.Tables",
@@ -131,16 +134,31 @@ public sealed class DependencyRuleTests
     }
 
     [Fact]
-    public void A_pure_core_uses_no_package_and_is_guarded_by_the_banned_symbols()
+    public void A_pure_core_uses_only_packages_without_IO_and_is_guarded_by_the_banned_symbols()
     {
+        string[] withoutIO = ["System.Security.Cryptography.Pkcs"];
         string props = Repository.Read("Directory.Build.props");
         foreach (string core in PureCores)
         {
             XDocument file = XDocument.Load(Path.Combine(Repository.Root, "src", core, core + ".csproj"));
-            Assert.Empty(file.Descendants("PackageReference"));
+            Assert.Empty(
+                file.Descendants("PackageReference").Select(static package => (string)package.Attribute("Include")!).Except(withoutIO)
+            );
             Assert.Contains($"'{core}'", props);
         }
     }
+
+    /// <summary>The source generator runs while the protocol is compiled, and so cannot refer to it: both compile the parser of schemas.</summary>
+    [Fact]
+    public void No_project_compiles_the_sources_of_another_except_the_parser_of_the_generator() =>
+        Assert.Equal(
+            ["../Moldau.Protocol.Generator/Schema/*.cs"],
+            from project in Allowed.Keys
+            from source in XDocument.Load(Path.Combine(Repository.Root, "src", project, project + ".csproj")).Descendants("Compile")
+            let path = (string?)source.Attribute("Include")
+            where path is ['.', '.', ..]
+            select path
+        );
 
     [Fact]
     public void Every_project_is_in_the_solution()

@@ -1,7 +1,6 @@
 using System.Net;
 using System.Net.Http.Headers;
 using System.Text.Json;
-using Moldau.Client.Security;
 
 namespace Moldau.ObjectStores.Hdfs;
 
@@ -34,11 +33,12 @@ internal sealed class WebHdfsClient(Uri[] nameNodes, string login) : IDisposable
     /// <summary>How long a NameNode may take to answer before the next one is asked.</summary>
     public static readonly TimeSpan AnswerTime = TimeSpan.FromSeconds(5);
 
-    private readonly HttpClient http = DirectHttp.CreateClient(
-        new DirectHttp(TimeSpan.FromSeconds(5)),
-        Timeout.InfiniteTimeSpan,
-        JsonBytesMax
-    );
+    // Redirects are followed in TransferAsync, which checks where they lead.
+    private readonly HttpClient http = new(new SocketsHttpHandler { AllowAutoRedirect = false, ConnectTimeout = TimeSpan.FromSeconds(5) })
+    {
+        Timeout = Timeout.InfiniteTimeSpan,
+        MaxResponseContentBufferSize = JsonBytesMax,
+    };
     private volatile int active;
 
     /// <summary>Gets the clock.</summary>
