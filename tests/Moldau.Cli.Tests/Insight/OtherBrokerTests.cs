@@ -1,11 +1,8 @@
 using System.Text.Json;
 using Microsoft.Extensions.Logging.Abstractions;
 using Moldau.Broker;
-using Moldau.Broker.Requests;
-using Moldau.Broker.Requests.Pipeline;
+using Moldau.Cli.Tests.Diagnosing;
 using Moldau.Processes;
-using Moldau.Protocol;
-using Moldau.Protocol.Messages;
 using Moldau.Protocol.Transport;
 using Moldau.Storage.Files;
 
@@ -73,16 +70,5 @@ public sealed class OtherBrokerTests(MoldauCli cli) : IAsyncLifetime
                 busiest.GetProperty("bytesInPerSecond").ValueKind
             )
         );
-    }
-
-    internal sealed class IgnoringTags : IRequestFilter
-    {
-        public bool Concerns(RequestContext context) => context.Handler.Key == ApiKey.DescribeCluster;
-
-        public ValueTask<bool> PassAsync(RequestContext context)
-        {
-            ((DescribeClusterRequest)context.RequestMessage).UnknownTags = null;
-            return ValueTask.FromResult(true);
-        }
     }
 }

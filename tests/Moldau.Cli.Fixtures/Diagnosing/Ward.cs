@@ -1,7 +1,6 @@
 using Microsoft.Extensions.Logging.Abstractions;
 using Moldau.Broker;
 using Moldau.Broker.Quorum.Formatting;
-using Moldau.Cli.Tests.Insight;
 using Moldau.Client;
 using Moldau.Client.Admin;
 using Moldau.Hosting;
@@ -166,7 +165,7 @@ internal sealed class Ward : IAsyncDisposable
         var scheduler = new ThreadPoolScheduler(TimeProvider.System, (_, failure) => node!.Fail(failure));
         return node = new BrokerNode(OptionsOf(id), new SocketTransport(), Disks[id - 1], scheduler, NullLoggerFactory.Instance)
         {
-            RequestFilter = isKafka ? new OtherBrokerTests.IgnoringTags() : null,
+            RequestFilter = isKafka ? new IgnoringTags() : null,
             Store = settings(this, id).Contains(WithStore) ? Store : null,
         };
     }
