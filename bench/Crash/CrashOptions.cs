@@ -47,7 +47,7 @@ internal sealed record CrashOptions
           --serving-max-ms N   a restart that takes longer is a violation (2000; 0: none is)
           --seed N             of the moments of death (from the clock)
           --node FILE          the moldau executable (the built one; MOLDAU_EXE)
-          --peer DIR           Apache Kafka, which looks at the data in the end (../shared/peers/kafka)
+          --peer DIR           Apache Kafka, which looks at the data in the end (KAFKA_HOME)
           --data DIR           where the data goes and stays (a temporary folder)
         """;
 

@@ -8,7 +8,7 @@ using Moldau.Load.Tables;
 using Moldau.Load.Tier;
 using Moldau.Processes;
 
-// dotnet run -c Release --project bench/Load -- startup --peer ../shared/peers/kafka
+// dotnet run -c Release --project bench/Load -- startup --peer $KAFKA_HOME
 try
 {
     switch (args)

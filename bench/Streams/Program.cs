@@ -3,7 +3,7 @@ using Moldau.Processes;
 using Moldau.Streams.Bench;
 using Moldau.Streams.Bench.Engines;
 
-// dotnet run -c Release --project bench/Streams -- --peer ../shared/peers/kafka --streamiz --results bench/RESULTS.md
+// dotnet run -c Release --project bench/Streams -- --peer $KAFKA_HOME --streamiz --results bench/RESULTS.md
 try
 {
     switch (args)

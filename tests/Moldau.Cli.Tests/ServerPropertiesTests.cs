@@ -80,16 +80,12 @@ public sealed partial class ServerPropertiesTests(MoldauCli cli)
     public async Task Properties_files_of_the_installed_Kafka_start_a_node()
     {
         string[] files =
-            RepositoryFolder.Shared is { } shared && Directory.Exists(Path.Combine(shared, "peers", "kafka", "config"))
-                ?
-                [
-                    .. Directory
-                        .EnumerateFiles(Path.Combine(shared, "peers", "kafka", "config"), "*.properties")
-                        .Where(static file => File.ReadAllText(file).Contains("process.roles=broker,controller", StringComparison.Ordinal)),
-                ]
-                : [];
-        if (files.Length == 0)
-            Assert.Skip("needs ../shared: properties files are in its peers/kafka/config");
+        [
+            .. Directory
+                .EnumerateFiles(Path.Combine(KafkaPeer.Require().Distribution.Home, "config"), "*.properties")
+                .Where(static file => File.ReadLines(file).Contains("process.roles=broker,controller")),
+        ];
+        Assert.NotEmpty(files);
         foreach (string file in files)
             await StartsAsync(file);
     }

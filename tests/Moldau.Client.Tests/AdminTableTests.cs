@@ -1,6 +1,7 @@
 using System.Reflection;
 using System.Text.RegularExpressions;
 using Moldau.Client.Admin;
+using Moldau.Processes;
 
 namespace Moldau.Client.Tests;
 
@@ -22,7 +23,7 @@ public sealed partial class AdminTableTests
         removeRaftVoter renewDelegationToken unregisterBroker unregisterController unregisterMetricFromSubscription updateFeatures
         """;
 
-    private static readonly string Page = File.ReadAllText(Repository.File("docs", "clients", "admin.md"));
+    private static readonly string Page = File.ReadAllText(Path.Join(RepositoryFolder.Root, "docs", "clients", "admin.md"));
 
     [Fact]
     public void Every_method_of_Javas_Admin_has_a_row() =>

@@ -15,14 +15,8 @@ internal static class Client
         return program.Path!;
     }
 
-    /// <summary>Apache Kafka of ../shared; without it the test is skipped.</summary>
-    public static KafkaPeer RequirePeer()
-    {
-        KafkaPeer? peer = KafkaPeer.Find();
-        if (peer == null)
-            Assert.Skip(KafkaPeer.Absence);
-        return peer!;
-    }
+    /// <summary>Returns Apache Kafka. Skips the test if it is missing.</summary>
+    public static KafkaPeer RequirePeer() => KafkaPeer.Require();
 
     /// <summary>A token that ends what hangs; the caller disposes its source.</summary>
     public static CancellationTokenSource Deadline()

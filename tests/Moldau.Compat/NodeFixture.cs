@@ -11,13 +11,9 @@ namespace Moldau.Compat;
 /// The node that every foreign client of this program talks to: the built <c>moldau</c>, started as a person would start it, or Apache
 /// Kafka with <c>MOLDAU_COMPAT_TARGET=kafka</c>. One node for all, as in life: clients of several families share it.
 /// </summary>
-public sealed class NodeFixture : IAsyncLifetime
+public sealed class NodeFixture : TemporaryNode, IAsyncLifetime
 {
     private static int _names;
-    private readonly TemporaryFolder _folder = new();
-    private NodeProcess? _node;
-
-    public NodeProcess Node => _node ?? throw new InvalidOperationException("the node was not started");
 
     public string Bootstrap => Node.Setup.Bootstrap;
 
@@ -27,30 +23,18 @@ public sealed class NodeFixture : IAsyncLifetime
     /// <summary>The oracle runs: Apache Kafka itself.</summary>
     public bool IsKafka => Node.Program is KafkaPeer;
 
+    protected override bool StopsGracefully => true;
+
     public async ValueTask InitializeAsync()
     {
         // Groups form at once: the usual three seconds of waiting for more members would be most of the time of a group test.
         // Some tests write records with times of years ago, which the first check of the retention would delete.
-        var setup = new NodeSetup(_folder.Path, FreePorts.NextPair())
+        Dictionary<string, string> settings = new()
         {
-            Settings = new Dictionary<string, string>
-            {
-                ["group.initial.rebalance.delay.ms"] = "0",
-                ["log.initial.task.delay.ms"] = "3600000",
-            },
+            ["group.initial.rebalance.delay.ms"] = "0",
+            ["log.initial.task.delay.ms"] = "3600000",
         };
-        _node = await NodeProcess.StartedAsync(NodeProgram.FromEnvironment(), setup, TestContext.Current.CancellationToken);
-    }
-
-    public async ValueTask DisposeAsync()
-    {
-        if (_node != null)
-        {
-            await _node.StopAsync();
-            await _node.DisposeAsync();
-        }
-
-        _folder.Dispose();
+        await LaunchAsync(settings, NodeProgram.FromEnvironment());
     }
 
     /// <summary>A name for a topic or group that no other test uses.</summary>

@@ -31,17 +31,25 @@ public static class ChildProcess
     /// <param name="timeout">The maximum duration. Default: <see cref="Limits.ProgramRun"/>.</param>
     /// <param name="token">Kills the program when cancelled.</param>
     /// <exception cref="ProgramFailedException">The program exceeded the timeout.</exception>
-    public static async Task<Finished> RunAsync(
+    public static Task<Finished> RunAsync(
         string file,
         IEnumerable<string> arguments,
         string? input = null,
         IReadOnlyDictionary<string, string>? environment = null,
         TimeSpan? timeout = null,
         CancellationToken token = default
+    ) => RunAsync(Describe(file, arguments, environment), input, timeout, token);
+
+    /// <summary>Runs a program that <see cref="Describe"/> has described to its end.</summary>
+    /// <exception cref="ProgramFailedException">The program exceeded the timeout.</exception>
+    public static async Task<Finished> RunAsync(
+        ProcessStartInfo start,
+        string? input = null,
+        TimeSpan? timeout = null,
+        CancellationToken token = default
     )
     {
-        using Process process = Process.Start(Describe(file, arguments, environment))
-            ?? throw new ProgramFailedException($"{file} did not start");
+        using Process process = Process.Start(start) ?? throw new ProgramFailedException($"{start.FileName} did not start");
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(token);
         deadline.CancelAfter(timeout ?? Limits.ProgramRun);
         Task<string> output = ReadAsync(process.StandardOutput),
@@ -55,9 +63,8 @@ public static class ChildProcess
         {
             process.Kill(entireProcessTree: true);
             await process.WaitForExitAsync(CancellationToken.None);
-            throw new ProgramFailedException(
-                $"{Path.GetFileName(file)} {string.Join(' ', arguments)} was ended after {timeout ?? Limits.ProgramRun}\n{await errors}\n{await output}"
-            );
+            string command = $"{Path.GetFileName(start.FileName)} {string.Join(' ', start.ArgumentList)}";
+            throw new ProgramFailedException($"{command} was ended after {timeout ?? Limits.ProgramRun}\n{await errors}\n{await output}");
         }
 
         await writing;

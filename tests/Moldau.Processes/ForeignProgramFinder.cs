@@ -92,17 +92,12 @@ public static class ForeignProgramFinder
             "run ./test.sh --full as root on Debian, which unpacks it in artifacts/nginx"
         );
 
-    /// <summary>Gets the folder in which ../shared/peers has its programs from conda-forge and npm installed.</summary>
-    public static string PeersFolder { get; } =
-        Environment.GetEnvironmentVariable("PEERS_ENV")
-        ?? System.IO.Path.Join(Environment.GetFolderPath(Environment.SpecialFolder.UserProfile), ".cache", "moldau-peers");
-
     public static ForeignProgram Minio { get; } =
         new(
             "minio",
             OnPath("minio")
                 ?? Existing(System.IO.Path.Join(RepositoryFolder.Root, "artifacts", "minio", "bin", "minio"))
-                ?? Existing(System.IO.Path.Join(PeersFolder, "bin", "minio")),
+                ?? Existing(System.IO.Path.Join(PeerLocator.Programs, "bin", "minio")),
             "run ./test.sh --full with micromamba on the path, which installs it in artifacts/minio"
         );
 

@@ -5,7 +5,8 @@ public static class JavaOptions
 {
     /// <summary>
     /// Returns the options for a program of Apache Kafka. The optimizing compiler would take most of its time, and half of the rest goes into
-    /// loading classes: <c>test.sh</c> makes archives of them. Without one, or with one of another class path, the program is slower only.
+    /// loading classes: <c>test.sh --full</c> makes archives of them. Without one, or with one of another class path, the program is only
+    /// slower.
     /// </summary>
     /// <param name="isOfServer">Whether it has the classes of the server, and not those of the tools.</param>
     public static string ForShortRun(bool isOfServer)

@@ -6,7 +6,7 @@ namespace Moldau.Processes;
 /// <summary>Specifies a server for objects.</summary>
 public enum StoreServerKind
 {
-    /// <summary>MinIO: S3, with the bucket <c>moldau</c>. The only one that does not need ../shared.</summary>
+    /// <summary>MinIO: S3, with the bucket <c>moldau</c>. The only one that needs no script of the shared folder.</summary>
     Minio,
 
     /// <summary>SeaweedFS: S3, with the bucket <c>moldau</c>.</summary>
@@ -29,6 +29,7 @@ public sealed class StoreServer : IAsyncDisposable
     public const string AzuriteKey = "Eby8vdM02xNOcqFlqUwJPLlmEtlCDXJ1OUzFT50uSRZ6IFsuFq2UVErCz4I6tq/K1SZFPTOtr/KBHBeksoGMGw==";
 
     private const int Ports = 9;
+    private const string ScriptPath = "peers/stores/bin/store";
 
     private readonly StoreServerKind _kind;
     private readonly string _folder = Directory.CreateTempSubdirectory("moldau-store-").FullName;
@@ -77,23 +78,21 @@ public sealed class StoreServer : IAsyncDisposable
             _ => new() { ["storage.aws.access.key.id"] = AccessKey, ["storage.aws.secret.access.key"] = SecretKey },
         };
 
-    private static string Script => Path.Join(RepositoryFolder.Shared, "peers", "stores", "bin", "store");
+    private static string? Script => PeerLocator.InShared(ScriptPath);
 
     /// <summary>Returns the line with which to skip a test if a server is missing; null if it is here.</summary>
     public static string? Absence(StoreServerKind kind)
     {
         if (kind == StoreServerKind.Minio)
             return ForeignProgramFinder.Minio.IsHere ? null : ForeignProgramFinder.Minio.Absence;
-        string peers = ForeignProgramFinder.PeersFolder;
+        string peers = PeerLocator.Programs;
         bool isInstalled = kind switch
         {
             StoreServerKind.Seaweed => File.Exists(Path.Join(peers, "bin", "weed")),
             StoreServerKind.Azurite => File.Exists(Path.Join(peers, "node_modules", ".bin", "azurite-blob")),
             _ => File.Exists(Path.Join(peers, "bin", "pyspark")) && ForeignProgramFinder.Java.IsHere,
         };
-        return isInstalled && RepositoryFolder.Shared is not null && File.Exists(Script)
-            ? null
-            : $"needs ../shared: its peers/stores starts {kind}, and says how to install it";
+        return isInstalled && Script is not null ? null : PeerLocator.AbsenceOf($"{ScriptPath}, and {kind} in PEERS_ENV");
     }
 
     /// <summary>Starts a server, and waits until it serves.</summary>
@@ -151,7 +150,7 @@ public sealed class StoreServer : IAsyncDisposable
     }
 
     private ProcessStartInfo DescribeScript() =>
-        ChildProcess.Describe(Script, [_kind.ToString().ToLowerInvariant(), _folder, Port.ToString(CultureInfo.InvariantCulture)]);
+        ChildProcess.Describe(Script!, [_kind.ToString().ToLowerInvariant(), _folder, Port.ToString(CultureInfo.InvariantCulture)]);
 
     private void Hear(string? line)
     {

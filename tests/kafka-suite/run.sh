@@ -6,7 +6,7 @@
 set -u
 here=$(cd "$(dirname "$0")" && pwd)
 list=$here/passing.txt
-suite=${KAFKA_SUITE:-$here/../../../shared/kafka-suite}
+suite=${KAFKA_SUITE:-${MOLDAU_SHARED:-$here/../../../shared}/kafka-suite}
 [ -x "$suite/run.sh" ] || { echo "skipped: Apache Kafka's tests are not in $suite; KAFKA_SUITE names another folder"; exit 0; }
 export MOLDAU=${MOLDAU:-$here/../../src/Moldau/bin/Release/net10.0/moldau}
 export LC_ALL=C KIT_WITHOUT_PLUGINS=1 BROKER_CMD=${BROKER_CMD:-$here/broker.sh}

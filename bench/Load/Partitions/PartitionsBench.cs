@@ -144,7 +144,7 @@ internal static class PartitionsBench
         );
         text.AppendLine(
                 CultureInfo.InvariantCulture,
-                $"`dotnet run -c Release --project bench/Load -- partitions --peer ../shared/peers/kafka`; {Limits.PartitionsPerTopic} partitions a topic. Moldau acknowledges what is on the disk, Kafka what is in the page cache."
+                $"`dotnet run -c Release --project bench/Load -- partitions --peer $KAFKA_HOME`; {Limits.PartitionsPerTopic} partitions a topic. Moldau acknowledges what is on the disk, Kafka what is in the page cache."
             )
             .AppendLine();
         text.AppendLine($"| | {string.Join(" | ", samples.Select(each => each.Name))} |");

@@ -197,7 +197,6 @@ internal sealed class TablesBench(TablesOptions options, MoldauProgram program, 
         ];
         string[] arguments =
         [
-            "spark-submit",
             .. settings.SelectMany(static setting => new[] { "--conf", setting }),
             Path.Join(RepositoryFolder.Root, "bench", "Load", "Tables", "spark_ingest.py"),
             node.Bootstrap,
@@ -205,7 +204,7 @@ internal sealed class TablesBench(TablesOptions options, MoldauProgram program, 
             Path.Join(node.Folder, "checkpoints"),
             .. topics.Select(static topic => topic.Name),
         ];
-        Finished spark = (await ChildProcess.RunAsync(LakePeer.Launcher, arguments, timeout: LongestWait)).Succeeded();
+        Finished spark = (await ChildProcess.RunAsync(LakePeer.DescribeSpark("spark-submit", arguments), timeout: LongestWait)).Succeeded();
         return
         [
             .. spark.Lines.Where(static line => line.StartsWith('{')).Zip(topics, (line, topic) => Read(JsonElement.Parse(line), topic)),

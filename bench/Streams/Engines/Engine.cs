@@ -42,13 +42,11 @@ internal sealed record Engine(string Name, string Title, string[] Command)
 
     private static async Task<Engine> CompileJavaAsync(BenchOptions options, string folder)
     {
-        string libraries = Path.GetFullPath(Path.Combine(options.Peer!, "libs"));
-        string? jar = Directory.Exists($"{libraries}/4.3") ? Directory.GetFiles($"{libraries}/4.3", "kafka-streams-4*.jar").Min() : null;
-        if (jar is null)
-            throw new UsageException($"--peer: Kafka Streams is not in {libraries}/4.3");
+        if (KafkaDistribution.At(options.Peer) is not { } kafka || kafka.VersionOf("kafka-streams") is not { } version)
+            throw new UsageException($"--peer: Kafka Streams is not in {options.Peer}");
         if (!ForeignProgramFinder.Javac.IsHere)
             throw new UsageException($"--peer: {ForeignProgramFinder.Javac.Absence}");
-        string classes = $"{libraries}/4.3/*:{libraries}/common/*:{folder}";
+        string classes = $"{kafka.ToolsClassPath}:{folder}";
         string source = Path.Combine(Sources, "Engines", "Queries.java");
         (
             await ChildProcess.RunAsync("javac", ["-J-XX:TieredStopAtLevel=1", "-proc:none", "-cp", classes, "-d", folder, source])
@@ -60,7 +58,7 @@ internal sealed record Engine(string Name, string Title, string[] Command)
             ["java", "-XX:+ExitOnOutOfMemoryError", $"-Djava.io.tmpdir={folder}", "-cp", classes, "Queries"]
         )
         {
-            Details = $"{Path.GetFileNameWithoutExtension(jar)["kafka-streams-".Length..]} on {await DescribeJavaAsync()}",
+            Details = $"{version} on {await DescribeJavaAsync()}",
         };
         return options.JavaHeapMb is { } megabytes ? java.WithHeap(megabytes) : java;
     }

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Moldau.Broker.Tests.Node;
+using Moldau.Processes;
 using Moldau.Protocol;
 using Moldau.Protocol.Batches;
 using Moldau.Protocol.Messages;
@@ -19,7 +20,7 @@ public sealed class OddBatchTests
     {
         List<JsonElement> cases =
         [
-            .. File.ReadLines(Facts.Require(Path.Combine("golden", file)))
+            .. File.ReadLines(PeerLocator.Recorded(Path.Combine("golden", file)))
                 .Select(line => JsonDocument.Parse(line).RootElement)
                 .Where(HasBytes),
         ];

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Moldau.Broker.Tests.Node;
+using Moldau.Processes;
 using Moldau.Protocol;
 using Moldau.Protocol.Batches;
 using Moldau.Protocol.Messages;
@@ -25,7 +26,7 @@ public sealed class ProduceScenarioTests
     [Fact]
     public void Sequences_of_produce_requests_get_the_responses_of_Kafka()
     {
-        string file = Facts.Require(Path.Combine("golden", "produce-scenarios.jsonl"));
+        string file = PeerLocator.Recorded(Path.Combine("golden", "produce-scenarios.jsonl"));
         List<JsonElement> scenarios =
         [
             .. File.ReadLines(file).Select(line => JsonDocument.Parse(line).RootElement).Where(IsIdempotentOnly),

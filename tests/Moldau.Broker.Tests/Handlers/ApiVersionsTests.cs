@@ -3,6 +3,7 @@ using Moldau.Broker.Handlers;
 using Moldau.Broker.Node.Parts;
 using Moldau.Broker.Requests;
 using Moldau.Broker.Tests.Node;
+using Moldau.Processes;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
 
@@ -98,14 +99,14 @@ public sealed class ApiVersionsTests
     [Fact]
     public void A_broker_listener_advertises_the_same_versions_as_Kafka()
     {
-        string facts = Facts.Require("api-keys.json");
+        string facts = PeerLocator.Recorded("api-keys.json");
         NodeWorld.Run(world => CompareAsync(world, facts, 9092, ListenerKind.Both, "advertisedBroker"));
     }
 
     [Fact]
     public void A_controller_listener_advertises_the_same_versions_as_Kafka()
     {
-        string facts = Facts.Require("api-keys.json");
+        string facts = PeerLocator.Recorded("api-keys.json");
         NodeWorld.Run(
             world => CompareAsync(world, facts, 9093, ListenerKind.Controller, "advertisedController"),
             ("process.roles", "broker,controller"),

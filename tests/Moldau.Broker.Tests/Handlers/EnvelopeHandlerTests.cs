@@ -5,6 +5,7 @@ using Moldau.Broker.Handlers;
 using Moldau.Broker.Requests;
 using Moldau.Broker.Tests.Partitions;
 using Moldau.Broker.Tests.Requests.Pipeline;
+using Moldau.Processes;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
 using Moldau.Security;
@@ -16,7 +17,7 @@ public sealed class EnvelopeHandlerTests
     [Fact]
     public void The_APIs_that_may_be_forwarded_are_those_of_Kafka()
     {
-        using JsonDocument json = JsonDocument.Parse(File.ReadAllText(Facts.Require("api-keys.json")));
+        using JsonDocument json = JsonDocument.Parse(File.ReadAllText(PeerLocator.Recorded("api-keys.json")));
         ApiKey[] ofKafka =
         [
             .. from key in json.RootElement.GetProperty("keys").EnumerateArray()

@@ -1,5 +1,6 @@
 using System.Text.RegularExpressions;
 using Moldau.Broker.Tests.Node;
+using Moldau.Processes;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
 
@@ -42,7 +43,7 @@ public sealed partial class ClusterMetricsTests
                     "moldau_table_failing",
                     "moldau_table_access_lost",
                 ];
-                string folder = Path.Combine(Facts.Repository, "deploy", "monitoring");
+                string folder = Path.Combine(RepositoryFolder.Root, "deploy", "monitoring");
                 HashSet<string> named =
                 [
                     .. Directory

@@ -3,6 +3,7 @@ using System.IO.Compression;
 using Microsoft.Extensions.Logging.Abstractions;
 using Moldau.Broker.Quorum;
 using Moldau.Broker.Quorum.Healing;
+using Moldau.Processes;
 using Moldau.Protocol;
 using Moldau.Protocol.Transport;
 using Moldau.Storage;
@@ -16,7 +17,7 @@ public sealed class ForeignMetadataTests
     [Fact]
     public async Task The_inspection_changes_no_metadata_log_that_another_program_has_written()
     {
-        string kafka = Shared.Facts("logdirs");
+        string kafka = PeerLocator.Recorded("logdirs");
         int logs = 0;
         foreach (string source in new[] { kafka, Path.Join(kafka, "..", "..", "released") }.Where(Directory.Exists))
         {

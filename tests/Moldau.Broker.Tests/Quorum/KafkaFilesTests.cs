@@ -7,6 +7,7 @@ using Moldau.Broker.Quorum;
 using Moldau.Broker.Quorum.Formatting;
 using Moldau.Broker.Quorum.Snapshots;
 using Moldau.Metadata;
+using Moldau.Processes;
 using Moldau.Protocol;
 using Moldau.Protocol.Batches;
 using Moldau.Protocol.Messages;
@@ -27,14 +28,16 @@ public sealed class KafkaFilesTests : IDisposable
 
     private string Unpack(string name)
     {
-        string facts = Shared.Facts("logdirs");
+        string facts = PeerLocator.Recorded("logdirs");
         using var tar = new GZipStream(File.OpenRead(Path.Join(facts, name + ".tar.gz")), CompressionMode.Decompress);
         TarFile.ExtractToDirectory(tar, folder.Path, overwriteFiles: true);
         return Path.Join(folder.Path, "data");
     }
 
     private static JsonNode Decoded(string name) =>
-        JsonNode.Parse(File.ReadAllText(Path.Join(Shared.Facts("logdirs"), name + ".json")))!["partitions"]!["__cluster_metadata-0"]!;
+        JsonNode.Parse(File.ReadAllText(Path.Join(PeerLocator.Recorded("logdirs"), name + ".json")))!["partitions"]![
+            "__cluster_metadata-0"
+        ]!;
 
     private static IEnumerable<JsonNode> RecordsOf(JsonNode file) =>
         file["batches"]!
@@ -175,7 +178,7 @@ public sealed class KafkaFilesTests : IDisposable
     [Fact]
     public async Task Kafkas_dump_tool_reads_the_log_and_the_snapshots()
     {
-        string tool = Shared.KafkaTool;
+        KafkaPeer kafka = KafkaPeer.Require();
         var host = new QuorumHost(files, scheduler, Path.Join(folder.Path, "ours"));
         await host.StartAsync();
         long last = host.Raft.Append(1, [RaftNodeTests.Topic("dumped"), RaftNodeTests.Topic("too")]);
@@ -184,7 +187,7 @@ public sealed class KafkaFilesTests : IDisposable
         await host.StopAsync();
 
         string log = await RunAsync(
-            tool,
+            kafka,
             "dump-log",
             "--cluster-metadata-decoder",
             "--files",
@@ -203,7 +206,7 @@ public sealed class KafkaFilesTests : IDisposable
         foreach (string name in (string[])["00000000000000000000-0000000000.checkpoint", "00000000000000000005-0000000001.checkpoint"])
         {
             string snapshot = await RunAsync(
-                tool,
+                kafka,
                 "dump-log",
                 "--cluster-metadata-decoder",
                 "--files",
@@ -218,7 +221,7 @@ public sealed class KafkaFilesTests : IDisposable
     [Fact]
     public async Task Formats_a_directory_like_kafkas_storage_tool()
     {
-        string tool = Shared.KafkaTool;
+        KafkaPeer kafka = KafkaPeer.Require();
         string theirs = Path.Join(folder.Path, "theirs"),
             ours = Path.Join(folder.Path, "ours"),
             config = Path.Join(folder.Path, "server.properties");
@@ -235,7 +238,7 @@ public sealed class KafkaFilesTests : IDisposable
             ],
             TestContext.Current.CancellationToken
         );
-        string said = await RunAsync(tool, "storage", "format", "--standalone", "-t", QuorumHost.ClusterId, "-c", config);
+        string said = await RunAsync(kafka, "storage", "format", "--standalone", "-t", QuorumHost.ClusterId, "-c", config);
         FormatResult result = await new StorageFormatter(files, scheduler).FormatAsync(new QuorumHost(files, scheduler, ours).Format);
         Assert.Contains(Assert.Single(result.Lines).Replace(ours, theirs, StringComparison.Ordinal), said, StringComparison.Ordinal);
 
@@ -273,8 +276,9 @@ public sealed class KafkaFilesTests : IDisposable
     [Fact(Timeout = 120_000)]
     public async Task Kafka_starts_on_the_directory_and_this_node_starts_again_after_it()
     {
-        string tool = Shared.KafkaTool;
-        (int client, int controller) = FreePorts();
+        KafkaPeer kafka = KafkaPeer.Require();
+        int client = FreePorts.NextPair(),
+            controller = client + 1;
         string data = Path.Join(folder.Path, "data"),
             config = Path.Join(folder.Path, "server.properties");
         var host = new QuorumHost(files, scheduler, data) { Endpoints = [new VoterEndpoint("CONTROLLER", "127.0.0.1", controller)] };
@@ -296,7 +300,7 @@ public sealed class KafkaFilesTests : IDisposable
             ],
             TestContext.Current.CancellationToken
         );
-        string said = await RunServerAsync(tool, config);
+        string said = await RunServerAsync(kafka, config);
         Assert.Contains("Kafka Server started", said, StringComparison.Ordinal);
 
         await host.StartAsync();
@@ -309,24 +313,11 @@ public sealed class KafkaFilesTests : IDisposable
         await host.StopAsync();
     }
 
-    private static (int, int) FreePorts()
-    {
-        using var first = new System.Net.Sockets.TcpListener(System.Net.IPAddress.Loopback, 0);
-        using var second = new System.Net.Sockets.TcpListener(System.Net.IPAddress.Loopback, 0);
-        first.Start();
-        second.Start();
-        return (((System.Net.IPEndPoint)first.LocalEndpoint).Port, ((System.Net.IPEndPoint)second.LocalEndpoint).Port);
-    }
-
     /// <summary>Runs a node until it logs that it has started, then stops it with SIGTERM.</summary>
-    private static async Task<string> RunServerAsync(string tool, string config)
+    private static async Task<string> RunServerAsync(KafkaPeer kafka, string config)
     {
-        var start = new ProcessStartInfo(tool, ["server", config])
-        {
-            RedirectStandardOutput = true,
-            RedirectStandardError = true,
-            Environment = { ["KAFKA_HEAP"] = "-Xmx256m", ["KAFKA_LOG"] = "INFO" },
-        };
+        ProcessStartInfo start = kafka.DescribeTool(["server", config], JavaOptions.ForShortRun(isOfServer: true));
+        start.Environment["KAFKA_LOG"] = "INFO";
         using Process process = Process.Start(start)!;
         try
         {
@@ -335,12 +326,8 @@ public sealed class KafkaFilesTests : IDisposable
             while (await process.StandardError.ReadLineAsync(TestContext.Current.CancellationToken) is { } line)
             {
                 said.AppendLine(line);
-                if (!line.Contains("Kafka Server started", StringComparison.Ordinal))
-                    continue;
-                using Process stop = Process.Start(
-                    "kill",
-                    ["-TERM", process.Id.ToString(System.Globalization.CultureInfo.InvariantCulture)]
-                );
+                if (line.Contains("Kafka Server started", StringComparison.Ordinal))
+                    UnixSignal.Terminate(process);
             }
 
             await process.WaitForExitAsync(TestContext.Current.CancellationToken);
@@ -353,20 +340,9 @@ public sealed class KafkaFilesTests : IDisposable
         }
     }
 
-    private static async Task<string> RunAsync(string tool, params string[] arguments)
+    private static async Task<string> RunAsync(KafkaPeer kafka, params string[] arguments)
     {
-        var start = new ProcessStartInfo(tool, arguments)
-        {
-            RedirectStandardOutput = true,
-            RedirectStandardError = true,
-            Environment = { ["KAFKA_HEAP"] = "-Xmx128m" },
-        };
-        using Process process = Process.Start(start)!;
-        Task<string> output = process.StandardOutput.ReadToEndAsync(TestContext.Current.CancellationToken);
-        Task<string> errors = process.StandardError.ReadToEndAsync(TestContext.Current.CancellationToken);
-        await process.WaitForExitAsync(TestContext.Current.CancellationToken);
-        string said = await output + await errors;
-        Assert.True(process.ExitCode == 0, said);
-        return said;
+        Finished run = (await kafka.RunToolAsync(arguments, token: TestContext.Current.CancellationToken)).Succeeded();
+        return run.Output + run.Errors;
     }
 }

@@ -1,32 +1,57 @@
+using Moldau.Processes;
+using Moldau.Testing;
+
 namespace Moldau.Client.Tests.Clusters;
 
-/// <summary>The clusters of the run, started when the first test asks for them.</summary>
+/// <summary>Runs a node of Moldau in this process and one of Apache Kafka beside it, each from the first test that asks for it.</summary>
 public sealed class Peers : IAsyncLifetime
 {
     /// <summary>The names that tests are run with.</summary>
     public static readonly string[] Names = ["moldau", "kafka"];
 
-    private readonly Lazy<Task<ITestCluster?>> moldau = new(static async () => await MoldauNode.StartAsync());
-    private readonly Lazy<Task<ITestCluster?>> kafka = new(static async () => await KafkaNode.TryStartAsync());
+    private static readonly Dictionary<string, string> Settings = new()
+    {
+        ["num.partitions"] = "3",
+        // Tests write records with times of years ago, which the first check of the retention would delete.
+        ["log.initial.task.delay.ms"] = "3600000",
+        // Coordinators that are responsible for some groups only.
+        ["offsets.topic.num.partitions"] = "2",
+        ["transaction.state.log.num.partitions"] = "2",
+        ["share.coordinator.state.topic.num.partitions"] = "2",
+    };
+
+    private readonly Lazy<Task<TestKafka>> moldau = new(static () =>
+        TestKafka.StartAsync(new TestKafkaOptions { Configuration = Settings })
+    );
+    private readonly TemporaryNode kafka = new();
+    private readonly Lazy<Task> kafkaStart;
+
+    public Peers() =>
+        kafkaStart = new(() =>
+            kafka.LaunchAsync(new Dictionary<string, string>(Settings) { ["group.initial.rebalance.delay.ms"] = "0" }, KafkaPeer.Require())
+        );
 
     public ValueTask InitializeAsync() => ValueTask.CompletedTask;
 
-    /// <summary>A client of a cluster; skips the test where there is none.</summary>
+    /// <summary>Returns a client of a cluster. Skips the test if the cluster is Apache Kafka, and that is missing.</summary>
     internal async Task<KafkaClient> ClientAsync(string name, Func<ClientOptions, ClientOptions>? change = null)
     {
-        ITestCluster? cluster = await (name == "kafka" ? kafka : moldau).Value;
-        if (cluster is null)
-            Assert.Skip("needs ../shared: Apache Kafka is not here: ../shared/peers or java is absent");
-        ClientOptions options = ClientOptions.For(cluster.Bootstrap);
+        ClientOptions options = ClientOptions.For(await BootstrapAsync(name));
         return KafkaClient.Create(change is null ? options : change(options), TimeProvider.System);
     }
 
     public async ValueTask DisposeAsync()
     {
-        foreach (Lazy<Task<ITestCluster?>> each in new[] { moldau, kafka })
-        {
-            if (each.IsValueCreated && await each.Value is { } cluster)
-                await cluster.DisposeAsync();
-        }
+        await kafka.DisposeAsync();
+        if (moldau.IsValueCreated)
+            await (await moldau.Value).DisposeAsync();
+    }
+
+    private async Task<string> BootstrapAsync(string name)
+    {
+        if (name != "kafka")
+            return (await moldau.Value).BootstrapServers;
+        await kafkaStart.Value;
+        return kafka.Node.Setup.Bootstrap;
     }
 }

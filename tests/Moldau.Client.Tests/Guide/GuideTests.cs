@@ -1,5 +1,6 @@
 using Moldau.Client.Serialization;
 using Moldau.Client.Tests.Serialization;
+using Moldau.Processes;
 using Moldau.Testing;
 
 namespace Moldau.Client.Tests.Guide;
@@ -10,12 +11,12 @@ public sealed class GuideTests
     [Fact]
     public void The_programs_in_the_guide_are_those_that_are_compiled_here()
     {
-        string guide = File.ReadAllText(Repository.File("docs", "clients", "from-confluent-kafka.md"));
+        string guide = File.ReadAllText(Path.Join(RepositoryFolder.Root, "docs", "clients", "from-confluent-kafka.md"));
         string[] programs = [.. guide.Split("```csharp\n").Skip(1).Select(static rest => rest.Split("```")[0])];
         Assert.Equal(2, programs.Length);
         foreach ((string program, string file) in programs.Zip(["ConfluentBilling.cs", "MoldauBilling.cs"]))
         {
-            string source = Flat(File.ReadAllText(Repository.File("tests", "Moldau.Client.Tests", "Guide", file)));
+            string source = Flat(File.ReadAllText(Path.Join(RepositoryFolder.Root, "tests", "Moldau.Client.Tests", "Guide", file)));
             Assert.Contains(Flat(program), source, StringComparison.Ordinal);
         }
     }

@@ -126,10 +126,10 @@ internal sealed class RunningSums : IAsyncDisposable
 
     private static string Applications()
     {
-        string? library = RepositoryFolder.Shared is { } shared ? Path.Combine(shared, "kafka-suite", "lib") : null;
+        string? library = PeerLocator.InShared("kafka-suite/lib");
         string? found = Directory.Exists(library) ? Directory.EnumerateFiles(library, "kafka-streams-?.*-test.jar").FirstOrDefault() : null;
         if (found == null)
-            Assert.Skip("needs ../shared: the applications of Kafka's system tests are in its kafka-suite/lib");
+            Assert.Skip(PeerLocator.AbsenceOf("kafka-suite/lib, with the applications of Kafka's system tests"));
         return found!;
     }
 

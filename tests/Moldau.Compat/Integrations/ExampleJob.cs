@@ -4,24 +4,22 @@ using Moldau.Processes;
 
 namespace Moldau.Compat.Integrations;
 
-/// <summary>Represents a folder of <c>examples/integrations</c>, compiled with its class path from <c>../shared/peers/lake</c>.</summary>
+/// <summary>Represents a folder of <c>examples/integrations</c>, compiled with the class path of its system.</summary>
 internal sealed class ExampleJob : IDisposable
 {
     private readonly string _system;
-    private readonly string _lake = RequireLake();
-    private readonly TemporaryFolder _folder = new();
+    private readonly TemporaryFolder _folder;
     private string _libraries = "";
 
     /// <summary>Initializes an example, or skips the test if a program is missing.</summary>
     /// <param name="system">The name of the folder and of the class path: hadoop, spark or storm.</param>
     public ExampleJob(string system)
     {
+        if ((system == "storm" ? LakePeer.StormAbsence : LakePeer.SparkAbsence) is { } absence)
+            Assert.Skip(absence);
+        Client.Require(ForeignProgramFinder.Javac);
         _system = system;
-        if (system != "storm" && !File.Exists(Path.Combine(ForeignProgramFinder.PeersFolder, "bin", "spark-submit")))
-        {
-            _folder.Dispose();
-            Assert.Skip("needs ../shared: its peers/stores/README.md says how to install pyspark, which has Spark and Hadoop");
-        }
+        _folder = new TemporaryFolder();
     }
 
     public static string Examples { get; } = Path.Combine(RepositoryFolder.Root, "examples", "integrations");
@@ -44,7 +42,7 @@ internal sealed class ExampleJob : IDisposable
     /// <param name="testClasses">The names of the classes.</param>
     public async Task CompileAsync(int release, params string[] testClasses)
     {
-        _libraries = (await ChildProcess.RunAsync(_lake, ["classpath", _system], token: Token)).Succeeded().Output.Trim();
+        _libraries = await LakePeer.ClassPathAsync(_system, Token);
         string classes = _folder.File("classes");
         string[] arguments =
         [
@@ -85,28 +83,17 @@ internal sealed class ExampleJob : IDisposable
         ChildProcess.RunAsync(ForeignProgramFinder.Java.Path!, Java(arguments), token: Token);
 
     /// <summary>Runs spark-submit or spark-sql.</summary>
-    public Task<Finished> RunSparkAsync(string tool, params IEnumerable<string> arguments) =>
-        ChildProcess.RunAsync(
-            _lake,
-            [
-                tool,
-                "--driver-java-options",
-                string.Join(' ', JavaOptions),
-                "--conf",
-                $"spark.sql.warehouse.dir={_folder.File("warehouse")}",
-                .. arguments,
-            ],
-            token: Token
-        );
+    public Task<Finished> RunSparkAsync(string tool, params IEnumerable<string> arguments)
+    {
+        string[] options =
+        [
+            "--driver-java-options",
+            string.Join(' ', JavaOptions),
+            "--conf",
+            $"spark.sql.warehouse.dir={_folder.File("warehouse")}",
+        ];
+        return ChildProcess.RunAsync(LakePeer.DescribeSpark(tool, [.. options, .. arguments]), token: Token);
+    }
 
     public void Dispose() => _folder.Dispose();
-
-    private static string RequireLake()
-    {
-        if (RepositoryFolder.Shared is null || !File.Exists(LakePeer.Launcher))
-            Assert.Skip("needs ../shared: Hadoop, Spark and Storm are in its peers/lake");
-        Client.Require(ForeignProgramFinder.Java);
-        Client.Require(ForeignProgramFinder.Javac);
-        return LakePeer.Launcher;
-    }
 }

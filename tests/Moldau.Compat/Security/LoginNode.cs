@@ -4,7 +4,7 @@ using Moldau.Processes;
 namespace Moldau.Compat.Security;
 
 /// <summary>A node with two listeners for SASL, one of them encrypted. Its users of PLAIN are admin and alice.</summary>
-public sealed class LoginNode : IAsyncLifetime
+public sealed class LoginNode : TemporaryNode, IAsyncLifetime
 {
     private const string Login =
         "org.apache.kafka.common.security.plain.PlainLoginModule required user_admin=\"admin-secret\" user_alice=\"alice-secret\";";
@@ -12,10 +12,8 @@ public sealed class LoginNode : IAsyncLifetime
     private const string UnsecuredTokens =
         "org.apache.kafka.common.security.oauthbearer.internals.unsecured.OAuthBearerUnsecuredValidatorCallbackHandler";
 
-    private readonly TemporaryFolder _folder = new();
     private readonly int _port = FreePorts.NextPair();
     private readonly int _plainPort = FreePorts.NextPair();
-    private NodeProcess? _node;
 
     public MoldauProgram Program { get; } = new(MoldauProgram.BuiltExecutable());
 
@@ -29,16 +27,18 @@ public sealed class LoginNode : IAsyncLifetime
     public string EncryptedBootstrap => $"localhost:{_port + 1}";
 
     /// <summary>Gets what the node has logged.</summary>
-    public string Log => _node!.Log;
+    public string Log => Node.Log;
+
+    protected override bool StopsGracefully => true;
 
     public async ValueTask InitializeAsync()
     {
         string listeners = $"PLAINTEXT://{PlainBootstrap},SASL_PLAINTEXT://{Bootstrap},SASL_SSL://{EncryptedBootstrap}",
-            keystore = _folder.File("node.pem");
+            keystore = PathOf("node.pem");
         var authority = new TestAuthority();
         await File.WriteAllTextAsync(keystore, TestAuthority.KeyStorePem(authority.Issue("CN=node", ["localhost"])));
         await File.WriteAllTextAsync(Authority, authority.Pem);
-        var setup = new NodeSetup(Path.Combine(_folder.Path, "node"), _plainPort)
+        var setup = new NodeSetup(NodeFolder, _plainPort)
         {
             ByPropertiesFile = true,
             Settings = new Dictionary<string, string>
@@ -58,21 +58,10 @@ public sealed class LoginNode : IAsyncLifetime
                 ["delegation.token.secret.key"] = "token-key",
             },
         };
-        _node = await NodeProcess.StartedAsync(Program, setup, TestContext.Current.CancellationToken);
+        await LaunchAsync(setup, Program);
     }
 
-    public async ValueTask DisposeAsync()
-    {
-        if (_node != null)
-        {
-            await _node.StopAsync();
-            await _node.DisposeAsync();
-        }
-
-        _folder.Dispose();
-    }
-
-    private string Authority => _folder.File("ca.crt");
+    private string Authority => PathOf("ca.crt");
 
     /// <summary>Writes a client's properties file and returns its path.</summary>
     public string Client(string mechanism, string user, string password, string more = "", bool isEncrypted = false)
@@ -83,7 +72,7 @@ public sealed class LoginNode : IAsyncLifetime
                 "OAUTHBEARER" => "oauthbearer.OAuthBearerLoginModule",
                 _ => "scram.ScramLoginModule",
             },
-            path = _folder.File($"{Guid.NewGuid():N}.properties");
+            path = PathOf($"{Guid.NewGuid():N}.properties");
         File.WriteAllText(
             path,
             $"""

@@ -16,11 +16,11 @@ internal sealed class LakeReader : IAsyncDisposable
     private NetworkStream? _connection;
     private StreamReader? _answers;
 
-    private LakeReader(string kind, string program, params string[] options)
+    private LakeReader(string kind, ProcessStartInfo start)
     {
         _listener.Start();
-        string[] arguments = [.. options, Script("reader.py"), kind, $"{((IPEndPoint)_listener.LocalEndpoint).Port}"];
-        ProcessStartInfo start = ChildProcess.Describe(program, arguments, StoreServer.Variables);
+        foreach (string argument in (string[])[Script("reader.py"), kind, $"{((IPEndPoint)_listener.LocalEndpoint).Port}"])
+            start.ArgumentList.Add(argument);
         start.Environment["PYTHONDONTWRITEBYTECODE"] = "1";
         _program = new RunningProgram(start);
         _program.Start();
@@ -32,16 +32,17 @@ internal sealed class LakeReader : IAsyncDisposable
     public static LakeReader StartSpark(string folder) =>
         new(
             "spark",
-            LakePeer.Launcher,
-            "spark-submit",
-            "--driver-java-options",
-            $"-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:ReservedCodeCacheSize=256m -Djava.io.tmpdir={folder}",
-            "--conf",
-            $"spark.sql.warehouse.dir={Path.Combine(folder, "warehouse")}"
+            LakePeer.DescribeSpark(
+                "spark-submit",
+                "--driver-java-options",
+                $"-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:ReservedCodeCacheSize=256m -Djava.io.tmpdir={folder}",
+                "--conf",
+                $"spark.sql.warehouse.dir={Path.Combine(folder, "warehouse")}"
+            )
         );
 
     /// <summary>Starts pyiceberg, whose requests name a table. It does not wait.</summary>
-    public static LakeReader StartPyiceberg() => new("pyiceberg", LakePeer.Python);
+    public static LakeReader StartPyiceberg() => new("pyiceberg", ChildProcess.Describe(LakePeer.Python, [], StoreServer.Variables));
 
     /// <summary>Returns the rows for a request, in the form of <c>plain.py</c>.</summary>
     public async Task<JsonElement[]> AskAsync(object request)

@@ -4,10 +4,9 @@ using Moldau.Processes;
 namespace Moldau.Compat.Tables;
 
 /// <summary>Represents a node that writes tables and serves a schema registry. Its log is the output of a test.</summary>
-internal sealed class TableNode : IAsyncDisposable
+internal sealed class TableNode : TemporaryNode
 {
-    private readonly TemporaryFolder _folder = new();
-    private readonly NodeProcess _node;
+    private readonly NodeSetup _setup;
 
     private TableNode(string? place, (string Key, string Value)[] more)
     {
@@ -20,14 +19,13 @@ internal sealed class TableNode : IAsyncDisposable
             ["offsets.topic.num.partitions"] = "1",
             ["transaction.state.log.num.partitions"] = "1",
         };
-        var setup = new NodeSetup(_folder.File("node"), FreePorts.NextPair()) { Settings = settings };
-        _node = new NodeProcess(new MoldauProgram(MoldauProgram.BuiltExecutable()), setup);
-        User = new TableUser(setup.Bootstrap);
+        _setup = new NodeSetup(NodeFolder, FreePorts.NextPair()) { Settings = settings };
+        User = new TableUser(_setup.Bootstrap);
         Registry = new SchemaRegistryClient($"http://127.0.0.1:{registry}");
     }
 
     /// <summary>Gets the place of tables, unless the node was given another.</summary>
-    public string Folder => _folder.File("lake");
+    public string Folder => PathOf("lake");
 
     public TableUser User { get; }
 
@@ -36,17 +34,15 @@ internal sealed class TableNode : IAsyncDisposable
     public static async Task<TableNode> StartAsync(string? place = null, params (string Key, string Value)[] settings)
     {
         var started = new TableNode(place, settings);
-        started._node.Start();
-        await started._node.ServingAsync(TestContext.Current.CancellationToken);
+        await started.LaunchAsync(started._setup);
         return started;
     }
 
-    public async ValueTask DisposeAsync()
+    public override async ValueTask DisposeAsync()
     {
-        TestContext.Current.TestOutputHelper?.WriteLine(_node.Log);
+        TestContext.Current.TestOutputHelper?.WriteLine(Node.Log);
         Registry.Dispose();
         await User.DisposeAsync();
-        await _node.DisposeAsync();
-        _folder.Dispose();
+        await base.DisposeAsync();
     }
 }

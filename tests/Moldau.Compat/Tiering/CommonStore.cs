@@ -31,13 +31,12 @@ internal sealed class CommonStore
         string root = Directory.CreateDirectory(folder.File("store")).FullName;
         if (Plugin != null)
             return new CommonStore(root, Plugin);
-        string libraries = Path.Combine(RepositoryFolder.Shared!, "peers", "kafka", "libs");
         string[] compile =
         [
             "-J-XX:TieredStopAtLevel=1",
             "-proc:none",
             "-cp",
-            $"{libraries}/4.4/*:{libraries}/common/*",
+            Client.RequirePeer().Distribution.ServerClassPath,
             "-d",
             folder.File("classes"),
             ForeignProgramFinder.Script("FolderStorageManager.java"),

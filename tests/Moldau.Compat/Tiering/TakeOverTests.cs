@@ -3,7 +3,7 @@ using Moldau.Processes;
 
 namespace Moldau.Compat.Tiering;
 
-/// <summary>The clusters in <c>../shared/kafka-protocol/tier</c>, which Apache Kafka has tiered with Aiven's plugin.</summary>
+/// <summary>The recorded clusters that Apache Kafka has tiered with Aiven's plugin.</summary>
 [Trait("category", "long")]
 public sealed class TakeOverTests
 {
@@ -59,5 +59,5 @@ public sealed class TakeOverTests
         Assert.StartsWith("served as Kafka did", check.Succeeded().Output);
     }
 
-    private static string Fixture(string name) => Path.Combine(RepositoryFolder.Shared!, "kafka-protocol", "tier", name);
+    private static string Fixture(string name) => PeerLocator.Recorded($"tier/{name}");
 }

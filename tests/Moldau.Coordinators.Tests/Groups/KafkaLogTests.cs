@@ -4,6 +4,7 @@ using System.Text.Json;
 using Moldau.Coordinators.Groups;
 using Moldau.Coordinators.Groups.Classic;
 using Moldau.Coordinators.Runtime;
+using Moldau.Processes;
 using Moldau.Protocol;
 using Moldau.Protocol.Batches;
 using Moldau.Protocol.Messages;
@@ -16,7 +17,7 @@ namespace Moldau.Coordinators.Tests.Groups;
 /// </summary>
 public sealed class KafkaLogTests : IDisposable
 {
-    private readonly JsonDocument facts = JsonDocument.Parse(File.ReadAllBytes(Facts.File("logdirs", "groups.json")));
+    private readonly JsonDocument facts = JsonDocument.Parse(File.ReadAllBytes(PeerLocator.Recorded("logdirs/groups.json")));
 
     private readonly List<byte[]> logs = ReadLogs();
 
@@ -148,7 +149,7 @@ public sealed class KafkaLogTests : IDisposable
     private static List<byte[]> ReadLogs()
     {
         using var archive = new TarReader(
-            new GZipStream(File.OpenRead(Facts.File("logdirs", "groups.tar.gz")), CompressionMode.Decompress)
+            new GZipStream(File.OpenRead(PeerLocator.Recorded("logdirs/groups.tar.gz")), CompressionMode.Decompress)
         );
         var found = new List<byte[]>();
         while (archive.GetNextEntry() is { } entry)

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Moldau.Metadata.Configuration;
+using Moldau.Processes;
 
 namespace Moldau.Metadata.Tests.Configuration;
 
@@ -13,9 +14,7 @@ public sealed class ConfigCatalogTests
     [InlineData("clientMetrics")]
     public void Every_key_is_declared_as_Kafka_declares_it(string scope)
     {
-        string path = Facts.Path("configs.json");
-        if (!File.Exists(path))
-            Assert.Skip("needs ../shared: kafka-protocol/configs.json is not there");
+        string path = PeerLocator.Recorded("configs.json");
         using JsonDocument facts = JsonDocument.Parse(File.ReadAllText(path));
         ConfigCatalog catalog = Catalog(scope);
         List<string> differences = [];

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Moldau.Metadata.Configuration;
+using Moldau.Processes;
 
 namespace Moldau.Metadata.Tests.Configuration;
 
@@ -146,9 +147,7 @@ public sealed class ConfigDescriberTests
 
     private static JsonDocument Read()
     {
-        string path = Facts.Path("describe-configs.json");
-        if (!File.Exists(path))
-            Assert.Skip("needs ../shared: kafka-protocol/describe-configs.json is not there");
+        string path = PeerLocator.Recorded("describe-configs.json");
         return JsonDocument.Parse(File.ReadAllText(path));
     }
 

@@ -1,4 +1,5 @@
 using Moldau.Metadata.Configuration;
+using Moldau.Processes;
 
 namespace Moldau.Metadata.Tests.Configuration;
 
@@ -10,7 +11,7 @@ public sealed class ConfigMarkdownTests
     [Fact]
     public void The_page_of_keys_is_up_to_date()
     {
-        string path = Path.Combine(Facts.Root(), Page);
+        string path = Path.Combine(RepositoryFolder.Root, Page);
         string now = ConfigMarkdown.Write();
         if (Environment.GetEnvironmentVariable("MOLDAU_WRITE_DOCS") == "1")
         {

@@ -1,6 +1,7 @@
 using System.Reflection;
 using System.Text.RegularExpressions;
 using Moldau.Metadata.Configuration;
+using Moldau.Processes;
 
 namespace Moldau.Metadata.Tests.Configuration;
 
@@ -87,11 +88,11 @@ public sealed class KeyEffectTests
 
     private static string Source(params string[] part)
     {
-        string folder = Path.Combine([Facts.Root(), "src", .. part]);
+        string folder = Path.Combine([RepositoryFolder.Root, "src", .. part]);
         IEnumerable<string> files = Directory
             .EnumerateFiles(folder, "*.cs", SearchOption.AllDirectories)
             .Where(file =>
-                !file.Contains($"{Path.DirectorySeparatorChar}obj{Path.DirectorySeparatorChar}", StringComparison.Ordinal)
+                !Path.GetRelativePath(folder, file).Split(Path.DirectorySeparatorChar).Contains("obj")
                 && !file.Contains(Path.Combine("Moldau.Metadata", "Configuration"), StringComparison.Ordinal)
             );
         return string.Join('\n', files.Select(File.ReadAllText));

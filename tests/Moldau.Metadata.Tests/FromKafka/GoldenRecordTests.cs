@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Moldau.Metadata.Image;
+using Moldau.Processes;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
 
@@ -13,7 +14,7 @@ public sealed class GoldenRecordTests
     {
         var kinds = new SortedSet<string>(StringComparer.Ordinal);
         int cases = 0;
-        foreach (string line in File.ReadLines(Present.Fact("golden/metadata.jsonl")))
+        foreach (string line in File.ReadLines(PeerLocator.Recorded("golden/metadata.jsonl")))
         {
             using JsonDocument document = JsonDocument.Parse(line);
             JsonElement root = document.RootElement;

@@ -3,6 +3,7 @@ using Moldau.Metadata.Control;
 using Moldau.Metadata.Features;
 using Moldau.Metadata.Image;
 using Moldau.Metadata.Tests.Control;
+using Moldau.Processes;
 using Moldau.Protocol.Messages;
 
 namespace Moldau.Metadata.Tests.FromKafka;
@@ -10,7 +11,7 @@ namespace Moldau.Metadata.Tests.FromKafka;
 /// <summary>Replays the metadata log and the snapshots of a Kafka node.</summary>
 public sealed class MetadataLogTests
 {
-    private static JsonElement Root() => JsonDocument.Parse(File.ReadAllBytes(Present.Fact("logdirs/metadata.json"))).RootElement;
+    private static JsonElement Root() => JsonDocument.Parse(File.ReadAllBytes(PeerLocator.Recorded("logdirs/metadata.json"))).RootElement;
 
     /// <summary>Returns the metadata records of a file with their offsets, without control records.</summary>
     private static List<(long Offset, MetadataRecord Record)> Records(JsonElement root, string file)

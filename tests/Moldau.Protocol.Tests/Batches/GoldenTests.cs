@@ -1,3 +1,4 @@
+using Moldau.Processes;
 using Moldau.Protocol.Batches.Golden;
 using Moldau.Protocol.Golden;
 
@@ -9,14 +10,14 @@ public sealed class GoldenTests
     [InlineData("batches.jsonl")]
     [InlineData("bad-batches.jsonl")]
     [InlineData("compression.jsonl")]
-    public void Every_golden_case_is_reproduced(string fileName) => Verify(fileName, GoldenFolder.Require(fileName), casesMin: 1);
+    public void Every_golden_case_is_reproduced(string fileName) => Verify(fileName, PeerLocator.Golden(fileName), casesMin: 1);
 
     [Theory]
     [InlineData("batches.jsonl", 20)]
     [InlineData("bad-batches.jsonl", 60)]
     [InlineData("compression.jsonl", 20)]
     public void The_sample_in_the_repository_is_reproduced(string fileName, int casesMin) =>
-        Verify(fileName, GoldenFolder.Sample(fileName), casesMin);
+        Verify(fileName, GoldenSample.Records(fileName), casesMin);
 
     [Fact]
     public void A_single_difference_makes_a_case_wrong()
@@ -32,7 +33,7 @@ public sealed class GoldenTests
         )
         {
             GoldenCount count = new(file);
-            string line = File.ReadLines(GoldenFolder.Sample(file)).First(line => line.Contains(right, StringComparison.Ordinal));
+            string line = File.ReadLines(GoldenSample.Records(file)).First(line => line.Contains(right, StringComparison.Ordinal));
             new BatchGoldenVerifier().Verify(new StringReader(line.Replace(right, wrong, StringComparison.Ordinal)), count);
             Assert.Equal((0, 1), (count.Right, count.Wrong));
         }

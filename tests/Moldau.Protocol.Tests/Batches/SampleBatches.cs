@@ -56,7 +56,7 @@ internal static class SampleBatches
     /// <summary>Returns the batches of the golden sample. Each row has a name and one or more batches.</summary>
     public static IEnumerable<(string Name, byte[] Bytes)> Golden()
     {
-        foreach (string line in File.ReadLines(GoldenFolder.Sample("batches.jsonl")))
+        foreach (string line in File.ReadLines(GoldenSample.Records("batches.jsonl")))
         {
             using JsonDocument document = JsonDocument.Parse(line);
             yield return (

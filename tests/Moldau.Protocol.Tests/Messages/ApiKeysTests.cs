@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Moldau.Processes;
 using Moldau.Protocol.Messages;
 
 namespace Moldau.Protocol.Tests.Messages;
@@ -8,7 +9,7 @@ public sealed class ApiKeysTests
     [Fact]
     public void Every_API_has_the_versions_listeners_and_headers_that_Kafka_has()
     {
-        string path = Path.Combine(Path.GetDirectoryName(Facts.Layouts())!, "api-keys.json");
+        string path = PeerLocator.Recorded("api-keys.json");
         using JsonDocument facts = JsonDocument.Parse(File.ReadAllText(path));
         var differences = new List<string>();
         foreach (JsonElement key in facts.RootElement.GetProperty("keys").EnumerateArray())

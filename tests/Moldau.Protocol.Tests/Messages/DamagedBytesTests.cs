@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using Moldau.Processes;
 using Moldau.Protocol.Messages;
 
 namespace Moldau.Protocol.Tests.Messages;
@@ -15,16 +16,16 @@ public sealed class DamagedBytesTests
     private const int CutsMax = 1000;
 
     [Fact]
-    public void Every_prefix_of_every_golden_case_is_refused_at_a_named_field() => TruncateAll(Facts.Golden());
+    public void Every_prefix_of_every_golden_case_is_refused_at_a_named_field() => TruncateAll(PeerLocator.Golden());
 
     [Fact]
-    public void Every_prefix_of_the_sample_is_refused_at_a_named_field() => TruncateAll(Facts.Sample());
+    public void Every_prefix_of_the_sample_is_refused_at_a_named_field() => TruncateAll(GoldenSample.Folder);
 
     [Fact]
-    public void Every_wrong_length_in_every_golden_case_is_refused_at_a_named_field() => CorruptAll(Facts.Golden());
+    public void Every_wrong_length_in_every_golden_case_is_refused_at_a_named_field() => CorruptAll(PeerLocator.Golden());
 
     [Fact]
-    public void Every_wrong_length_in_the_sample_is_refused_at_a_named_field() => CorruptAll(Facts.Sample());
+    public void Every_wrong_length_in_the_sample_is_refused_at_a_named_field() => CorruptAll(GoldenSample.Folder);
 
     private static void TruncateAll(string folder)
     {

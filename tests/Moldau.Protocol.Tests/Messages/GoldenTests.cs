@@ -1,3 +1,4 @@
+using Moldau.Processes;
 using Moldau.Protocol.Golden;
 
 namespace Moldau.Protocol.Tests.Messages;
@@ -5,10 +6,10 @@ namespace Moldau.Protocol.Tests.Messages;
 public sealed class GoldenTests
 {
     [Fact]
-    public void Every_golden_case_reads_and_writes_as_Kafka_does() => Verify(Facts.Golden());
+    public void Every_golden_case_reads_and_writes_as_Kafka_does() => Verify(PeerLocator.Golden());
 
     [Fact]
-    public void Every_case_of_the_sample_reads_and_writes_as_Kafka_does() => Verify(Facts.Sample());
+    public void Every_case_of_the_sample_reads_and_writes_as_Kafka_does() => Verify(GoldenSample.Folder);
 
     private static void Verify(string folder)
     {

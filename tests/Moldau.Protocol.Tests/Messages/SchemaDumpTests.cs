@@ -1,5 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Moldau.Processes;
 using Moldau.Protocol.Messages;
 
 namespace Moldau.Protocol.Tests.Messages;
@@ -10,7 +11,7 @@ public sealed class SchemaDumpTests
     public void The_dump_equals_Kafkas_message_definitions()
     {
         var published = new SortedDictionary<string, JsonObject>(StringComparer.Ordinal);
-        foreach (string file in Directory.EnumerateFiles(Facts.Layouts(), "*.json", SearchOption.AllDirectories))
+        foreach (string file in Directory.EnumerateFiles(PeerLocator.Recorded("messages"), "*.json", SearchOption.AllDirectories))
         {
             JsonObject layout = JsonNode.Parse(File.ReadAllText(file))!.AsObject();
             layout["kind"] = Path.GetFileName(Path.GetDirectoryName(file));

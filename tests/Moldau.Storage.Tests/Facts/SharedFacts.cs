@@ -1,53 +1,18 @@
 using System.Formats.Tar;
 using System.IO.Compression;
 using System.Text.Json;
+using Moldau.Processes;
 
 namespace Moldau.Storage.Tests.Facts;
 
-/// <summary>Finds recorded facts about Kafka's files: in MOLDAU_SHARED, or in a folder <c>shared</c> beside the repository.</summary>
+/// <summary>Reads the golden cases and the log directories that were recorded from Kafka.</summary>
 internal static class SharedFacts
 {
-    /// <summary>Gets the folder with kafka-protocol and peers. Skips the test if it is absent.</summary>
-    public static string Root
-    {
-        get
-        {
-            string? named = Environment.GetEnvironmentVariable("MOLDAU_SHARED");
-            string root = string.IsNullOrEmpty(named) ? Path.Join(Repository, "..", "shared") : named;
-            if (!Directory.Exists(Path.Join(root, "kafka-protocol")))
-                Assert.Skip("needs ../shared: facts about Kafka are not at hand (MOLDAU_SHARED, ../shared)");
-            return root;
-        }
-    }
-
     /// <summary>Returns the lines of a file with golden cases.</summary>
-    public static IEnumerable<JsonElement> Golden(string name)
-    {
-        string? named = Environment.GetEnvironmentVariable("KAFKA_GOLDEN");
-        string folder = string.IsNullOrEmpty(named) ? Path.Join(Root, "kafka-protocol", "golden") : named;
-        string path = Path.Join(folder, name);
-        if (!File.Exists(path))
-            Assert.Skip($"needs ../shared: golden cases {name} are not at hand");
-        return File.ReadLines(path).Where(static line => line.Length > 0).Select(static line => JsonDocument.Parse(line).RootElement);
-    }
-
-    /// <summary>Gets the folder with data folders of nodes: KAFKA_LOGDIRS, or that of the facts; null if there is none.</summary>
-    public static string? LogDirectories
-    {
-        get
-        {
-            string? named = Environment.GetEnvironmentVariable("KAFKA_LOGDIRS");
-            if (!string.IsNullOrEmpty(named))
-                return named;
-            string? shared = Environment.GetEnvironmentVariable("MOLDAU_SHARED");
-            string folder = Path.Join(
-                string.IsNullOrEmpty(shared) ? Path.Join(Repository, "..", "shared") : shared,
-                "kafka-protocol",
-                "logdirs"
-            );
-            return Directory.Exists(folder) ? folder : null;
-        }
-    }
+    public static IEnumerable<JsonElement> Golden(string name) =>
+        File.ReadLines(PeerLocator.Golden(name))
+            .Where(static line => line.Length > 0)
+            .Select(static line => JsonDocument.Parse(line).RootElement);
 
     /// <summary>Gets the names of all data folders with facts, or one empty name if there are none, at which a test skips.</summary>
     public static TheoryData<string> LogDirectoryNames => LogDirectoriesWhere(static _ => true);
@@ -55,7 +20,7 @@ internal static class SharedFacts
     /// <summary>Returns the names of data folders whose facts have a given property.</summary>
     public static TheoryData<string> LogDirectoriesWhere(Func<JsonElement, bool> tells)
     {
-        if (LogDirectories is not { } folder)
+        if (PeerLocator.LogDirectories is not { } folder)
             return [""];
         string[] names =
         [
@@ -84,21 +49,10 @@ internal static class SharedFacts
 
     private static string LogDirectoryRoot(string name)
     {
-        string? folder = LogDirectories;
+        string? folder = PeerLocator.LogDirectories;
         if (folder is null || !File.Exists(Path.Join(folder, name + ".json")))
-            Assert.Skip($"needs ../shared: the data folder {name} is not at hand (KAFKA_LOGDIRS, MOLDAU_SHARED, ../shared)");
+            Assert.Skip(PeerLocator.AbsenceOf($"kafka-protocol/logdirs/{name}"));
         return folder;
-    }
-
-    private static string Repository
-    {
-        get
-        {
-            DirectoryInfo? folder = new(AppContext.BaseDirectory);
-            while (folder is not null && !File.Exists(Path.Join(folder.FullName, "Moldau.slnx")))
-                folder = folder.Parent;
-            return folder?.FullName ?? AppContext.BaseDirectory;
-        }
     }
 }
 

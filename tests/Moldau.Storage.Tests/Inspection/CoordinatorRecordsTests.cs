@@ -24,8 +24,6 @@ public sealed class CoordinatorRecordsTests
     [MemberData(nameof(Names))]
     public async Task The_newest_record_of_each_key_is_unchanged_by_cleaning(string name)
     {
-        if (name.Length == 0)
-            Assert.Skip("needs ../shared, or data folders of Kafka named by KAFKA_LOGDIRS");
         using TemporaryFolder folder = SharedFacts.Unpack(name);
         string data = Assert.Single(Directory.GetDirectories(folder.Path));
         LogConfig config = LogConfig.Default with { Compact = true, Delete = false, MinCleanableDirtyRatio = 0 };

@@ -34,7 +34,7 @@ public sealed class LogDirectoryFactsTests
     [MemberData(nameof(Names))]
     public void Every_file_has_the_expected_content(string name)
     {
-        using TemporaryFolder folder = Unpack(name);
+        using TemporaryFolder folder = SharedFacts.Unpack(name);
         string data = DataFolder(folder);
         JsonElement facts = SharedFacts.LogDirectory(name);
         int compared = 0;
@@ -53,7 +53,7 @@ public sealed class LogDirectoryFactsTests
     [MemberData(nameof(Names))]
     public async Task Every_log_opens_and_returns_the_records_of_its_segments(string name)
     {
-        using TemporaryFolder folder = Unpack(name);
+        using TemporaryFolder folder = SharedFacts.Unpack(name);
         string data = DataFolder(folder);
         JsonElement facts = SharedFacts.LogDirectory(name);
         IReadOnlyDictionary<TopicPartition, long> starts = OffsetCheckpointFile.Read(
@@ -96,7 +96,7 @@ public sealed class LogDirectoryFactsTests
     [MemberData(nameof(Consumed))]
     public async Task Consumers_get_the_same_records_as_from_kafka(string name)
     {
-        using TemporaryFolder folder = Unpack(name);
+        using TemporaryFolder folder = SharedFacts.Unpack(name);
         JsonElement facts = SharedFacts.LogDirectory(name);
         JsonElement seen = facts.GetProperty("seen");
         bool hasConsumed = facts.TryGetProperty("consumedAfterRestart", out JsonElement told)
@@ -163,7 +163,7 @@ public sealed class LogDirectoryFactsTests
     [MemberData(nameof(ClosedCleanly))]
     public async Task Opening_and_closing_a_cleanly_closed_folder_changes_nothing(string name)
     {
-        using TemporaryFolder folder = Unpack(name);
+        using TemporaryFolder folder = SharedFacts.Unpack(name);
         string data = DataFolder(folder);
         await using (TestStore store = await TestStore.Open(new PhysicalFileSystem(), data, KeepAll))
             await store.Close();
@@ -186,7 +186,7 @@ public sealed class LogDirectoryFactsTests
     [MemberData(nameof(Names))]
     public async Task Verification_finds_damage_only_after_kafka_was_killed(string name)
     {
-        using TemporaryFolder folder = Unpack(name);
+        using TemporaryFolder folder = SharedFacts.Unpack(name);
         string data = DataFolder(folder);
         VerifyReport report = await LogDirectoryVerifier.RunAsync(
             new PhysicalFileSystem(),
@@ -213,13 +213,6 @@ public sealed class LogDirectoryFactsTests
         Assert.Contains(report.Findings, finding =>
             finding.IsDamage && finding.Damage.Path == Path.Join(data, "elsewhere-0", "partition.metadata")
         );
-    }
-
-    private static TemporaryFolder Unpack(string name)
-    {
-        if (name.Length == 0)
-            Assert.Skip("needs ../shared, or data folders of Kafka named by KAFKA_LOGDIRS");
-        return SharedFacts.Unpack(name);
     }
 
     // The archive contains one folder.

@@ -1,4 +1,4 @@
-using System.Diagnostics;
+using Moldau.Processes;
 using Moldau.Protocol;
 using Moldau.Protocol.Batches;
 using Moldau.Protocol.Compression;
@@ -77,25 +77,8 @@ public sealed class KafkaDumpLogTests
         return log.LogEndOffset;
     }
 
-    private static async Task<string> Dump(params string[] arguments)
-    {
-        string tool = Path.Join(SharedFacts.Root, "peers", "kafka", "bin", "kafka");
-        if (!File.Exists(tool))
-            Assert.Skip("needs ../shared: Apache Kafka is not at hand");
-        if (
-            !Path.GetFullPath(tool).StartsWith('/')
-            || !(Environment.GetEnvironmentVariable("PATH") ?? "").Split(':').Any(static path => File.Exists(Path.Join(path, "java")))
-        )
-            Assert.Skip("Java is not installed");
-        var start = new ProcessStartInfo(tool) { RedirectStandardOutput = true, RedirectStandardError = true };
-        start.ArgumentList.Add("dump-log");
-        foreach (string argument in arguments)
-            start.ArgumentList.Add(argument);
-        using Process process = Process.Start(start)!;
-        Task<string> errors = process.StandardError.ReadToEndAsync(TestContext.Current.CancellationToken);
-        string output = await process.StandardOutput.ReadToEndAsync(TestContext.Current.CancellationToken);
-        await process.WaitForExitAsync(TestContext.Current.CancellationToken);
-        Assert.True(process.ExitCode == 0, await errors);
-        return output;
-    }
+    private static async Task<string> Dump(params string[] arguments) =>
+        (await KafkaPeer.Require().RunToolAsync(["dump-log", .. arguments], token: TestContext.Current.CancellationToken))
+            .Succeeded()
+            .Output;
 }

@@ -9,9 +9,8 @@ internal sealed class JavaOracle : IDisposable
     private readonly Process java;
     private readonly Task<string> errors;
 
-    public JavaOracle(string libraries, string source)
+    public JavaOracle(string classes, string source)
     {
-        string classes = $"{libraries}/4.3/*{Path.PathSeparator}{libraries}/common/*";
         string[] arguments =
         [
             "-Xmx512m",

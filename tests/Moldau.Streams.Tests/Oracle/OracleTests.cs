@@ -1,6 +1,7 @@
 using System.Text;
 using System.Text.RegularExpressions;
 using Moldau.Client.Producing;
+using Moldau.Processes;
 using Moldau.Protocol.Batches;
 using Moldau.Streams.Testing;
 
@@ -20,9 +21,7 @@ public sealed class OracleTests
     [Trait("category", "long")]
     public async Task Generated_topologies_give_the_results_of_Kafka_Streams()
     {
-        string? libraries = FindLibraries();
-        Assert.SkipWhen(libraries is null, "needs ../shared/peers/kafka");
-        using var oracle = new JavaOracle(libraries!, Path.Combine(Folder, "Oracle.java"));
+        using var oracle = new JavaOracle(KafkaPeer.Require().Distribution.ToolsClassPath, Path.Combine(Folder, "Oracle.java"));
         await using TextWriter recorded = Environment.GetEnvironmentVariable("MOLDAU_ORACLE_ANSWERS") is { } file
             ? File.CreateText(file)
             : TextWriter.Null;
@@ -41,18 +40,6 @@ public sealed class OracleTests
             }
         );
         Console.WriteLine($"{improved} cases agree only without watermarks");
-    }
-
-    private static string? FindLibraries()
-    {
-        for (DirectoryInfo? folder = new(AppContext.BaseDirectory); folder is not null; folder = folder.Parent)
-        {
-            string path = Path.Combine(folder.FullName, "shared", "peers", "kafka", "libs");
-            if (Directory.Exists(path))
-                return path;
-        }
-
-        return null;
     }
 
     /// <returns>The number of cases that agree only without watermarks.</returns>

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Moldau.Processes;
 using Moldau.Protocol;
 using Moldau.Protocol.Batches;
 using Moldau.Protocol.Messages;
@@ -105,16 +106,7 @@ public sealed class SegmentRecordsTests
         Assert.Equal(File.ReadAllLines(Fact("plain-and-compressed.metadata.txt")).Order(), lines.Order());
     }
 
-    private static string Fact(string name)
-    {
-        DirectoryInfo? root = new(AppContext.BaseDirectory);
-        while (root is not null && !File.Exists(Path.Combine(root.FullName, "Moldau.slnx")))
-            root = root.Parent;
-        string shared = Environment.GetEnvironmentVariable("MOLDAU_SHARED") ?? Path.Combine(root?.Parent?.FullName ?? "", "shared"),
-            path = Path.Combine(shared, "kafka-protocol", "tier", name);
-        Assert.SkipUnless(File.Exists(path), $"needs ../shared: kafka-protocol/tier/{name} is in neither MOLDAU_SHARED nor ../shared");
-        return path;
-    }
+    private static string Fact(string name) => PeerLocator.Recorded($"tier/{name}");
 
     // The archive has sparse files, which TarReader refuses.
     private static byte[][] LogsOfTopic(string archive)

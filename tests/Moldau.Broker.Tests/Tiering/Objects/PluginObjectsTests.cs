@@ -2,6 +2,7 @@ using System.Diagnostics;
 using Moldau.Broker.Tests.Tiering.Cache;
 using Moldau.Broker.Tiering;
 using Moldau.Broker.Tiering.Objects;
+using Moldau.Processes;
 using Moldau.Protocol.Compression;
 using Moldau.Tiering;
 using Moldau.Tiering.Objects;
@@ -43,7 +44,7 @@ public sealed class PluginObjectsTests
     [Trait("category", "long")]
     public void All_segments_of_a_cluster_that_Kafka_tiered_are_read_and_written_alike()
     {
-        string archive = Facts.Require("tier/plain-and-compressed.tar.gz");
+        string archive = PeerLocator.Recorded("tier/plain-and-compressed.tar.gz");
         DirectoryInfo folder = Directory.CreateTempSubdirectory("moldau-tier");
         try
         {
@@ -66,7 +67,7 @@ public sealed class PluginObjectsTests
     }
 
     private static byte[] Golden(string name) =>
-        File.ReadAllBytes(Path.Combine(Facts.Repository, "tests", "Moldau.Broker.Tests", "Tiering", "Objects", "Golden", name));
+        File.ReadAllBytes(Path.Combine(RepositoryFolder.Root, "tests", "Moldau.Broker.Tests", "Tiering", "Objects", "Golden", name));
 
     private static async Task CheckAsync(ColdWorld cold, Func<string, byte[]> golden)
     {

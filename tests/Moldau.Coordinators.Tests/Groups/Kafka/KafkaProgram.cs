@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Runtime.CompilerServices;
+using Moldau.Processes;
 
 namespace Moldau.Coordinators.Tests.Groups.Kafka;
 
@@ -9,12 +10,11 @@ internal static class KafkaProgram
     /// <summary>Returns the output of a program. Skips the test if Kafka or a JDK is missing.</summary>
     public static string Run(string file, string input, [CallerFilePath] string caller = "")
     {
-        string jars = Path.GetDirectoryName(Facts.File("..", "peers", "kafka", "libs", "4.4", "kafka-group-coordinator-4.4.0.jar"))!;
-        if (!(Environment.GetEnvironmentVariable("PATH") ?? "").Split(':').Any(folder => File.Exists(Path.Join(folder, "javac"))))
-            Assert.Skip("needs a JDK: apt-get install openjdk-17-jdk-headless");
+        string classes = KafkaPeer.Require().Distribution.ServerClassPath;
+        Assert.SkipUnless(ForeignProgramFinder.Javac.IsHere, ForeignProgramFinder.Javac.Absence);
         var start = new ProcessStartInfo("java")
         {
-            ArgumentList = { "-cp", $"{jars}/*:{Path.GetDirectoryName(jars)}/common/*", Path.Join(Path.GetDirectoryName(caller), file) },
+            ArgumentList = { "-cp", classes, Path.Join(Path.GetDirectoryName(caller), file) },
             RedirectStandardInput = true,
             RedirectStandardOutput = true,
         };
