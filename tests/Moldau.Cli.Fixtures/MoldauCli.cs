@@ -8,39 +8,20 @@ namespace Moldau.Cli.Tests;
 /// Runs the built <c>moldau</c> executable, and a node that all tests share. Classes run in parallel: one that changes more than its own
 /// topics and groups gets another node with <see cref="IClassFixture{TFixture}"/>.
 /// </summary>
-public sealed class MoldauCli : IAsyncLifetime
+public sealed class MoldauCli : TemporaryNode, IAsyncLifetime
 {
     /// <summary>Fails the test of a command that hangs.</summary>
     private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(1);
 
-    private readonly string folder = Directory.CreateTempSubdirectory("moldau-cli-").FullName;
-    private NodeProcess? node;
-
     public static string Executable => MoldauProgram.BuiltExecutable();
 
-    public string Bootstrap => node!.Setup.Bootstrap;
+    public string Bootstrap => Node.Setup.Bootstrap;
 
     /// <summary>Gets the data directory of the node.</summary>
-    public string DataFolder => node!.Setup.DataFolder;
+    public string DataFolder => Node.Setup.DataFolder;
 
-    public async ValueTask InitializeAsync()
-    {
-        var setup = new NodeSetup(Path.Combine(folder, "node"), FreePorts.NextPair())
-        {
-            Settings = new Dictionary<string, string> { ["group.initial.rebalance.delay.ms"] = "0" },
-        };
-        node = await NodeProcess.StartedAsync(new MoldauProgram(Executable), setup, CancellationToken.None);
-    }
-
-    public async ValueTask DisposeAsync()
-    {
-        if (node is not null)
-            await node.DisposeAsync();
-        Directory.Delete(folder, recursive: true);
-    }
-
-    /// <summary>Returns a path in the temporary folder of the test run.</summary>
-    public string PathOf(string name) => Path.Combine(folder, name);
+    public async ValueTask InitializeAsync() =>
+        await LaunchAsync(new Dictionary<string, string> { ["group.initial.rebalance.delay.ms"] = "0" });
 
     /// <summary>Runs a command against the node with text on its standard input.</summary>
     public Task<Finished> RunWithInputAsync(string? input, params string[] arguments) =>

@@ -153,29 +153,26 @@ public sealed class RegistryAccessTests(RegistryAccessTests.SecuredNode node) : 
         new("Basic", Convert.ToBase64String(Encoding.UTF8.GetBytes($"{user}:{password}")));
 
     /// <summary>Runs a node with a registry. <c>admin</c> may do everything, and others nothing.</summary>
-    public sealed class SecuredNode : IAsyncLifetime
+    public sealed class SecuredNode : TemporaryNode, IAsyncLifetime
     {
         private const int Users = 20;
 
-        private readonly string folder = Directory.CreateTempSubdirectory("moldau-registry-").FullName;
-        private NodeProcess? node;
         private HttpClient? client;
         private int used;
 
         /// <summary>Gets the address of the listener where users log in, which is the first one.</summary>
-        public string LoginAddress => node!.Setup.Settings["advertised.listeners"].Split(',')[0].Split("://")[1];
+        public string LoginAddress => Node.Setup.Settings["advertised.listeners"].Split(',')[0].Split("://")[1];
 
         /// <summary>Gets the address of the listener without logins, whose clients may do everything.</summary>
-        public string Bootstrap => node!.Setup.Bootstrap;
+        public string Bootstrap => Node.Setup.Bootstrap;
 
         public async ValueTask InitializeAsync()
         {
             int registry = FreePorts.NextPair();
             string users = string.Concat(Enumerable.Range(1, Users).Select(static i => $" user_u{i}=\"{Password}\""));
-            node = await NodeProcess.StartedAsync(
-                new MoldauProgram(MoldauCli.Executable),
+            await LaunchAsync(
                 LoginListener.NodeWith(
-                    Path.Combine(folder, "node"),
+                    NodeFolder,
                     registry + 1,
                     "PLAIN",
                     $"plain.PlainLoginModule required user_admin=\"{Password}\"{users}",
@@ -185,21 +182,16 @@ public sealed class RegistryAccessTests(RegistryAccessTests.SecuredNode node) : 
                         "org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule required unsecuredValidatorPrincipalClaimName=\"sub\";"
                     ),
                     ("moldau.registry.listener", $"http://127.0.0.1:{registry}")
-                ),
-                CancellationToken.None
+                )
             );
             client = new HttpClient { BaseAddress = new Uri($"http://127.0.0.1:{registry}") };
         }
 
-        public async ValueTask DisposeAsync()
+        public override async ValueTask DisposeAsync()
         {
             client?.Dispose();
-            if (node is not null)
-                await node.DisposeAsync();
-            Directory.Delete(folder, recursive: true);
+            await base.DisposeAsync();
         }
-
-        public string PathOf(string name) => Path.Combine(folder, name);
 
         /// <summary>Returns a user that has no permission yet.</summary>
         public string NextUser() => $"u{Interlocked.Increment(ref used)}";
@@ -222,7 +214,7 @@ public sealed class RegistryAccessTests(RegistryAccessTests.SecuredNode node) : 
         public Task<Finished> RunAsync(params string[] arguments) =>
             ChildProcess.RunAsync(
                 MoldauCli.Executable,
-                [.. arguments, "--bootstrap", node!.Setup.Bootstrap],
+                [.. arguments, "--bootstrap", Node.Setup.Bootstrap],
                 timeout: TimeSpan.FromMinutes(1),
                 token: Cancellation
             );

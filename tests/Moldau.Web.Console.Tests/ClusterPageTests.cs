@@ -3,9 +3,8 @@ using Moldau.Client.Admin;
 using Moldau.Client.Producing;
 using Moldau.Processes;
 using Moldau.Protocol;
-using Moldau.Web;
 
-namespace Moldau.Cli.Tests.Consoles;
+namespace Moldau.Web.Tests;
 
 /// <summary>Shows brokers, reassignments, topics and groups, each time in a cluster of its own.</summary>
 public sealed class ClusterPageTests

@@ -1,10 +1,9 @@
 using System.Net;
 using System.Text;
 using Moldau.Cli.Tests.Http;
-using Moldau.Web;
 using Moldau.Web.Pages;
 
-namespace Moldau.Cli.Tests.Consoles;
+namespace Moldau.Web.Tests;
 
 /// <summary>Tests that the console shows and changes only what the cluster allows to the person who has logged in.</summary>
 public sealed class ConsoleAccessTests(LoginNode node) : IClassFixture<LoginNode>

@@ -4,9 +4,8 @@ using Moldau.Client;
 using Moldau.Client.Consuming;
 using Moldau.Processes;
 using Moldau.Protocol.Transport;
-using Moldau.Web;
 
-namespace Moldau.Cli.Tests.Consoles;
+namespace Moldau.Web.Tests;
 
 /// <summary>Changes a cluster through the forms of the web console.</summary>
 public sealed class ConsoleActionTests(MoldauCli cli) : IAsyncLifetime

@@ -1,7 +1,7 @@
 using System.Net;
 using Moldau.Processes;
 
-namespace Moldau.Cli.Tests.Consoles;
+namespace Moldau.Web.Tests;
 
 /// <summary>Starts the program with a name, a colour and a registry for its console.</summary>
 public sealed class ConsoleOptionTests(MoldauCli cli)

@@ -8,11 +8,10 @@ using Moldau.Client.Producing;
 using Moldau.Processes;
 using Moldau.Protocol.Batches;
 using Moldau.Protocol.Transport;
-using Moldau.Web;
 using Moldau.Web.Markup;
 using Moldau.Web.Pages;
 
-namespace Moldau.Cli.Tests.Consoles;
+namespace Moldau.Web.Tests;
 
 /// <summary>Reads the pages of the web console as a browser does.</summary>
 public sealed partial class ConsoleTests(MoldauCli cli) : IAsyncLifetime

@@ -3,7 +3,7 @@ using Moldau.Protocol.Batches;
 using Moldau.Protocol.Compression;
 using Moldau.Web.Records;
 
-namespace Moldau.Cli.Tests.Consoles;
+namespace Moldau.Web.Tests;
 
 public sealed class ContentFilterTests
 {

@@ -6,10 +6,9 @@ using Moldau.Processes;
 using Moldau.Protocol;
 using Moldau.Protocol.Transport;
 using Moldau.Testing;
-using Moldau.Web;
 using Moldau.Web.Pages;
 
-namespace Moldau.Cli.Tests.Consoles;
+namespace Moldau.Web.Tests;
 
 /// <summary>Shows for how long groups have been behind, each time in a cluster of its own.</summary>
 public sealed class GroupDelayTests

@@ -2,7 +2,7 @@ using System.Net;
 using Moldau.Client;
 using Moldau.Client.Producing;
 
-namespace Moldau.Cli.Tests.Consoles;
+namespace Moldau.Web.Tests;
 
 /// <summary>Shows who uses a cluster, and what has happened in it.</summary>
 public sealed class InsightPageTests

@@ -9,9 +9,8 @@ using Moldau.Processes;
 using Moldau.Protocol;
 using Moldau.Protocol.Transport;
 using Moldau.Testing;
-using Moldau.Web;
 
-namespace Moldau.Cli.Tests.Consoles;
+namespace Moldau.Web.Tests;
 
 /// <summary>Compares the lag that the command line, the console and the metrics of an embedded node show.</summary>
 public sealed class LagAgreementTests

@@ -7,13 +7,13 @@ using Moldau.Processes;
 using Moldau.Protocol;
 using Moldau.Security;
 
-namespace Moldau.Cli.Tests.Consoles;
+namespace Moldau.Web.Tests;
 
 /// <summary>
 /// Runs a node whose console asks for a login. <c>admin</c> may do everything and <c>eve</c> nothing. The cluster has one of everything that
 /// eve must not see: each has a text that occurs nowhere else.
 /// </summary>
-public sealed class LoginNode : IAsyncLifetime
+public sealed class LoginNode : TemporaryNode, IAsyncLifetime
 {
     public const string Password = "the password",
         Topic = "unseen-topic",
@@ -25,9 +25,6 @@ public sealed class LoginNode : IAsyncLifetime
     /// <summary>What only those see who may read, by where it stands.</summary>
     public static readonly string[] Secrets = ["an unseen value", "an unseen key", "123456789", "10.9.8.7", "7,654,321", SchemaName];
 
-    private readonly string folder = Directory.CreateTempSubdirectory("moldau-login-").FullName;
-    private NodeProcess? node;
-
     public string Url { get; private set; } = "";
 
     /// <summary>Gets a client that may do everything.</summary>
@@ -36,28 +33,24 @@ public sealed class LoginNode : IAsyncLifetime
     public async ValueTask InitializeAsync()
     {
         int console = FreePorts.NextPair();
-        node = await NodeProcess.StartedAsync(
-            new MoldauProgram(MoldauCli.Executable),
+        await LaunchAsync(
             LoginListener.NodeWith(
-                Path.Combine(folder, "node"),
+                NodeFolder,
                 console,
                 "PLAIN",
                 $"plain.PlainLoginModule required user_admin=\"{Password}\" user_eve=\"{Password}\"",
                 ("moldau.audit.topic", "audit")
-            ),
-            CancellationToken.None
+            )
         );
         Url = $"http://127.0.0.1:{console}/";
-        Client = KafkaClient.Create(node.Setup.Bootstrap);
+        Client = KafkaClient.Create(Node.Setup.Bootstrap);
         await FillAsync();
     }
 
-    public async ValueTask DisposeAsync()
+    public override async ValueTask DisposeAsync()
     {
         await Client.DisposeAsync();
-        if (node is not null)
-            await node.DisposeAsync();
-        Directory.Delete(folder, recursive: true);
+        await base.DisposeAsync();
     }
 
     /// <summary>Returns everything that a form could change, as one text.</summary>

@@ -4,7 +4,7 @@ using Moldau.Web.Markup;
 using Moldau.Web.Records;
 using Moldau.Web.Visitors;
 
-namespace Moldau.Cli.Tests.Consoles;
+namespace Moldau.Web.Tests;
 
 /// <summary>Writes JSON and charts without a cluster.</summary>
 public sealed class MarkupTests

@@ -1,7 +1,7 @@
 using System.Net;
 using Moldau.Processes;
 
-namespace Moldau.Cli.Tests.Consoles;
+namespace Moldau.Web.Tests;
 
 /// <summary>Logs in to the console of a node at an identity provider.</summary>
 public sealed class OpenIdTests : IDisposable

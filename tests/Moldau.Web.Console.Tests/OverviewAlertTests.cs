@@ -12,7 +12,7 @@ using Moldau.Processes;
 using Moldau.Protocol;
 using Moldau.Security;
 
-namespace Moldau.Cli.Tests.Consoles;
+namespace Moldau.Web.Tests;
 
 /// <summary>Tests the findings on the overview, and that they agree with the shipped alerts.</summary>
 public sealed partial class OverviewAlertTests : IDisposable

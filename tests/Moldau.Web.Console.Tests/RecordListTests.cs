@@ -2,7 +2,7 @@ using System.Text;
 using Moldau.Client.Producing;
 using Moldau.Protocol.Batches;
 
-namespace Moldau.Cli.Tests.Consoles;
+namespace Moldau.Web.Tests;
 
 /// <summary>Follows a topic with the live tail, and shows headers and JSON.</summary>
 public sealed class RecordListTests

@@ -9,9 +9,8 @@ using Moldau.Client.Producing;
 using Moldau.Protocol;
 using Moldau.Protocol.Transport;
 using Moldau.Testing;
-using Moldau.Web;
 
-namespace Moldau.Cli.Tests.Consoles;
+namespace Moldau.Web.Tests;
 
 /// <summary>Lists, searches and saves records where that is hard, each time in a cluster of its own.</summary>
 public sealed partial class RecordScanTests

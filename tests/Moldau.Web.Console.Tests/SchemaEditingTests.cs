@@ -4,7 +4,7 @@ using Confluent.Kafka;
 using Confluent.SchemaRegistry;
 using Confluent.SchemaRegistry.Serdes;
 
-namespace Moldau.Cli.Tests.Consoles;
+namespace Moldau.Web.Tests;
 
 /// <summary>Changes schemas in the console, and writes records with them.</summary>
 public sealed class SchemaEditingTests

@@ -3,9 +3,8 @@ using Moldau.Client.Admin;
 using Moldau.Client.Producing;
 using Moldau.Client.Schemas;
 using Moldau.Protocol;
-using Moldau.Web;
 
-namespace Moldau.Cli.Tests.Consoles;
+namespace Moldau.Web.Tests;
 
 /// <summary>Shows pages while a broker hangs, and still counts as alive.</summary>
 public sealed class SilentBrokerTests

@@ -8,11 +8,10 @@ using Moldau.Operations.Formats;
 using Moldau.Protocol;
 using Moldau.Protocol.Transport;
 using Moldau.Testing;
-using Moldau.Web;
 using Moldau.Web.Pages;
 using Moldau.Web.Visitors;
 
-namespace Moldau.Cli.Tests.Consoles;
+namespace Moldau.Web.Tests;
 
 /// <summary>Shows the sizes of topics while brokers are up, down or slow, each time in a cluster of its own.</summary>
 public sealed class TopicSizeTests

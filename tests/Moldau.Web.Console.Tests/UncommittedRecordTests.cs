@@ -2,7 +2,7 @@ using System.Net;
 using System.Text.Json;
 using Moldau.Client.Producing;
 
-namespace Moldau.Cli.Tests.Consoles;
+namespace Moldau.Web.Tests;
 
 /// <summary>Tells records of open and aborted transactions from committed ones, in lists, files and the live tail.</summary>
 public sealed class UncommittedRecordTests

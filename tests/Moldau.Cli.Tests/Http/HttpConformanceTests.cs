@@ -172,20 +172,20 @@ public sealed class HttpConformanceTests(HttpConformanceTests.ServingNode node) 
     {
         Assert.SkipUnless(OperatingSystem.IsLinux(), "reads /proc");
         int port = FreePorts.NextPair();
-        await using NodeProcess plain = await node.StartAsync("plain", new() { ["moldau.metrics.listener"] = $"{port}" });
+        await using var plain = new TemporaryNode();
+        await plain.LaunchAsync(new Dictionary<string, string> { ["moldau.metrics.listener"] = $"{port}" });
         using RawHttp health = await RawHttp.SendAsync(port, "GET /health/live HTTP/1.0\r\n\r\n"),
             console = await node.SendAsync("console", $"{Get}\r\n");
         Assert.Equal((200, 200), ((await health.ReadAsync()).Status, (await console.ReadAsync()).Status));
-        Assert.DoesNotContain("Microsoft.AspNetCore.Server", FilesOf(plain), StringComparison.Ordinal);
-        Assert.Contains("Microsoft.AspNetCore.Server", FilesOf(node.Process), StringComparison.Ordinal);
+        Assert.DoesNotContain("Microsoft.AspNetCore.Server", FilesOf(plain.Node), StringComparison.Ordinal);
+        Assert.Contains("Microsoft.AspNetCore.Server", FilesOf(node.Node), StringComparison.Ordinal);
 
         static string FilesOf(NodeProcess process) => File.ReadAllText($"/proc/{process.ProcessId}/maps");
     }
 
     /// <summary>Runs a node with all three servers.</summary>
-    public sealed class ServingNode : IAsyncLifetime
+    public sealed class ServingNode : TemporaryNode, IAsyncLifetime
     {
-        private readonly string folder = Directory.CreateTempSubdirectory("moldau-http-").FullName;
         private readonly Dictionary<string, (int Port, string Path)> servers = new()
         {
             ["metrics"] = (FreePorts.NextPair(), "/health/live"),
@@ -193,26 +193,8 @@ public sealed class HttpConformanceTests(HttpConformanceTests.ServingNode node) 
             ["registry"] = (FreePorts.NextPair(), "/schemas/types"),
         };
 
-        public NodeProcess Process { get; private set; } = null!;
-
         public async ValueTask InitializeAsync() =>
-            Process = await StartAsync(
-                "node",
-                servers.ToDictionary(static each => $"moldau.{each.Key}.listener", static each => $"{each.Value.Port}")
-            );
-
-        public async ValueTask DisposeAsync()
-        {
-            await Process.DisposeAsync();
-            Directory.Delete(folder, recursive: true);
-        }
-
-        public Task<NodeProcess> StartAsync(string name, Dictionary<string, string> settings) =>
-            NodeProcess.StartedAsync(
-                new MoldauProgram(MoldauCli.Executable),
-                new NodeSetup(Path.Combine(folder, name), FreePorts.NextPair()) { Settings = settings },
-                CancellationToken.None
-            );
+            await LaunchAsync(servers.ToDictionary(static each => $"moldau.{each.Key}.listener", static each => $"{each.Value.Port}"));
 
         /// <summary>Sends a request, in which PATH stands for one that the server has.</summary>
         internal Task<RawHttp> SendAsync(string server, string request) =>

@@ -8,7 +8,7 @@ using Moldau.Processes;
 namespace Moldau.Cli.Tests.Refusals;
 
 /// <summary>A node with a listener for each mistake that its operator can make, and settings of clients for each of theirs.</summary>
-public sealed class RefusingNode : IAsyncLifetime
+public sealed class RefusingNode : TemporaryNode, IAsyncLifetime
 {
     /// <summary>A password that must not appear in any message.</summary>
     public const string WrongPassword = "guess-4711";
@@ -19,15 +19,13 @@ public sealed class RefusingNode : IAsyncLifetime
 
     private static readonly TimeSpan Hour = TimeSpan.FromHours(1);
 
-    private readonly string folder = Directory.CreateTempSubdirectory("moldau-refusals-").FullName;
     private readonly TestAuthority authority = new("CN=Example CA"),
         other = new("CN=Other CA");
     private readonly RSA key = RSA.Create(2048),
         otherKey = RSA.Create(2048);
     private readonly Dictionary<string, int> ports = new() { ["PLAINTEXT"] = FreePorts.NextPair() };
-    private NodeProcess? node;
 
-    public string Log => node!.Log;
+    public string Log => Node.Log;
 
     public async ValueTask InitializeAsync()
     {
@@ -73,23 +71,17 @@ public sealed class RefusingNode : IAsyncLifetime
                 $"{name}.pem",
                 TestAuthority.KeyStorePem(certificate)
             );
-        node = await NodeProcess.StartedAsync(
-            new MoldauProgram(MoldauCli.Executable),
-            new NodeSetup(Path.Combine(folder, "node"), port) { ByPropertiesFile = true, Settings = settings },
-            CancellationToken.None
-        );
+        await LaunchAsync(new NodeSetup(NodeFolder, port) { ByPropertiesFile = true, Settings = settings });
         (
             await ChildProcess.RunAsync(MoldauCli.Executable, ["user", "add", "alice", "--bootstrap", $"localhost:{port}"], "alice-secret")
         ).Succeeded();
     }
 
-    public async ValueTask DisposeAsync()
+    public override async ValueTask DisposeAsync()
     {
-        if (node is not null)
-            await node.DisposeAsync();
         key.Dispose();
         otherKey.Dispose();
-        Directory.Delete(folder, recursive: true);
+        await base.DisposeAsync();
     }
 
     /// <summary>Lists the topics over a listener, with the settings of a client that <see cref="Settings"/> names.</summary>
@@ -136,7 +128,7 @@ public sealed class RefusingNode : IAsyncLifetime
     private string Tls(X509Certificate2? certificate) =>
         $"""
             security.protocol=SSL
-            ssl.truststore.location={Path.Combine(folder, "ca.crt")}
+            ssl.truststore.location={PathOf("ca.crt")}
             {(
                 certificate is null
                     ? ""
@@ -177,7 +169,7 @@ public sealed class RefusingNode : IAsyncLifetime
 
     private string Write(string name, string text)
     {
-        string path = Path.Combine(folder, name);
+        string path = PathOf(name);
         File.WriteAllText(path, text);
         return path;
     }

@@ -6,22 +6,19 @@ namespace Moldau.Cli.Tests.Tables;
 
 /// <summary>Runs a node with tables, metrics, a console and a registry. The user admin may do everything, eve nothing, and ann and bob what
 /// a test allows.</summary>
-public sealed class TablesNode : IAsyncLifetime
+public sealed class TablesNode : TemporaryNode, IAsyncLifetime
 {
     public const string Password = "secret";
 
-    private readonly string folder = Directory.CreateTempSubdirectory("moldau-tables-").FullName;
     private readonly int console = FreePorts.NextPair(),
         registry = FreePorts.NextPair();
-
-    private NodeProcess? node;
 
     public int MetricsPort { get; } = FreePorts.NextPair();
 
     /// <summary>Gets the allowed place, which the node has created.</summary>
-    public string Lake => Path.Combine(folder, "new", "lake");
+    public string Lake => Path.Combine(PathOf("new"), "lake");
 
-    public string Bootstrap => node!.Setup.Bootstrap;
+    public string Bootstrap => Node.Setup.Bootstrap;
 
     public string ConsoleUrl => $"http://127.0.0.1:{console}/";
 
@@ -32,7 +29,7 @@ public sealed class TablesNode : IAsyncLifetime
     public async ValueTask InitializeAsync()
     {
         NodeSetup setup = LoginListener.NodeWith(
-            Path.Combine(folder, "node"),
+            NodeFolder,
             console,
             "PLAIN",
             $"plain.PlainLoginModule required user_admin=\"{Password}\" user_eve=\"{Password}\" user_ann=\"{Password}\" user_bob=\"{Password}\"",
@@ -43,18 +40,8 @@ public sealed class TablesNode : IAsyncLifetime
             ("moldau.metrics.listener", $"{MetricsPort}"),
             ("moldau.tables.places", Lake.Replace('\\', '/'))
         );
-        node = await NodeProcess.StartedAsync(new MoldauProgram(MoldauCli.Executable), setup, CancellationToken.None);
+        await LaunchAsync(setup);
     }
-
-    public async ValueTask DisposeAsync()
-    {
-        if (node is not null)
-            await node.DisposeAsync();
-        Directory.Delete(folder, recursive: true);
-    }
-
-    /// <summary>Returns a path outside of <see cref="Lake"/>.</summary>
-    public string PathOf(string name) => Path.Combine(folder, name);
 
     /// <summary>Runs a command on the listener without a login.</summary>
     public Task<Finished> RunAsync(params string[] arguments) => RunWithInputAsync(null, arguments);
@@ -62,7 +49,7 @@ public sealed class TablesNode : IAsyncLifetime
     /// <summary>Runs a command with a login.</summary>
     public Task<Finished> RunAsAsync(string user, params string[] arguments)
     {
-        string address = node!.Setup.Settings["listeners"].Split(',')[0].Split("://")[1];
+        string address = Node.Setup.Settings["listeners"].Split(',')[0].Split("://")[1];
         string module = $"org.apache.kafka.common.security.plain.PlainLoginModule required username=\"{user}\" password=\"{Password}\"";
         string[] login = ["security.protocol=SASL_PLAINTEXT", "sasl.mechanism=PLAIN", $"sasl.jaas.config={module};"];
         return ChildProcess.RunAsync(

@@ -173,7 +173,7 @@ internal static class StateDriverExtensions
 {
     public static StateDriver With(this StateDriver driver, Uuid topic)
     {
-        driver.Topics.Partitions[topic] = 3;
+        driver.Topics.SetTopic(new FixedTopic("t", topic, 3));
         return driver;
     }
 }

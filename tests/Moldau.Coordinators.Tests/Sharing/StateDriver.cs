@@ -38,13 +38,13 @@ internal sealed class StateDriver : IShardContext, IShardServices
 
     public ErrorCode NextAppend { get; set; }
 
-    public FakeCluster Topics { get; } = new();
+    public TestCluster Topics { get; } = new();
 
     int IShardContext.Partition => 0;
 
     int IShardContext.LeaderEpoch => 1;
 
-    IClusterView IShardContext.Cluster => Topics;
+    IClusterView IShardContext.Cluster => Topics.Cluster;
 
     public ShareStateAnswer Ask(ShareStateRequest request) => Assert.Single(Ask([request]));
 
@@ -71,11 +71,7 @@ internal sealed class StateDriver : IShardContext, IShardServices
         NowMs = until;
     }
 
-    public void DeleteTopic(Uuid topic)
-    {
-        Topics.Partitions.Remove(topic);
-        CarryOut(Shard.OnClusterChanged(NowMs, new ClusterChange([("t", topic)], [], false, false))!);
-    }
+    public void DeleteTopic(Uuid topic) => CarryOut(Shard.OnClusterChanged(NowMs, Topics.DeleteTopic("t", topic))!);
 
     void IShardServices.Ask<TAnswer>(ShardQuestion<TAnswer> question, Func<long, Outcome<TAnswer>, CoordinatorResult> then)
     {
@@ -115,27 +111,4 @@ internal sealed class StateDriver : IShardContext, IShardServices
 
     private void Replay(long offset, (byte[] Key, byte[]? Value) record) =>
         Shard.Replay(offset, ProducerId.None, Codec.Decode(record.Key, record.Value)!.Value);
-
-    /// <summary>Represents topics with a number of partitions.</summary>
-    internal sealed class FakeCluster : IClusterView
-    {
-        public Dictionary<Uuid, int> Partitions { get; } = [];
-
-        public IEnumerable<string> TopicNames => [];
-
-        public ITopicView? Find(string name) => null;
-
-        public ITopicView? Find(Uuid id) => Partitions.TryGetValue(id, out int count) ? new Topic(id, count) : null;
-
-        public short FeatureLevel(string feature) => 2;
-
-        private sealed record Topic(Uuid Id, int PartitionCount) : ITopicView
-        {
-            public string Name => "t";
-
-            public BrokerId LeaderOf(int partition) => BrokerId.None;
-
-            public IReadOnlyList<string> RacksOf(int partition) => [];
-        }
-    }
 }

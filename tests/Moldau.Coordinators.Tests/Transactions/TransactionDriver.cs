@@ -26,11 +26,12 @@ internal sealed class TransactionDriver : IShardContext, IShardServices, IProduc
     public TransactionDriver(short transactionVersion, TransactionConfig? config = null)
     {
         this.config = config ?? new TransactionConfig();
-        Topics = new MemoryCluster(transactionVersion);
+        Topics = new TestCluster { TransactionVersion = transactionVersion };
+        Topics.SetTopic("t", 3);
         shard = Load();
     }
 
-    public MemoryCluster Topics { get; }
+    public TestCluster Topics { get; }
 
     public long NowMs { get; private set; } = 1_000_000;
 
@@ -57,7 +58,7 @@ internal sealed class TransactionDriver : IShardContext, IShardServices, IProduc
 
     int IShardContext.Partition => 0;
 
-    IClusterView IShardContext.Cluster => Topics;
+    IClusterView IShardContext.Cluster => Topics.Cluster;
 
     /// <summary>Loads the log into a new shard, as the next coordinator does.</summary>
     public void Reload()
@@ -230,36 +231,5 @@ internal sealed class TransactionDriver : IShardContext, IShardServices, IProduc
             awaitingCommit.Enqueue(result);
         if (CommitsAtOnce)
             Commit();
-    }
-}
-
-/// <summary>Represents topics in memory. Broker 1 leads all partitions.</summary>
-internal sealed class MemoryCluster(short transactionVersion) : IClusterView
-{
-    private readonly SortedDictionary<string, int> topics = new(StringComparer.Ordinal) { ["t"] = 3 };
-
-    public short TransactionVersion { get; set; } = transactionVersion;
-
-    public bool HasLeaders { get; set; } = true;
-
-    public IEnumerable<string> TopicNames => topics.Keys;
-
-    public void Set(string topic, int partitions) => topics[topic] = partitions;
-
-    public void Delete(string topic) => topics.Remove(topic);
-
-    public ITopicView? Find(string name) => topics.TryGetValue(name, out int partitions) ? new Topic(name, partitions, HasLeaders) : null;
-
-    public ITopicView? Find(Uuid id) => null;
-
-    public short FeatureLevel(string feature) => TransactionVersion;
-
-    private sealed record Topic(string Name, int PartitionCount, bool HasLeaders) : ITopicView
-    {
-        public Uuid Id => Uuid.Zero;
-
-        public BrokerId LeaderOf(int partition) => HasLeaders && partition < PartitionCount ? new BrokerId(1) : BrokerId.None;
-
-        public IReadOnlyList<string> RacksOf(int partition) => [];
     }
 }

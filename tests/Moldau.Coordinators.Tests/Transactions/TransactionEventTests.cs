@@ -79,13 +79,13 @@ public sealed class TransactionEventTests
     [Fact]
     public void Markers_without_a_leader_are_counted_until_there_is_one()
     {
-        driver.Topics.HasLeaders = false;
+        driver.Topics.SetLeaders(false);
         driver.End("pay", 100, 0, committed: true);
         driver.Advance(15_000);
         Assert.Equal(1, driver.Shard.MarkersWithoutLeader);
         Assert.Equal("LEADER_NOT_AVAILABLE", Assert.Single(driver.Events).Fields[EventField.Error]);
 
-        driver.Topics.HasLeaders = true;
+        driver.Topics.SetLeaders(true);
         driver.Advance(100);
         Assert.Equal((0, 0), (driver.Shard.MarkersWithoutLeader, driver.Shard.UnwrittenCompletions));
     }

@@ -104,11 +104,11 @@ public sealed class TransactionShardTests
     public void Partitions_that_were_deleted_need_no_marker()
     {
         var driver = new TransactionDriver(SharedEpoch);
-        driver.Topics.Set("gone", 1);
-        driver.Topics.Set("smaller", 6);
+        driver.Topics.SetTopic("gone", 1);
+        driver.Topics.SetTopic("smaller", 6);
         driver.Add("a", driver.Init("a"), First, new TopicPartition("gone", 0), new TopicPartition("smaller", 5));
-        driver.Topics.Delete("gone");
-        driver.Topics.Set("smaller", 3);
+        driver.Topics.DeleteTopic("gone");
+        driver.Topics.SetTopic("smaller", 3);
         driver.End("a", 100, 0, committed: false);
         Assert.Equal([First], Assert.Single(driver.Markers).Partitions);
         Assert.Equal("CompleteAbort", driver.StateOf("a"));

@@ -9,7 +9,7 @@ using Moldau.Testing;
 using static Moldau.Cli.Tests.Diagnosing.Application;
 using static Moldau.Cli.Tests.Diagnosing.Visit;
 
-namespace Moldau.Cli.Tests.Diagnosing;
+namespace Moldau.Operations.Tests.Diagnosing;
 
 /// <summary>Lets clients misbehave, and expects the client, its user and address, and the setting.</summary>
 public sealed class ClientDiagnosisTests : IAsyncLifetime

@@ -12,7 +12,7 @@ using Moldau.Security;
 using static Moldau.Cli.Tests.Diagnosing.Application;
 using static Moldau.Cli.Tests.Diagnosing.Visit;
 
-namespace Moldau.Cli.Tests.Diagnosing;
+namespace Moldau.Operations.Tests.Diagnosing;
 
 /// <summary>Tests the output, the exit codes and the bundle of <c>moldau doctor</c>.</summary>
 public sealed class DoctorCommandTests(MoldauCli cli)

@@ -10,7 +10,7 @@ using Moldau.Web.Visitors;
 using static Moldau.Cli.Tests.Diagnosing.Application;
 using static Moldau.Cli.Tests.Diagnosing.Visit;
 
-namespace Moldau.Cli.Tests.Diagnosing;
+namespace Moldau.Operations.Tests.Diagnosing;
 
 /// <summary>Causes each reason why a group is behind or rebalances, and expects that reason and no other.</summary>
 public sealed class GroupDiagnosisTests : IAsyncLifetime

@@ -11,7 +11,7 @@ using Moldau.Web.Visitors;
 using static Moldau.Cli.Tests.Diagnosing.Application;
 using static Moldau.Cli.Tests.Diagnosing.Visit;
 
-namespace Moldau.Cli.Tests.Diagnosing;
+namespace Moldau.Operations.Tests.Diagnosing;
 
 /// <summary>Causes incidents of brokers, disks and settings.</summary>
 public sealed class NodeDiagnosisTests

@@ -9,7 +9,7 @@ using Moldau.Operations.Insight;
 using Moldau.Protocol;
 using Moldau.Tables;
 
-namespace Moldau.Cli.Tests.Diagnosing;
+namespace Moldau.Operations.Tests.Diagnosing;
 
 /// <summary>Applies the rules to evidence of incidents that take long to cause, and to values at their thresholds.</summary>
 public sealed class RuleTests
