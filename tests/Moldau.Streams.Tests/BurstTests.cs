@@ -61,7 +61,7 @@ public sealed class BurstTests
     public async Task Records_without_a_partner_leave_in_parts_and_before_the_record_that_closes_their_windows()
     {
         TopologyDriver driver = DriveInParts(Outer);
-        await driver.SendAsync([.. Numbers.Select(number => $"{"lr"[number % 2]} k{number} x {number / 1000.0}")]);
+        await driver.SendAsync([.. Numbers.Select(number => $"{"lr"[number % 2]} k{number} x {SecondsText(number / 1000.0)}")]);
         driver.Append("l ~ y 99");
         string[] expected = [.. Numbers.Select(number => $"k{number} {(number % 2 == 0 ? "x+" : "+x")}"), "~ y+"];
         Assert.Equal(expected, await CrashAfterEachPartAsync(driver));

@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Text;
 using Moldau.Client.Producing;
 using Moldau.Streams.Testing;
@@ -8,6 +9,9 @@ namespace Moldau.Streams.Tests;
 internal static class Driving
 {
     public static DateTimeOffset At(double seconds) => DateTimeOffset.UnixEpoch + Seconds(seconds);
+
+    /// <summary>Returns seconds as the lines of a test have them, in any culture.</summary>
+    public static string SecondsText(double seconds) => seconds.ToString(CultureInfo.InvariantCulture);
 
     public static TimeSpan Seconds(double seconds) => TimeSpan.FromMilliseconds((long)Math.Round(seconds * 1000));
 
@@ -68,7 +72,9 @@ internal static class Driving
     public static async Task<string[]> TakeWindowsAsync<TValue>(this TopologyDriver driver, string topic = "out") =>
         [
             .. from record in await driver.ReadAsync<Windowed<string>, TValue>(topic)
-            let window = $"{record.Key.Start.ToUnixTimeMilliseconds() / 1000.0}-{record.Key.End.ToUnixTimeMilliseconds() / 1000.0}"
+            let start = SecondsText(record.Key.Start.ToUnixTimeMilliseconds() / 1000.0)
+            let end = SecondsText(record.Key.End.ToUnixTimeMilliseconds() / 1000.0)
+            let window = $"{start}-{end}"
             select $"{record.Key.Key} {window} {(record.HasValue ? record.Value : "~")}",
         ];
 
@@ -77,7 +83,7 @@ internal static class Driving
         string[] parts = record.Split(' ');
         return new ProducerRecord(parts[0], Bytes(parts[1]), Bytes(parts[2]))
         {
-            Timestamp = At(parts.Length > 3 ? double.Parse(parts[3]) : 0),
+            Timestamp = At(parts.Length > 3 ? double.Parse(parts[3], CultureInfo.InvariantCulture) : 0),
         };
 
         static byte[]? Bytes(string text) => text == "~" ? null : Encoding.UTF8.GetBytes(text);

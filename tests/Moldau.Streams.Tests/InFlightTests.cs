@@ -28,7 +28,7 @@ public sealed class InFlightTests
         );
         await CatchUpAsync(
             driver,
-            Enumerable.Range(0, 300).SelectMany(static i => new[] { $"orders o{i} x {i}", $"payments o{i} paid {i + 0.5}" })
+            Enumerable.Range(0, 300).SelectMany(static i => new[] { $"orders o{i} x {i}", $"payments o{i} paid {SecondsText(i + 0.5)}" })
         );
         string[] results = await driver.TakeAsync();
         Assert.Equal((300, unpaid), (results.Length, results.Count(static result => result.EndsWith("unpaid", StringComparison.Ordinal))));
@@ -46,7 +46,7 @@ public sealed class InFlightTests
         );
         await CatchUpAsync(
             driver,
-            Enumerable.Range(0, 100).SelectMany(static i => new[] { $"prices tea {i} {i}", $"orders tea {i} {i + 0.5}" })
+            Enumerable.Range(0, 100).SelectMany(static i => new[] { $"prices tea {i} {i}", $"orders tea {i} {SecondsText(i + 0.5)}" })
         );
         Assert.Equal(Enumerable.Range(0, 100).Select(static i => $"tea {i}:{i}"), await driver.TakeAsync());
     }

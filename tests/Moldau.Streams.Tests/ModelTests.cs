@@ -129,7 +129,7 @@ public sealed class ModelTests
                 from start in key.SelectMany(starts).Distinct()
                 let count = key.Count(time => time >= start && time <= start + length)
                 where count > 0
-                select $"{key.Key} {start}-{Math.Round(start + 20, 3)} {count}"
+                select $"{key.Key} {SecondsText(start)}-{SecondsText(Math.Round(start + 20, 3))} {count}"
             ).Order();
     }
 

@@ -94,7 +94,8 @@ internal sealed class ConnectionMetrics(ListenersPart listeners, NodeContext nod
             IGrouping<(string Name, string Version), ClientConnection> software in listeners
                 .Network.Connections.GroupBy(static connection => (connection.SoftwareName, connection.SoftwareVersion))
                 .OrderByDescending(static group => group.Count())
-                .ThenBy(static group => group.Key)
+                .ThenBy(static group => group.Key.SoftwareName, StringComparer.Ordinal)
+                .ThenBy(static group => group.Key.SoftwareVersion, StringComparer.Ordinal)
                 .Take(ClientSoftwareSeries)
         )
         {
