@@ -1,14 +1,15 @@
 #!/usr/bin/env bash
-# Runs the tests, after bringing the foreign programs that some of them use. Ends with `N passed, N failed` for the whole run.
+# Builds and runs the tests. Ends with `N passed, N failed` for the whole run. CONTRIBUTING.md has the details.
 #
-#   ./test.sh                        a program that cannot be brought is skipped, with a line that says so
-#   ./test.sh --full                 also the projects with large packages (Aspire, examples, microbenchmarks), Streams, Moldau.Compat (foreign clients, Apache
-#                                    Kafka's tools, a browser), the category "full", and twice the seeds
-#   ./test.sh --long                 all that, the category "long" (also Windows under Wine, arm64 under qemu), and twenty times the seeds
-#   MOLDAU_REQUIRE_CLIENTS=1 ./test.sh    a skipped test is a failure, unless it needs ../shared, or what this machine does not allow
-#   ./test.sh --no-install           brings nothing, uses what is there
+#   ./test.sh                  some tests of every project (tests/quick.txt); needs only the .NET SDK
+#   ./test.sh --full           all tests but the category "long", on the published program; installs the third-party programs that they use
+#   ./test.sh --long           also the category "long", and ten times the seeds
+#   ./test.sh --no-install     with --full or --long: uses only what is installed
+#
+#   MOLDAU_REQUIRE_CLIENTS=1   a skipped test fails, unless it needs a peer such as Apache Kafka, or what this machine does not allow
+#   MOLDAU_HANG_SECONDS=N      kills a test program in which no test has finished for this long
 set -u
-cd "$(dirname "$0")"
+cd "$(dirname "$0")" || exit
 
 say() { printf '%s\n' "$*" >&2; }
 
@@ -21,188 +22,180 @@ for argument in "$@"; do
     *) say "unknown argument '$argument'; usage: ./test.sh [--full | --long] [--no-install]"; exit 2 ;;
   esac
 done
-export MOLDAU_SEEDS=${MOLDAU_SEEDS:-$((long ? 400 : full ? 40 : 20))}
+export MOLDAU_SEEDS=${MOLDAU_SEEDS:-$((long ? 400 : full ? 40 : 10))}
+hang_seconds=${MOLDAU_HANG_SECONDS:-$((long ? 14400 : full ? 900 : 120))}
+cores=$(nproc 2>/dev/null || getconf _NPROCESSORS_ONLN)
 
-# Projects that only --full restores, builds and runs. Their packages are half of all, or they take long to build.
-heavy='examples/|Moldau\.Aspire|Moldau\.Benchmarks|Moldau\.Compat|Moldau\.Crash|Moldau\.Streams'
-# Java and Prometheus are large too. A run in which no test may be skipped needs them.
-thorough=$full
-[ -z "${MOLDAU_REQUIRE_CLIENTS:-}" ] || thorough=1
-
-bring_debian() {
-  command -v apt-get >/dev/null 2>&1 && [ "$(id -u)" = 0 ] || { say "clients: no apt-get as root here; using what is installed"; return; }
-  local missing=()
-  [ $thorough = 0 ] || command -v java >/dev/null 2>&1 || missing+=(openjdk-17-jre-headless)
-  [ $long = 0 ] || command -v javac >/dev/null 2>&1 || missing+=(openjdk-17-jdk-headless)
-  for program in zsh fish; do command -v $program >/dev/null 2>&1 || missing+=($program); done
-  if [ $full = 1 ]; then
-    for program in kcat chromium; do command -v $program >/dev/null 2>&1 || missing+=($program); done
-    /usr/bin/python3 -I -c 'import kafka' >/dev/null 2>&1 || missing+=(python3-kafka)
-    /usr/bin/python3 -I -c 'import confluent_kafka, requests, jsonschema' >/dev/null 2>&1 || missing+=(python3-confluent-kafka python3-requests python3-jsonschema)
-  fi
-  if [[ $long = 1 && $(uname -m) = x86_64 ]]; then
-    for package in wine wine64 qemu-user libc6-arm64-cross libstdc++6-arm64-cross; do dpkg -s $package >/dev/null 2>&1 || missing+=($package); done
-  fi
-  export DEBIAN_FRONTEND=noninteractive
-  if [ ${#missing[@]} -gt 0 ]; then
-    say "clients: installing ${missing[*]}"
-    { apt-get update -qq && apt-get install -y -qq --no-install-recommends "${missing[@]}"; } >/dev/null 2>&1 \
-      || say "clients: apt-get could not install ${missing[*]}"
-  fi
-
-  # By itself, so that the others do not depend on it.
-  [ $full = 1 ] || return
-  [ -x /usr/sbin/krb5kdc ] && [ -x /usr/bin/faketime ] && dpkg -s libsasl2-modules-gssapi-mit python3-gssapi >/dev/null 2>&1 && return
-  say "clients: installing krb5-kdc and faketime"
-  kerberos() { apt-get install -y -qq --no-install-recommends krb5-kdc krb5-admin-server faketime libsasl2-modules-gssapi-mit python3-gssapi; }
-  { kerberos || { apt-get update -qq && kerberos; }; } >/dev/null 2>&1 || say "clients: apt-get could not install krb5-kdc and faketime"
-}
-
-# Unpacked and not installed, because the package starts a service.
-bring_unpacked() {
-  local name=$1 folder=artifacts/$1
-  command -v "$name" >/dev/null 2>&1 || [ -x "$folder/usr/bin/$name" ] || [ -x "$folder/usr/sbin/$name" ] || ! command -v apt-get >/dev/null 2>&1 && return
-  say "clients: unpacking $name"
-  mkdir -p "$folder"
-  (cd "$folder" && { apt-get download -qq "$name" || { apt-get update -qq && apt-get download -qq "$name"; }; } && dpkg -x "$name"_*.deb . && rm "$name"_*.deb) >/dev/null 2>&1 \
-    || say "clients: apt-get could not download $name"
-}
-
-# An S3 server. Debian has none.
-bring_minio() {
-  command -v minio >/dev/null 2>&1 || [ -x artifacts/minio/bin/minio ] || [ -x "${PEERS_ENV:-$HOME/.cache/moldau-peers}/bin/minio" ] && return
-  command -v micromamba >/dev/null 2>&1 || { say "clients: no micromamba here; the tests with MinIO are skipped"; return; }
-  say "clients: installing MinIO"
-  micromamba create -q -y -p "$PWD/artifacts/minio" -c conda-forge minio-server >/dev/null 2>&1 || say "clients: micromamba could not install minio-server"
-}
-
-bring_npm() {
-  local folder=tests/Moldau.Compat/clients
-  [ -f "$folder/package.json" ] || return
-  command -v npm >/dev/null 2>&1 || { say "clients: no npm here; the JavaScript clients are skipped"; return; }
-  [ -f "$folder/node_modules/.brought" ] && cmp -s "$folder/package-lock.json" "$folder/node_modules/.brought" && return
-  say "clients: installing the JavaScript clients"
-  (cd "$folder" && npm ci --no-audit --no-fund --loglevel=error) >&2 \
-    && cp "$folder/package-lock.json" "$folder/node_modules/.brought" \
-    || say "clients: npm could not install the JavaScript clients"
-}
+# What the quick run leaves out: everything that is neither in src nor a test of it without third-party programs.
+only_full='^(bench/|examples/|tests/Moldau\.(Compat|Load\.Tests))'
+# Libraries whose tests --full runs with the invariant culture. Their quick tests then run again in tr-TR.
+quick_in_culture=(tests/Moldau.{Broker,ObjectStores,Storage,Streams.Cluster,Tables,Testing}.Tests)
 
 logs=$(mktemp -d)
-crashes=$(mktemp -d)
-trap 'rm -rf "$logs" "$crashes"' EXIT
+watchdog=
+trap '[ -z "$watchdog" ] || kill "$watchdog"; rm -rf "$logs"' EXIT
+trap 'exit 130' INT
 # A program that ends by a signal leaves the stacks of its threads here.
-export DOTNET_DbgEnableMiniDump=1 DOTNET_EnableCrashReportOnly=1 DOTNET_DbgMiniDumpName="$crashes/%e.%p"
+export DOTNET_DbgEnableMiniDump=1 DOTNET_EnableCrashReportOnly=1 DOTNET_DbgMiniDumpName="$logs/%e.%p"
 
-# The stack of the thread that crashed, and what the tests were at meanwhile. A report has one value on each line.
-tell_crashes() {
-  local report
-  for report in "$crashes"/*.crashreport.json; do
-    [ -f "$report" ] || continue
-    echo "$(basename "$report" .crashreport.json) crashed:"
-    awk -F'"' '
-      $2 == "crashed" { crashed = $4 == "true"; print crashed ? "  the thread that crashed" : "  another thread" }
-      $2 == "native_image_offset" { at = $4; name = "" }
-      $2 == "unmanaged_name" { name = $4 }
-      $2 == "native_module" && crashed { print "    " $4 "+" at, name }
-      $2 == "method_name" && (crashed || $4 ~ /Moldau|Confluent/) { print "    " $4 }' "$report" \
-      | awk '/^  another/ { thread = $0; next } /^    / && thread { print thread; thread = "" } { print }'
-  done
-}
-
-# Runs the programs of test projects one after the other. The log has every test with its time; the reader sees those that did not pass.
-run_projects() {
-  local priority=$1 project name options; shift
-  for project in "$@"; do
-    name=${project##*/} options=(--output Detailed --no-progress --no-ansi)
-    [[ $long = 1 || $project = examples/* ]] || options+=(--filter-not-trait category=long)
-    [ $full = 1 ] || options+=(category=full)
-    # These mostly wait for timeouts.
-    case $name in Moldau.Cli.Tests | Moldau.Client.Tests) options+=(--max-threads 1.5x) ;; esac
-    nice -n "$priority" "$project/bin/Release/net10.0/$name" "${options[@]}" >"$logs/$name.log" 2>&1 </dev/null || touch "$logs/$name.failed"
-    awk '/^[^ ]/ { shown = /^(failed|skipped|Test run summary:) / } shown' "$logs/$name.log"
-  done
-}
-
-{
-  if [ $install = 1 ]; then bring_debian; fi
-  if [[ $install = 1 && $thorough = 1 ]]; then bring_unpacked prometheus; fi
-  if [[ $install = 1 && $full = 1 ]]; then bring_unpacked nginx; bring_minio; bring_npm; fi
-  tests/java-archives.sh
-} &
-bringing=$!
 # The tools end before profiles and a small heap pay off: this saves a quarter of the compiler's time.
 sdk() { DOTNET_TieredPGO=0 DOTNET_gcConcurrent=0 DOTNET_GCDynamicAdaptationMode=0 DOTNET_GCgen0size=0x4000000 dotnet "$@" -c Release -v q --nologo; }
-# Tests start the program as it is published: it starts faster, and what the linker removes is missing there, too.
-publish() {
-  export MOLDAU_EXE=$PWD/artifacts/published/moldau
-  sdk publish src/Moldau -o artifacts/published
-}
-solution=Moldau.slnx
-if [ $full = 0 ]; then
-  solution=artifacts/Quick.slnx
+
+build_quick() {
   mkdir -p artifacts
-  grep -vE "Path=\".*($heavy)" Moldau.slnx | sed 's|Path="|&../|' >$solution
+  grep -vE "Project Path=\"${only_full#^}" Moldau.slnx | sed 's|Path="|&../|' >artifacts/Quick.slnx
+  sdk build artifacts/Quick.slnx -clp:NoSummary
+}
+
+# Tests start the program as it is published: it starts faster, and what the linker removes is missing there, too.
+build_full() {
+  if [ -z "${MOLDAU_EXE:-}" ]; then
+    export MOLDAU_EXE=$PWD/artifacts/published/moldau
+    sdk publish src/Moldau -o artifacts/published || return
+  fi
+  sdk build Moldau.slnx -clp:NoSummary
+}
+
+prepare_tools() {
+  if [[ $install = 1 && $long = 1 ]]; then tests/install-tools.sh --long; elif [ $install = 1 ]; then tests/install-tools.sh; fi
+  tests/java-archives.sh
+}
+
+# Adds the filters for the quick tests of a project to `options`.
+select_quick() {
+  local name included=() excluded=()
+  while read -r name; do
+    case $name in
+      -*) excluded+=("*.${name#-}*") ;;
+      *) included+=("*.$name*") ;;
+    esac
+  done < <(awk -v project="$1" '$1 == project { for (i = 2; i <= NF; i++) print $i }' tests/quick.txt)
+  [ ${#included[@]} = 0 ] || options+=(--filter-method "${included[@]}")
+  [ ${#excluded[@]} = 0 ] || options+=(--filter-not-method "${excluded[@]}")
+  options+=(--filter-not-trait category=long category=full)
+}
+
+# Tells whether a job runs in the culture tr-TR: libraries do, because they run in the culture of an application. The program does not.
+has_culture() {
+  case ${1#tests/Moldau.} in
+    examples/* | Api.* | Cli.* | Compat* | Fuzz* | House.* | Load.* | Operations.* | Simulation.* | Web.*) false ;;
+    *) [[ $has_icu = 1 && " ${quick_in_culture[*]} " != *" $1 "* ]] ;;
+  esac
+}
+
+# Runs a job, unless another worker has taken it. A job is the folder of a project, with :quick if only its quick tests run.
+run_job() {
+  local job=$1 priority=$2 project=${1%:quick} began=$SECONDS
+  local name=${project##*/} file=$logs/${job##*/}
+  mkdir "$file.taken" 2>/dev/null || return 0
+
+  local environment=(env) options=(--output Detailed --no-progress --no-ansi)
+  if has_culture "$job"; then environment+=(MOLDAU_CULTURE=tr-TR DOTNET_SYSTEM_GLOBALIZATION_INVARIANT=0); fi
+  if [[ $project = tests/* ]]; then
+    options+=(--long-running "$hang_seconds" --xunit-diagnostics on)
+    if [ "$job" != "$project" ]; then select_quick "$name"; elif [ $long = 0 ]; then options+=(--filter-not-trait category=long); fi
+  fi
+  # These mostly wait for timeouts.
+  case ${name#Moldau.} in Cli.Tests | Client.Tests | Operations.Tests | Web.Console.Tests) options+=(--max-threads 1.5x) ;; esac
+
+  # In the foreground, so that Ctrl+C ends it. The shell only records the process id for the watchdog.
+  local TIMEFORMAT='%U %S'
+  # shellcheck disable=SC2016
+  { time sh -c 'echo $$ >"$0" && exec "$@"' "$file.pid" "${environment[@]}" nice -n "$priority" "$project/bin/Release/net10.0/$name" \
+    "${options[@]}" >"$file.log" 2>&1 </dev/null; } 2>"$file.time" || touch "$file.failed"
+  rm -f "$file.pid"
+
+  # The log has every test; the reader sees those that did not pass, and one line for the project.
+  awk -v job="${job##*/}" -v seconds=$((SECONDS - began)) -v cpu="$(tail -1 "$file.time" | awk '{ printf "%.0f", $1 + $2 }')" '
+    /^[^ ]/ { shown = /^(failed|skipped) / }
+    shown { print }
+    /^  (succeeded|failed): / { count[$1] = $2 }
+    END { printf "%-38s %5d passed, %d failed in %d s (%d s of CPU)\n", job, count["succeeded:"], count["failed:"], seconds, cpu }' "$file.log"
+}
+
+# Tests that only compute get the processors while the others wait for nodes and timeouts.
+run_computing() { for job in "${computing[@]}"; do run_job "$job" $((full ? 15 : 0)); done; }
+run_waiting() { for job in "${waiting[@]}"; do run_job "$job" 0; done; }
+
+# A worker runs its own kind of jobs, and then helps with the other.
+work() {
+  trap 'exit 130' INT
+  "$1"
+  "$2"
+}
+
+# Runs pairs of workers. As one pipeline, all end with Ctrl+C.
+run_workers() {
+  [ "$1" -gt 0 ] || return 0
+  work run_computing run_waiting >&3 | work run_waiting run_computing >&3 | run_workers $(($1 - 1))
+}
+
+kill_tree() {
+  local child children
+  children=$(pgrep -P "$1")
+  kill -KILL "$1"
+  for child in $children; do kill_tree "$child"; done
+}
+
+# xUnit logs the name of a test that hangs. A hang outside of a test shows as a log that stops growing.
+watch_for_hangs() {
+  local mark file
+  while sleep 5; do
+    for mark in "$logs"/*.pid; do
+      file=${mark%.pid}
+      if grep -qF '[Long Running Test]' "$file.log" || [ -n "$(find "$file.log" -mmin +$((hang_seconds / 60 + 1)))" ]; then
+        touch "$file.hung"
+        kill_tree "$(cat "$mark")"
+      fi
+    done
+  done
+}
+
+if [ $full = 1 ]; then
+  prepare_tools &
+  build_full >&2
+else
+  build_quick >&2
 fi
-{ { [ -n "${MOLDAU_EXE:-}" ] || publish; } && sdk build $solution -clp:NoSummary; } >&2 \
-  || { wait $bringing; say "the build failed"; echo "0 passed, 1 failed"; exit 1; }
-wait $bringing
+built=$?
+wait
+[ $built = 0 ] || { say "the build failed"; echo "0 passed, 1 failed"; exit 1; }
+echo "built in $SECONDS s"
 
 # The programs of the tests find the runtime also where it is not installed in the usual place.
-export DOTNET_ROOT=${DOTNET_ROOT:-$(dotnet --list-runtimes | sed -n 's|^Microsoft.NETCore.App .* \[\(.*\).shared.Microsoft.NETCore.App\]$|\1|p' | tail -1)}
+DOTNET_ROOT=${DOTNET_ROOT:-$(dotnet --list-runtimes | sed -n 's|^Microsoft.NETCore.App .* \[\(.*\).shared.Microsoft.NETCore.App\]$|\1|p' | tail -1)}
+export DOTNET_ROOT
+
+# Without ICU, .NET does not start with this setting.
+has_icu=1
+if ! (DOTNET_DbgEnableMiniDump=0 DOTNET_SYSTEM_GLOBALIZATION_INVARIANT=0 dotnet --version; exit) >/dev/null 2>&1; then
+  has_icu=0
+  echo "skipped the culture tr-TR: ICU is not installed, so the libraries are tested with the invariant culture"
+fi
+
 computing=() waiting=()
-for project in tests/Moldau.* examples/Shop.* examples/Sales.Tests; do
-  [[ $full = 0 && $project =~ $heavy ]] && continue
+for file in tests/Moldau.*/*.csproj examples/Shop.*/*.csproj examples/Sales.Tests/*.csproj; do
+  project=${file%/*} job=${file%/*}
+  if [ $full = 0 ]; then
+    [[ $project =~ $only_full ]] && continue
+    job=$project:quick
+  fi
   case ${project#tests/Moldau.} in
-    Fixtures | Processes) ;; # libraries
-    Compat | Client.Tests | Testing.Tests) waiting=("$project" "${waiting[@]}") ;; # they wait most, and so come first
-    Coordinators.* | House.* | Load.* | Metadata.* | Protocol.* | Raft.* | Registry.* | Replication.* | Schemas.* | Security.* | Simulation.* | Storage.* | Streams.Tests | Tables.* | Tiering.*)
-      computing+=("$project") ;;
-    *) waiting+=("$project") ;;
+    *Fixtures | Processes) ;; # libraries
+    Compat | Client.Tests | Testing.Tests) waiting=("$job" ${waiting[@]+"${waiting[@]}"}) ;; # the longest come first
+    Simulation.Tests) computing=("$job" ${computing[@]+"${computing[@]}"}) ;;
+    Api.* | Coordinators.* | House.* | Load.* | Metadata.* | Protocol.* | Raft.* | Registry.* | Replication.* | Schemas.* | Security.* | Storage.* | Streams.Tests | Tables.* | Tiering.*)
+      computing+=("$job") ;;
+    *) waiting+=("$job") ;;
   esac
 done
-# Tests that only compute get the processors while the others wait for nodes and timeouts. As a pipeline, both end with Ctrl+C.
-exec 3>&1
-run_projects 15 "${computing[@]}" >&3 | run_projects 0 "${waiting[@]}"
-log=$logs/all
-cat "$logs"/*.log >"$log"
+if [[ $full = 1 && $has_icu = 1 ]]; then waiting+=("${quick_in_culture[@]/%/:quick}"); fi
 
-tell_crashes
+watch_for_hangs >/dev/null 2>&1 &
+watchdog=$!
+# Each test program also has a thread for each core.
+run_workers $(((cores > 16 ? 16 : cores + 3) / 4)) 3>&1
 
-# Names and times once more at the end, where a shortened log still has them.
-tests() { sed -nE "s/^($1) (.*) \(([^()]*)\)$/\3|\2/p" "$log" | sort -u; }
-seconds() { awk -F'|' '{ ms = 0; n = split($1, part, " "); for (i = 1; i <= n; i++) ms += part[i] * (part[i] ~ /ms$/ ? 1 : part[i] ~ /m$/ ? 60000 : part[i] ~ /h$/ ? 3600000 : 1000); printf "%7.1f s  %s\n", ms / 1000, $2 }'; }
-echo "the slowest tests:"
-tests 'passed|failed' | seconds | sort -rn | head -${MOLDAU_SLOWEST:-10}
-if grep -q '^failed ' "$log"; then
-  echo "why tests failed, in short:"
-  awk '/^[^ ]/ { left = /^failed / ? 12 : 0 } left-- > 0 { print "  " substr($0, 1, 400) }' "$log"
-  echo "failed:"
-  tests failed | seconds
-fi
-
-count() { awk -v name="  $1:" 'index($0, name) == 1 { sum += $2 } END { print sum + 0 }' "$log"; }
-passed=$(count succeeded) failed=$(count failed) skipped=$(count skipped)
-
-# A crash of a test program fails no test by name: it still fails the run.
-for mark in "$logs"/*.failed; do
-  [ -f "$mark" ] && ! grep -q '^failed ' "${mark%.failed}.log" || continue
-  echo "$(basename "$mark" .failed) ended with an error:"
-  tail -20 "${mark%.failed}.log" | cut -c1-400
-  failed=$((failed + 1))
-done
-[ "$passed" = 0 ] && [ "$failed" = 0 ] && failed=1
-
-if [ -n "${MOLDAU_REQUIRE_CLIENTS:-}" ] && [ "$skipped" != 0 ]; then
-  # The reason of a skipped test stands on the line below its name.
-  unexpected=$(grep -A1 '^skipped ' "$log" | grep -v -e '^skipped ' -e '^--' | grep -vc -e 'needs ../shared' -e 'not on this machine')
-  if [ "$unexpected" != 0 ]; then
-    say "$unexpected tests were skipped that may not be:"
-    grep -A1 '^skipped ' "$log" | grep -v '^--' >&2
-    failed=$((failed + unexpected))
-  fi
-fi
-
-[ $full = 1 ] || echo "./test.sh --full also runs the examples, the tests of Streams, those with Aspire and with foreign clients, and others that take long"
+[ $full = 1 ] || echo "./test.sh --full runs the other tests, with third-party clients"
 [ $long = 1 ] || echo "./test.sh --long runs all tests"
-if [ "$skipped" = 0 ]; then echo "$passed passed, $failed failed"; else echo "$passed passed, $failed failed, $skipped skipped"; fi
-[ "$failed" = 0 ]
+tests/report.sh "$logs"

@@ -9,7 +9,7 @@ moldau=${1:-artifacts/moldau/moldau}
 dotnet build bench/Load -c Release -v q --nologo -clp:NoSummary >&2
 
 work=$(mktemp -d)
-node= tracer=
+node='' tracer=''
 finish() {
   if [ -n "$tracer" ]; then kill "$tracer" 2>/dev/null || true; fi
   if [ -n "$node" ]; then kill "$node" 2>/dev/null || true; wait "$node" 2>/dev/null || true; fi

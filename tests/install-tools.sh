@@ -1,0 +1,83 @@
+#!/usr/bin/env bash
+# Installs the third-party programs that `./test.sh --full` uses, with --long also those of the long tests. Debian packages are installed
+# only as root; everything else goes into the clone. A program that cannot be installed is reported, and its tests are skipped.
+#
+#   tests/install-tools.sh [--long]               everything
+#   tests/install-tools.sh --debian [--long]      only the Debian packages, for sudo
+set -u
+cd "$(dirname "$0")/.." || exit
+
+say() { printf 'tools: %s\n' "$*" >&2; }
+has() { command -v "$1" >/dev/null 2>&1; }
+
+long=0 only_debian=0
+for argument in "$@"; do
+  case $argument in
+    --long) long=1 ;;
+    --debian) only_debian=1 ;;
+    *) say "unknown argument '$argument'; usage: tests/install-tools.sh [--debian] [--long]"; exit 2 ;;
+  esac
+done
+
+apt_install() {
+  say "installing $*"
+  { apt-get update -qq && DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends "$@"; } >/dev/null 2>&1 \
+    || say "apt-get could not install $*"
+}
+
+install_debian() {
+  if ! has apt-get || [ "$(id -u)" != 0 ]; then
+    say "no apt-get as root here; using what is installed"
+    return
+  fi
+  local missing=() name
+  has javac || missing+=(openjdk-17-jdk-headless)
+  for name in zsh fish kcat chromium shellcheck; do has $name || missing+=("$name"); done
+  /usr/bin/python3 -I -c 'import kafka' >/dev/null 2>&1 || missing+=(python3-kafka)
+  /usr/bin/python3 -I -c 'import confluent_kafka, requests, jsonschema' >/dev/null 2>&1 \
+    || missing+=(python3-confluent-kafka python3-requests python3-jsonschema)
+  if [[ $long = 1 && $(uname -m) = x86_64 ]]; then
+    for name in wine wine64 qemu-user libc6-arm64-cross libstdc++6-arm64-cross; do dpkg -s $name >/dev/null 2>&1 || missing+=("$name"); done
+  fi
+  [ ${#missing[@]} = 0 ] || apt_install "${missing[@]}"
+
+  # Separately, so that a failure does not affect the other packages.
+  [[ -x /usr/sbin/krb5kdc && -x /usr/bin/faketime ]] && dpkg -s libsasl2-modules-gssapi-mit python3-gssapi >/dev/null 2>&1 && return
+  apt_install krb5-kdc krb5-admin-server faketime libsasl2-modules-gssapi-mit python3-gssapi
+}
+
+# Unpacked and not installed, because the package starts a service.
+unpack_debian() {
+  local name=$1 folder=artifacts/$1
+  if has "$name" || [[ -x $folder/usr/bin/$name || -x $folder/usr/sbin/$name ]] || ! has apt-get; then return; fi
+  say "unpacking $name"
+  mkdir -p "$folder"
+  (
+    cd "$folder" && { apt-get download -qq "$name" || { apt-get update -qq && apt-get download -qq "$name"; }; } \
+      && dpkg -x "$name"_*.deb . && rm "$name"_*.deb
+  ) >/dev/null 2>&1 || say "apt-get could not download $name"
+}
+
+# An S3 server. Debian has none.
+install_minio() {
+  if has minio || [[ -x artifacts/minio/bin/minio || -x ${PEERS_ENV:-$HOME/.cache/moldau-peers}/bin/minio ]]; then return; fi
+  has micromamba || { say "no micromamba here; the tests with MinIO are skipped"; return; }
+  say "installing MinIO"
+  micromamba create -q -y -p "$PWD/artifacts/minio" -c conda-forge minio-server >/dev/null 2>&1 || say "micromamba could not install minio-server"
+}
+
+install_npm() {
+  local folder=tests/Moldau.Compat/clients
+  has npm || { say "no npm here; the JavaScript clients are skipped"; return; }
+  cmp -s $folder/package-lock.json $folder/node_modules/.brought && return
+  say "installing the JavaScript clients"
+  (cd $folder && npm ci --no-audit --no-fund --loglevel=error && cp package-lock.json node_modules/.brought) >&2 \
+    || say "npm could not install the JavaScript clients"
+}
+
+install_debian
+[ $only_debian = 0 ] || exit 0
+unpack_debian prometheus
+unpack_debian nginx
+install_minio
+install_npm
