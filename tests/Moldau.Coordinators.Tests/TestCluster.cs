@@ -7,15 +7,21 @@ namespace Moldau.Coordinators.Tests;
 internal sealed class TestCluster : IShardContext
 {
     private FixedTopic[] topics = [];
+    private FixedCluster view = new();
     private int lastId;
 
     public int Partition => 0;
 
     public int LeaderEpoch => 0;
 
-    public short TransactionVersion { get; set; }
+    public short TransactionVersion
+    {
+        get => view.TransactionVersion;
+        set => view = new FixedCluster(topics) { TransactionVersion = value };
+    }
 
-    public IClusterView Cluster => new FixedCluster(topics) { TransactionVersion = TransactionVersion };
+    /// <summary>Gets the metadata. The instance is the same until a change, because shards cache what they derive from it.</summary>
+    public IClusterView Cluster => view;
 
     /// <summary>Creates a topic, or changes its number of partitions.</summary>
     public ClusterChange SetTopic(string name, int partitions, params string[] racks) =>
@@ -24,7 +30,7 @@ internal sealed class TestCluster : IShardContext
     /// <summary>Adds a topic, or replaces the one with its id.</summary>
     public ClusterChange SetTopic(FixedTopic topic)
     {
-        topics = [.. Without(topic.Id), topic];
+        Publish([.. Without(topic.Id), topic]);
         return new ClusterChange([], [topic.Name], false, false);
     }
 
@@ -32,12 +38,18 @@ internal sealed class TestCluster : IShardContext
 
     public ClusterChange DeleteTopic(string name, Uuid id)
     {
-        topics = [.. Without(id)];
+        Publish([.. Without(id)]);
         return new ClusterChange([(name, id)], [], false, false);
     }
 
     /// <summary>Gives all existing partitions a leader, or none.</summary>
-    public void SetLeaders(bool hasLeaders) => topics = [.. topics.Select(topic => topic with { HasLeaders = hasLeaders })];
+    public void SetLeaders(bool hasLeaders) => Publish([.. topics.Select(topic => topic with { HasLeaders = hasLeaders })]);
+
+    private void Publish(FixedTopic[] changed)
+    {
+        topics = changed;
+        view = new FixedCluster(topics) { TransactionVersion = TransactionVersion };
+    }
 
     private IEnumerable<FixedTopic> Without(Uuid id) => topics.Where(topic => topic.Id != id);
 }
