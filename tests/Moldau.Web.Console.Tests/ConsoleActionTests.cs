@@ -1,0 +1,198 @@
+using System.Net;
+using Microsoft.Extensions.Logging.Abstractions;
+using Moldau.Client;
+using Moldau.Client.Consuming;
+using Moldau.Processes;
+using Moldau.Protocol.Transport;
+
+namespace Moldau.Web.Tests;
+
+/// <summary>Changes a cluster through the forms of the web console.</summary>
+public sealed class ConsoleActionTests(MoldauCli cli) : IAsyncLifetime
+{
+    private WebConsole console = null!;
+    private Browser browser = null!;
+
+    public ValueTask InitializeAsync()
+    {
+        console = new WebConsole(
+            new WebAddress(new SocketTransport().Listen("127.0.0.1", 0)),
+            ClientOptions.For(cli.Bootstrap),
+            TimeProvider.System,
+            NullLogger.Instance
+        );
+        browser = new Browser(console.Url);
+        return ValueTask.CompletedTask;
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        browser.Dispose();
+        await console.DisposeAsync();
+    }
+
+    [Fact]
+    public async Task A_topic_is_created_changed_and_deleted()
+    {
+        string topic = MoldauCli.NewName("made");
+        string page = await DoneAsync(
+            "create-topic",
+            ("name", topic),
+            ("partitions", "2"),
+            ("settings", "segment.bytes=20M, retention.ms=1000")
+        );
+        Assert.Contains($"<h1>Topic {topic}</h1>", page, StringComparison.Ordinal);
+        Assert.Contains("20971520", page, StringComparison.Ordinal);
+        Assert.DoesNotContain(
+            "<dd>1000</dd>",
+            await DoneAsync("set-topic", ("topic", topic), ("setting", "retention.ms")),
+            StringComparison.Ordinal
+        );
+        Assert.Contains(
+            "name=\"partitions\" required inputmode=\"numeric\" size=\"6\" value=\"5\"",
+            await DoneAsync("add-partitions", ("topic", topic), ("partitions", "5")),
+            StringComparison.Ordinal
+        );
+        foreach (
+            (string action, string name, string value) in new[]
+            {
+                ("create-topic", "name", topic),
+                ("create-topic", "name", "no topic"),
+                ("set-topic", "setting", "no.such.setting"),
+                ("add-partitions", "partitions", "2"),
+                ("delete-topic", "confirmed", "another"),
+            }
+        )
+        {
+            (HttpStatusCode status, string refused) = await browser.ActAsync(action, ("topic", topic), ("value", "1"), (name, value));
+            Assert.True((int)status >= 400, $"{action}: {status}");
+            Assert.Contains("This was not done", refused, StringComparison.Ordinal);
+        }
+
+        Assert.DoesNotContain(topic, await DoneAsync("delete-topic", ("topic", topic), ("confirmed", topic)), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("create-topic", "name", "a b", HttpStatusCode.BadRequest)]
+    [InlineData("create-topic", "name", null, HttpStatusCode.Conflict)]
+    [InlineData("set-topic", "setting", "retention.ms", HttpStatusCode.BadRequest)]
+    [InlineData("add-partitions", "partitions", "1", HttpStatusCode.BadRequest)]
+    public async Task Invalid_input_is_not_reported_as_an_outage(string action, string field, string? text, HttpStatusCode expected)
+    {
+        string topic = MoldauCli.NewName("input");
+        await DoneAsync("create-topic", ("name", topic), ("partitions", "2"));
+        Assert.Equal(expected, (await browser.ActAsync(action, ("topic", topic), ("value", "abc"), (field, text ?? topic))).Status);
+    }
+
+    [Fact]
+    public async Task A_form_for_a_missing_topic_says_so_in_words()
+    {
+        (HttpStatusCode status, string page) = await browser.ActAsync("add-partitions", ("topic", "no-such-topic"), ("partitions", "2"));
+        Assert.Equal(HttpStatusCode.NotFound, status);
+        Assert.Contains("no-such-topic: no such topic or partition", page, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_dead_letter_goes_back_to_its_topic_byte_by_byte()
+    {
+        string topic = MoldauCli.NewName("orders"),
+            letters = MoldauCli.NewName("letters");
+        (await cli.RunAsync("topic", "create", topic, letters)).Succeeded();
+        string page = await DoneAsync(
+            "write-record",
+            ("topic", letters),
+            ("key", "42"),
+            ("value", "first\r\nsecond & <third>"),
+            ("headers", $"origin: shop\r\n__dlq.errors.topic: {topic}\r\n__dlq.errors.message: no stock")
+        );
+        Assert.Contains("<p class=\"bad\">It could not be handled: no stock</p>", page, StringComparison.Ordinal);
+        Assert.Contains("<h2>Send it back</h2>", page, StringComparison.Ordinal);
+        Assert.Contains($"name=\"target\" required value=\"{topic}\"", page, StringComparison.Ordinal);
+        string copy = await DoneAsync("copy-record", ("topic", letters), ("partition", "0"), ("offset", "0"), ("target", topic));
+        Assert.Contains("<dt>origin</dt>", copy, StringComparison.Ordinal);
+        Assert.DoesNotContain("no stock", copy, StringComparison.Ordinal);
+        Finished read = (await cli.RunAsync("consume", topic, "--from", "beginning", "--max", "1", "--json")).Succeeded();
+        Assert.Contains(
+            "first\\nsecond & <third>",
+            read.Output.Replace("\\u0026", "&").Replace("\\u003C", "<").Replace("\\u003E", ">"),
+            StringComparison.Ordinal
+        );
+    }
+
+    [Theory]
+    [InlineData("42", "\n__dlq.errors.omitted: value (1572864 bytes)", "value (1572864 bytes)")]
+    [InlineData("", "", "key, value")]
+    public async Task A_dead_letter_that_lacks_its_value_is_not_sent_back(string key, string header, string lacking)
+    {
+        string topic = MoldauCli.NewName("orders"),
+            letters = MoldauCli.NewName("letters");
+        (await cli.RunAsync("topic", "create", topic, letters)).Succeeded();
+        string page = await DoneAsync(
+            "write-record",
+            ("topic", letters),
+            ("key", key),
+            ("value", ""),
+            ("empty", "on"),
+            ("headers", $"__dlq.errors.topic: {topic}\n__dlq.errors.partition: 0\n__dlq.errors.offset: 7{header}")
+        );
+        string refusal = $"it lacks: {lacking}. The original is record 7 of {topic}-0";
+        Assert.Contains(refusal, page, StringComparison.Ordinal);
+        Assert.DoesNotContain("copy-record", page, StringComparison.Ordinal);
+        foreach (string target in new[] { topic, letters })
+        {
+            (HttpStatusCode status, string refused) = await browser.ActAsync(
+                "copy-record",
+                ("topic", letters),
+                ("partition", "0"),
+                ("offset", "0"),
+                ("target", target)
+            );
+            Assert.Equal(HttpStatusCode.Conflict, status);
+            Assert.Contains(refusal, refused, StringComparison.Ordinal);
+        }
+
+        Assert.Empty((await cli.RunAsync("consume", topic, "--from", "beginning", "--exit-at-end", "--json")).Succeeded().Output);
+    }
+
+    [Fact]
+    public async Task The_offsets_of_a_group_are_shown_before_they_are_moved()
+    {
+        string topic = MoldauCli.NewName("moved"),
+            group = MoldauCli.NewName("group");
+        (await cli.RunWithInputAsync("1\n2\n3\n", "produce", topic)).Succeeded();
+        (await cli.RunAsync("consume", topic, "--group", group, "--from", "beginning", "--exit-at-end")).Succeeded();
+        string preview = await browser.PageAsync($"offsets?id={group}&to=1");
+        Assert.Contains($"value=\"{topic}:0:1\"", preview, StringComparison.Ordinal);
+        Assert.Contains(">3</td>", await browser.PageAsync($"group?id={group}"), StringComparison.Ordinal);
+        Assert.Contains(">2</td>", await DoneAsync("move-group", ("id", group), ("offsets", $"{topic}:0:1")), StringComparison.Ordinal);
+        Assert.Equal(HttpStatusCode.BadRequest, (await browser.OpenAsync($"offsets?id={group}&to=9")).Status);
+        Assert.DoesNotContain(group, await DoneAsync("delete-group", ("id", group), ("confirmed", group)), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_group_with_a_member_shows_its_partitions_and_keeps_its_offsets()
+    {
+        string topic = MoldauCli.NewName("read"),
+            group = MoldauCli.NewName("group");
+        await DoneAsync("create-topic", ("name", topic), ("partitions", "2"));
+        await DoneAsync("write-record", ("topic", topic), ("value", "1"));
+        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
+        deadline.CancelAfter(TimeSpan.FromMinutes(1));
+        await using KafkaClient client = KafkaClient.Create(cli.Bootstrap);
+        await using var consumer = new Consumer(client, new ConsumerOptions { GroupId = group, OffsetReset = OffsetReset.Earliest });
+        consumer.Subscribe([topic]);
+        while ((await consumer.PollAsync(TimeSpan.FromSeconds(1), deadline.Token)).Count == 0)
+            deadline.Token.ThrowIfCancellationRequested();
+        Assert.Contains($">{topic}: 0, 1</td>", await browser.PageAsync($"group?id={group}"), StringComparison.Ordinal);
+        (HttpStatusCode status, string page) = await browser.ActAsync("move-group", ("id", group), ("offsets", $"{topic}:0:0"));
+        Assert.Equal(HttpStatusCode.Conflict, status);
+        Assert.Contains("has members", page, StringComparison.Ordinal);
+    }
+
+    private async Task<string> DoneAsync(string action, params (string, string)[] fields)
+    {
+        (HttpStatusCode status, string page) = await browser.ActAsync(action, fields);
+        Assert.True(status == HttpStatusCode.OK, $"{action}: {status}\n{page}");
+        return page;
+    }
+}

@@ -1,0 +1,114 @@
+using System.Net;
+using Moldau.Client.Admin;
+using Moldau.Client.Producing;
+using Moldau.Client.Schemas;
+using Moldau.Protocol;
+
+namespace Moldau.Web.Tests;
+
+/// <summary>Shows pages while a broker hangs, and still counts as alive.</summary>
+public sealed class SilentBrokerTests
+{
+    // Far below the 30 s of a request and the 60 s of an operation, for which pages would wait otherwise.
+    private static readonly TimeSpan Longest = TimeSpan.FromSeconds(20);
+
+    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
+
+    [Fact]
+    public async Task Pages_show_what_the_other_brokers_know_and_name_the_silent_one()
+    {
+        await using ConsoleCluster cluster = await ConsoleCluster.StartAsync(
+            nodes: 3,
+            new ConsoleOptions { Wait = TimeSpan.FromSeconds(2) }
+        );
+        AdminClient admin = cluster.Kafka.Client.Admin;
+        int silent = (await admin.Quorum.DescribeAsync(Cancellation)).LeaderId % 3 + 1,
+            other = silent % 3 + 1;
+        await cluster.CreateAsync("orders", [other], [silent]);
+        await cluster.Kafka.ProduceAsync(new ProducerRecord("orders", "an order"u8.ToArray()) { Partition = 0 });
+        await admin.Groups.AlterOffsetsAsync("billing", [new CommittedOffset(new TopicPartition("orders", 0), 0)], Cancellation);
+        await cluster.Browser.UntilAsync("records?topic=orders", "an order");
+        cluster.Kafka.Pause(silent);
+
+        (string Address, string Shown)[] pages =
+        [
+            ("records?topic=orders", "an order"),
+            ("tail?topic=orders", "an order"),
+            ("topic?name=orders", "retention.ms"),
+            ("topic?name=orders", "Health 1 partition with a silent leader"),
+            ("topics", "1 partition with a silent leader"),
+            ("groups", $"Groups that broker {silent} coordinates are missing"),
+            ("transactions", $"Transactions that broker {silent} coordinates are missing"),
+            ("brokers", "online"),
+            ($"broker?id={silent}", "Address"),
+            ("", "2 of 3"),
+            ("clients", "Clients"),
+            ("events", "Events"),
+        ];
+        foreach ((string address, string shown) in pages)
+        {
+            // On a busy machine, the other brokers can be too late for a page as well.
+            await cluster.Browser.UntilAsync(
+                address,
+                page =>
+                    page.Contains($">Broker {silent}</a>", StringComparison.Ordinal)
+                    && PageText.Of(page).Contains(shown, StringComparison.Ordinal),
+                Longest
+            );
+        }
+
+        cluster.Kafka.Resume(silent);
+        await cluster.Browser.UntilAsync("records?topic=orders", static page =>
+            !page.Contains("does not answer", StringComparison.Ordinal)
+        );
+    }
+
+    [Fact]
+    [Trait("category", "full")]
+    public async Task Pages_that_cannot_be_shown_name_the_silent_broker()
+    {
+        // The registry is never asked.
+        var options = new ConsoleOptions
+        {
+            Wait = TimeSpan.FromSeconds(2),
+            Registry = static _ => new SchemaRegistryOptions { Addresses = [] },
+        };
+        await using ConsoleCluster cluster = await ConsoleCluster.StartAsync(nodes: 3, options);
+        int silent = (await cluster.Kafka.Client.Admin.Quorum.DescribeAsync(Cancellation)).LeaderId % 3 + 1;
+        await cluster.CreateAsync("orders", [silent]);
+        await cluster.CreateAsync("_schemas", [silent]);
+        cluster.Kafka.Pause(silent);
+        cluster.Kafka.FailNext(ApiKey.ListPartitionReassignments, ErrorCode.NotController, times: int.MaxValue);
+
+        foreach (
+            string address in (string[])["reassignments", "edit-schema?subject=a", "schemas", "record?topic=orders&partition=0&offset=0"]
+        )
+        {
+            (HttpStatusCode status, string page) = await cluster.Browser.OpenAsync(address);
+            Assert.Equal(HttpStatusCode.ServiceUnavailable, status);
+            Assert.Contains($">Broker {silent}</a>", page, StringComparison.Ordinal);
+        }
+
+        cluster.Kafka.Resume(silent);
+    }
+
+    [Fact]
+    public async Task Charts_go_on_without_the_silent_broker()
+    {
+        await using ConsoleCluster cluster = await ConsoleCluster.StartAsync(
+            nodes: 3,
+            new ConsoleOptions { Wait = TimeSpan.FromSeconds(2) }
+        );
+        int silent = (await cluster.Kafka.Client.Admin.Quorum.DescribeAsync(Cancellation)).LeaderId % 3 + 1;
+        await cluster.CreateAsync("orders", [silent % 3 + 1]);
+        await cluster.CreateAsync("lost", [silent]);
+        cluster.Kafka.Pause(silent);
+
+        await cluster.Browser.UntilAsync(
+            "topic?name=orders",
+            static page => PageText.Of(page).Contains("Records written per second 0", StringComparison.Ordinal),
+            TimeSpan.FromSeconds(28)
+        );
+        cluster.Kafka.Resume(silent);
+    }
+}
