@@ -210,9 +210,6 @@ internal static class Limits
     /// <summary>The maximum number of slots in the cleaner's key map: 2 GiB of 24 bytes, as in Kafka.</summary>
     public const int CleanerMapSlotsMax = int.MaxValue / 24;
 
-    /// <summary>Slots of the key map that are kept between two cleanings: 1.5 MiB.</summary>
-    public const int CleanerMapSlotsKept = 64 * 1024;
-
     /// <summary>
     /// Segments whose headers are read to find the record with the largest timestamp if the indexes do not name it. A segment of 1 GiB
     /// takes half a second.

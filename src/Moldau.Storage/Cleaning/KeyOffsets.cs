@@ -3,23 +3,35 @@ using Moldau.Protocol;
 namespace Moldau.Storage.Cleaning;
 
 /// <summary>
-/// Maps each key in the dirty part of a log to its last offset, as hash and offset in 24 bytes, in one table with open addressing. It grows
-/// as needed up to a limit. When it is full the cleaning ends early, and the next one continues. Not thread-safe.
+/// Maps each key in the dirty part of a log to its last offset, as hash and offset in 24 bytes, with open addressing. It grows as needed,
+/// and stays within its limit also while it grows. When it is full the cleaning ends early, and the next one continues. Not thread-safe.
 /// </summary>
+/// <remarks>
+/// A table that grows exists twice for a moment. The keys are therefore spread over several tables, and the limit has room for one more.
+/// </remarks>
 internal sealed class KeyOffsets
 {
     private const int EntryBytes = 24,
-        FirstSlots = 1021;
-    private readonly int slotsMax;
+        FirstSlots = 61,
+        Tables = 16;
+
+    // A smaller map is one table of its final size: few keys would not spread evenly.
+    private const int SplitSlotsMin = 16 * 1024;
+
     private readonly KeyHash hash;
-    private Entry[] entries = [];
+    private readonly Table[] tables;
+    private readonly int tableSlotsMax;
+    private long bytes;
 
     /// <summary>Initializes a map with a memory limit and a maximum load.</summary>
     public KeyOffsets(long bytesMax, double loadFactor, KeyHash hash)
     {
         this.hash = hash;
-        slotsMax = (int)Math.Clamp(bytesMax / EntryBytes, 2, Limits.CleanerMapSlotsMax);
-        CountMax = (int)Math.Clamp(slotsMax * loadFactor, 1, LargestPrime(slotsMax) - 1);
+        int slots = (int)Math.Clamp(bytesMax / EntryBytes, 2, Limits.CleanerMapSlotsMax);
+        tables = new Table[slots < SplitSlotsMin ? 1 : Tables];
+        int slotsOfTable = tables.Length == 1 ? slots : slots / (Tables + 1);
+        tableSlotsMax = LargestPrime(slotsOfTable);
+        CountMax = tables.Length * (int)Math.Clamp(slotsOfTable * loadFactor, 1, tableSlotsMax - 1);
     }
 
     /// <summary>Gets the maximum number of keys.</summary>
@@ -28,16 +40,17 @@ internal sealed class KeyOffsets
     /// <summary>Gets the number of keys.</summary>
     public int Count { get; private set; }
 
+    /// <summary>Gets the memory of the tables. May be read by any thread.</summary>
+    public long Bytes => Volatile.Read(ref bytes);
+
     /// <summary>Gets the offset up to which the map is complete; -1 if it is empty.</summary>
     public long LatestOffset { get; private set; } = -1;
 
-    /// <summary>Clears the map, and releases the memory that only a large log needs.</summary>
+    /// <summary>Clears the map, and releases its memory.</summary>
     public void Clear()
     {
-        if (entries.Length > Limits.CleanerMapSlotsKept)
-            entries = [];
-        else
-            Array.Clear(entries);
+        Array.Clear(tables);
+        Volatile.Write(ref bytes, 0);
         Count = 0;
         LatestOffset = -1;
     }
@@ -48,52 +61,67 @@ internal sealed class KeyOffsets
     /// <summary>Sets the offset of a key. Offsets are passed in ascending order. Returns false if the map is full.</summary>
     public bool TryPut(ReadOnlySpan<byte> key, long offset)
     {
-        if (Count == CountMax)
+        (ulong low, ulong high) = HashOf(key);
+        ref Table table = ref TableOf(high);
+        if (Count == CountMax || table.Count == tableSlotsMax - 1)
             return false;
-        if (Count >= entries.Length / 4 * 3 && entries.Length < LargestPrime(slotsMax))
-            Grow();
-        UInt128 bits = hash.Of(key);
-        ref Entry entry = ref Slot(entries, bits);
+        if (table.Count >= table.Slots / 4 * 3 && table.Slots < tableSlotsMax)
+            Grow(ref table);
+        ref Entry entry = ref Slot(table.Entries!, low, high);
         if (entry.OffsetPlusOne == 0)
         {
-            entry.Bits = bits;
+            table.Count++;
             Count++;
         }
 
-        entry.OffsetPlusOne = offset + 1;
+        entry = new Entry(low, high, offset + 1);
         LatestOffset = offset;
         return true;
     }
 
     /// <summary>Returns the last offset of a key, or -1.</summary>
-    public long Find(ReadOnlySpan<byte> key) => Count == 0 ? -1 : Slot(entries, hash.Of(key)).OffsetPlusOne - 1;
+    public long Find(ReadOnlySpan<byte> key)
+    {
+        (ulong low, ulong high) = HashOf(key);
+        return TableOf(high).Entries is { } entries ? Slot(entries, low, high).OffsetPlusOne - 1 : -1;
+    }
 
     // Returns the entry of a hash, or the free entry for it. There is always a free one. The number of slots is prime, so any step visits
     // all of them.
-    private static ref Entry Slot(Entry[] table, UInt128 bits)
+    private static ref Entry Slot(Entry[] entries, ulong low, ulong high)
     {
-        uint slots = (uint)table.Length;
-        uint at = (uint)((ulong)bits % slots);
-        uint step = 1 + (uint)((ulong)(bits >> 64) % (slots - 1));
+        uint slots = (uint)entries.Length;
+        uint at = (uint)(low % slots);
+        uint step = 1 + (uint)(high % (slots - 1));
         while (true)
         {
-            ref Entry entry = ref table[at];
-            if (entry.OffsetPlusOne == 0 || entry.Bits == bits)
+            ref Entry entry = ref entries[at];
+            if (entry.OffsetPlusOne == 0 || (entry.Low == low && entry.High == high))
                 return ref entry;
             at = (uint)(((ulong)at + step) % slots);
         }
     }
 
-    private void Grow()
+    private (ulong Low, ulong High) HashOf(ReadOnlySpan<byte> key)
     {
-        Entry[] larger = new Entry[LargestPrime((int)Math.Clamp(entries.Length * 2L, Math.Min(FirstSlots, slotsMax), slotsMax))];
-        foreach (Entry entry in entries)
+        UInt128 bits = hash.Of(key);
+        return ((ulong)bits, (ulong)(bits >> 64));
+    }
+
+    private ref Table TableOf(ulong high) => ref tables[(int)(high >> 56) % tables.Length];
+
+    private void Grow(ref Table table)
+    {
+        int slots = tables.Length == 1 ? tableSlotsMax : LargestPrime((int)Math.Clamp(2L * table.Slots, FirstSlots, tableSlotsMax));
+        Entry[] larger = new Entry[slots];
+        foreach (Entry entry in table.Entries ?? [])
         {
             if (entry.OffsetPlusOne != 0)
-                Slot(larger, entry.Bits) = entry;
+                Slot(larger, entry.Low, entry.High) = entry;
         }
 
-        entries = larger;
+        Volatile.Write(ref bytes, bytes + ((long)(slots - table.Slots) * EntryBytes));
+        table.Entries = larger;
     }
 
     private static int LargestPrime(int atMost)
@@ -117,9 +145,14 @@ internal sealed class KeyOffsets
         return true;
     }
 
-    private struct Entry
+    // Two halves instead of a UInt128, whose alignment would make an entry 32 bytes.
+    private readonly record struct Entry(ulong Low, ulong High, long OffsetPlusOne);
+
+    private struct Table
     {
-        public UInt128 Bits;
-        public long OffsetPlusOne;
+        public Entry[]? Entries;
+        public int Count;
+
+        public readonly int Slots => Entries?.Length ?? 0;
     }
 }

@@ -51,5 +51,26 @@ public sealed class KeyOffsetsTests
         Assert.Equal((0, -1L, -1L), (map.Count, map.LatestOffset, map.Find(Key(1))));
     }
 
+    [Fact]
+    public void Stays_within_its_limit_also_while_it_grows()
+    {
+        const int Limit = 24 * 100_000;
+        var map = new KeyOffsets(Limit, 0.9, Hash);
+        byte[] key = new byte[sizeof(int)];
+        for (int i = 0; i < map.CountMax; i++)
+        {
+            System.Buffers.Binary.BinaryPrimitives.WriteInt32BigEndian(key, i);
+            (long held, long before) = (map.Bytes, GC.GetAllocatedBytesForCurrentThread());
+            Assert.True(map.TryPut(key, i));
+            // A collection adds the rest of the allocation context to the count.
+            if (map.Bytes != held)
+                Assert.InRange(held + GC.GetAllocatedBytesForCurrentThread() - before, 0, Limit + (16 * 1024));
+        }
+
+        Assert.InRange(map.CountMax, 84_000, 90_000);
+        map.Clear();
+        Assert.Equal(0, map.Bytes);
+    }
+
     private static byte[] Key(int i) => Encoding.ASCII.GetBytes($"key-{i}");
 }
