@@ -40,6 +40,7 @@ public sealed class BrokerNode
         this.transport = transport;
         this.scheduler = scheduler;
         logger = new NodeLogger(loggers.CreateLogger(NodeLogger.Name), options.LogLevel);
+        Memory = MemoryOptions.BudgetOf(options.Values);
         this.files = ReopeningFileSystem.Over(files, scheduler, logger);
     }
 
@@ -68,6 +69,9 @@ public sealed class BrokerNode
 
     /// <summary>Gets the configuration that the node starts with.</summary>
     internal NodeOptions Options => options;
+
+    /// <summary>Gets the memory budget. Unless the host or <c>moldau.memory.bytes</c> gives one, it is larger than any load.</summary>
+    internal MemoryBudget Memory { get; init; }
 
     /// <summary>Gets the network.</summary>
     internal ITransport Transport => transport;
@@ -111,6 +115,8 @@ public sealed class BrokerNode
         {
             if (running is not null)
                 throw new InvalidOperationException("the node has already been started");
+            MemoryOptions.Warn(options, Memory, logger);
+            new MemoryLog(Memory, scheduler.Time, logger).Start();
             inheritance = new Inheritance(options, files, scheduler, logger) { StoreProviders = StoreProviders };
             await inheritance.LoadAsync(cancellation);
             for (bool isRestarted = false; await StartPartsAsync(isRestarted, progress, cancellation) is { } cluster; isRestarted = true)
@@ -170,6 +176,7 @@ public sealed class BrokerNode
             Inheritance = inheritance,
             SettingsInherited = restart.Cancel,
             IsRestarted = isRestarted,
+            Memory = Memory,
             RequestFilter = RequestFilter,
             ServeMonitor = ServeMonitor,
             StoreProviders = StoreProviders,

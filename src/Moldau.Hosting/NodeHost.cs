@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Logging;
 using Moldau.Broker;
+using Moldau.Broker.Configuration;
 using Moldau.Metadata.Configuration;
 using Moldau.ObjectStores;
 using Moldau.Protocol.Transport;
@@ -8,8 +9,8 @@ using Moldau.Storage.Files;
 namespace Moldau.Hosting;
 
 /// <summary>
-/// Creates the nodes of this process on its clock, sockets and disks. They share its file descriptors, and each has its own threads for
-/// blocking work.
+/// Creates the nodes of this process on its clock, sockets and disks. They share its file descriptors and its heap, and each has its own
+/// threads for blocking work.
 /// </summary>
 /// <param name="time">The clock.</param>
 /// <param name="nodes">The number of nodes in this process.</param>
@@ -41,14 +42,16 @@ internal sealed class NodeHost(TimeProvider time, int nodes, LogLevel minimumLev
         options = options with { CachedLogFilesMax = descriptors.Files / 2, LogLevel = minimumLevel };
         BrokerNode? node = null;
         var scheduler = new ThreadPoolScheduler(time, (loop, failure) => LoopFailed(node!, loop, failure));
+        MemoryBudget memory = MemoryOptions.BudgetOf(options.Values, MemoryOptions.ProcessBytes / nodes);
         return node = new BrokerNode(
             options,
-            NewTransport(options, descriptors, scheduler),
+            NewTransport(options, descriptors, scheduler, new BufferPool(memory.SocketBuffers)),
             Files ?? new PhysicalFileSystem(),
             scheduler,
             log
         )
         {
+            Memory = memory,
             ServeMonitor = MonitoringServer.Start,
             StoreProviders = StoreProviders,
             Store = Store,
@@ -56,8 +59,13 @@ internal sealed class NodeHost(TimeProvider time, int nodes, LogLevel minimumLev
     }
 
     /// <summary>Creates the sockets of a node with the options that its configuration gives them.</summary>
-    internal static SocketTransport NewTransport(NodeOptions options, DescriptorBudget? descriptors, IScheduler scheduler) =>
-        new()
+    internal static SocketTransport NewTransport(
+        NodeOptions options,
+        DescriptorBudget? descriptors,
+        IScheduler scheduler,
+        BufferPool? buffers = null
+    ) =>
+        new(buffers)
         {
             AcceptedSendBufferBytes = options.SocketSendBufferBytes,
             AcceptedReceiveBufferBytes = options.SocketReceiveBufferBytes,

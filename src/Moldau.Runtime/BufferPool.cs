@@ -7,14 +7,21 @@ namespace Moldau.Protocol.Transport;
 public sealed class BufferPool
 {
     private readonly SizeClass[] classes;
+    private readonly MemoryShare? share;
 
     /// <summary>Initializes an empty pool.</summary>
     public BufferPool()
+        : this(null) { }
+
+    /// <summary>Initializes an empty pool whose idle buffers, and those of <see cref="RentUpTo"/>, are bounded by a share.</summary>
+    public BufferPool(MemoryShare? share)
     {
+        this.share = share;
+        int idleBytes = (int)Math.Min(TransportLimits.IdleBytesPerClass, (share?.Limit ?? long.MaxValue) / 4);
         int count = ClassOf(TransportLimits.LargestBufferBytes) + 1;
         classes = new SizeClass[count];
         for (int i = 0; i < count; i++)
-            classes[i] = new SizeClass(TransportLimits.SmallestBufferBytes << i);
+            classes[i] = new SizeClass(TransportLimits.SmallestBufferBytes << i, idleBytes);
     }
 
     /// <summary>Gets the bytes of all buffers that are in the pool and not rented.</summary>
@@ -43,6 +50,35 @@ public sealed class BufferPool
         return buffer;
     }
 
+    /// <summary>
+    /// Returns a buffer as <see cref="Rent"/> does if the share of the pool has room for it, and a smaller one otherwise. For buffers that a
+    /// slow peer can keep in use.
+    /// </summary>
+    /// <param name="bytes">The preferred size.</param>
+    /// <param name="leastBytes">The size with which the caller can work.</param>
+    public PooledBuffer RentUpTo(int bytes, int leastBytes)
+    {
+        if (share is null || bytes <= leastBytes)
+            return Rent(bytes);
+        if (!share.TryTake(CapacityFor(bytes), null, out MemoryLease lease))
+            return Rent(leastBytes);
+        try
+        {
+            PooledBuffer buffer = Rent(bytes);
+            buffer.Lease = lease;
+            return buffer;
+        }
+        catch (OutOfMemoryException)
+        {
+            lease.Dispose();
+            throw;
+        }
+    }
+
+    /// <summary>Returns the capacity of the buffer that <see cref="Rent"/> returns for a size.</summary>
+    public static int CapacityFor(int bytes) =>
+        bytes > TransportLimits.LargestBufferBytes ? bytes : TransportLimits.SmallestBufferBytes << ClassOf(bytes);
+
     /// <summary>Drops the buffers that were not used since the last call. The owner of the pool calls it about every 30 seconds.</summary>
     public void Trim()
     {
@@ -58,10 +94,10 @@ public sealed class BufferPool
         return 32 - System.Numerics.BitOperations.LeadingZeroCount((uint)(rounded - 1) / TransportLimits.SmallestBufferBytes);
     }
 
-    private sealed class SizeClass(int bufferBytes)
+    private sealed class SizeClass(int bufferBytes, int idleBytesMax)
     {
         private readonly Lock gate = new();
-        private readonly PooledBuffer?[] idle = new PooledBuffer?[Math.Max(1, TransportLimits.IdleBytesPerClass / bufferBytes)];
+        private readonly PooledBuffer?[] idle = new PooledBuffer?[Math.Max(1, idleBytesMax / bufferBytes)];
         private int count;
         private int leastSinceTrim;
 

@@ -1,7 +1,7 @@
 namespace Moldau.Protocol.Transport;
 
 /// <summary>
-/// A pinned buffer of a <see cref="BufferPool"/>. It has one owner, who disposes it exactly once. Disposing it twice violates an invariant.
+/// A buffer of a <see cref="BufferPool"/>. It has one owner, who disposes it exactly once. Disposing it twice violates an invariant.
 /// </summary>
 public sealed class PooledBuffer : IDisposable
 {
@@ -11,7 +11,8 @@ public sealed class PooledBuffer : IDisposable
     internal PooledBuffer(BufferPool? pool, int bytes)
     {
         this.pool = pool;
-        Array = GC.AllocateUninitializedArray<byte>(bytes, pinned: true);
+        // A buffer that is too large for the pool is not pinned, so that a full heap can be compacted.
+        Array = GC.AllocateUninitializedArray<byte>(bytes, pinned: pool is not null);
     }
 
     /// <summary>Gets the array of the buffer.</summary>
@@ -26,10 +27,15 @@ public sealed class PooledBuffer : IDisposable
     /// <summary>Gets the buffer as a span.</summary>
     public Span<byte> Span => Array;
 
+    /// <summary>Gets or sets the lease that ends when the buffer is returned.</summary>
+    internal MemoryLease Lease { get; set; }
+
     /// <summary>Returns the buffer to its pool. Nothing may refer to its bytes afterwards.</summary>
     public void Dispose()
     {
         Invariant.That(Interlocked.Exchange(ref rented, 0) == 1);
+        Lease.Dispose();
+        Lease = default;
         pool?.Return(this);
     }
 

@@ -53,7 +53,7 @@ internal sealed class SocketSend(Socket socket, ISocketBytes bytes, BufferPool b
             return from + 1;
         }
 
-        using PooledBuffer staging = buffers.Rent(TransportLimits.StagingBytes);
+        using PooledBuffer staging = buffers.RentUpTo(TransportLimits.StagingBytes, TransportLimits.SendFileMinBytes);
         int end = Gather(segments, from, staging);
         if (pieces.Count == 1)
             await bytes.SendAsync(pieces[0], cancellation);
@@ -95,7 +95,7 @@ internal sealed class SocketSend(Socket socket, ISocketBytes bytes, BufferPool b
                 continue;
             }
 
-            if (staged + segment.Length > TransportLimits.StagingBytes)
+            if (staged + segment.Length > staging.Capacity)
                 break;
             Span<byte> target = staging.Span.Slice(staged, segment.Length);
             if (segment.Region is { } region)
@@ -171,8 +171,8 @@ internal sealed class SocketSend(Socket socket, ISocketBytes bytes, BufferPool b
     private async ValueTask<int> SendCopyAsync(FileRegion region, CancellationToken cancellation)
     {
         int most = SendFile.Serves(region) ? TransportLimits.SendFileRetryBytes : TransportLimits.CopiedRegionBytes;
-        int count = Math.Min(region.Length, most);
-        using PooledBuffer copy = buffers.Rent(count);
+        using PooledBuffer copy = buffers.RentUpTo(Math.Min(region.Length, most), TransportLimits.SendFileMinBytes);
+        int count = Math.Min(region.Length, copy.Capacity);
         // With sendfile, the region has been looked at ahead.
         if (disk is null || SendFile.Serves(region))
             region.ReadInto(copy.Span[..count]);

@@ -157,6 +157,9 @@ public sealed class LogStore
 
     internal LogStoreOptions Options { get; }
 
+    /// <summary>Gets the memory budget of the node.</summary>
+    public MemoryBudget Memory => Options.Memory;
+
     internal int OnlineDirectories => Directories.Count(static directory => !directory.IsOffline);
 
     /// <summary>

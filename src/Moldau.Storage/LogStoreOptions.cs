@@ -1,4 +1,5 @@
 using Moldau.Protocol;
+using Moldau.Protocol.Transport;
 
 namespace Moldau.Storage;
 
@@ -88,6 +89,9 @@ public sealed record LogStoreOptions
 
     /// <summary>Gets <c>moldau.scrub.*</c>, until <see cref="Scrubbing.Scrubber.Options"/> changes them.</summary>
     public Scrubbing.ScrubOptions Scrub { get; init; } = new();
+
+    /// <summary>Gets the memory budget of the node.</summary>
+    public MemoryBudget Memory { get; init; } = new();
 
     /// <summary>Gets the number of idle log files that stay open.</summary>
     public int CachedFilesMax { get; init; } = Limits.CachedFilesMax;

@@ -4,6 +4,7 @@ using Moldau.Client.Schemas;
 using Moldau.Http;
 using Moldau.Operations;
 using Moldau.Protocol;
+using Moldau.Protocol.Transport;
 using Moldau.Security;
 using Moldau.Web.Markup;
 using Moldau.Web.Pages;
@@ -35,6 +36,13 @@ internal sealed class WebConsole : IAsyncDisposable
     private static readonly string[] Methods = ["GET", "HEAD", "POST"];
     private static readonly TimeSpan AnswerTime = TimeSpan.FromMinutes(30);
 
+    // What a page of records holds: two fetches, and the records that it shows.
+    private const int ScanBytes = 1024 * 1024;
+
+    private readonly MemoryShare memory;
+
+    // An export lasts as long as its download, so that all of them together get only the part of one client.
+    private readonly MemoryHolder exports = new();
     private readonly WebServer server;
     private readonly Visitor everybody;
     private readonly LoginDesk? logins;
@@ -51,6 +59,7 @@ internal sealed class WebConsole : IAsyncDisposable
     {
         this.console = console ??= new ConsoleOptions();
         this.logger = logger;
+        memory = address.Memory.Http;
         options = options with { ClientId = "moldau-console" };
         server = new WebServer(address, new WebSite("console", Methods, AnswerTime, AnswerAsync), time, logger);
         everybody = new Visitor(user: null, options, console, server.Scheduler, server.Stopping);
@@ -126,6 +135,9 @@ internal sealed class WebConsole : IAsyncDisposable
         var page = new PageRequest(request, visitor);
         var silence = new SilenceNotice(page, html);
         visitor.Trends.Use(visitor.PromptCluster);
+        using MemoryLease scan = request.Path is "/records" or "/record" or "/tail" or "/export" or "/value"
+            ? await memory.TakeAsync(ScanBytes, request.Path == "/export" ? exports : null, server.Stopping)
+            : default;
         try
         {
             await WritePageAsync(request.Path, page, reply, html, silence);

@@ -15,6 +15,9 @@ internal sealed record WebAddress(IListener Listener)
     /// <summary>Gets how visitors log in; null: they do not, and only those of this machine are served.</summary>
     public WebLogins? Logins { get; init; }
 
+    /// <summary>Gets the memory budget: that of the node, if the server runs in one.</summary>
+    public MemoryBudget Memory { get; init; } = new();
+
     /// <summary>Gets the URL without a path.</summary>
     public string Url => string.Create(CultureInfo.InvariantCulture, $"{(Tls is null ? "http" : "https")}://{Host}:{Listener.Local.Port}");
 

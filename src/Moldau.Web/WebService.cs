@@ -46,7 +46,8 @@ internal abstract class WebService : INodeService
     protected ServiceContext Context { get; }
 
     /// <inheritdoc/>
-    public void Start() => server = Serve(bound, Context.AsUserAt(options.Listener.Name, options.Security));
+    public void Start() =>
+        server = Serve(bound with { Memory = Context.Node.Memory }, Context.AsUserAt(options.Listener.Name, options.Security));
 
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()

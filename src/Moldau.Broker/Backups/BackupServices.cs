@@ -27,6 +27,9 @@ internal sealed class BackupServices(BackupOptions options, IObjectStore store, 
     /// <summary>Gets the function that returns the tier of a tiered partition; null while it is not known.</summary>
     public required Func<HostedPartition, TierView?> TierOf { get; init; }
 
+    /// <summary>Gets the memory for what is being uploaded.</summary>
+    public MemoryShare Memory { get; init; } = new MemoryBudget().Backup;
+
     public BackupOptions Options => options;
 
     public IObjectStore Store => store;
@@ -51,9 +54,9 @@ internal sealed class BackupServices(BackupOptions options, IObjectStore store, 
 
     public long WrittenBytes => Volatile.Read(ref writtenBytes);
 
-    /// <summary>Returns whether an exception is a failure of the store, its content or the disk, and not a bug.</summary>
+    /// <summary>Returns whether an exception is a failure of the store, its content, the disk or the heap, and not a bug.</summary>
     public static bool IsFailure(Exception exception) =>
-        exception is ObjectStoreException or TierException or BackupException or IOException;
+        exception is ObjectStoreException or TierException or BackupException or IOException or OutOfMemoryException;
 
     /// <summary>Returns a random number for the name of an object.</summary>
     public long Random()

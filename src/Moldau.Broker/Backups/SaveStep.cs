@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Moldau.Broker.Tiering.Objects;
 using Moldau.Protocol;
+using Moldau.Protocol.Transport;
 using Moldau.Storage;
 using Moldau.Storage.Epochs;
 using Moldau.Storage.Extracts;
@@ -81,6 +82,11 @@ internal sealed class SaveStep(RemotePartition name, LeaderLog log, SavePlan pla
     // Returns true after the last run, false if the step is given up, and null if there may be more.
     private async Task<bool?> WriteNextAsync(BundleWriter? bundles, bool keepsOwn, string directory, CancellationToken cancellation)
     {
+        // A piece of a tail is copied once more, into its bundle.
+        long bytes = bundles is null
+            ? SegmentObjects.UploadBytesOf(extract!.SizeBytes)
+            : 2L * Math.Min(extract!.SizeBytes, services.Options.SegmentBytes);
+        using MemoryLease memory = await services.Memory.TakeAsync(bytes, null, cancellation);
         BatchRun? run = null;
         byte[] batches = [];
         await services.Scheduler.RunBlockingOn(directory, () =>

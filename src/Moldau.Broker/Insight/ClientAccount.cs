@@ -22,6 +22,12 @@ internal sealed class ClientAccount(ClientIdentity identity, bool isNode, long f
 
     public ClientIdentity Identity => identity;
 
+    /// <summary>Gets whether the client has the id of a broker, and may act as one.</summary>
+    public bool IsNode => isNode;
+
+    /// <summary>Gets what the client holds of the memory budget.</summary>
+    public ClientMemory Memory { get; } = new();
+
     /// <summary>Gets when its last connection was closed.</summary>
     public long LeftMs { get; private set; }
 

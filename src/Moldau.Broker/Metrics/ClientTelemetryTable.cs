@@ -3,12 +3,18 @@ using Moldau.Protocol.Transport;
 
 namespace Moldau.Broker.Metrics;
 
-/// <summary>Holds the latest values that clients have pushed, up to <see cref="Limits.TelemetryBytes"/>. Thread-safe.</summary>
+/// <summary>Holds the latest values that clients have pushed, up to <see cref="BytesMax"/>. Thread-safe.</summary>
 internal sealed class ClientTelemetryTable(TimeProvider time) : IClientTelemetry
 {
     private readonly Lock gate = new();
     private readonly Dictionary<Uuid, Client> clients = [];
     private long bytes;
+
+    /// <summary>Gets the limit of <see cref="Bytes"/>.</summary>
+    public long BytesMax { get; init; } = Limits.TelemetryBytes;
+
+    /// <summary>Gets the estimated memory of the values.</summary>
+    public long Bytes => Volatile.Read(ref bytes);
 
     private long NowMs => time.MonotonicMs;
 
@@ -23,11 +29,11 @@ internal sealed class ClientTelemetryTable(TimeProvider time) : IClientTelemetry
         long nowMs = NowMs;
         lock (gate)
         {
-            if (bytes + size > Limits.TelemetryBytes)
+            if (bytes + size > BytesMax)
                 RemoveExpired(nowMs);
             clients.Remove(id, out Client? before);
             bytes -= before?.Bytes ?? 0;
-            if (bytes + size > Limits.TelemetryBytes)
+            if (bytes + size > BytesMax)
                 return false;
             clients.Add(id, new Client(SeriesOf(push, labels, before), size, nowMs + keepMs));
             bytes += size;

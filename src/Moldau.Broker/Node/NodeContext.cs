@@ -64,6 +64,12 @@ internal sealed class NodeContext(
     /// <summary>Gets the scheduler, which also provides time and random bytes.</summary>
     public IScheduler Scheduler => scheduler;
 
+    /// <summary>Gets the memory budget.</summary>
+    public MemoryBudget Memory { get; init; } = new();
+
+    /// <summary>Gets what the cache of cold reads and the requests that use it know of each other.</summary>
+    public ColdCacheUse ColdCache { get; } = new();
+
     /// <summary>Gets the node's logger.</summary>
     public NodeLogger Logger => logger;
 
@@ -135,7 +141,8 @@ internal sealed class NodeContext(
     public AddressRates AddressRates { get; } = new(NetworkOptions.From(options.Values).Windows, transport, scheduler, logger);
 
     /// <summary>Gets the metrics that clients have pushed.</summary>
-    public ClientTelemetryTable ClientTelemetry { get; } = new(scheduler.Time);
+    public ClientTelemetryTable ClientTelemetry =>
+        field ??= new ClientTelemetryTable(scheduler.Time) { BytesMax = Math.Min(Limits.TelemetryBytes, Memory.ClientMetrics.Limit) };
 
     /// <summary>Gets the published metadata.</summary>
     public MetadataCache Metadata { get; init; } = new();

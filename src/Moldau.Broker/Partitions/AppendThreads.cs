@@ -1,4 +1,5 @@
 using Moldau.Broker.Scheduling;
+using Moldau.Protocol.Compression;
 using Moldau.Protocol.Messages;
 using Moldau.Protocol.Transport;
 
@@ -20,6 +21,16 @@ internal enum AppendDelay
     FirstOfLog,
 }
 
+/// <summary>Represents the append of a batch that has left its socket thread.</summary>
+internal interface IDelayedAppend
+{
+    /// <summary>Gets the partition; null if this node does not have it.</summary>
+    IPartition? Partition { get; }
+
+    /// <summary>Gets the size of the batch if it is compressed, and otherwise 0.</summary>
+    int CompressedBytes { get; }
+}
+
 /// <summary>Chooses the threads on which the batches of Produce requests are appended. Thread-safe.</summary>
 internal sealed class AppendThreads(PartitionFinder partitions, IScheduler scheduler)
 {
@@ -29,6 +40,9 @@ internal sealed class AppendThreads(PartitionFinder partitions, IScheduler sched
     /// 0.1 ms.
     /// </summary>
     internal const int InlineCompressedBytes = 64 * 1024;
+
+    // Few records compress better. A batch that does is decompressed again, with more memory.
+    private const int ExpectedRatio = 8;
 
     private readonly WritePressure pressure = new(scheduler.Time);
     private readonly DirectoryThreads threads = new(scheduler);
@@ -45,29 +59,60 @@ internal sealed class AppendThreads(PartitionFinder partitions, IScheduler sched
     /// <summary>Runs appends on blocking threads, one at a time, with one change of threads for each disk.</summary>
     /// <param name="delay">Why they are delayed.</param>
     /// <param name="appends">The appends.</param>
-    /// <param name="partitionOf">Returns the partition of an append; null if this node does not have it.</param>
     /// <param name="append">Runs an append.</param>
-    public async Task RunDelayedAsync<T>(AppendDelay delay, List<T> appends, Func<T, IPartition?> partitionOf, Action<T> append)
+    /// <param name="refuse">Refuses a batch that is too large for the memory of the node when it is decompressed.</param>
+    public async Task RunDelayedAsync<T>(AppendDelay delay, List<T> appends, Action<T> append, Action<T> refuse)
+        where T : IDelayedAppend
     {
         if (delay == AppendDelay.FirstOfLog && appends.Count > 1)
             await FirstAppends.PrepareAsync(
                 scheduler,
-                appends.Select(partitionOf).OfType<HostedPartition>().Select(static each => each.Log)
+                appends.Select(static each => each.Partition).OfType<HostedPartition>().Select(static each => each.Log)
             );
-        foreach (IGrouping<object?, T> disk in appends.GroupBy(each => partitionOf(each)?.Disk))
+        foreach (IGrouping<object?, T> disk in appends.GroupBy(static each => each.Partition?.Disk))
         {
-            await (partitionOf(disk.First())?.RunBlockingAsync(threads, AppendAll) ?? scheduler.RunBlocking(AppendAll));
-
-            // Only the append itself is measured: if the time in the queue or for decompression counted, busy threads would look like a
-            // slow disk, and appends would never return to the network threads.
-            void AppendAll()
+            var left = new Queue<T>(disk);
+            while (left.Count > 0)
             {
-                long start = scheduler.Time.GetTimestamp();
-                foreach (T each in disk)
-                    append(each);
-                if (delay == AppendDelay.Pressure)
-                    pressure.Record(scheduler.Time.GetElapsedTime(start));
+                try
+                {
+                    await RunSomeAsync(delay, left, append);
+                }
+                catch (DecompressionLimitException)
+                {
+                    refuse(left.Dequeue());
+                }
             }
+        }
+    }
+
+    // A batch that has needed more memory than expected is the last one, so that other requests get their turn at that memory.
+    private Task RunSomeAsync<T>(AppendDelay delay, Queue<T> left, Action<T> append)
+        where T : IDelayedAppend
+    {
+        int attempts = 0;
+        if (left.Peek().Partition is not { } partition)
+            return scheduler.RunBlocking(AppendSome);
+        return partition.Memory.DecompressAsync(
+            work => partition.RunBlockingAsync(threads, work),
+            AppendSome,
+            ExpectedRatio * (long)left.Max(static each => each.CompressedBytes),
+            partition.Memory.DecompressedBytesMax
+        );
+
+        // Only the append itself is measured: if the time in the queue or for decompression counted, busy threads would look like a slow
+        // disk, and appends would never return to the network threads.
+        void AppendSome()
+        {
+            long start = scheduler.Time.GetTimestamp();
+            attempts++;
+            do
+            {
+                append(left.Peek());
+                left.Dequeue();
+            } while (left.Count > 0 && attempts == 1);
+            if (delay == AppendDelay.Pressure)
+                pressure.Record(scheduler.Time.GetElapsedTime(start));
         }
     }
 

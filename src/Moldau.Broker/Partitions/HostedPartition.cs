@@ -3,6 +3,7 @@ using Moldau.Broker.Scheduling;
 using Moldau.Metadata.Image;
 using Moldau.Protocol;
 using Moldau.Protocol.Batches;
+using Moldau.Protocol.Transport;
 using Moldau.Replication;
 using Moldau.Storage;
 using Moldau.Storage.Epochs;
@@ -311,6 +312,8 @@ internal sealed class HostedPartition : IPartition
 
     public long BytesBetween(long from, long to) =>
         from < to && Log.IsOnlyInTier(from) ? int.MaxValue : Log.BytesBetween((Offset)from, (Offset)to);
+
+    public MemoryBudget Memory => Log.Directory.Memory;
 
     public Task RunBlockingAsync(DirectoryThreads threads, Action work) => threads.RunAsync(Log.Directory.Path, work);
 

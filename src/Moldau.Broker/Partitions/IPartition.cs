@@ -1,6 +1,7 @@
 using Moldau.Broker.Scheduling;
 using Moldau.Protocol;
 using Moldau.Protocol.Batches;
+using Moldau.Protocol.Transport;
 using Moldau.Replication;
 using Moldau.Storage;
 using Moldau.Storage.Epochs;
@@ -22,6 +23,9 @@ internal interface IPartition
 
     /// <summary>Gets the configuration of the topic.</summary>
     LogConfig Config { get; }
+
+    /// <summary>Gets the memory budget of the node, for work that reads records into memory.</summary>
+    MemoryBudget Memory { get; }
 
     /// <summary>Gets the counts of what was written and read.</summary>
     PartitionTraffic Traffic { get; }

@@ -1,5 +1,6 @@
 using Moldau.Broker.Scheduling;
 using Moldau.Protocol;
+using Moldau.Protocol.Transport;
 using Moldau.Storage;
 
 namespace Moldau.Broker.Partitions;
@@ -114,11 +115,13 @@ internal static class OffsetLookups
     {
         TimestampedOffset? found = null;
         ErrorCode error = ErrorCode.None;
-        await threads.RunAsync(log.Directory.Path, () =>
-            found =
-                timestamp == SpecialOffsets.MaxTimestamp
-                    ? log.OffsetOfMaxTimestamp(out error)
-                    : log.OffsetForTimestamp(timestamp, out error)
+        await log.Directory.Memory.DecompressAsync(
+            search => threads.RunAsync(log.Directory.Path, search),
+            () =>
+                found =
+                    timestamp == SpecialOffsets.MaxTimestamp
+                        ? log.OffsetOfMaxTimestamp(out error)
+                        : log.OffsetForTimestamp(timestamp, out error)
         );
         return new FoundOffset(error, found);
     }

@@ -26,7 +26,7 @@ internal sealed class ReplicaRepair(LogStore store, PartitionTable partitions, R
     private long NowMs => services.Scheduler.Time.MonotonicMs;
 
     /// <summary>Starts the loop, which begins with the damage that was found when the logs were opened.</summary>
-    public void Start() => loop = services.Scheduler.Start("replica-repair", RunAsync);
+    public void Start() => loop = store.Memory.StartLoop(services.Scheduler, "replica-repair", RunAsync);
 
     /// <summary>Called when a log has new damage. Does not block.</summary>
     public void Wake() => signal.Set();

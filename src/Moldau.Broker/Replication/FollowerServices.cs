@@ -16,6 +16,9 @@ internal sealed record FollowerServices(
     /// <summary>Gets what lets a replica begin where the leader's local log does; null if the node has no tier.</summary>
     public TierStarts? TierStarts { get; init; }
 
+    /// <summary>Gets the memory for the responses of leaders.</summary>
+    public MemoryShare Memory { get; init; } = new MemoryBudget().Replication;
+
     /// <summary>Gets the monotonic time in milliseconds.</summary>
     public long NowMs => Scheduler.Time.MonotonicMs;
 }

@@ -38,6 +38,9 @@ internal sealed class ReplicaFetcher(LeaderConnection leader, FollowerServices s
     /// <summary>Number of such attempts before a follower waits for <c>replica.fetch.backoff.ms</c>.</summary>
     private const int ReplicaQuickRetries = 6;
 
+    /// <summary>Size of the response that a fetcher asks for when the memory for replication is used up.</summary>
+    private const int ResponseBytesMin = 1024 * 1024;
+
     private readonly ReplicaFetcherOptions options = services.Options;
     private readonly FetchablePartitions partitions = new(services.Options.CountsFlushedOnly, services.Throttle, () => services.NowMs);
     private readonly Signal changed = new(services.Scheduler.Time);
@@ -138,11 +141,13 @@ internal sealed class ReplicaFetcher(LeaderConnection leader, FollowerServices s
     // Returns whether it is worth to fetch again at once.
     private async Task<bool> FetchAsync(int maxWaitMs)
     {
+        // Replication never waits for memory. With little of it, the responses are smaller.
+        using MemoryLease memory = services.Memory.TakeBetween(ResponseBytesMin, options.ResponseMaxBytes);
         var request = new FetchRequest
         {
             MaxWaitMs = maxWaitMs,
             MinBytes = options.MinBytes,
-            MaxBytes = options.ResponseMaxBytes,
+            MaxBytes = (int)memory.Bytes,
         };
         session.Fill(request, ready);
         isPolling = maxWaitMs > 0;

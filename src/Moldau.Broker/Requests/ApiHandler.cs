@@ -25,6 +25,8 @@ internal enum ListenerKind
 /// </summary>
 internal abstract class ApiHandler(ApiKey key, short minVersion, short maxVersion, ListenerKind listeners)
 {
+    private static readonly string[] ReadingVerbs = ["Fetch", "List", "Describe"];
+
     public ApiKey Key { get; } = key;
 
     /// <summary>Gets Kafka's name of the API, for logs and metrics.</summary>
@@ -44,6 +46,10 @@ internal abstract class ApiHandler(ApiKey key, short minVersion, short maxVersio
     /// conclusions, as with Produce.
     /// </summary>
     public virtual short AdvertisedMinVersion => MinVersion;
+
+    /// <summary>Gets whether a small request can have a large response: that of a fetch, or of an API that lists or describes.</summary>
+    public bool HasLargeResponses { get; } =
+        key == ApiKey.Metadata || ReadingVerbs.Any(verb => key.ToString().Contains(verb, StringComparison.Ordinal));
 
     /// <summary>Gets whether requests contain <see cref="RecordBytes"/>, which are slices of the received frame.</summary>
     public virtual bool HoldsFrame => false;

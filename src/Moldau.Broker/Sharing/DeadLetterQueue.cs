@@ -144,7 +144,10 @@ internal sealed class DeadLetterQueue(
         PartitionRead read = await ReadOriginalsAsync(source.Log, dead.FirstOffset, cancellation);
         try
         {
-            await source.Log.RunBlockingAsync(threads, () => Write(DeadLetterOriginals.Copy(read, dead.FirstOffset, dead.LastOffset)));
+            await source.Log.Memory.DecompressAsync(
+                copy => source.Log.RunBlockingAsync(threads, copy),
+                () => Write(DeadLetterOriginals.Copy(read, dead.FirstOffset, dead.LastOffset))
+            );
             return batch!;
         }
         finally

@@ -106,6 +106,7 @@ internal sealed class CopyReadBack(TieredPartition partition)
     {
         // An empty mount point must not pass for the loss of the objects.
         await services.Claim.EnsureAsync(cancellation);
+        using MemoryLease memory = await services.Memory.TierCopies.TakeAsync(Math.Min(WindowBytes, segment.SizeBytes), null, cancellation);
         try
         {
             await new SegmentDownload(segment, services.Objects, services.Scheduler, WindowBytes).VerifyAsync(cancellation);

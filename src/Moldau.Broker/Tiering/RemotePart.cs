@@ -249,7 +249,7 @@ internal sealed class RemotePart(TieredPartition partition) : IRemotePart
         partition.Counts.Fetches.Failed(failure);
         // The examination of the segment reports damage.
         if (!SegmentObjects.IsDamage(failure))
-            partition.Services.Failed(TierWork.Reading, partition.Name, failure);
+            partition.Services.Failed(failure.IsCacheFull ? TierWork.Caching : TierWork.Reading, partition.Name, failure);
         return failure.IsLost ? ErrorCode.CorruptMessage : ErrorCode.KafkaStorageError;
     }
 

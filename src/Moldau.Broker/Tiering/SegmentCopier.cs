@@ -1,4 +1,5 @@
 using Moldau.Broker.Controllers;
+using Moldau.Broker.Tiering.Objects;
 using Moldau.Metadata.Configuration;
 using Moldau.Protocol;
 using Moldau.Protocol.Transport;
@@ -126,6 +127,11 @@ internal sealed class SegmentCopier(TieredPartition partition)
 
     private async Task<byte[]?> UploadAsync(RemoteSegment segment, ClosedSegment closed, CancellationToken cancellation)
     {
+        using MemoryLease memory = await services.Memory.TierCopies.TakeAsync(
+            SegmentObjects.UploadBytesOf(segment.SizeBytes),
+            null,
+            cancellation
+        );
         byte[]? custom = await services.Objects.UploadAsync(segment, closed, services.CopyQuota.TakeAsync, cancellation);
         ConfigKey<int> limit = RemoteStorageKeys.RemoteLogMetadataCustomMetadataMaxBytes;
         if (custom is null || custom.Length <= services.Settings.Get(limit))

@@ -85,8 +85,8 @@ internal sealed class Tier(TierServices services, PartitionTable hosted, Metadat
         isStarted = true;
         foreach (HostedPartition partition in hosted.All)
             Update(partition.TopicId, partition.Name.Partition);
-        tasks.Add(services.Scheduler.Start("tier", WakeAllAsync));
-        tasks.Add(services.Scheduler.Start("orphaned segments", SweepAsync));
+        tasks.Add(services.Memory.StartLoop(services.Scheduler, "tier", WakeAllAsync));
+        tasks.Add(services.Memory.StartLoop(services.Scheduler, "orphaned segments", SweepAsync));
     }
 
     private void Update(Uuid topicId, int number)

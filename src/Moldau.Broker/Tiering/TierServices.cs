@@ -33,6 +33,8 @@ internal sealed class TierServices(DynamicConfig config, IScheduler scheduler, I
 
     public required TierRepair Repair { get; init; }
 
+    public required MemoryBudget Memory { get; init; }
+
     /// <summary>Gets or sets a function that returns whether a deleted topic keeps its segments, because it can be restored.</summary>
     public Func<Protocol.Uuid, bool> KeepsDeleted { get; set; } = static _ => false;
 

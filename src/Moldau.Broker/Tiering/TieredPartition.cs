@@ -79,7 +79,7 @@ internal sealed class TieredPartition
             if (isRunning || isStopped)
                 return;
             isRunning = true;
-            running = Services.Scheduler.Start("tiered partition", RunAsync);
+            running = Services.Memory.StartLoop(Services.Scheduler, "tiered partition", RunAsync);
         }
     }
 
@@ -89,7 +89,7 @@ internal sealed class TieredPartition
         lock (gate)
         {
             CancellationToken cancellation = isStopped ? new CancellationToken(canceled: true) : term.Token;
-            Task started = Services.Scheduler.Start("beside a tiered partition", () => work(cancellation));
+            Task started = Services.Memory.StartLoop(Services.Scheduler, "beside a tiered partition", () => work(cancellation));
             beside = beside.IsCompleted ? started : Task.WhenAll(beside, started);
         }
     }

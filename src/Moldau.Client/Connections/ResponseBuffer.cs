@@ -1,4 +1,3 @@
-using System.Buffers;
 using Moldau.Protocol;
 
 namespace Moldau.Client.Connections;
@@ -15,12 +14,12 @@ public sealed class ResponseBuffer
     public void Release()
     {
         if (Interlocked.Exchange(ref rented, null) is { } done)
-            ArrayPool<byte>.Shared.Return(done);
+            ReclaimablePool.Return(done);
     }
 
     internal byte[] Rent(int size)
     {
         Invariant.That(rented is null);
-        return rented = ArrayPool<byte>.Shared.Rent(size);
+        return rented = ReclaimablePool.Rent(size);
     }
 }

@@ -15,7 +15,7 @@ internal abstract class ServiceLoop(string name, ServiceContext context) : INode
     protected ServiceContext Context => context;
 
     /// <inheritdoc/>
-    public void Start() => loop = context.Node.Scheduler.Start(name, RunUntilStoppedAsync);
+    public void Start() => loop = context.Node.Memory.StartLoop(context.Node.Scheduler, name, RunUntilStoppedAsync);
 
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()
@@ -26,7 +26,7 @@ internal abstract class ServiceLoop(string name, ServiceContext context) : INode
         stopping.Dispose();
     }
 
-    /// <summary>Works until the token is cancelled.</summary>
+    /// <summary>Works until the token is cancelled. Called again if it runs out of memory.</summary>
     protected abstract Task RunAsync(CancellationToken stopped);
 
     private async Task RunUntilStoppedAsync()

@@ -11,6 +11,9 @@ public static class TierWork
     /// <summary>A fetch or a search of records that only the store has.</summary>
     public const string Reading = "Reading from the tier";
 
+    /// <summary>A read that found the cache of its broker full of records that are still being sent. The store is not at fault.</summary>
+    public const string Caching = "Finding room in the cache of cold reads";
+
     /// <summary>The download of epochs and producers by a replica that is empty or far behind.</summary>
     public const string Starting = "Starting a replica from the tier";
 }

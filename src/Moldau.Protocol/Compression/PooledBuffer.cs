@@ -1,10 +1,8 @@
-using System.Buffers;
-
 namespace Moldau.Protocol.Compression;
 
 /// <summary>
-/// A growing buffer in an array of the shared pool. It has one owner and is not thread-safe. The results of <see cref="Memory"/> and
-/// <see cref="Span"/> are valid until the next call that grows, clears or disposes the buffer.
+/// A growing buffer in an array of the <see cref="ReclaimablePool"/>. It has one owner and is not thread-safe. The results of
+/// <see cref="Memory"/> and <see cref="Span"/> are valid until the next call that grows, clears or disposes the buffer.
 /// </summary>
 public sealed class PooledBuffer : IDisposable
 {
@@ -62,7 +60,7 @@ public sealed class PooledBuffer : IDisposable
     public void Dispose()
     {
         if (array.Length > 0)
-            ArrayPool<byte>.Shared.Return(array);
+            ReclaimablePool.Return(array);
         array = [];
         Length = 0;
     }
@@ -71,10 +69,10 @@ public sealed class PooledBuffer : IDisposable
     {
         long needed = Math.Max((long)Length + size, Math.Min(array.Length * 2L, Array.MaxLength));
         Invariant.That(needed <= Array.MaxLength);
-        byte[] larger = ArrayPool<byte>.Shared.Rent((int)needed);
+        byte[] larger = ReclaimablePool.Rent((int)needed);
         Span.CopyTo(larger);
         if (array.Length > 0)
-            ArrayPool<byte>.Shared.Return(array);
+            ReclaimablePool.Return(array);
         array = larger;
     }
 }

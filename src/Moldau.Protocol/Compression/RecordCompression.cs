@@ -45,7 +45,21 @@ public static class RecordCompression
     /// (KAFKA-3160).</param>
     /// <exception cref="RecordFormatException">The data is corrupt (<see cref="RecordFormatError.Compression"/>) or exceeds the limit
     /// (<see cref="RecordFormatError.TooLarge"/>).</exception>
+    /// <exception cref="DecompressionLimitException">The data exceeds a lower <see cref="DecompressionLimit"/>.</exception>
     public static void Decompress(CompressionType type, ReadOnlySpan<byte> source, int bytesMax, PooledBuffer target, bool legacy = false)
+    {
+        int limit = Math.Min(bytesMax, DecompressionLimit.Bytes);
+        try
+        {
+            DecompressUpTo(type, source, limit, target, legacy);
+        }
+        catch (RecordFormatException e) when (e.Error == RecordFormatError.TooLarge && limit < bytesMax)
+        {
+            throw new DecompressionLimitException(limit);
+        }
+    }
+
+    private static void DecompressUpTo(CompressionType type, ReadOnlySpan<byte> source, int bytesMax, PooledBuffer target, bool legacy)
     {
         switch (type)
         {

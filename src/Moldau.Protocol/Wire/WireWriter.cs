@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.Buffers.Binary;
 using System.Runtime.CompilerServices;
 using System.Text;
@@ -13,7 +12,7 @@ public sealed partial class WireWriter : IDisposable
 {
     private readonly List<Insertion> insertions = [];
     private readonly List<WireSegment> segments = [];
-    private byte[] buffer = ArrayPool<byte>.Shared.Rent(Limits.WriterBytes);
+    private byte[] buffer = ReclaimablePool.Rent(Limits.WriterBytes);
     private int position;
     private long insertedBytes;
     private bool segmentsCurrent;
@@ -45,7 +44,7 @@ public sealed partial class WireWriter : IDisposable
     {
         Discard();
         if (buffer.Length > 0)
-            ArrayPool<byte>.Shared.Return(buffer);
+            ReclaimablePool.Return(buffer);
         buffer = [];
     }
 
@@ -188,10 +187,10 @@ public sealed partial class WireWriter : IDisposable
 
     private void Replace(int size)
     {
-        byte[] larger = ArrayPool<byte>.Shared.Rent(Math.Max(size, Limits.WriterBytes));
+        byte[] larger = ReclaimablePool.Rent(Math.Max(size, Limits.WriterBytes));
         buffer.AsSpan(0, position).CopyTo(larger);
         if (buffer.Length > 0)
-            ArrayPool<byte>.Shared.Return(buffer);
+            ReclaimablePool.Return(buffer);
         buffer = larger;
     }
 }

@@ -86,7 +86,10 @@ internal sealed class ConnectionStream(IConnection connection, BufferPool buffer
 
     /// <summary>Collects what is written from now on, until <see cref="SendCollectedAsync"/>.</summary>
     public void Collect(long expectedBytes) =>
-        output = buffers.Rent((int)Math.Min(expectedBytes + TransportLimits.TlsRecordBytes, TransportLimits.CopiedRegionBytes));
+        output = buffers.RentUpTo(
+            (int)Math.Min(expectedBytes + TransportLimits.TlsRecordBytes, TransportLimits.CopiedRegionBytes),
+            IsHandshaking ? TransportLimits.TlsRecordBytes : TransportLimits.SmallestBufferBytes
+        );
 
     /// <summary>Sends what was collected.</summary>
     public ValueTask SendCollectedAsync(CancellationToken cancellation)
@@ -164,7 +167,7 @@ internal sealed class ConnectionStream(IConnection connection, BufferPool buffer
             await connection.WaitReadableAsync(cancellation);
             if (target.IsEmpty)
                 return 0;
-            input = buffers.Rent(preferredBytes);
+            input = buffers.RentUpTo(preferredBytes, TransportLimits.TlsSmallestReadBytes);
             try
             {
                 count = await connection.ReceiveIfAnyAsync(input, cancellation);

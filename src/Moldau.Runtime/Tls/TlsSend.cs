@@ -24,7 +24,7 @@ internal sealed class TlsSend(SslStream encrypted, ConnectionStream stream, Buff
         try
         {
             if (segments.Count > 1 || segments[0].Region is not null)
-                staging = buffers.Rent((int)Math.Min(total, TransportLimits.CopiedRegionBytes));
+                staging = buffers.RentUpTo((int)Math.Min(total, TransportLimits.CopiedRegionBytes), TransportLimits.StagedPieceMaxBytes);
             foreach (WireSegment segment in segments)
             {
                 if (segment.Region is { } region)

@@ -1,6 +1,8 @@
 using Moldau.Protocol;
 using Moldau.Protocol.Batches;
 using Moldau.Protocol.Compression;
+using Moldau.Protocol.Transport;
+using PooledBuffer = Moldau.Protocol.Compression.PooledBuffer;
 using Record = Moldau.Protocol.Batches.Record;
 
 namespace Moldau.Storage.Cleaning;
@@ -65,11 +67,15 @@ internal sealed class BatchFilter(CleaningRules rules) : IDisposable
     /// <summary>Gets the number of expired tombstones and markers that were kept for a replica that is not in sync.</summary>
     public long KeptForReplicas { get; private set; }
 
+    /// <summary>Gets whether the buffers hold a large decompressed batch.</summary>
+    public bool HoldsLargeBatch => decompressed.Capacity > DecompressionMemory.UnleasedBytes;
+
     /// <summary>Appends the filtered batch to the output. Called in the order of the log.</summary>
     /// <exception cref="RecordFormatException">
     /// The batch is damaged, and writing it again would hide that under a new checksum; or it has to be written again, and the offsets of
     /// its records do not rise.
     /// </exception>
+    /// <exception cref="DecompressionLimitException">Nothing was appended, and the batch can be passed again.</exception>
     public void Filter(ReadOnlyMemory<byte> batch, PooledBuffer output)
     {
         RecordBatch.EnsureValid(batch.Span);
@@ -96,6 +102,7 @@ internal sealed class BatchFilter(CleaningRules rules) : IDisposable
             Rewrite(header, batch, setsHorizon ? rules.NewHorizonMs : header.DeleteHorizonMs, output);
     }
 
+    /// <summary>Returns the buffers to their pool. The filter can be used again.</summary>
     public void Dispose()
     {
         decompressed.Dispose();

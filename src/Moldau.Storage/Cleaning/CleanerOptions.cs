@@ -14,7 +14,9 @@ public sealed record CleanerOptions
     /// <summary>Gets <c>log.cleaner.backoff.ms</c>, the pause when no log has to be cleaned.</summary>
     public long BackoffMs { get; init; } = 15_000;
 
-    /// <summary>Gets <c>log.cleaner.dedupe.buffer.size</c>, the memory for the key maps of all threads. Allocated as needed.</summary>
+    /// <summary>
+    /// Gets <c>log.cleaner.dedupe.buffer.size</c>, the memory for the key maps of all threads. Allocated as needed, within the memory budget.
+    /// </summary>
     public long DedupeBufferBytes { get; init; } = 128L * 1024 * 1024;
 
     /// <summary>Gets <c>log.cleaner.io.buffer.load.factor</c>, the maximum load of a key map, 0 to 1.</summary>

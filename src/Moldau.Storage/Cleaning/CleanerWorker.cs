@@ -12,12 +12,16 @@ internal sealed record CleanerWorker(
     SegmentCapacity Room
 )
 {
-    /// <summary>Creates a worker with its share of the resources in the options.</summary>
-    public static CleanerWorker Of(IScheduler scheduler, CleanerOptions options, IoBudget budget)
+    /// <summary>Gets whether the key map is smaller than <c>log.cleaner.dedupe.buffer.size</c> asks, because of the memory budget.</summary>
+    public bool HasLessMemory { get; private init; }
+
+    /// <summary>Creates a worker with its share of the resources in the options, and of the memory for all key maps.</summary>
+    public static CleanerWorker Of(IScheduler scheduler, CleanerOptions options, IoBudget budget, long memoryBytes = long.MaxValue)
     {
         Span<byte> key = stackalloc byte[16];
         scheduler.FillRandom(key);
-        var keys = new KeyOffsets(options.DedupeBufferBytes / options.Threads, options.DedupeBufferLoadFactor, KeyHash.From(key));
+        long mapBytes = Math.Min(options.DedupeBufferBytes, memoryBytes) / options.Threads;
+        var keys = new KeyOffsets(mapBytes, options.DedupeBufferLoadFactor, KeyHash.From(key));
         return new CleanerWorker(
             scheduler,
             keys,
@@ -25,7 +29,10 @@ internal sealed record CleanerWorker(
             budget,
             new StoppableDelay(scheduler.Time),
             options.SegmentCapacity
-        );
+        )
+        {
+            HasLessMemory = memoryBytes < options.DedupeBufferBytes,
+        };
     }
 
     /// <summary>Runs blocking work on the threads of the cleaner.</summary>

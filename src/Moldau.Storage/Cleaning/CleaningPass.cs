@@ -1,4 +1,6 @@
 using Moldau.Protocol;
+using Moldau.Protocol.Compression;
+using Moldau.Protocol.Transport;
 using Moldau.Storage.Directories;
 using Moldau.Storage.Files;
 using Moldau.Storage.Indexes;
@@ -135,7 +137,7 @@ internal sealed class CleaningPass(LogState log, DirtySection section, CleanerWo
         try
         {
             await worker.RunBlocking(() => scan = new KeyScan(log, segments, section, worker.Keys, worker.BufferBytes));
-            await StepsAsync((int bytesMax, out long bytes) => scan!.Step(bytesMax, out bytes));
+            await StepsAsync((int bytesMax, ref long bytes) => scan!.Step(bytesMax, ref bytes));
         }
         finally
         {
@@ -171,8 +173,12 @@ internal sealed class CleaningPass(LogState log, DirtySection section, CleanerWo
             swap = null;
             swapped = true;
         }
-        catch (Exception failure)
-            when ((failure is CleaningAbandonedException || failure is IOException broken && LogCleaner.IsDamage(broken)) && !log.Closed)
+        catch (OutOfMemoryException failure) when (swap is not null)
+        {
+            // Only a start can tell which of the files count.
+            throw new IOException($"out of memory while the segments of {log.Partition} were being replaced", failure);
+        }
+        catch (Exception failure) when (EndsBeforeSwap(failure) && !log.Closed)
         {
             // With these files left, the next start would take the completed swap of a later cleaning for an unfinished one.
             if (target is not null)
@@ -193,6 +199,9 @@ internal sealed class CleaningPass(LogState log, DirtySection section, CleanerWo
         }
     }
 
+    private static bool EndsBeforeSwap(Exception failure) =>
+        failure is CleaningAbandonedException or OutOfMemoryException || (failure is IOException broken && LogCleaner.IsDamage(broken));
+
     private async Task CleanInto(CleanedGroup target, LogSegment segment, CleaningRules rules, BatchFilter filter)
     {
         SegmentBatches? batches = null;
@@ -205,7 +214,7 @@ internal sealed class CleaningPass(LogState log, DirtySection section, CleanerWo
                 rules.KeepsLegacyTombstones = log.Files.LastModified(segment.Log.Path).ToUnixTimeMilliseconds() > legacyHorizonMs;
                 batches = new SegmentBatches(log, segment, worker.BufferBytes);
             });
-            await StepsAsync((int bytesMax, out long bytes) => Copy(batches!, target, filter, bytesMax, out bytes));
+            await StepsAsync((int bytesMax, ref long bytes) => Copy(batches!, target, filter, bytesMax, ref bytes));
         }
         finally
         {
@@ -213,18 +222,30 @@ internal sealed class CleaningPass(LogState log, DirtySection section, CleanerWo
         }
     }
 
-    private bool Copy(SegmentBatches batches, CleanedGroup target, BatchFilter filter, int bytesMax, out long bytes)
+    private bool Copy(SegmentBatches batches, CleanedGroup target, BatchFilter filter, int bytesMax, ref long bytes)
     {
-        bytes = 0;
         bool more = true;
-        while (bytes < bytesMax && (more = batches.MoveNext()))
+        try
         {
-            bytes += batches.Current.Length;
-            filter.Filter(batches.Current, target.Output);
-            CheckSpace(target.Output.Length);
-            Written(target.Place(), ref bytes);
-            if (target.Output.Length >= worker.BufferBytes)
-                Written(target.Write(), ref bytes);
+            // A step ends after a large batch, so that others get their turn at the memory for decompression.
+            while (bytes < bytesMax && !filter.HoldsLargeBatch && (more = batches.MoveNext()))
+            {
+                filter.Filter(batches.Current, target.Output);
+                bytes += batches.Current.Length;
+                CheckSpace(target.Output.Length);
+                Written(target.Place(), ref bytes);
+                if (target.Output.Length >= worker.BufferBytes)
+                    Written(target.Write(), ref bytes);
+            }
+        }
+        catch (DecompressionLimitException)
+        {
+            batches.Repeat();
+            throw;
+        }
+        finally
+        {
+            filter.Dispose();
         }
 
         Written(target.Write(), ref bytes);
@@ -238,7 +259,7 @@ internal sealed class CleaningPass(LogState log, DirtySection section, CleanerWo
         log.Directory.Written(count);
     }
 
-    private delegate bool StepOf(int bytesMax, out long bytes);
+    private delegate bool StepOf(int bytesMax, ref long bytes);
 
     private async Task StepsAsync(StepOf step)
     {
@@ -248,7 +269,7 @@ internal sealed class CleaningPass(LogState log, DirtySection section, CleanerWo
             if (IsOver)
                 throw new CleaningAbandonedException(log.Partition);
             long bytes = 0;
-            await worker.RunBlocking(() => more = step(worker.Budget.StepBytes, out bytes));
+            await log.Directory.Memory.DecompressAsync(worker.RunBlocking, () => more = step(worker.Budget.StepBytes, ref bytes));
             bytesRead += bytes;
             long wait = worker.Budget.Spend(bytes, log.Directory.UptimeMs);
             if (wait > 0)

@@ -74,8 +74,11 @@ internal sealed class DirtyLogs(LogStore store)
     public void Exclude(PartitionLog log, IOException cause)
     {
         LogMessages.Uncleanable(store.Logger, cause, log.Partition);
-        uncleanable[log] = store.Scheduler.Time.GetUtcNow();
+        Postpone(log);
     }
+
+    /// <summary>Excludes a log until the next pass of the scrubber has ended.</summary>
+    public void Postpone(PartitionLog log) => uncleanable[log] = store.Scheduler.Time.GetUtcNow();
 
     // The scrubber rebuilds indexes, and turns damage in segments into ranges, which stop the cleaner until they are repaired.
     private void ReadmitScrubbed()

@@ -1,7 +1,9 @@
 using Moldau.Protocol.Batches;
 using Moldau.Protocol.Compression;
+using Moldau.Protocol.Transport;
 using Moldau.Storage.Logs;
 using Moldau.Storage.Segments;
+using PooledBuffer = Moldau.Protocol.Compression.PooledBuffer;
 using Record = Moldau.Protocol.Batches.Record;
 
 namespace Moldau.Storage.Cleaning;
@@ -34,11 +36,31 @@ internal sealed class KeyScan : IDisposable
         map.Clear();
     }
 
-    /// <summary>Reads up to a number of bytes. Returns false at the end.</summary>
-    public bool Step(int bytesMax, out long bytesRead)
+    /// <summary>Reads until a count has reached a number of bytes, or up to a batch that is large when decompressed.</summary>
+    /// <returns>False at the end.</returns>
+    /// <exception cref="DecompressionLimitException">The next call continues with the same batch.</exception>
+    public bool Step(int bytesMax, ref long bytesRead)
     {
-        bytesRead = 0;
-        while (bytesRead < bytesMax)
+        try
+        {
+            return Read(bytesMax, ref bytesRead);
+        }
+        catch (DecompressionLimitException)
+        {
+            batches!.Repeat();
+            throw;
+        }
+        finally
+        {
+            decompressed.Dispose();
+        }
+    }
+
+    public void Dispose() => batches?.Dispose();
+
+    private bool Read(int bytesMax, ref long bytesRead)
+    {
+        do
         {
             if (batches is null && !Begin())
                 return false;
@@ -48,18 +70,12 @@ internal sealed class KeyScan : IDisposable
                 continue;
             }
 
+            bool hasRoom = Take(batches.Current);
             bytesRead += batches.Current.Length;
-            if (!Take(batches.Current))
+            if (!hasRoom)
                 return false;
-        }
-
+        } while (bytesRead < bytesMax && decompressed.Capacity <= DecompressionMemory.UnleasedBytes);
         return true;
-    }
-
-    public void Dispose()
-    {
-        batches?.Dispose();
-        decompressed.Dispose();
     }
 
     private bool Begin()

@@ -1,4 +1,5 @@
 using Moldau.Protocol.Batches;
+using Moldau.Protocol.Transport;
 using Moldau.Storage.Files;
 using Moldau.Storage.Indexes;
 using Moldau.Storage.Integrity;
@@ -13,10 +14,15 @@ namespace Moldau.Storage.Cleaning;
 /// </summary>
 internal sealed class LogCleaner(LogStore store)
 {
+    // A log for which the heap is too small must not keep the cleaner from the others.
+    private const int OutOfMemoryAttempts = 3;
+
     private readonly Lock gate = new();
+    private readonly MemoryBudget memory = store.Options.Memory;
     private readonly DirtyLogs dirty = new(store);
     private readonly List<(CleanerWorker Worker, Task Loop)> workers = [];
     private CleanerOptions options = store.Options.Cleaner;
+    private (PartitionLog? Log, int Times) outOfMemory;
     private bool running;
 
     /// <summary>Gets the damaged logs that are excluded until the next start.</summary>
@@ -31,6 +37,7 @@ internal sealed class LogCleaner(LogStore store)
         lock (gate)
         {
             running = true;
+            memory.Cleaner.Measure = MapBytes;
             StartWorkers();
         }
     }
@@ -92,10 +99,16 @@ internal sealed class LogCleaner(LogStore store)
         var budget = new IoBudget(options.IoBytesPerSecondMax);
         for (int i = 0; i < options.Threads; i++)
         {
-            CleanerWorker worker = CleanerWorker.Of(store.Scheduler, options, budget);
+            CleanerWorker worker = CleanerWorker.Of(store.Scheduler, options, budget, memory.Cleaner.Limit);
             long backoff = options.BackoffMs;
-            workers.Add((worker, store.Scheduler.Start($"log-cleaner-{i}", () => RunAsync(worker, backoff))));
+            workers.Add((worker, memory.StartLoop(store.Scheduler, $"log-cleaner-{i}", () => RunAsync(worker, backoff))));
         }
+    }
+
+    private long MapBytes()
+    {
+        lock (gate)
+            return workers.Sum(static each => each.Worker.Keys.Bytes);
     }
 
     private void StopWorkers()
@@ -124,10 +137,18 @@ internal sealed class LogCleaner(LogStore store)
             CleaningReport report = await new CleaningPass(state, section, worker, () => log.HasReplicaOutOfSync).RunAsync();
             await worker.RunBlocking(() => SaveProgress(state, report.To, section.Truncations));
             Report(log, report);
+            if (worker.HasLessMemory && report.To < section.FirstUncleanable)
+                memory.Cleaner.ReportShortage();
         }
         catch (CleaningAbandonedException)
         {
             LogMessages.CleaningAbandoned(store.Logger, log.Partition);
+            return false;
+        }
+        catch (OutOfMemoryException)
+        {
+            worker.Keys.Clear();
+            RanOutOfMemory(log);
             return false;
         }
         catch (IOException damage) when (IsDamage(damage))
@@ -142,6 +163,21 @@ internal sealed class LogCleaner(LogStore store)
         }
 
         return true;
+    }
+
+    private void RanOutOfMemory(PartitionLog log)
+    {
+        memory.ReportOutOfMemory($"the compaction of {log.Partition}");
+        lock (gate)
+        {
+            outOfMemory = (log, outOfMemory.Log == log ? outOfMemory.Times + 1 : 1);
+            if (outOfMemory.Times < OutOfMemoryAttempts)
+                return;
+            outOfMemory = default;
+        }
+
+        MemoryMessages.CompactionPostponed(store.Logger, log.Partition, OutOfMemoryAttempts);
+        dirty.Postpone(log);
     }
 
     // After a truncation the offset would cover records that have not been cleaned.

@@ -1,4 +1,3 @@
-using System.Buffers;
 using Moldau.Protocol;
 using Moldau.Storage.Files;
 using Moldau.Storage.Integrity;
@@ -19,6 +18,7 @@ internal sealed class SegmentBatches : IDisposable
     private byte[] buffer;
     private int bufferStart,
         bufferLength;
+    private bool isRepeated;
 
     /// <summary>Initializes a reader before the first batch.</summary>
     public SegmentBatches(LogState log, LogSegment segment, int bufferBytes)
@@ -26,7 +26,7 @@ internal sealed class SegmentBatches : IDisposable
         this.segment = segment;
         inspection = new SegmentInspection(log, segment);
         file = inspection.File;
-        buffer = ArrayPool<byte>.Shared.Rent(bufferBytes);
+        buffer = ReclaimablePool.Rent(bufferBytes);
     }
 
     /// <summary>Gets the current batch. Valid until the next call.</summary>
@@ -36,6 +36,12 @@ internal sealed class SegmentBatches : IDisposable
     /// <exception cref="DamagedRangeException">The segment is damaged, which has been recorded unless the log has changed.</exception>
     public bool MoveNext()
     {
+        if (isRepeated)
+        {
+            isRepeated = false;
+            return true;
+        }
+
         bool hasMoved = inspection.MoveNext();
         DamagedRange? damage = inspection.Current.Damage;
         while (damage is not null && inspection.MoveNext()) { }
@@ -47,10 +53,13 @@ internal sealed class SegmentBatches : IDisposable
         return hasMoved;
     }
 
+    /// <summary>Lets the next call of <see cref="MoveNext"/> stay at the current batch.</summary>
+    public void Repeat() => isRepeated = true;
+
     public void Dispose()
     {
         inspection.Dispose();
-        ArrayPool<byte>.Shared.Return(buffer);
+        ReclaimablePool.Return(buffer);
         buffer = [];
     }
 
@@ -60,8 +69,8 @@ internal sealed class SegmentBatches : IDisposable
         {
             if (end - position > buffer.Length)
             {
-                byte[] larger = ArrayPool<byte>.Shared.Rent(end - position);
-                ArrayPool<byte>.Shared.Return(buffer);
+                byte[] larger = ReclaimablePool.Rent(end - position);
+                ReclaimablePool.Return(buffer);
                 buffer = larger;
             }
 

@@ -51,7 +51,7 @@ internal sealed class Housekeeping
         long now = directory.UptimeMs;
         foreach (Job job in jobs)
             job.DueMs = AddDelay(now, job.FirstMs ?? job.IntervalMs);
-        loop = store.Scheduler.Start("log-housekeeping", RunAsync);
+        loop = directory.Memory.StartLoop(store.Scheduler, "log-housekeeping", RunAsync);
     }
 
     /// <summary>Runs the jobs that are due now.</summary>

@@ -54,6 +54,9 @@ public sealed class LogDirectory
     /// <summary>Gets the id of the directory (KIP-858); zero if its <c>meta.properties</c> has none.</summary>
     public Uuid Id { get; }
 
+    /// <summary>Gets the memory budget of the node.</summary>
+    public MemoryBudget Memory => store.Options.Memory;
+
     /// <summary>Gets whether the directory has failed.</summary>
     public bool IsOffline => Volatile.Read(ref failure) is not null;
 

@@ -1,4 +1,3 @@
-using System.Buffers;
 using Moldau.Protocol;
 
 namespace Moldau.Storage.Recovery;
@@ -21,7 +20,7 @@ internal readonly struct BatchBytes : IDisposable
     public static BatchBytes Read(IRegionFile file, int position, int size)
     {
         Invariant.That(size <= Limits.BatchBytesMax);
-        byte[] buffer = ArrayPool<byte>.Shared.Rent(size);
+        byte[] buffer = ReclaimablePool.Rent(size);
         int read = 0;
         while (read < size)
         {
@@ -34,5 +33,5 @@ internal readonly struct BatchBytes : IDisposable
         return new BatchBytes(buffer, size);
     }
 
-    public void Dispose() => ArrayPool<byte>.Shared.Return(buffer);
+    public void Dispose() => ReclaimablePool.Return(buffer);
 }

@@ -40,7 +40,7 @@ internal sealed class ScrubLoop(LogStore store, LogDirectory directory)
     private ScrubOptions Options => store.Scrubber.Options;
 
     /// <summary>Starts the loop.</summary>
-    public void Start() => loop = store.Scheduler.Start("log-scrubber", RunAsync);
+    public void Start() => loop = directory.Memory.StartLoop(store.Scheduler, "log-scrubber", RunAsync);
 
     /// <summary>Starts a new pass, with a rate of its own unless that is null.</summary>
     public void Request(long? bytesPerSecond)

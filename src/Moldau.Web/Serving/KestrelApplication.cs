@@ -10,7 +10,7 @@ namespace Moldau.Web.Serving;
 internal sealed class KestrelApplication(WebSite site, WebAddress address, HttpConnections connections, TimeProvider time, ILogger logger)
     : IHttpApplication<IFeatureCollection>
 {
-    private readonly BodyPlaces places = new();
+    private readonly BodyPlaces places = new(address.Memory.Http);
     private readonly string url = address.Url,
         challenge = $"{(address.Logins is { TakesPasswords: false } ? "Bearer" : "Basic")} realm=\"{site.Realm}\"";
 

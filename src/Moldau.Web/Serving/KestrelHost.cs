@@ -16,7 +16,7 @@ namespace Moldau.Web.Serving;
 /// </summary>
 internal sealed class KestrelHost(HttpConnections connections, WebAddress address) : IConnectionListenerFactory, IConnectionListener
 {
-    private readonly BufferPool buffers = new();
+    private readonly BufferPool buffers = new(address.Memory.SocketBuffers);
 
     /// <inheritdoc/>
     public EndPoint EndPoint => connections.Local;

@@ -1,4 +1,5 @@
 using Microsoft.AspNetCore.Http;
+using Moldau.Protocol.Transport;
 
 namespace Moldau.Web.Serving;
 
@@ -17,6 +18,7 @@ internal sealed class RequestBody(Stream source, long? length, KestrelConnection
     private const int FirstBytes = 4 * 1024;
 
     private SemaphoreSlim? place;
+    private MemoryLease memory;
 
     /// <summary>Gets whether the body has been read to its end.</summary>
     public bool IsRead { get; private set; }
@@ -29,7 +31,7 @@ internal sealed class RequestBody(Stream source, long? length, KestrelConnection
     {
         try
         {
-            return await ReceiveAsync(limit);
+            return await ReceiveAsync(Math.Min(limit, places.BytesMax));
         }
         catch (BadHttpRequestException e)
         {
@@ -44,8 +46,15 @@ internal sealed class RequestBody(Stream source, long? length, KestrelConnection
     /// <inheritdoc/>
     public void Dispose()
     {
+        ReturnMemory();
         place?.Release();
         place = null;
+    }
+
+    private void ReturnMemory()
+    {
+        memory.Dispose();
+        memory = default;
     }
 
     private async Task<ReadOnlyMemory<byte>> ReceiveAsync(int limit)
@@ -78,9 +87,12 @@ internal sealed class RequestBody(Stream source, long? length, KestrelConnection
             return next;
         connection.SetInUse(true);
         SemaphoreSlim larger = places.For(next);
+        // The owner of a lease must not wait. The place that the body has bounds it meanwhile.
+        ReturnMemory();
         await larger.WaitAsync(late);
         place?.Release();
         place = larger;
+        memory = await places.TakeAsync(next <= WebLimits.MediumBodyBytes ? Math.Min(most, WebLimits.MediumBodyBytes) : most, late);
         return next;
     }
 

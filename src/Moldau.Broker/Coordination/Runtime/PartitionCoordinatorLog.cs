@@ -64,7 +64,7 @@ internal sealed class PartitionCoordinatorLog(IPartition partition, int firstEpo
         long start = Math.Max(from, partition.LogStartOffset);
         try
         {
-            CoordinatorRead read = Copy(start, bytesMax);
+            CoordinatorRead read = Copy(start, Math.Min(bytesMax, partition.Memory.LoadBytesMax));
 
             // Meanwhile the log may have been truncated, and continue with records of another leader.
             return IsLed ? read : new CoordinatorRead(ErrorCode.NotLeaderOrFollower, default, read.StartOffset);

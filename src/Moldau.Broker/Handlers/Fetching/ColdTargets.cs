@@ -17,10 +17,10 @@ internal static class ColdTargets
     /// Begins the reads. They share the bytes that the partitions before them leave, so that one that is slow does not use up those of the
     /// others. The caller must call <see cref="End"/>.
     /// </summary>
-    public static void Begin(FetchPlan plan, FetchIsolation isolation, int maxBytes, Watchers watchers)
+    public static void Begin(FetchPlan plan, FetchIsolation isolation, int maxBytes, int readsMax, Watchers watchers)
     {
         int reads = 0;
-        for (FetchTarget? target = plan.First; target is not null && reads < ReadsPerFetch; target = target.Next)
+        for (FetchTarget? target = plan.First; target is not null && reads < readsMax; target = target.Next)
             reads += target.Result.IsCold ? 1 : 0;
         long used = 0;
         for (FetchTarget? target = plan.First; target is not null && reads > 0 && (used == 0 || used < maxBytes); target = target.Next)

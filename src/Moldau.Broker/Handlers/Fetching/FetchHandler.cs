@@ -1,6 +1,7 @@
 using Moldau.Broker.Requests;
 using Moldau.Broker.Requests.Pipeline;
 using Moldau.Broker.Scheduling;
+using Moldau.Broker.Tiering;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
 using Moldau.Protocol.Transport;
@@ -44,6 +45,9 @@ internal sealed class FetchHandler(
 
     /// <summary>Gets what answers brokers that read any replica; null if they are served as consumers.</summary>
     public AnyReplicaFetch? AnyReplica { get; init; }
+
+    /// <summary>Gets what limits the reads of a fetch to the room in the cache of cold reads.</summary>
+    public ColdCacheUse ColdCache { get; init; } = new();
 
     // As in Kafka, a controller listener serves the metadata log only, and the other listeners do not serve it.
     protected internal override ValueTask HandleAsync(RequestContext<FetchRequest, FetchResponse> context) =>
@@ -202,7 +206,7 @@ internal sealed class FetchHandler(
         var reads = new Watchers();
         try
         {
-            ColdTargets.Begin(plan, origin.Isolation, maxBytes, reads);
+            ColdTargets.Begin(plan, origin.Isolation, maxBytes, ColdCache.ReadsAllowed(ColdTargets.ReadsPerFetch), reads);
             DropRecords(plan);
             await wait.WaitForTierAsync(plan, origin, minBytes, reads, cancellation);
             await ReadAllAsync(plan, byId, maxBytes, minBytes, origin);

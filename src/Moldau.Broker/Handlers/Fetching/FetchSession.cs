@@ -34,6 +34,9 @@ internal sealed class FetchSession(int id, bool usesTopicIds, bool isFollower)
     /// <summary>Gets the number of partitions. Larger sessions may evict smaller ones.</summary>
     public int Count => byKey.Count;
 
+    /// <summary>Gets or sets the number of partitions for which the cache counts memory.</summary>
+    public int ReservedCount { get; set; }
+
     /// <summary>Gets the first partition in reading order. The others are linked by <see cref="FetchTarget.Next"/>.</summary>
     public FetchTarget? First => first;
 

@@ -7,7 +7,7 @@ namespace Moldau.Broker.Handlers;
 /// <summary>
 /// Stores up to <c>max.incremental.fetch.session.cache.slots</c> fetch sessions. If the cache is full, a new session replaces one that was
 /// not used for two minutes, or a smaller one that is older than two minutes; a follower's session can replace any consumer's. If there is
-/// none to replace, the client gets no session and sends full fetches. Thread-safe.
+/// none to replace, or no memory for the session of a consumer, the client gets no session and sends full fetches. Thread-safe.
 /// </summary>
 internal sealed class FetchSessionCache
 {
@@ -17,17 +17,24 @@ internal sealed class FetchSessionCache
     /// </summary>
     public static readonly TimeSpan EvictionAge = TimeSpan.FromMinutes(2);
 
+    // A FetchTarget, and its entry in the dictionary of the session.
+    private const int PartitionBytes = 320;
+
     private readonly IScheduler scheduler;
+    private readonly MemoryShare? memory;
     private readonly int capacity;
     private readonly Lock gate = new();
     private readonly Dictionary<int, FetchSession> byId = [];
+    private long bytes;
 
     /// <summary>
     /// Initializes a cache. The number of slots is rounded down to a multiple of 8, because Kafka divides them among 8 shards.
     /// </summary>
-    public FetchSessionCache(IScheduler scheduler, int slots)
+    public FetchSessionCache(IScheduler scheduler, int slots, MemoryShare? memory = null)
     {
         this.scheduler = scheduler;
+        this.memory = memory;
+        memory?.Measure = () => Volatile.Read(ref bytes);
         capacity = slots / 8 * 8;
     }
 
@@ -55,7 +62,17 @@ internal sealed class FetchSessionCache
     public void Remove(int id)
     {
         lock (gate)
-            byId.Remove(id);
+            Drop(id);
+    }
+
+    /// <summary>Counts the memory of a session that has grown. Returns false if there is none: the caller removes the session.</summary>
+    public bool TryGrow(FetchSession session)
+    {
+        // The dictionary of a session does not shrink.
+        if (session.Count <= session.ReservedCount)
+            return true;
+        lock (gate)
+            return !byId.ContainsKey(session.Id) || TryReserve(session, session.Count, scheduler.Time.GetTimestamp());
     }
 
     /// <summary>Creates a session for a fetch of <paramref name="size"/> partitions. Returns null if the cache is full.</summary>
@@ -67,9 +84,36 @@ internal sealed class FetchSessionCache
             if (byId.Count >= capacity && !TryEvict(isFollower, size, now))
                 return null;
             var session = new FetchSession(NewId(), usesTopicIds, isFollower) { CreatedAt = now, LastUsed = now };
+            if (!TryReserve(session, size, now))
+                return null;
             byId.Add(session.Id, session);
             return session;
         }
+    }
+
+    private bool TryReserve(FetchSession session, int count, long now)
+    {
+        long more = (long)(count - session.ReservedCount) * PartitionBytes;
+        if (!session.IsFollower && bytes + more > memory?.Limit)
+        {
+            foreach (FetchSession idle in byId.Values.Where(each => IsOld(each.LastUsed, now)).ToArray())
+                Drop(idle.Id);
+            if (bytes + more > memory!.Limit)
+            {
+                memory.ReportShortage();
+                return false;
+            }
+        }
+
+        bytes += more;
+        session.ReservedCount = count;
+        return true;
+    }
+
+    private void Drop(int id)
+    {
+        if (byId.Remove(id, out FetchSession? session))
+            bytes -= (long)session.ReservedCount * PartitionBytes;
     }
 
     private bool TryEvict(bool isFollower, int size, long now)
@@ -86,7 +130,7 @@ internal sealed class FetchSessionCache
 
         if (oldest is not null && IsOld(oldest.LastUsed, now))
         {
-            byId.Remove(oldest.Id);
+            Drop(oldest.Id);
             return true;
         }
 
@@ -94,7 +138,7 @@ internal sealed class FetchSessionCache
             return false;
         bool isEvicted = (isFollower && !candidate.IsFollower) || candidate.Count < size;
         if (isEvicted)
-            byId.Remove(candidate.Id);
+            Drop(candidate.Id);
         return isEvicted;
     }
 

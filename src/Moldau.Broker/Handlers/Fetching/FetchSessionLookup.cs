@@ -36,7 +36,7 @@ internal sealed class FetchSessionLookup(FetchSessionCache cache)
         bool fits = FitsSession(request, out _);
         if (fits)
             Update(session, request);
-        if (!fits || session.Count > Limits.SessionPartitions)
+        if (!fits || session.Count > Limits.SessionPartitions || !cache.TryGrow(session))
         {
             // Clients go on with full fetches.
             cache.Remove(session.Id);

@@ -68,11 +68,18 @@ internal sealed class ProduceHandler(
         }
         else
         {
-            AppendAll(context, pending);
+            using (DecompressionLimit.Enter(DecompressionMemory.UnleasedBytes))
+                AppendAll(context, pending);
             // The turn includes the append. Connections yield after 1 ms, between requests, so a much longer turn is due to the append.
-            threads.AppendedInline(context.Connection.TurnTime);
-            if (pending.FirstOfLogs is { Count: > 0 } first)
-                await AppendDelayedAsync(context, pending, first, AppendDelay.FirstOfLog);
+            if (!pending.NeedsMemory)
+                threads.AppendedInline(context.Connection.TurnTime);
+            if (pending.Postponed is { Count: > 0 } postponed)
+                await AppendDelayedAsync(
+                    context,
+                    pending,
+                    postponed,
+                    pending.NeedsMemory ? AppendDelay.Compression : AppendDelay.FirstOfLog
+                );
         }
 
         // The order of appends is settled, and the frame is free. The connection reads its next request while this one waits for the flush,
@@ -118,9 +125,19 @@ internal sealed class ProduceHandler(
         threads.RunDelayedAsync(
             delay,
             appends,
-            static append => append.Partition,
-            append => Append(context, append.Topic, append.Data, append.Answer, pending, mayBlock: true)
+            append => Append(context, append.Topic, append.Data, append.Answer, pending, mayBlock: true),
+            append => RefuseForMemory(context, append, pending)
         );
+
+    private void RefuseForMemory(RequestContext<ProduceRequest, ProduceResponse> context, PostponedAppend append, PendingAppends pending)
+    {
+        append.Answer.ErrorCode = (short)ErrorCode.MessageTooLarge;
+        append.Answer.ErrorMessage =
+            $"the decompressed records need more than the {append.Partition!.Memory.DecompressedBytesMax} bytes that the memory of this node allows";
+        Report(context, append.Topic, append.Data, append.Answer);
+        append.Data.Records = RecordBytes.Null;
+        pending.HasFailure = true;
+    }
 
     // Instead of appending to the partitions, adds them to a list if there is one.
     private void AppendAll(
@@ -159,9 +176,20 @@ internal sealed class ProduceHandler(
         bool mayBlock = false
     )
     {
-        if (!TryAppendRecords(context, topic, data, answer, pending, mayBlock))
+        bool isDone = false;
+        try
         {
-            (pending.FirstOfLogs ??= []).Add(new PostponedAppend(PartitionOf(context.Version, topic, data.Index), topic, data, answer));
+            // Batches behind one that needs memory are postponed too, since they may be for the same partition.
+            isDone = (mayBlock || !pending.NeedsMemory) && TryAppendRecords(context, topic, data, answer, pending, mayBlock);
+        }
+        catch (DecompressionLimitException) when (!mayBlock)
+        {
+            pending.NeedsMemory = true;
+        }
+
+        if (!isDone)
+        {
+            (pending.Postponed ??= []).Add(new PostponedAppend(PartitionOf(context.Version, topic, data.Index), topic, data, answer));
             return;
         }
 
@@ -429,7 +457,10 @@ internal sealed class ProduceHandler(
         ProduceRequest.TopicProduceData Topic,
         ProduceRequest.PartitionProduceData Data,
         ProduceResponse.PartitionProduceResponse Answer
-    );
+    ) : IDelayedAppend
+    {
+        public int CompressedBytes => UnvalidatedBatch.IsCompressed(Data.Records.Memory.Span) ? Data.Records.Length : 0;
+    }
 
     /// <summary>
     /// Represents the successful appends of a request, which must be committed before an acks=all response. Reused with the request
@@ -449,8 +480,11 @@ internal sealed class ProduceHandler(
         /// <summary>Gets or sets the verified partitions of a transaction; null without one.</summary>
         public VerifiedPartitions? Verified { get; set; }
 
-        /// <summary>Gets or sets the first appends of logs, which wait for the disk; null if there were none.</summary>
-        public List<PostponedAppend>? FirstOfLogs { get; set; }
+        /// <summary>Gets or sets the appends that wait for the disk, as the first ones of logs do, or for memory; null if none do.</summary>
+        public List<PostponedAppend>? Postponed { get; set; }
+
+        /// <summary>Gets or sets whether a batch is too large to be decompressed on the socket thread.</summary>
+        public bool NeedsMemory { get; set; }
 
         /// <summary>
         /// Gets whether one of the partitions has a replica on an Apache Kafka broker (<see cref="IPartition.HasKafkaReplica"/>).
@@ -471,8 +505,8 @@ internal sealed class ProduceHandler(
         public void Clear()
         {
             appends.Clear();
-            HasFailure = HasKafkaReplica = false;
-            FirstOfLogs = null;
+            HasFailure = HasKafkaReplica = NeedsMemory = false;
+            Postponed = null;
             Verified = null;
         }
     }

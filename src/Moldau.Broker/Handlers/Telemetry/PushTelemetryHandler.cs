@@ -108,6 +108,6 @@ internal sealed class PushTelemetryHandler(
         lock (gate)
             isDue = fullTable.ShouldLog(out times);
         if (isDue)
-            logger.TelemetryDropped(times, Limits.TelemetryBytes);
+            logger.TelemetryDropped(times, (int)table.BytesMax);
     }
 }

@@ -4,6 +4,7 @@ using Moldau.Protocol;
 using Moldau.Protocol.Batches;
 using Moldau.Protocol.Compression;
 using Moldau.Protocol.Messages;
+using Moldau.Protocol.Transport;
 
 namespace Moldau.Broker.Metrics.Tracing;
 
@@ -46,7 +47,7 @@ internal static class TraceContext
             return default;
         try
         {
-            using RecordReader records = RecordReader.Open(batch);
+            using RecordReader records = RecordReader.Open(batch, buffer: null, DecompressionMemory.UnleasedBytes);
             foreach (Record record in records)
             {
                 foreach (RecordHeader field in record.Headers)
@@ -68,7 +69,7 @@ internal static class TraceContext
         }
         catch (RecordFormatException)
         {
-            // The log refuses the batch, with the reason.
+            // The batch is large when decompressed, or the log refuses it with the reason.
         }
 
         return default;

@@ -30,6 +30,7 @@ internal sealed class BackupPart(
         Services = new BackupServices(options, node.Store!, node.Scheduler, node.Logger)
         {
             Objects = tiering.Services.Objects,
+            Memory = node.Memory.Backup,
             Claim = tiering.Services.Claim,
             TierOf = hosted => tiering.Tier.Find(hosted.TopicId, hosted.Name.Partition)?.View,
         };

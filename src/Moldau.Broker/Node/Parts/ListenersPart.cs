@@ -56,19 +56,22 @@ internal sealed class ListenersPart(
     public override async Task StartAsync(CancellationToken cancellation)
     {
         var options = NetworkOptions.From(node.Options.Values);
-        var shared = new ServerParts(options, Table, node.Scheduler, new BufferPool(), new ResponseWriters(), node.Logger, node.Fatal)
+        var buffers = new BufferPool(node.Memory.SocketBuffers);
+        var shared = new ServerParts(options, Table, node.Scheduler, buffers, new ResponseWriters(), node.Logger, node.Fatal)
         {
             Authorizer = node.Authorizer,
             VerifyNode = (claim, listener) => new NodeVerification(claim, node.Metadata, IsForNodes(listener)),
             Quota = new RequestQuota(node.Quotas, node.Scheduler.Time),
             AddressRates = node.AddressRates,
             Metrics = node.Requests,
+            Budget = node.Memory,
             Gate = gate,
             Filter = node.RequestFilter,
             Outcomes = node.Outcomes,
             Housekeeping = reporter.Tick,
         };
         network = new NetworkServer(shared, node.Transport);
+        node.ColdCache.IsFull = network.Stalled.CacheIsFull;
         node.DynamicConfig.WhenChanged(next => _ = network.ApplyAsync(NetworkOptions.From(next.Values)));
         await network.ApplyAsync(options);
         node.DynamicConfig.HasCaughtUp = image => quorum.Raft.Status.HasCaughtUp(image.Provenance);

@@ -89,6 +89,7 @@ internal sealed class MonitoringPart(NodeContext node, NodeRoles roles, LifeSign
                 break;
             case ListenersPart listeners:
                 Metrics.Add(new ConnectionMetrics(listeners, node).Create());
+                Metrics.Add(new MemoryMetrics(node.Memory, listeners.Network).Create());
                 Metrics.Add(new CertificateMetrics(listeners.Certificates, node.Scheduler.Time).Create());
                 Metrics.Add(new QuotaMetrics(node.Quotas).Create());
                 break;

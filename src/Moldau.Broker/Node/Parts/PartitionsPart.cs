@@ -40,7 +40,11 @@ internal sealed class PartitionsPart(
             var finder = new PartitionFinder(storage.Partitions, node.Metadata, node.Options.NodeId);
             var replicas = new StoredReplicas(storage.Store, storage.Partitions, node.Metadata, node.Options.NodeId, node.Scheduler);
             var sessions = new FetchSessionLookup(
-                new FetchSessionCache(node.Scheduler, node.Options.Values.Get(ReplicationKeys.MaxIncrementalFetchSessionCacheSlots))
+                new FetchSessionCache(
+                    node.Scheduler,
+                    node.Options.Values.Get(ReplicationKeys.MaxIncrementalFetchSessionCacheSlots),
+                    node.Memory.FetchSessions
+                )
             );
             return
             [
@@ -66,6 +70,7 @@ internal sealed class PartitionsPart(
                 )
                 {
                     AnyReplica = new AnyReplicaFetch(replicas, node.Options.NodeId),
+                    ColdCache = node.ColdCache,
                 },
                 new ListOffsetsHandler(finder, node.Purgatory, node.Scheduler, TierTimeouts.Of(node.DynamicConfig)),
                 new DeleteRecordsHandler(finder, node.Purgatory, node.Scheduler),

@@ -40,6 +40,7 @@ internal sealed class ReplicationPart(NodeContext node, StoragePart storage) : N
         )
         {
             TierStarts = TierStarts,
+            Memory = node.Memory.Replication,
         };
         fetchers = new ReplicaFetcherPool(
             storage.Partitions,

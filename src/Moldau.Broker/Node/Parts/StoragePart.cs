@@ -101,8 +101,11 @@ internal sealed class StoragePart(NodeContext node, IProgress<RecoveryProgress>?
     {
         try
         {
-            LogStoreOptions options = StorageOptions.AtStart(node.Options, hasTier: node.Store is not null) with
+            LogStoreOptions configured = StorageOptions.AtStart(node.Options, hasTier: node.Store is not null);
+            LogStoreOptions options = configured with
             {
+                JournalBytes = Math.Min(configured.JournalBytes, MemoryOptions.JournalBytesMax(node.Options, node.Memory)),
+                Memory = node.Memory,
                 Inspect = MetadataInspection.For(node.Files, QuorumPart.OptionsOf(node.Options, Identity)),
             };
             return await LogStore.OpenAsync(options, node.Files, node.Scheduler, node.Logger, progress);

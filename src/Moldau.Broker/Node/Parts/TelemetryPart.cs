@@ -17,6 +17,7 @@ internal sealed class TelemetryPart(NodeContext node) : NodePart
         get
         {
             var instances = new TelemetryInstanceCache(subscriptions, node.Scheduler);
+            node.Memory.ClientMetrics.Measure = () => node.ClientTelemetry.Bytes;
             int maxBytes = node.Options.Values.Get(QuotaKeys.TelemetryMaxBytes);
             return
             [

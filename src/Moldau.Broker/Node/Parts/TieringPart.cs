@@ -47,6 +47,7 @@ internal sealed class TieringPart(NodeContext node, IObjectStore store, StorageP
             },
             Probe = new CopyProbe(objects, node.Scheduler.Time),
             Session = node.Session,
+            Memory = node.Memory,
             Repair = new TierRepair(node.Damage, node.Scheduler),
             CopyQuota = Quota(
                 RemoteStorageKeys.RemoteLogManagerCopyMaxBytesPerSecond,
@@ -54,6 +55,7 @@ internal sealed class TieringPart(NodeContext node, IObjectStore store, StorageP
                 RemoteStorageKeys.RemoteLogManagerCopyQuotaWindowSizeSeconds
             ),
         };
+        node.ColdCache.ReadsAllowed = Services.Reads.ReadsAllowed;
         Tier = new Tier(Services, storage.Partitions, node.Metadata, node.IncarnationId);
         node.RepairSources.Add(new TierRepairSource(Tier, Services));
         node.RemoteMetadata!.Changed += partition => Tier.Find(partition.TopicId, partition.Partition)?.Wake();
@@ -93,6 +95,8 @@ internal sealed class TieringPart(NodeContext node, IObjectStore store, StorageP
             MaxBytes = Math.Min(CacheBytesMax, directory.TotalBytes / CacheShareOfVolume),
             MaxFiles = Math.Clamp((node.Options.CachedLogFilesMax ?? int.MaxValue) / 4, 16, 1024),
             Throttle = FetchQuota.TakeAsync,
+            Memory = node.Memory,
+            IsFull = () => node.ColdCache.IsFull(),
             HasSpace = () => (Other() ?? directory).HasAmpleRoom,
         }.With(() => node.DynamicConfig.Current.Values);
     }

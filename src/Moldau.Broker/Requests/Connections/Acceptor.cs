@@ -57,7 +57,7 @@ internal sealed class Acceptor(
                 if (outOfDescriptors.ShouldLog(out int times))
                     parts.Logger.ConnectionsRefused(endpoint.Name, times, e.Message);
             }
-            catch (IOException e)
+            catch (Exception e) when (e is IOException or OutOfMemoryException)
             {
                 if (acceptFailures.ShouldLog(out int times))
                     parts.Logger.AcceptFailed(endpoint.Name, times, e.Message);

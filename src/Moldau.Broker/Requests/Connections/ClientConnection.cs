@@ -55,9 +55,10 @@ internal sealed class ClientConnection : IResponseOwner
         Closed = closed.Token;
         memory = parts.Memory is { } shared ? new ConnectionMemory(shared) : null;
         throttle = new ConnectionThrottle(parts.Scheduler);
-        frames = new FrameReader(connection, parts.Buffers, WaitWhileMutedAsync);
+        Leases = new ConnectionLeases(this, parts);
+        frames = new FrameReader(connection, parts.Buffers, WaitWhileMutedAsync, Leases);
         decoder = new RequestDecoder(parts.Handlers, listener.Kind, this);
-        responses = new ResponseQueue(connection, parts, this);
+        responses = new ResponseQueue(connection, parts, this, Leases);
         lastActive = parts.Scheduler.Time.GetTimestamp();
         if (parts.Outcomes is { } outcomes && listener.Kind != ListenerKind.Controller)
             Accounting = new ConnectionAccounting(this, outcomes.Clients);
@@ -71,6 +72,15 @@ internal sealed class ClientConnection : IResponseOwner
 
     /// <summary>Gets the counts of the client on this connection; null if there are none.</summary>
     public ConnectionUsage? Usage => Accounting?.Usage;
+
+    /// <summary>Gets what the connection holds of the memory budget.</summary>
+    public ConnectionLeases Leases { get; }
+
+    /// <inheritdoc cref="FrameReader.ReceivedBytes"/>
+    public long ReceivedBytes => frames.ReceivedBytes;
+
+    /// <inheritdoc cref="IConnection.SentBytes"/>
+    public long SentBytes => connection.SentBytes;
 
     /// <summary>Gets the client's address and port.</summary>
     public EndPoint Remote => connection.Remote;
@@ -168,8 +178,6 @@ internal sealed class ClientConnection : IResponseOwner
                 while (await MayGoOnAsync() && !isDraining && frames.TryTake(MaxFrameBytes, out ReadOnlyMemory<byte> frame))
                 {
                     await BeginAsync(frame);
-                    if (!responses.HasRoom)
-                        await responses.WaitForRoomAsync();
                     if (frames.IsEmpty)
                         break;
                     if (TurnTime > TransportLimits.LongestTurn)
@@ -227,7 +235,8 @@ internal sealed class ClientConnection : IResponseOwner
     public void CloseIfIdle(TimeSpan longest)
     {
         long active = LookForActivity();
-        if (!IsHandling && memory is not { IsWaiting: true } && parts.Scheduler.Time.GetElapsedTime(active) > longest)
+        bool isWaiting = memory is { IsWaiting: true } || Leases.IsWaiting;
+        if (!IsHandling && !isWaiting && parts.Scheduler.Time.GetElapsedTime(active) > longest)
             Close();
     }
 
@@ -237,7 +246,7 @@ internal sealed class ClientConnection : IResponseOwner
     /// </summary>
     public long LookForActivity()
     {
-        long bytes = frames.ReceivedBytes + connection.SentBytes;
+        long bytes = ReceivedBytes + SentBytes;
         if (Interlocked.Exchange(ref bytesSeen, bytes) != bytes)
             Volatile.Write(ref lastActive, parts.Scheduler.Time.GetTimestamp());
         return Volatile.Read(ref lastActive);
@@ -333,10 +342,12 @@ internal sealed class ClientConnection : IResponseOwner
         return ValueTask.CompletedTask;
     }
 
-    // Completes when the rest of the next request may be received, and the request may begin: the client is not muted, and the memory is
-    // taken. False: the connection was closed.
+    // Completes when the rest of the next request may be received, and the request may begin: the client is not muted, has read enough of
+    // its responses, and the memory is taken. False: the connection was closed.
     private ValueTask<bool> MayGoOnAsync() =>
-        !isHeld && (frames.IsEmpty || (memory is null && !throttle.IsMuted)) ? new ValueTask<bool>(true) : WaitToGoOnAsync();
+        !isHeld && (frames.IsEmpty || (memory is null && !throttle.IsMuted && responses.HasRoom))
+            ? new ValueTask<bool>(true)
+            : WaitToGoOnAsync();
 
     // Responses do not wait for that.
     private async ValueTask<bool> WaitToGoOnAsync()
@@ -351,6 +362,12 @@ internal sealed class ClientConnection : IResponseOwner
             isHeld = false;
             if (frames.IsEmpty)
                 return true;
+        }
+
+        if (!responses.HasRoom)
+        {
+            memory?.Return();
+            await responses.WaitForRoomAsync();
         }
 
         do

@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.Runtime.CompilerServices;
+using Moldau.Protocol;
 using Moldau.Protocol.Transport;
 
 namespace Moldau.Broker.Requests.Connections;
@@ -9,15 +10,22 @@ namespace Moldau.Broker.Requests.Connections;
 /// the frames that this connection sends.
 /// Memory for a large frame is taken as its bytes arrive, not when its size is announced. Used by the read loop only.
 /// </summary>
+/// <remarks>
+/// A frame that outgrows the buffer first gets a lease for all of its size. Nothing behind that frame is received into its buffer, so that
+/// the reader holds no lease when it waits for the next one.
+/// </remarks>
 /// <param name="connection">The connection.</param>
 /// <param name="buffers">The pool of buffers.</param>
 /// <param name="pause">Called when the first bytes of a frame can be received. They are received when the task has completed.</param>
-internal sealed class FrameReader(IConnection connection, BufferPool buffers, Func<Task>? pause = null) : IDisposable
+/// <param name="leases">Takes the memory of large frames; null: they need no lease.</param>
+internal sealed class FrameReader(IConnection connection, BufferPool buffers, Func<Task>? pause = null, ConnectionLeases? leases = null)
+    : IDisposable
 {
     /// <summary>Number of frames after which a connection's receive buffer is resized to the largest of them.</summary>
     private const int FramesPerFit = 64;
 
     private PooledBuffer? buffer;
+    private Transfer? leased;
     private int start,
         end;
     private int preferredBytes = Limits.ReceiveBufferBytes;
@@ -42,6 +50,7 @@ internal sealed class FrameReader(IConnection connection, BufferPool buffers, Fu
             return false;
         frame = buffer!.Memory.Slice(start + sizeof(int), size);
         start += sizeof(int) + size;
+        leased?.Complete();
         AdaptBuffer(sizeof(int) + size);
         return true;
     }
@@ -64,8 +73,12 @@ internal sealed class FrameReader(IConnection connection, BufferPool buffers, Fu
         int count = -1;
         if (!IsEmpty)
         {
-            MakeRoom();
-            count = await connection.ReceiveAsync(buffer!.Memory[end..], CancellationToken.None);
+            int frame = TryReadSize(out int size) ? (int)Math.Min(sizeof(int) + (long)size, Array.MaxLength) : sizeof(int);
+            if (leases is not null && leased is null && MustGrow(frame))
+                leased = await leases.TakeForRequestAsync(PeekKey(), frame);
+            MakeRoom(frame);
+            int limit = leased is null ? buffer!.Capacity : Math.Min(buffer!.Capacity, start + frame);
+            count = await connection.ReceiveAsync(buffer.Memory[end..limit], CancellationToken.None);
         }
 
         while (count < 0)
@@ -74,7 +87,7 @@ internal sealed class FrameReader(IConnection connection, BufferPool buffers, Fu
             await connection.WaitReadableAsync(CancellationToken.None);
             if (pause is not null)
                 await pause();
-            buffer = buffers.Rent(preferredBytes);
+            buffer = buffers.RentUpTo(preferredBytes, Limits.ReceiveBufferBytes);
             count = await connection.ReceiveIfAnyAsync(buffer, CancellationToken.None);
         }
 
@@ -101,26 +114,26 @@ internal sealed class FrameReader(IConnection connection, BufferPool buffers, Fu
         return true;
     }
 
+    private ApiKey PeekKey() => (ApiKey)BinaryPrimitives.ReadInt16BigEndian(buffer!.Span[(start + sizeof(int))..]);
+
+    private bool MustGrow(int frame) =>
+        frame > buffer!.Capacity
+        && end - start >= (buffer.Capacity < TransportLimits.LargestBufferBytes ? buffer.Capacity / 2 : buffer.Capacity);
+
     // A buffer that is half full grows in proportion to the bytes that have arrived, not to the announced size: 200 silent connections that
-    // had announced a large request took 2 MiB each. A factor of four keeps receives and copies few. Beyond the largest size of the pool
-    // the buffer doubles, and only when it is full: a doubled one is half full from the start.
-    private void MakeRoom()
+    // had announced a large request took 2 MiB each. A factor of four keeps receives and copies few. When the largest buffer of the pool is
+    // full, the frame gets its whole size: further steps would need up to twice that.
+    private void MakeRoom(int frame)
     {
+        const int Largest = TransportLimits.LargestBufferBytes;
         int held = end - start;
-        long frame = TryReadSize(out int size) ? sizeof(int) + (long)size : sizeof(int);
-        int enough = buffer!.Capacity > TransportLimits.LargestBufferBytes ? buffer.Capacity : buffer.Capacity / 2;
-        if (frame > buffer.Capacity && held >= enough)
+        if (MustGrow(frame))
         {
-            long grown = Math.Max(Math.Min(4L * held, TransportLimits.LargestBufferBytes), 2L * held);
-            int room = (int)Math.Min(Math.Min(frame, grown), Array.MaxLength);
-            if (room > buffer.Capacity)
-            {
-                Move(buffers.Rent(room), held);
-                return;
-            }
+            Move(buffers.Rent(held >= Largest ? frame : Math.Min(frame, Math.Min(4 * held, Largest))), held);
+            return;
         }
 
-        if (start > 0 && (buffer.Capacity - start < frame || end == buffer.Capacity))
+        if (start > 0 && (buffer!.Capacity - start < frame || end == buffer.Capacity))
             MoveDown(held);
     }
 
@@ -154,6 +167,8 @@ internal sealed class FrameReader(IConnection connection, BufferPool buffers, Fu
     {
         buffer?.Dispose();
         buffer = null;
+        leased?.Dispose();
+        leased = null;
         start = end = 0;
     }
 }

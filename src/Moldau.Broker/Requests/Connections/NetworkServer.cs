@@ -36,6 +36,12 @@ internal sealed class NetworkServer(ServerParts parts, ITransport transport)
     /// <summary>Gets the open connections.</summary>
     public IReadOnlyList<ClientConnection> Connections => connections.All();
 
+    /// <summary>Gets what closes the connections of clients that hold what others lack.</summary>
+    public StalledClients Stalled => field ??= new StalledClients(parts, connections, stopping.Token);
+
+    /// <summary>Gets what counts the connections that were closed for the sake of memory.</summary>
+    public Evictions Evictions => parts.Evictions;
+
     /// <summary>Gets the number of connections that were accepted.</summary>
     public long Accepted => Volatile.Read(ref accepted);
 
@@ -81,7 +87,11 @@ internal sealed class NetworkServer(ServerParts parts, ITransport transport)
     public void Start(HandlerTable handlers, Func<ListenerEndpoint, bool> which)
     {
         if (loops.Count == 0)
-            loops.Add(parts.Scheduler.Start("connections housekeeping", CloseIdleAsync));
+        {
+            loops.Add(parts.Budget.StartLoop(parts.Scheduler, "connections housekeeping", CloseIdleAsync));
+            parts.Budget.Exhausted += Stalled.MemoryIsShort;
+        }
+
         parts = parts with { Handlers = handlers };
         foreach ((IListener listener, ListenerEndpoint endpoint) in listeners.Where(each => which(each.Endpoint)))
             loops.Add(
@@ -164,6 +174,7 @@ internal sealed class NetworkServer(ServerParts parts, ITransport transport)
 
     private void StopAccepting()
     {
+        parts.Budget.Exhausted -= Stalled.MemoryIsShort;
         stopping.Cancel();
         foreach ((IListener listener, _) in listeners)
             listener.Dispose();

@@ -14,6 +14,7 @@ internal sealed class ResponseQueue : IPutOff
     private readonly IConnection connection;
     private readonly ResponseWriters writers;
     private readonly IResponseOwner owner;
+    private readonly ConnectionLeases leases;
     private readonly ResponseBatch batch;
     private readonly Lock gate = new();
     private readonly Queue<RequestContext> inOrder = new();
@@ -21,14 +22,19 @@ internal sealed class ResponseQueue : IPutOff
     private ConnectionSignal? room;
     private TaskCompletionSource? drained;
     private volatile int count;
+
+    // Complete responses that may be large, and have not been sent; and those of them that are in the batch.
+    private volatile int large;
+    private int largeInBatch;
     private bool isSending,
         isClosed,
         hasFailed;
 
-    public ResponseQueue(IConnection connection, ServerParts parts, IResponseOwner owner)
+    public ResponseQueue(IConnection connection, ServerParts parts, IResponseOwner owner, ConnectionLeases leases)
     {
         this.connection = connection;
         this.owner = owner;
+        this.leases = leases;
         writers = parts.Writers;
         batch = new ResponseBatch(parts.Metrics, owner);
         _ = SendLoopAsync();
@@ -54,8 +60,10 @@ internal sealed class ResponseQueue : IPutOff
         }
     }
 
-    /// <summary>Gets whether another request may be added.</summary>
-    public bool HasRoom => count < Limits.RequestsInFlight;
+    /// <summary>
+    /// Gets whether another request may be added. As in Kafka, a client that does not read a large response gets no further ones made.
+    /// </summary>
+    public bool HasRoom => count < Limits.RequestsInFlight && large == 0;
 
     /// <summary>Adds a request, whose response is sent after those of earlier requests.</summary>
     public void Add(RequestContext context)
@@ -76,6 +84,8 @@ internal sealed class ResponseQueue : IPutOff
         lock (gate)
         {
             context.IsDone = true;
+            if (context.Handler.HasLargeResponses)
+                large++;
             if ((more && inOrder.Count < Limits.ResponsesPerSend) || !TryBegin())
                 return;
         }
@@ -168,7 +178,11 @@ internal sealed class ResponseQueue : IPutOff
                     try
                     {
                         if (writer.Length > 0 && !Volatile.Read(ref isClosed))
-                            await connection.SendAsync(writer.Segments, CancellationToken.None);
+                        {
+                            ValueTask sending = connection.SendAsync(writer.Segments, CancellationToken.None);
+                            using Transfer? transfer = sending.IsCompleted ? null : leases.TakeForResponses(writer);
+                            await sending;
+                        }
                     }
                     catch (IOException e)
                     {
@@ -203,7 +217,11 @@ internal sealed class ResponseQueue : IPutOff
         {
             Retire();
             while (!batch.IsFull && inOrder.TryPeek(out RequestContext? next) && next.IsDone)
+            {
+                largeInBatch += next.Handler.HasLargeResponses ? 1 : 0;
                 batch.Add(inOrder.Dequeue());
+            }
+
             isSending = batch.Count > 0;
             return isSending;
         }
@@ -214,6 +232,8 @@ internal sealed class ResponseQueue : IPutOff
         if (batch.Count == 0)
             return;
         count -= batch.Count;
+        large -= largeInBatch;
+        largeInBatch = 0;
         batch.Clear();
         if (HasRoom)
             room?.Set();

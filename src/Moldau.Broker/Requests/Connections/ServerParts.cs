@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Logging;
 using Moldau.Broker.Configuration;
+using Moldau.Broker.Insight;
 using Moldau.Broker.Metrics;
 using Moldau.Broker.Peers;
 using Moldau.Broker.Quotas;
@@ -60,6 +61,15 @@ internal sealed record ServerParts(
     /// <summary>Gets the log of connections that were refused.</summary>
     public RefusedClients RefusedClients { get; } = new(Logger, Scheduler.Time);
 
-    /// <summary>Gets the bound on the bytes of requests; null: none.</summary>
+    /// <summary>Gets the memory budget of the node.</summary>
+    public MemoryBudget Budget { get; init; } = new();
+
+    /// <summary>Gets what closes connections for the sake of memory.</summary>
+    public Evictions Evictions { get; } = new(Logger, Scheduler.Time);
+
+    /// <summary>Gets what all clients hold together that have not logged in, or not sent a request yet.</summary>
+    public ClientMemory Strangers { get; } = new();
+
+    /// <summary>Gets the bound of <c>queued.max.request.bytes</c>, which applies in addition to the budget; null: none.</summary>
     public RequestMemory? Memory { get; } = Options.QueuedMaxRequestBytes > 0 ? new RequestMemory(Options.QueuedMaxRequestBytes) : null;
 }

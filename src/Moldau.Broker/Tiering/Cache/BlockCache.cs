@@ -21,6 +21,9 @@ internal sealed class BlockCache(
     // How long the cache stays small after a write has found the disk full.
     private const long FullMs = 30_000;
 
+    // How long a block keeps its place in the queue of a full cache without a read that asks for it.
+    private const long AbandonedMs = 2000;
+
     private readonly Lock gate = new();
     private readonly BlockTable table = new(folder, options, time);
     private readonly List<CachedBlock> queue = [];
@@ -67,6 +70,17 @@ internal sealed class BlockCache(
             StartDownloads();
             return block;
         }
+    }
+
+    /// <summary>
+    /// Returns how many partitions a fetch may read at once. Its response holds their blocks until the client has read it, so each fetch
+    /// gets less the more is held, and at most a quarter of the free files.
+    /// </summary>
+    /// <param name="most">The number while nothing is held.</param>
+    public int ReadsAllowed(int most)
+    {
+        lock (gate)
+            return Math.Max(1, (int)Math.Ceiling(Math.Min(most, options.MaxFiles / 4) * (1 - table.HeldPart(Budget))));
     }
 
     /// <summary>Returns the size of the next block for a search that has not ended in one of a size.</summary>
@@ -136,11 +150,17 @@ internal sealed class BlockCache(
     {
         lock (gate)
         {
+            if (downloader.IsCacheFull)
+                DropAbandoned();
             table.Sweep(Budget);
             StartDownloads();
             if (loading == 0 && queue.Count > 0 && warnings.ShouldLog(out _))
                 logger.ColdCacheFull(queue.Count, folder.Path, table.Bytes);
+            if (!downloader.IsCacheFull)
+                return;
         }
+
+        options.IsFull();
     }
 
     /// <summary>Fails the downloads that have not begun, and evicts all blocks.</summary>
@@ -202,6 +222,19 @@ internal sealed class BlockCache(
         queue.Add(block);
     }
 
+    // Otherwise the blocks of paused consumers would take the room that becomes free before those of readers that wait.
+    private void DropAbandoned()
+    {
+        foreach (CachedBlock block in queue.FindAll(static each => each is { Holds: 1, ReservedBytes: 0 }))
+        {
+            if (time.MonotonicMs - block.UsedMs <= AbandonedMs)
+                continue;
+            queue.Remove(block);
+            table.Evict(block);
+            table.Release(block);
+        }
+    }
+
     private void StartDownloads()
     {
         while (queue.Count > 0 && loading < options.MaxDownloads() && NextDownload() is { } block)
@@ -210,6 +243,8 @@ internal sealed class BlockCache(
             loading++;
             Start(block);
         }
+
+        downloader.IsCacheFull = loading < options.MaxDownloads() && queue.Find(IsDemanded) is { ReservedBytes: 0 };
     }
 
     private CachedBlock? NextDownload()

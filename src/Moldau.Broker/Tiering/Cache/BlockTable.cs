@@ -18,6 +18,19 @@ internal sealed class BlockTable(CacheFolder folder, ColdReadOptions options, Ti
     /// <summary>Gets the space of all blocks that are loaded or being loaded, also of evicted ones that are still held.</summary>
     public long Bytes { get; private set; }
 
+    /// <summary>Returns the part of the files or of the bytes, whichever is larger, that cannot be evicted.</summary>
+    public double HeldPart(long budget)
+    {
+        (int heldFiles, long heldBytes) = (files, Bytes);
+        foreach (CachedBlock block in byUse)
+        {
+            if (block is { Holds: 0, ReservedBytes: > 0 })
+                (heldFiles, heldBytes) = (heldFiles - 1, heldBytes - block.ReservedBytes);
+        }
+
+        return Math.Max((double)heldFiles / options.MaxFiles, (double)heldBytes / Math.Max(1, budget));
+    }
+
     /// <summary>Returns the block with a position, or else null and the start of the next block.</summary>
     public CachedBlock? Find(SegmentMap map, int position, out int limit)
     {

@@ -1,5 +1,6 @@
 using Moldau.Broker.Tiering.Objects;
 using Moldau.Metadata.Configuration;
+using Moldau.Protocol.Transport;
 
 namespace Moldau.Broker.Tiering.Cache;
 
@@ -54,6 +55,12 @@ internal sealed record ColdReadOptions
 
     /// <summary>Gets whether the disk has space beyond its reserve. Called for each read, also under a lock: it must not block.</summary>
     public Func<bool> HasSpace { get; init; } = static () => true;
+
+    /// <summary>Gets the memory budget, which bounds downloads, indexes and the batches that searches decompress.</summary>
+    public MemoryBudget Memory { get; init; } = new();
+
+    /// <summary>Gets what is called about once a second while reads wait for room in the cache.</summary>
+    public Action IsFull { get; init; } = static () => { };
 
     /// <summary>Gets the size of the smallest download of records.</summary>
     public int SmallestBlockBytes => Math.Max(BlockBytes / 128, 128);

@@ -40,6 +40,9 @@ internal sealed class ColdReads : IAsyncDisposable
     {
         Invariant.That(options is { MaxPendingReads: > 0, MaxFiles: > 0 });
         options = options.With(objects.Options);
+        (Func<long> indexBytes, MemoryShare indexMemory) = (options.IndexMaxBytes, options.Memory.TierIndexes);
+        options = options with { IndexMaxBytes = () => Math.Min(indexBytes(), indexMemory.Limit) };
+        indexMemory.Measure = () => IndexBytes;
         var folder = new CacheFolder(options, files, scheduler, logger);
         scanBytes = options.ScanBytes;
         downloader = new Downloader(options, scheduler, logger);
@@ -76,6 +79,9 @@ internal sealed class ColdReads : IAsyncDisposable
 
     /// <summary>Gets the number of downloads that have failed.</summary>
     public long FailedDownloads => downloader.Failures;
+
+    /// <inheritdoc cref="BlockCache.ReadsAllowed"/>
+    public int ReadsAllowed(int most) => blocks.ReadsAllowed(most);
 
     /// <summary>Reads batches from the one with an offset, or the next after a gap. Completes at once if they are in the cache.</summary>
     /// <param name="segment">The segment.</param>

@@ -1,4 +1,5 @@
 using Moldau.Protocol;
+using Moldau.Protocol.Transport;
 using Moldau.Storage;
 using Moldau.Storage.Segments;
 using Moldau.Tiering;
@@ -80,7 +81,7 @@ internal sealed class ColdSearch(IndexCache indexes, BlockCache blocks, Download
             try
             {
                 await downloader.WaitAsync(block.Loaded, cancellation);
-                await block.RunRead(() => isDone = Scan(block, offset, visit));
+                await options.Memory.DecompressAsync(block.RunRead, () => isDone = Scan(block, offset, visit));
                 blocks.Served(block, toEnd: !isDone);
                 position = Math.Max(position, block.End);
                 size = blocks.Grow(size);

@@ -1,3 +1,4 @@
+using System.Numerics;
 using Microsoft.Extensions.Logging;
 using Moldau.Protocol.Transport;
 
@@ -36,9 +37,17 @@ internal sealed class Downloader(ColdReadOptions options, IScheduler scheduler, 
     /// <summary>Gets the number of downloads that have failed.</summary>
     public long Failures => Interlocked.Read(ref failures);
 
+    /// <summary>Gets or sets whether the next download waits for room in the cache.</summary>
+    public bool IsCacheFull { get; set; }
+
     /// <summary>Returns the failure of a read for which too much is waiting already.</summary>
     public TierException Overloaded() =>
-        new($"{options.MaxPendingReads} cold reads wait for the store already: it is too slow for them, or their quota is too small");
+        IsCacheFull
+            ? new($"{options.MaxPendingReads} cold reads wait for room in the cache already: all of it is being sent to clients")
+            {
+                IsCacheFull = true,
+            }
+            : new($"{options.MaxPendingReads} cold reads wait for the store already: it is too slow for them, or their quota is too small");
 
     /// <summary>Starts work on the scheduler, and passes its failure, or null, to <paramref name="ended"/>.</summary>
     public void Start(Func<Task> work, Action<TierException?> ended)
@@ -63,6 +72,9 @@ internal sealed class Downloader(ColdReadOptions options, IScheduler scheduler, 
     {
         if (sizeBytes > 0)
             await options.Throttle(sizeBytes, Stopping);
+        // The buffer of a download is a power of two.
+        long bufferBytes = BitOperations.RoundUpToPowerOf2((uint)sizeBytes);
+        using MemoryLease memory = await options.Memory.ColdReads.TakeAsync(bufferBytes, null, Stopping);
         T result = default!;
         await turns.RunAsync(async () => result = await AttemptAsync(part, download), Stopping);
         Interlocked.Add(ref bytes, sizeBytes);

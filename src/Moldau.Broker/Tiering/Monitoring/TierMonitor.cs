@@ -37,7 +37,7 @@ internal sealed class TierMonitor : IAsyncDisposable
     public TierMonitor(Tier tier, TierServices services, MetadataCache metadata, string address)
     {
         (this.tier, this.services, this.metadata, this.address) = (tier, services, metadata, address);
-        sampling = services.Scheduler.Start("tier monitor", SampleAsync);
+        sampling = services.Memory.StartLoop(services.Scheduler, "tier monitor", SampleAsync);
     }
 
     private TimeSpan Interval =>

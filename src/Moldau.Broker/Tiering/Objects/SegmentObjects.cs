@@ -24,6 +24,9 @@ internal sealed class SegmentObjects(IObjectStore store, SegmentObjectOptions op
     // For a larger index, the object has to prove the size in the manifest before memory is allocated.
     private const int TrustedIndexBytes = 16 << 20;
 
+    // A piece of the log, and a part of the default size that the store holds.
+    private const int UploadBytes = 12 << 20;
+
     private readonly LogUploader logs = new(store, options, scheduler);
 
     /// <summary>Gets the options.</summary>
@@ -177,6 +180,9 @@ internal sealed class SegmentObjects(IObjectStore store, SegmentObjectOptions op
 
         return (bytes, [.. ranges]);
     }
+
+    /// <summary>Returns the memory that the upload of a log takes.</summary>
+    public static long UploadBytesOf(long logBytes) => Math.Min(UploadBytes, 3 * logBytes);
 
     private static void Decompress(ChunkIndex chunks, ReadOnlySpan<byte> frames, int position, Span<byte> target)
     {

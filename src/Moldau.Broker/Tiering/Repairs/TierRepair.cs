@@ -44,7 +44,7 @@ internal sealed class TierRepair(DamageLedger ledger, IScheduler scheduler)
                 return null;
             var damage = new RemoteDamage(partition, segment, changes => Publish(partition.Hosted.Name, changes));
             repairs.Add(new RemoteSegmentRepair(partition, segment, cause, damage));
-            loop ??= scheduler.Start("tier-repair", RunAsync);
+            loop ??= partition.Services.Memory.StartLoop(scheduler, "tier-repair", RunAsync);
         }
 
         signal.Set();

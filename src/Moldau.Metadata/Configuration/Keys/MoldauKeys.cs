@@ -142,6 +142,15 @@ public static class MoldauKeys
         Low(ReadOnly, "Whether `moldau.audit.file` and `moldau.audit.topic` also have what was allowed.")
     );
 
+    public static readonly ConfigKey<long?> MemoryBytes = Section.OptionalLong(
+        "moldau.memory.bytes",
+        ConfigRule.AtLeast(32 * 1024 * 1024),
+        Medium(
+            ReadOnly,
+            "The heap from which the memory budget of this node is derived, in bytes. Not set: the heap that the process may use, which is 75 % of the limit of its container, divided by the nodes in the process."
+        )
+    );
+
     public static readonly ConfigKey<bool> IoUring = Section.Bool(
         "moldau.io.uring",
         true,

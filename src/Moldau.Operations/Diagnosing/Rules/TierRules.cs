@@ -19,6 +19,7 @@ internal static class TierRules
         {
             StoreMissing(evidence, report),
             ReadsFail(evidence, report.Node),
+            CacheIsFull(evidence, report.Node),
             ReplicaWaits(evidence, report.Node),
             OtherFailure(evidence, report),
         }
@@ -118,6 +119,23 @@ internal static class TierRules
         );
     }
 
+    private static Finding? CacheIsFull(Evidence evidence, int broker) =>
+        Failures(evidence, TierWork.Caching).LastOrDefault(each => each.Node == broker) is { } last
+            ? new Finding(
+                RuleNames.TierReadsFail,
+                evidence.SeverityAt(last.LastMs) ?? Severity.Notice,
+                Subject.Broker(broker),
+                $"Cold reads on broker {broker} wait for room in its cache, which responses to other consumers fill. The store is not "
+                    + $"the cause. {CauseOf(evidence, last)}",
+                [
+                    new Remedy(
+                        "The broker disconnects consumers that do not read their responses, and names them in its log. If all of them "
+                            + "read, raise rsm.config.fetch.chunk.cache.size or the limit of file descriptors."
+                    ),
+                ]
+            )
+            : null;
+
     private static Finding? ReplicaWaits(Evidence evidence, int broker)
     {
         if (Waiting(evidence, broker) is not [_, ..] waiting)
@@ -140,7 +158,7 @@ internal static class TierRules
         && evidence.RecentEvents.LastOrDefault(each =>
             each.Is(EventCatalog.TierFailed)
             && each.Node == report.Node
-            && each.Text(EventField.Work) is not (TierWork.Copying or TierWork.Reading or TierWork.Starting)
+            && each.Text(EventField.Work) is not (TierWork.Copying or TierWork.Reading or TierWork.Caching or TierWork.Starting)
         )
             is { } last
             ? new Finding(

@@ -27,7 +27,13 @@ internal sealed class NodeTables(ServiceContext context, TableOptions options, T
     /// <inheritdoc/>
     protected override Task RunAsync(CancellationToken stopped)
     {
-        Context.Node.Part<MonitoringPart>().Metrics.AddForScrapes(service.Metrics);
+        if (service.Memory is null)
+        {
+            Context.Node.Part<MonitoringPart>().Metrics.AddForScrapes(service.Metrics);
+            service.Memory = Context.Node.Memory.Tables;
+            service.Memory.Measure = () => service.MemoryBytes;
+        }
+
         return service.RunAsync(Context.AsNode("tables"), stopped);
     }
 }

@@ -6,6 +6,7 @@ using Moldau.Client.Schemas;
 using Moldau.Commands;
 using Moldau.Metadata.Configuration;
 using Moldau.Operations;
+using Moldau.Protocol.Transport;
 using Moldau.Registries;
 using Moldau.Tables;
 using Moldau.Web.Visitors;
@@ -15,6 +16,9 @@ namespace Moldau.Starting.Tables;
 /// <summary>Runs the worker that the keys <c>moldau.tables.*</c> describe, beside a node or alone. A defect of the worker stops nothing else.</summary>
 internal sealed class TableService
 {
+    // A worker cannot do with less.
+    private const long MemoryBytesMin = 8 * 1024 * 1024;
+
     private static readonly TimeSpan RestartPause = TimeSpan.FromSeconds(30);
 
     private readonly TableOptions options;
@@ -29,6 +33,13 @@ internal sealed class TableService
         (this.options, this.name, this.time, this.loggers) = (options, name, time, loggers);
         remoteRegistry = RegistryOf(options.Values) ?? registry;
     }
+
+    /// <summary>Gets or sets the part of its node's memory budget that limits the worker; null without a node.</summary>
+    public MemoryShare? Memory { get; set; }
+
+    /// <summary>Gets the memory for rows.</summary>
+    public long MemoryBytes =>
+        Math.Min(options.Values.Get(TableKeys.MemoryBytes), Math.Max(MemoryBytesMin, Memory?.Limit ?? long.MaxValue));
 
     /// <summary>Gets the metrics of the tables that the worker owns.</summary>
     public IEnumerable<MetricFamily> Metrics => new TableMetrics(() => Volatile.Read(ref running)?.Tables ?? []).Create();
@@ -101,7 +112,7 @@ internal sealed class TableService
             StoreKeys = options.StoreKeys,
             Catalogs = options.Catalogs.ToDictionary(static pair => pair.Key, static pair => CatalogOf(pair.Value)),
             Registry = registry,
-            MemoryBytesMax = options.Values.Get(TableKeys.MemoryBytes),
+            MemoryBytesMax = MemoryBytes,
             SessionTimeout = TimeSpan.FromMilliseconds(options.Values.Get(TableKeys.SessionTimeoutMs)),
             LoggerFactory = loggers,
         };

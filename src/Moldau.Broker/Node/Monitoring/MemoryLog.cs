@@ -1,0 +1,39 @@
+using Microsoft.Extensions.Logging;
+using Moldau.Protocol.Transport;
+
+namespace Moldau.Broker.Node.Monitoring;
+
+/// <summary>Logs the shortages of a memory budget, at most once a minute for each share. Thread-safe.</summary>
+internal sealed class MemoryLog(MemoryBudget memory, TimeProvider time, ILogger logger)
+{
+    private readonly Dictionary<MemoryShare, WarningLimiter> shortages = memory.Shares.ToDictionary(
+        static share => share,
+        _ => new WarningLimiter(time, Limits.RepeatedWarning)
+    );
+    private readonly WarningLimiter failures = new(time, Limits.RepeatedWarning, burst: 3);
+
+    /// <summary>Begins to log.</summary>
+    public void Start()
+    {
+        memory.Exhausted += Exhausted;
+        memory.OutOfMemory += OutOfMemory;
+    }
+
+    private static bool ShouldLog(WarningLimiter limiter, out int times)
+    {
+        lock (limiter)
+            return limiter.ShouldLog(out times);
+    }
+
+    private void Exhausted(MemoryShare share)
+    {
+        if (ShouldLog(shortages[share], out int times))
+            logger.MemoryShort(share.Name, share.Used, share.Limit, share.Waiting, times);
+    }
+
+    private void OutOfMemory(string work)
+    {
+        if (ShouldLog(failures, out int times))
+            logger.OutOfMemory(work, times, memory.Bytes);
+    }
+}

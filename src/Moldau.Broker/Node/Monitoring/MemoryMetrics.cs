@@ -1,0 +1,72 @@
+using Moldau.Broker.Metrics;
+using Moldau.Broker.Requests.Connections;
+using Moldau.Protocol.Transport;
+
+namespace Moldau.Broker.Node.Monitoring;
+
+/// <summary>Measures who holds how much of the memory budget.</summary>
+internal sealed class MemoryMetrics(MemoryBudget memory, NetworkServer network)
+{
+    // Clients choose their ids.
+    private const int ClientSeries = 10;
+
+    private const string Prefix = "moldau.memory.";
+
+    /// <summary>Returns the metrics.</summary>
+    public IEnumerable<MetricFamily> Create() =>
+        [
+            MetricFamily.Single($"{Prefix}budget_bytes", MetricKind.Gauge, "By", "The heap that the shares are parts of.", () =>
+                memory.Bytes
+            ),
+            OfShares("limit_bytes", MetricKind.Gauge, "By", "The size of each share of the memory budget.", static share => share.Limit),
+            OfShares("used_bytes", MetricKind.Gauge, "By", "The memory that is used or reserved in each share.", static share =>
+                share.Used
+            ),
+            OfShares("waiting", MetricKind.Gauge, "{operation}", "Requests and tasks that wait for memory.", static share => share.Waiting),
+            OfShares("shortages", MetricKind.Counter, "{operation}", "How often work has waited or done with less.", static share =>
+                share.Shortages
+            ),
+            new(
+                $"{Prefix}client_bytes",
+                MetricKind.Gauge,
+                "By",
+                "The memory of requests and responses, for the clients with most.",
+                AddClients
+            ),
+            MetricFamily.Single(
+                $"{Prefix}closed_connections",
+                MetricKind.Counter,
+                "{connection}",
+                "Connections that were closed for lack of memory, or of room in the cache of cold reads.",
+                () => network.Evictions.Count
+            ),
+            MetricFamily.Single(
+                $"{Prefix}allocation_failures",
+                MetricKind.Counter,
+                "{failure}",
+                "How often background work has run out of memory, and was repeated.",
+                () => memory.OutOfMemoryCount
+            ),
+        ];
+
+    private MetricFamily OfShares(string name, MetricKind kind, string unit, string help, Func<MemoryShare, long> value) =>
+        new(Prefix + name, kind, unit, help, sink =>
+        {
+            foreach (MemoryShare share in memory.Shares)
+                sink.Add(value(share), "share", share.Name);
+        });
+
+    private void AddClients(MetricSink sink)
+    {
+        var clients =
+            from connection in network.Connections
+            let bytes = connection.Leases.Bytes
+            let client = connection.Usage?.Account.Identity
+            where bytes > 0
+            group bytes by (User: client?.User ?? "", Id: client?.ClientId ?? "") into held
+            orderby held.Sum() descending, held.Key
+            select held;
+        foreach (IGrouping<(string User, string Id), long> held in clients.Take(ClientSeries))
+            sink.Add(held.Sum(), [new MetricLabel("user", held.Key.User), new MetricLabel("client_id", held.Key.Id)]);
+    }
+}

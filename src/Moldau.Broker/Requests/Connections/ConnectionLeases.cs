@@ -1,0 +1,111 @@
+using Moldau.Broker.Insight;
+using Moldau.Broker.Tiering.Cache;
+using Moldau.Protocol;
+using Moldau.Protocol.Transport;
+
+namespace Moldau.Broker.Requests.Connections;
+
+/// <summary>
+/// Takes the memory of one connection from the budget: for a request that outgrows the receive buffer, and for responses that the socket
+/// does not take at once. The connections of nodes are counted, but never wait and are never closed.
+/// </summary>
+internal sealed class ConnectionLeases(ClientConnection connection, ServerParts parts)
+{
+    // A response is held as objects too, which take about seven times its encoded size.
+    private const int ResponseWeight = 8;
+
+    // Responses up to this size, without the records in files, are never refused.
+    private const int SmallResponseBytes = 64 * 1024;
+
+    // The smallest buffers of a send that waits. TLS has those of SslStream in addition.
+    private const int PlainSendBytes = 8 * 1024,
+        EncryptedSendBytes = 32 * 1024;
+
+    private volatile Transfer? request,
+        response;
+    private volatile bool isWaiting;
+
+    /// <summary>Gets the last request that has taken memory.</summary>
+    public Transfer? Request => request;
+
+    /// <summary>Gets the last send that has taken memory.</summary>
+    public Transfer? Response => response;
+
+    /// <summary>Gets the memory that the connection holds.</summary>
+    public long Bytes => (request?.Bytes ?? 0) + (response?.Bytes ?? 0);
+
+    /// <summary>Gets whether a request waits for memory.</summary>
+    public bool IsWaiting => isWaiting;
+
+    private bool IsNode => connection.Listener.Kind == ListenerKind.Controller || connection.Usage?.Account.IsNode == true;
+
+    private ClientMemory Client => connection.Usage?.Account.Memory ?? parts.Strangers;
+
+    /// <summary>Takes the memory for a whole request, so that its owner never waits for more.</summary>
+    /// <param name="key">The API of the request.</param>
+    /// <param name="size">The size of its frame.</param>
+    /// <exception cref="OperationCanceledException">The connection was closed, also because the request is too large.</exception>
+    public async ValueTask<Transfer> TakeForRequestAsync(ApiKey key, int size)
+    {
+        MemoryBudget budget = parts.Budget;
+        int bytes = BufferPool.CapacityFor(size);
+        if (IsNode)
+            return request = new Transfer(budget.Replication, budget.Replication.Take(bytes), size);
+        (MemoryShare share, MemoryHolder holder, long sizeMax) =
+            key == ApiKey.Produce
+                ? (budget.Produce, Client.Produce, budget.ProduceBytesMax)
+                : (budget.Requests, Client.Requests, budget.RequestBytesMax);
+        if (size > sizeMax)
+        {
+            parts.Evictions.Close(connection, $"its {key} request has {size} bytes, and the memory of this node allows {sizeMax}");
+            throw new OperationCanceledException();
+        }
+
+        isWaiting = true;
+        MemoryLease lease = await share.TakeAsync(bytes, holder, connection.Closed);
+        isWaiting = false;
+        return request = new Transfer(share, lease, size);
+    }
+
+    /// <summary>
+    /// Takes the memory of responses whose send has to wait. They exist already, so that waiting would free nothing: if large ones find no
+    /// room, the connection is closed, and the client asks again. Returns null if nothing is taken.
+    /// </summary>
+    public Transfer? TakeForResponses(WireWriter writer)
+    {
+        // Small sends also wait for the system call that they share with others.
+        if (writer.Length <= TransportLimits.BatchedSendBytes || IsNode)
+            return null;
+        (long encoded, bool holdsColdCache) = Measure(writer.Segments);
+        long bytes = Math.Max(ResponseWeight * encoded, connection.Listener.Tls is null ? PlainSendBytes : EncryptedSendBytes);
+        MemoryShare share = parts.Budget.Responses;
+        MemoryLease lease;
+        if (encoded <= SmallResponseBytes)
+        {
+            lease = share.Take(bytes);
+            if (share.Used > share.Limit)
+                share.ReportShortage();
+        }
+        else if (!share.TryTake(bytes, Client.Responses, out lease))
+        {
+            parts.Evictions.Close(connection, $"the memory for responses has no room for one of {encoded} bytes");
+            return null;
+        }
+
+        return response = new Transfer(share, lease, writer.Length) { HoldsColdCache = holdsColdCache };
+    }
+
+    private static (long Encoded, bool HoldsColdCache) Measure(IReadOnlyList<WireSegment> segments)
+    {
+        (long Encoded, bool HoldsColdCache) found = default;
+        for (int i = 0; i < segments.Count; i++)
+        {
+            if (segments[i].Region is { } region)
+                found.HoldsColdCache |= region.File is CachedBlock;
+            else
+                found.Encoded += segments[i].Length;
+        }
+
+        return found;
+    }
+}

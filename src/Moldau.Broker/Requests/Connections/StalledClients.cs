@@ -1,0 +1,92 @@
+using Moldau.Protocol.Transport;
+
+namespace Moldau.Broker.Requests.Connections;
+
+/// <summary>
+/// Closes the connections of clients that hold what others lack, and do not finish sending their request or reading their response. It runs
+/// only during a shortage: until then a client may pause for <c>connections.max.idle.ms</c>. Thread-safe.
+/// </summary>
+internal sealed class StalledClients(ServerParts parts, ConnectionTable connections, CancellationToken stopping)
+{
+    // Together 30 seconds, after which Kafka's clients give up a request by default.
+    private const int PeriodsMax = 15;
+    private static readonly TimeSpan Period = TimeSpan.FromSeconds(2);
+
+    // Longer than the two looks that find a stalled transfer.
+    private const long ShortageMs = 5000;
+
+    private const string ColdCache = "room in the cache of cold reads";
+
+    private readonly Lock gate = new();
+    private readonly MemoryShare[] shares = [parts.Budget.Produce, parts.Budget.Requests, parts.Budget.Responses];
+
+    // When each share, or the cache, was last short.
+    private readonly Dictionary<object, long> shortAtMs = [];
+    private bool isRunning;
+
+    private long NowMs => parts.Scheduler.Time.MonotonicMs;
+
+    /// <summary>Called when a share of the budget is short.</summary>
+    public void MemoryIsShort(MemoryShare share)
+    {
+        if (shares.Contains(share))
+            Note(share);
+    }
+
+    /// <summary>Called while cold reads wait for room in their cache.</summary>
+    public void CacheIsFull() => Note(ColdCache);
+
+    private void Note(object resource)
+    {
+        lock (gate)
+        {
+            shortAtMs[resource] = NowMs;
+            if (isRunning)
+                return;
+            isRunning = true;
+        }
+
+        _ = parts.Budget.StartLoop(parts.Scheduler, "stalled clients", RunAsync);
+    }
+
+    private async Task RunAsync()
+    {
+        // The rates of an earlier shortage are outdated.
+        for (object[]? scarce = []; scarce is not null; scarce = Scarce())
+        {
+            foreach (ClientConnection connection in connections.All())
+            {
+                Check(connection, connection.Leases.Request, connection.ReceivedBytes, scarce, "send the rest of a request");
+                Check(connection, connection.Leases.Response, connection.SentBytes, scarce, "read a response");
+            }
+
+            if (!await parts.Scheduler.PauseAsync(Period, stopping))
+                return;
+        }
+    }
+
+    // Returns null, which ends the loop, if nothing is short any more.
+    private object[]? Scarce()
+    {
+        lock (gate)
+        {
+            foreach (MemoryShare share in shares.Where(static each => each.Waiting > 0))
+                shortAtMs[share] = NowMs;
+            object[] scarce = [.. shortAtMs.Where(each => NowMs - each.Value <= ShortageMs).Select(static each => each.Key)];
+            isRunning = scarce.Length > 0;
+            return isRunning ? scarce : null;
+        }
+    }
+
+    private void Check(ClientConnection connection, Transfer? transfer, long moved, object[] scarce, string task)
+    {
+        if (transfer is null || !transfer.IsStalled(moved, PeriodsMax))
+            return;
+        string? lacking =
+            scarce.Contains(transfer.Share) ? $"the memory for {transfer.Share.Name}"
+            : transfer.HoldsColdCache && scarce.Contains(ColdCache) ? ColdCache
+            : null;
+        if (lacking is not null)
+            parts.Evictions.Close(connection, $"it is too slow to {task} of {transfer.Size} bytes, while others lack {lacking}");
+    }
+}

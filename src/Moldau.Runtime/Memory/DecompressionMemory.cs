@@ -1,0 +1,56 @@
+using System.Numerics;
+using Moldau.Protocol.Compression;
+
+namespace Moldau.Protocol.Transport;
+
+/// <summary>Runs work that decompresses batches within <see cref="MemoryBudget.Decompression"/>.</summary>
+public static class DecompressionMemory
+{
+    /// <summary>The size of a buffer that needs no lease. The number of threads bounds how many exist.</summary>
+    public const int UnleasedBytes = 1024 * 1024;
+
+    /// <summary>A buffer that holds every batch that is read at all.</summary>
+    public const int StoredBytesMax = 2 * Limits.DecompressedBatchBytes;
+
+    // With this factor the attempts that fail take a third of the time of the last one.
+    private const int Growth = 4;
+
+    /// <summary>
+    /// Runs work with a <see cref="DecompressionLimit"/>, and again with a larger one as long as that is exceeded. It holds no lease while
+    /// it waits for the next.
+    /// </summary>
+    /// <param name="memory">The budget.</param>
+    /// <param name="run">Runs blocking work.</param>
+    /// <param name="work">The work, which must be able to continue after a <see cref="DecompressionLimitException"/>.</param>
+    /// <param name="expectedBytes">The expected size of the largest decompressed batch.</param>
+    /// <param name="bytesMax">The size of the largest buffer, a power of two.</param>
+    /// <exception cref="DecompressionLimitException">A batch does not fit the largest buffer.</exception>
+    public static async Task DecompressAsync(
+        this MemoryBudget memory,
+        Func<Action, Task> run,
+        Action work,
+        long expectedBytes = 0,
+        int bytesMax = StoredBytesMax
+    )
+    {
+        int bytes = (int)BitOperations.RoundUpToPowerOf2((uint)Math.Min(Math.Max(expectedBytes, UnleasedBytes), bytesMax));
+        for (; ; bytes = Math.Min(Growth * bytes, bytesMax))
+        {
+            // Twice the buffer: beside it is the one that it replaces while it grows, and later a copy in another codec.
+            using MemoryLease lease = bytes <= UnleasedBytes ? default : await memory.Decompression.TakeAsync(2L * bytes);
+            try
+            {
+                await run(() =>
+                {
+                    using DecompressionLimit limit = DecompressionLimit.Enter(bytes);
+                    work();
+                });
+                return;
+            }
+            catch (DecompressionLimitException) when (bytes < bytesMax)
+            {
+                // The next attempt has more.
+            }
+        }
+    }
+}

@@ -1,0 +1,114 @@
+using Moldau.Protocol.Transport;
+
+namespace Moldau.Protocol.Tests.Transport;
+
+public sealed class MemoryShareTests
+{
+    private readonly MemoryShare share = new("test", 1000);
+
+    [Fact]
+    public async Task A_lease_waits_until_there_is_room_and_is_counted_as_a_shortage()
+    {
+        MemoryLease first = await share.TakeAsync(500);
+        using MemoryLease second = await share.TakeAsync(400);
+        Task<MemoryLease> third = share.TakeAsync(200).AsTask();
+        Assert.False(share.TryTake(1, null, out _));
+        Assert.Equal((900L, 1, 2L), (share.Used, share.Waiting, share.Shortages));
+        first.Dispose();
+        (await third).Dispose();
+        Assert.Equal((400L, 0), (share.Used, share.Waiting));
+    }
+
+    [Fact]
+    public async Task A_holder_gets_half_and_others_pass_its_claims()
+    {
+        var greedy = new MemoryHolder();
+        MemoryLease held = await share.TakeAsync(400, greedy);
+        Task<MemoryLease> more = share.TakeAsync(200, greedy).AsTask();
+        using MemoryLease other = await share.TakeAsync(500, new MemoryHolder());
+        Assert.Equal((900L, 1), (share.Used, share.Waiting));
+        held.Dispose();
+        Assert.Equal(200, (await more).Bytes);
+    }
+
+    [Fact]
+    public async Task Leases_larger_than_the_share_are_granted_one_at_a_time_and_leave_half_to_others()
+    {
+        MemoryLease first = await share.TakeAsync(5000);
+        Task<MemoryLease> second = share.TakeAsync(6000).AsTask();
+        (await share.TakeAsync(500)).Dispose();
+        Assert.Equal((5000L, 1), (share.Used, share.Waiting));
+        first.Dispose();
+        (await second).Dispose();
+        Assert.Equal(0, share.Used);
+    }
+
+    [Fact]
+    public async Task Small_leases_overtake_a_large_one_only_for_as_many_bytes_as_it_asks_for()
+    {
+        MemoryLease held = share.Take(600);
+        Task<MemoryLease> large = share.TakeAsync(500).AsTask();
+        for (int i = 0; i < 4; i++)
+            (await share.TakeAsync(100)).Dispose();
+        Task<MemoryLease> small = share.TakeAsync(100).AsTask();
+        Assert.Equal(2, share.Waiting);
+        held.Dispose();
+        await Task.WhenAll(large, small);
+    }
+
+    [Fact]
+    public async Task A_cancelled_claim_takes_nothing_and_holds_up_nobody()
+    {
+        using MemoryLease held = share.Take(600);
+        using var gone = new CancellationTokenSource();
+        Task<MemoryLease> cancelled = share.TakeAsync(500, null, gone.Token).AsTask();
+        (await share.TakeAsync(400)).Dispose();
+        Task<MemoryLease> behind = share.TakeAsync(400).AsTask();
+        Assert.Equal(2, share.Waiting);
+        await gone.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => cancelled);
+        await behind;
+        Assert.Equal((1000L, 0), (share.Used, share.Waiting));
+    }
+
+    [Fact]
+    public async Task Many_threads_all_get_their_turn_and_stay_within_the_limit()
+    {
+        MemoryHolder[] holders = [new(), new(), new()];
+        long held = 0;
+        await Task.WhenAll(Enumerable.Range(0, 12).Select(seed => Task.Run(() => UseAsync(new Random(seed)))));
+        Assert.Equal((0L, 0), (share.Used, share.Waiting));
+
+        async Task UseAsync(Random random)
+        {
+            for (int i = 0; i < 500; i++)
+            {
+                using MemoryLease lease = await share.TakeAsync(random.Next(1, 600), holders[random.Next(holders.Length)]);
+                Assert.InRange(Interlocked.Add(ref held, lease.Bytes), 1, 500 + 599);
+                await Task.Yield();
+                Interlocked.Add(ref held, -lease.Bytes);
+            }
+        }
+    }
+
+    [Fact]
+    public void A_lease_that_finds_room_allocates_nothing()
+    {
+        var holder = new MemoryHolder();
+        long least = long.MaxValue;
+        for (int i = 0; i < 5; i++)
+        {
+            long before = GC.GetAllocatedBytesForCurrentThread();
+            bool isTaken = share.TryTake(100, holder, out MemoryLease lease);
+            lease.Dispose();
+            least = Math.Min(least, GC.GetAllocatedBytesForCurrentThread() - before);
+            Assert.True(isTaken);
+        }
+
+        Assert.Equal(0, least);
+    }
+
+    [Fact]
+    public void The_shares_leave_a_quarter_of_the_heap() =>
+        Assert.Equal(750_000_000, new MemoryBudget(1_000_000_000).Shares.Sum(static each => each.Limit));
+}
