@@ -4,10 +4,9 @@ using System.Web;
 using Microsoft.Extensions.Time.Testing;
 using Moldau.Broker.Configuration;
 using Moldau.Processes;
-using Moldau.Web;
 using Moldau.Web.Visitors;
 
-namespace Moldau.Web.Console.Tests;
+namespace Moldau.Web.Tests;
 
 /// <summary>Tests the requests to an identity provider against one that sends a scripted token response.</summary>
 public sealed class OpenIdClientTests : IDisposable
