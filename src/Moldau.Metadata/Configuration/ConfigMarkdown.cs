@@ -6,7 +6,7 @@ namespace Moldau.Metadata.Configuration;
 public static class ConfigMarkdown
 {
     private const string Introduction = """
-        # Configuration
+        # Configuration reference
 
         Moldau knows every key of Apache Kafka 4.4, with the same name, type, default and range. This page is generated from the declarations in
         `src/Moldau.Metadata/Configuration`; a test fails when it is out of date, and says how to update it.

@@ -15,7 +15,7 @@ internal static class StatusTables
             new("Node", "node", true),
             new("Role", "role"),
             new("Lag", "lag", true),
-            new("Silent ms", "silentMs", true)
+            new("Last seen (ms ago)", "silentMs", true)
         );
         long end = quorum.Voters.FirstOrDefault(voter => voter.Id == quorum.LeaderId)?.LogEndOffset ?? quorum.HighWatermark;
         foreach (QuorumReplica voter in quorum.Voters)

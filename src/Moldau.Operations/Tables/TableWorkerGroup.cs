@@ -8,7 +8,7 @@ namespace Moldau.Operations.Tables;
 internal static class TableWorkerGroup
 {
     /// <summary>The remedy for a cluster without a worker.</summary>
-    public const string HowToStart = "Start the nodes with --tables PLACE, or run 'moldau table worker --tables PLACE'.";
+    public const string HowToStart = "Start the nodes with --tables LOCATION, or run 'moldau table worker --tables LOCATION'.";
 
     /// <summary>Returns the number of workers; null if the cluster does not tell this user.</summary>
     public static async Task<int?> CountAsync(IClusterAccess cluster)

@@ -24,7 +24,7 @@ internal static class UserActions
     {
         string name = form.Required("user");
         if (form["confirmed"] != name)
-            throw new PageException(400, $"Type the name of the user, {name}, to delete him with his permissions.");
+            throw new PageException(400, $"Type the name of the user, {name}, to delete it with its ACLs.");
         foreach (ScramUser user in await form.Cluster.Admin.ScramUsers.ListAsync(form.Cluster.Cancellation))
         {
             if (user.User == name)

@@ -39,7 +39,7 @@ internal static class AccessPage
         if (answer.Permissions.Count > 0)
             UsersPage.WriteEntries(html, answer.Permissions);
         if (!answer.IsAllowed && answer.Permissions.Any(static entry => entry is { Permission: AclPermission.Deny, Host: "*" }))
-            html.Write($"<p class=\"hint\">A denial overrides every permission that allows: it has to be removed first.</p>");
+            html.Write($"<p class=\"hint\">A deny ACL overrides every allow ACL: remove it first.</p>");
         if (!answer.IsAllowed)
             await WriteRemedyAsync(page.Cluster, html, user, operation, resource);
 
@@ -69,7 +69,7 @@ internal static class AccessPage
             IReadOnlyList<ScramUser> users = await cluster.Admin.ScramUsers.ListAsync(cluster.Cancellation);
             if (users.Count > 0 && users.All(user => user.User != principal.Name))
                 html.Write(
-                    $"<p class=\"hint\">No <a href=\"users\">user with a password</a> is called '{principal.Name}'. Users with certificates or access tokens, and those in the files of the nodes, are not in that list.</p>"
+                    $"<p class=\"hint\">No <a href=\"users\">user with a password</a> is called '{principal.Name}'. Users with mTLS certificates or OAuth tokens, and those in the nodes' files, are not in that list.</p>"
                 );
         }
         catch (KafkaException e) when (AccessErrors.IsRefusal(e.Code)) { }

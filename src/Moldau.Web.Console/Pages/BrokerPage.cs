@@ -53,7 +53,7 @@ internal static class BrokerPage
             documentation: true,
             cluster.Cancellation
         );
-        html.Write($"<h2>Log directories</h2>");
+        html.Write($"<h2>Log directories (JBOD)</h2>");
         await html.TryAsync(async () =>
             BrokersPage.WriteDirectories(html, [new(id, await cluster.Admin.Cluster.DescribeLogDirsAsync(id, cluster.Cancellation))])
         );

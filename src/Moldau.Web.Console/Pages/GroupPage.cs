@@ -28,10 +28,10 @@ internal static class GroupPage
         html.Write($"<p><b class=\"{state.ToneClass}\">{state.Text}</b>, {Numbers.Of(group.Members.Count, "member")}, {group.Type} group");
         html.Write($" · <a href=\"events?q={Uri.EscapeDataString(group.Id)}\">Its events</a></p>");
         var chart = new Chart(html, cluster.Time.GetUtcNow());
-        chart.WriteCounts("Records behind", page.Trends.LagsOf(group.Id));
+        chart.WriteCounts("Consumer lag (records)", page.Trends.LagsOf(group.Id));
         chart.WriteSpans();
         html.Write($"<h2>Partitions</h2>");
-        partitions.Write(html, "The group has no offsets yet.");
+        partitions.Write(html, "The group has no committed offsets yet.");
         WriteMembers(html, group);
         WriteForms(html, group);
         PageFrame.End(html);
@@ -48,7 +48,7 @@ internal static class GroupPage
                 Cell.Of(member.Host),
                 new Cell(PartitionsOf(member)) { IsLong = true }
             );
-        members.Write(html, "Nobody reads in this group at present.");
+        members.Write(html, "The group has no active members.");
     }
 
     private static string PartitionsOf(MemberDescription member) =>
@@ -67,13 +67,13 @@ internal static class GroupPage
         html.Write($"<h2>Changes</h2>");
         if (group.Members.Count > 0)
         {
-            html.Write($"<p class=\"hint\">Stop the members to move the offsets of the group, or to delete it.</p>");
+            html.Write($"<p class=\"hint\">Stop the members to reset the group's offsets, or to delete it.</p>");
             return;
         }
 
         html.Write(
             $"""
-            <details><summary>Move its offsets</summary><form action="offsets"><input type="hidden" name="id" value="{group.Id}">
+            <details><summary>Reset its offsets</summary><form action="offsets"><input type="hidden" name="id" value="{group.Id}">
             <label>To <input name="to" required size="30" placeholder="beginning, end, an offset, -1h30m or a time"></label>
             <label>Topic <input name="topic" placeholder="all"></label><button>Show what would change</button></form></details>
             <details><summary>Delete the group</summary>
@@ -96,8 +96,8 @@ internal static class GroupPage
             new("Partition", "partition", true),
             new("Committed", "committed", true),
             new("End", "end", true),
-            new("Records behind", "lag", true),
-            new("Behind by", "lagSeconds", true),
+            new("Lag (records)", "lag", true),
+            new("Lag (time)", "lagSeconds", true),
             new("Read by", "member")
         );
         IReadOnlyList<CommittedOffset> committed = await cluster.Admin.Groups.OffsetsAsync(group.Id, cancellation: cluster.Cancellation);
@@ -121,8 +121,8 @@ internal static class GroupPage
             new("Topic", "topic"),
             new("Partition", "partition", true),
             new("Start", "start", true),
-            new("Records behind", "lag", true),
-            new("Behind by", "lagSeconds", true)
+            new("Lag (records)", "lag", true),
+            new("Lag (time)", "lagSeconds", true)
         );
         IReadOnlyList<ShareGroupOffset> starts = await cluster.Admin.ShareGroups.OffsetsAsync(group.Id, cancellation: cluster.Cancellation);
         CommittedOffset[] oldest = [.. starts.Select(static start => new CommittedOffset(start.Partition, start.StartOffset))];

@@ -83,11 +83,11 @@ internal sealed class GroupTable
         Column[] trend = trends is null ? [] : [new("Trend", "")];
         var table = new Table([
             new("Group", "group"),
-            new("Behind by", "lagSeconds", true),
-            new("Records behind", "lag", true),
+            new("Lag (time)", "lagSeconds", true),
+            new("Lag (records)", "lag", true),
             .. trend,
             new("State", "state"),
-            new("Kind", "type"),
+            new("Type", "type"),
         ]);
         foreach (
             (GroupListing group, long? lag) in groups
@@ -96,7 +96,7 @@ internal sealed class GroupTable
         )
         {
             (Cell time, Cell records) = CellsOf(group, lag);
-            string label = $"Records behind over time, now {records.Text}";
+            string label = $"Consumer lag over time, now {records.Text}";
             Cell[] line = trends is null ? [] : [new(label) { Content = html => Sparkline.Write(html, trends.LagsOf(group.Id), label) }];
             table.Add([Cell.Group(group.Id), time, records, .. line, StateOf(group.State), Cell.Of(group.Type)]);
         }
@@ -118,7 +118,7 @@ internal sealed class GroupTable
     public void WriteOfTopic(Html html)
     {
         WriteGaps(html);
-        ToTable(null).Write(html, gaps.Count == 0 ? "No group has offsets in it." : "No group was found.");
+        ToTable(null).Write(html, gaps.Count == 0 ? "No group has committed offsets in it." : "No group was found.");
         WriteWhyUnknown(html);
     }
 
@@ -145,7 +145,7 @@ internal sealed class GroupTable
         }
         catch (KafkaException e)
         {
-            gaps.Add($"It is unknown how far the groups are behind: {e.Message}.");
+            gaps.Add($"The consumer lag is unknown: {e.Message}.");
             return [];
         }
     }

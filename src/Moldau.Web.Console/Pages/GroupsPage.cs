@@ -40,7 +40,7 @@ internal static class GroupsPage
         string empty = state == States[0].Name ? "There are no groups. A consumer with a group.id makes one." : "There are no such groups.";
         list.Write(html, groups.ToTable(page.Trends), groups.Count, "group", empty);
         if (groups.Count > 0)
-            html.Write($"<p class=\"hint\">Behind by: the time since the oldest unread record was written.</p>");
+            html.Write($"<p class=\"hint\">Consumer lag is shown in records, and as the age of the oldest unread record.</p>");
         groups.WriteWhyUnknown(html);
         PageFrame.End(html);
     }

@@ -41,13 +41,13 @@ internal static class OffsetsPage
                 before[each.Partition] >= 0 ? before[each.Partition] : null,
                 each.Offset
             );
-        PageFrame.Begin(html, $"Move the offsets of group {group}?", "groups");
+        PageFrame.Begin(html, $"Reset the offsets of group {group}?", "groups");
         HtmlTable.Write(html, listing, "");
         html.BeginForm("move-group");
         html.Write(
             $"""
             <input type="hidden" name="id" value="{group}"><input type="hidden" name="offsets" value="{GroupActions.Text(after)}">
-            <button>Move them</button> <a href="group?id={Uri.EscapeDataString(group)}">Leave them</a></form>
+            <button>Reset them</button> <a href="group?id={Uri.EscapeDataString(group)}">Cancel</a></form>
             """
         );
         PageFrame.End(html);

@@ -42,7 +42,7 @@ internal static class OverviewPage
         HtmlTable.Write(html, StatusTables.Brokers(status), "There are no brokers.", static id => $"broker?id={id}");
         if (status.Quorum is { } quorum)
         {
-            html.Write($"<h2>Quorum</h2><p class=\"hint\">It keeps the metadata. Node {quorum.LeaderId} leads.</p>");
+            html.Write($"<h2>KRaft quorum</h2><p class=\"hint\">Node {quorum.LeaderId} is the active controller.</p>");
             HtmlTable.Write(html, StatusTables.Nodes(quorum), "There are no voters.");
         }
 

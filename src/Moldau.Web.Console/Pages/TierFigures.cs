@@ -48,7 +48,7 @@ internal static class TierFigures
             return;
         Write(html, stores, [.. insight.TieredLogs.Values]);
         html.Write(
-            $"<p class=\"hint\">Tiered partitions: {Numbers.Of(insight.TieredLogs.Count)}. Cache of cold reads: {ByteSize.Text(insight.Reports.Sum(static report => report.Tier?.CacheBytes ?? 0))}.</p>"
+            $"<p class=\"hint\">Tiered partitions: {Numbers.Of(insight.TieredLogs.Count)}. Remote read cache: {ByteSize.Text(insight.Reports.Sum(static report => report.Tier?.CacheBytes ?? 0))}.</p>"
         );
         html.WriteGaps(insight.Gaps);
     }
@@ -65,7 +65,7 @@ internal static class TierFigures
             dueSeconds = logs.Max(static log => log.DueSeconds);
         html.Write(
             $"""
-            <div class="figures"><div>In the store <b>{Cell.Bytes(remote).Text}</b></div>
+            <div class="figures"><div>In object storage <b>{Cell.Bytes(remote).Text}</b></div>
             <div>On the disks <b>{ByteSize.Text(logs.Sum(static log => log.LocalBytes))}</b><span class="empty">of the leaders</span></div>
             <div>Backlog <b>{ByteSize.Text(logs.Sum(static log => log.BacklogBytes))}</b>
             <span class="empty">{(dueSeconds is null ? "nothing is due" : $"due for {Numbers.Duration(dueSeconds)}")}</span></div></div>

@@ -19,14 +19,14 @@ internal static class UsersPage
     public static async Task WriteAsync(PageRequest page, Html html)
     {
         PageFrame.Begin(html, "Users", "users");
-        html.Write($"<h2>May somebody do something?</h2>");
+        html.Write($"<h2>Check access</h2>");
         WriteQuestion(html, "", "write", "");
-        html.Write($"<p><a href=\"quotas\">Quotas</a></p><h2>Users with a password</h2>");
+        html.Write($"<p><a href=\"quotas\">Quotas</a></p><h2>Authentication (SCRAM users)</h2>");
         await html.TryAsync(() => WriteUsersAsync(page, html));
-        html.Write($"<h2>Permissions</h2>");
+        html.Write($"<h2>Authorization (ACLs)</h2>");
         await html.TryAsync(() => WritePermissionsAsync(page, html));
         if (await FindAuditTopicAsync(page.Cluster) is { Length: > 0 } topic)
-            html.Write($"<p><a href=\"records?topic={Uri.EscapeDataString(topic)}\">Audit log</a>: whom the cluster has refused</p>");
+            html.Write($"<p><a href=\"records?topic={Uri.EscapeDataString(topic)}\">Audit log</a>: the requests that were denied</p>");
         PageFrame.End(html);
     }
 
@@ -83,7 +83,7 @@ internal static class UsersPage
             $"""
             <label>User <input name="user" required autocomplete="off"></label>
             <label>The name again, to confirm <input name="confirmed" required autocomplete="off"></label>
-            <button class="danger">Delete the user with all permissions and quotas</button></form></details>
+            <button class="danger">Delete the user with all ACLs and quotas</button></form></details>
             """
         );
     }
@@ -109,7 +109,7 @@ internal static class UsersPage
                 .ThenBy(static entry => entry.Operation),
         ];
         WriteEntries(html, sorted);
-        html.Write($"<details><summary>Add a permission</summary>");
+        html.Write($"<details><summary>Add an ACL</summary>");
         WriteNew(html, "", "", "");
         html.Write($"</details>");
     }

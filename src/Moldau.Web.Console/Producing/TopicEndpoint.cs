@@ -42,7 +42,7 @@ internal static class TopicEndpoint
         try
         {
             if (await find() is null)
-                throw new ProducingException(401, 40101, "the request needs a user of the cluster and his password (HTTP Basic)");
+                throw new ProducingException(401, 40101, "the request needs a user of the cluster and its password (HTTP Basic)");
             reply.IsForUser = true;
             (string topic, int? partition) = TargetOf(request.Path);
             var records = new ProducedRecords(topic, partition, request.Header("content-type"));

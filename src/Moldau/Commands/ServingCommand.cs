@@ -20,7 +20,7 @@ internal static class ServingCommand
 {
     private static readonly Option<bool> Login = new("--login")
     {
-        Description = "Ask for a user of the cluster and the password, instead of connecting as one user for all.",
+        Description = "Require authentication as a user of the cluster, instead of connecting as one user for everyone.",
     };
 
     private static readonly Option<string?> Certificate = new("--certificate")
@@ -37,13 +37,13 @@ internal static class ServingCommand
 
     private static readonly Option<string> Color = new Option<string>("--color")
     {
-        Description = "The colour of the head and the icon, so that production does not look like test.",
+        Description = "The colour of the header and the icon, so that production does not look like test.",
         DefaultValueFactory = static _ => new ConsoleOptions().Color,
     }.AcceptOnlyFromAmong([.. ConsoleAssets.Colors]);
 
     private static readonly Option<double> Wait = new("--wait")
     {
-        Description = "How long a silent broker may delay a page, which then shows what the others know, in seconds.",
+        Description = "How long an unresponsive broker may delay a page, which then shows what the others know, in seconds.",
         HelpName = "SECONDS",
         DefaultValueFactory = static _ => 2,
     };
@@ -64,7 +64,7 @@ internal static class ServingCommand
         return Session
             .AddOptions(
                 Session.SetAction(
-                    new Command("console", "Serve pages about a cluster for browsers: health, records, groups, users.")
+                    new Command("console", "Serve the web console: health, consumer lag, records, schemas, ACLs.")
                     {
                         listen,
                         Login,

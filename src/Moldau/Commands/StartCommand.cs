@@ -25,15 +25,15 @@ internal static class StartCommand
     private static readonly Option<string?> Store = new("--store")
     {
         Description =
-            "The object store: a folder, s3://BUCKET/PREFIX, azure://CONTAINER/PREFIX or webhdfs://HOST:PORT/FOLDER; overrides moldau.store. Without --config it also keeps a backup there.",
+            "Object storage for tiered storage: a directory, s3://BUCKET/PREFIX (S3-compatible), azure://CONTAINER/PREFIX or webhdfs://HOST:PORT/FOLDER; overrides moldau.store. Without --config it also keeps a backup there.",
         HelpName = "URL",
     };
 
     private static readonly Option<string[]> Tables = new("--tables")
     {
         Description =
-            "Write topics as tables, and allow them below this folder or URL of a store; overrides moldau.tables.places. Repeatable. See 'moldau table create'.",
-        HelpName = "PLACE",
+            "Write topics as Iceberg tables under this warehouse location, a directory or object storage URL; overrides moldau.tables.places. Repeatable. See 'moldau table create'.",
+        HelpName = "LOCATION",
         DefaultValueFactory = _ => [],
     };
 
@@ -46,7 +46,7 @@ internal static class StartCommand
     private static readonly Option<string?> Cluster = new("--cluster")
     {
         Description =
-            "The addresses for clients of all nodes of a cluster, in the same order on each node. The first three are the quorum and also use their port + 10000.",
+            "The addresses for clients of all nodes of a cluster, in the same order on each node. The first three form the KRaft quorum and also use their port + 10000.",
         HelpName = "HOST:PORT,...",
     };
 
@@ -66,14 +66,14 @@ internal static class StartCommand
     private static readonly Option<string?> WebConsole = new("--console")
     {
         Description =
-            "Serve the web console on this port, to browsers on this machine, or at https://0.0.0.0:8443 with logins; overrides moldau.console.listener.",
+            "Serve the web console on this port, to browsers on this machine, or at https://0.0.0.0:8443 with authentication; overrides moldau.console.listener.",
         HelpName = "PORT",
     };
 
     private static readonly Option<string?> Registry = new("--registry")
     {
         Description =
-            "Serve the schema registry on this port, to programs on this machine, or at https://0.0.0.0:8081 with logins; overrides moldau.registry.listener.",
+            "Serve the schema registry on this port, to clients on this machine, or at https://0.0.0.0:8081 with authentication; overrides moldau.registry.listener.",
         HelpName = "PORT",
     };
 

@@ -415,8 +415,8 @@ public sealed class ConsoleAccessTests(LoginNode node) : IClassFixture<LoginNode
         Assert.Contains("✗ No: no permission allows it", unnamed, StringComparison.Ordinal);
         Assert.DoesNotContain("mallory", allowed + unnamed, StringComparison.Ordinal);
         Assert.Contains("✗ No: a permission denies it", denied, StringComparison.Ordinal);
-        Assert.Contains("it has to be removed first", denied, StringComparison.Ordinal);
-        Assert.DoesNotContain("it has to be removed first", unnamed, StringComparison.Ordinal);
+        Assert.Contains("remove it first", denied, StringComparison.Ordinal);
+        Assert.DoesNotContain("remove it first", unnamed, StringComparison.Ordinal);
     }
 
     [Fact]

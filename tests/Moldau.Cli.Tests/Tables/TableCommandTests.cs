@@ -21,7 +21,7 @@ public sealed class TableCommandTests(TablesNode node) : IClassFixture<TablesNod
         string topic = await node.TopicWithAsync(Order);
         Finished refused = await node.RunAsync("table", "create", topic, "--to", node.PathOf("elsewhere"));
         Assert.Equal(1, refused.ExitCode);
-        Assert.Matches("was not created: .*new/lake.*--tables PLACE", refused.Errors);
+        Assert.Matches("was not created: .*new/lake.*--tables LOCATION", refused.Errors);
         Assert.False(Directory.Exists(node.PathOf("elsewhere")));
         Assert.Equal(1, (await node.RunAsync("table", "describe", topic)).ExitCode);
     }

@@ -63,7 +63,7 @@ public sealed class TableWorkerTests(MoldauCli cli) : IClassFixture<MoldauCli>
     }
 
     [Theory]
-    [InlineData(2, "give --tables PLACE", "table", "worker")]
+    [InlineData(2, "give --tables LOCATION", "table", "worker")]
     [InlineData(2, "--tables: the folder or URL is empty", "table", "worker", "--tables", " ")]
     [InlineData(3, "moldau.tables.places: ftp://host/lake", "table", "worker", "--tables", "ftp://host/lake")]
     [InlineData(3, "s3:/bucket/lake: a URL has two slashes", "table", "worker", "--tables", "s3:/bucket/lake")]

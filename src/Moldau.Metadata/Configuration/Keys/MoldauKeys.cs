@@ -155,7 +155,7 @@ public static class MoldauKeys
         "moldau.jaas.config",
         Medium(
             ReadOnly,
-            "Text of a JAAS file, whose section `KafkaServer` has the logins of listeners without a `sasl.jaas.config` of their own. If unset, the file that `KAFKA_OPTS` names with `-Djava.security.auth.login.config=`."
+            "Text of a JAAS file, whose section `KafkaServer` has the login modules of listeners without a `sasl.jaas.config` of their own. If unset, the file that `KAFKA_OPTS` names with `-Djava.security.auth.login.config=`."
         )
     );
 

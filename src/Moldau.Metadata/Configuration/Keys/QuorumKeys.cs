@@ -6,7 +6,7 @@ namespace Moldau.Metadata.Configuration;
 /// <summary>Declares the keys for the metadata quorum (KRaft) and the metadata log.</summary>
 public static class QuorumKeys
 {
-    internal static readonly KeySection Section = new("Metadata quorum and metadata log");
+    internal static readonly KeySection Section = new("KRaft quorum and metadata log");
 
     public static readonly ConfigKey<IReadOnlyList<string>?> ControllerQuorumVoters = Section.List(
         "controller.quorum.voters",

@@ -82,7 +82,7 @@ public static class SaslKeys
         "sasl.kerberos.min.time.before.relogin",
         60000,
         null,
-        Medium(PerBroker, "Shortest time between two Kerberos logins, in milliseconds.").NotYet()
+        Medium(PerBroker, "Shortest time before a Kerberos login is repeated, in milliseconds.").NotYet()
     );
 
     public static readonly ConfigKey<IReadOnlyList<string>?> SaslKerberosPrincipalToLocalRules = Section.List(

@@ -17,7 +17,7 @@ public static class TableKeys
         null,
         Medium(
             ReadOnly,
-            "The folders and URLs of stores below which tables may be written, the same on all workers. With one, a broker of `moldau start` or `moldau dev` runs a worker. Their credentials are the keys of a store after `moldau.tables.`, such as `moldau.tables.storage.aws.access.key.id`."
+            "The warehouse locations: directories and object storage URLs under which tables may be written, the same on all workers. With one, a broker of `moldau start` or `moldau dev` runs a worker. Their credentials are the keys of a store after `moldau.tables.`, such as `moldau.tables.storage.aws.access.key.id`."
         )
     );
 
@@ -61,7 +61,7 @@ public static class TableKeys
         null,
         Low(
             ReadOnly,
-            "A PEM file with the authorities of an `https` address in `moldau.tables.registry.url`. Not set: those of the system."
+            "A PEM file with the CA certificates of an `https` address in `moldau.tables.registry.url`. Not set: those of the system."
         )
     );
 }

@@ -27,7 +27,7 @@ internal static class BenchLatencyCommand
     public static Command Create()
     {
         Command command = BenchOptions.AddTo(
-            new Command("latency", "Measure the time from sending a record until a consumer has it, at a constant rate.")
+            new Command("latency", "Measure end-to-end latency from producer to consumer, at a constant rate.")
         );
         command.Add(Rate);
         return Session

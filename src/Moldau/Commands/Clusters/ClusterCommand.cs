@@ -8,7 +8,7 @@ internal static class ClusterCommand
     public static Command Create() =>
         Session
             .AddOptions(
-                new Command("cluster", "Inspect and change the cluster: health, brokers, placement of replicas, quorum, features.")
+                new Command("cluster", "Inspect and change the cluster: health, brokers, replica placement, KRaft quorum, features.")
                 {
                     ClusterStatusCommand.Create(),
                     ClusterDrainCommand.Create(),

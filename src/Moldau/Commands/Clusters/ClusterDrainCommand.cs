@@ -16,7 +16,7 @@ internal static class ClusterDrainCommand
     private static readonly Argument<int> Node = new("ID") { Description = "The node id of the broker." };
     private static readonly Option<bool> LeadersOnly = new("--leaders-only")
     {
-        Description = "Move only the leaderships, for a short maintenance. The replicas stay.",
+        Description = "Move only partition leadership, for short maintenance. The replicas stay.",
     };
 
     public static Command Create() =>
@@ -24,7 +24,7 @@ internal static class ClusterDrainCommand
             .SetAction(
                 new Command(
                     "drain",
-                    "Move all replicas and leaderships from a broker to the others. After an interruption, the same command continues."
+                    "Reassign all replicas and leaders of a broker, to decommission it. After an interruption, the same command resumes."
                 )
                 {
                     Node,

@@ -17,7 +17,7 @@ internal static class ClusterLogsCommand
     public static Command Create() =>
         Session
             .SetAction(
-                new Command("logs", "Show the size of each partition in the log directories of the brokers.") { Broker, ByTopic },
+                new Command("logs", "Show the size of each partition in the brokers' log directories (JBOD).") { Broker, ByTopic },
                 RunAsync
             )
             .WithExamples("moldau cluster logs", "moldau cluster logs --by-topic");

@@ -11,7 +11,7 @@ internal static class ClusterQuorumCommand
 {
     public static Command Create() =>
         Session
-            .SetAction(new Command("quorum", "Show the leader, voters and observers of the metadata quorum and their lag."), RunAsync)
+            .SetAction(new Command("quorum", "Show the leader, voters and observers of the KRaft quorum and their lag."), RunAsync)
             .WithExamples("moldau cluster quorum");
 
     private static async Task<int> RunAsync(Session session)

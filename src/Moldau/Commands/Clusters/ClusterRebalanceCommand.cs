@@ -13,11 +13,11 @@ internal static class ClusterRebalanceCommand
 {
     private static readonly Option<bool> LeadersOnly = new("--leaders-only")
     {
-        Description = "Spread only the leaderships, without copying data.",
+        Description = "Balance only partition leadership, without copying data.",
     };
     private static readonly Option<bool> Cancel = new("--cancel")
     {
-        Description = "Cancel all moves in progress, also those of 'drain', and remove the limits of --throttle.",
+        Description = "Cancel all reassignments in progress, including those of 'drain', and remove the throttle.",
     };
 
     public static Command Create() =>
@@ -25,7 +25,7 @@ internal static class ClusterRebalanceCommand
             .SetAction(
                 new Command(
                     "rebalance",
-                    "Spread replicas, bytes, leaderships and traffic evenly over racks and brokers, with few moves. After an interruption, the same command continues."
+                    "Reassign partitions to spread replicas, disk usage, leaders and traffic evenly over racks and brokers. After an interruption, the same command resumes."
                 )
                 {
                     LeadersOnly,

@@ -35,7 +35,7 @@ internal static class ClusterScrubCommand
     public static Command Create() =>
         Session
             .SetAction(
-                new Command("scrub", "Let the brokers check all their files, and list the damage. Exits with 1 if some is not repaired.")
+                new Command("scrub", "Check all files of the brokers for corruption, and list it. Exits with 1 if some is not repaired.")
                 {
                     Brokers,
                     Rate,

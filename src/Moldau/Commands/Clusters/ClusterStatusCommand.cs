@@ -18,7 +18,7 @@ internal static class ClusterStatusCommand
     public static Command Create() =>
         Session
             .SetAction(
-                new Command("status", "Show the health of the cluster: quorum, brokers, partitions. Exits with 1 if there is a problem.")
+                new Command("status", "Show cluster health: KRaft quorum, brokers, partitions. Exits with 1 if there is a problem.")
                 {
                     IgnoreSettings,
                 },

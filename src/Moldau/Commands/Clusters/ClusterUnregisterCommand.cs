@@ -18,10 +18,7 @@ internal static class ClusterUnregisterCommand
     public static Command Create() =>
         Session
             .SetAction(
-                new Command(
-                    "unregister",
-                    "Remove the registration of a node that was shut down permanently, and the ACLs of one that 'security init --add' has added."
-                )
+                new Command("unregister", "Unregister a decommissioned node, and delete its ACLs if 'security init --add' added it.")
                 {
                     Node,
                     Controller,

@@ -33,7 +33,7 @@ internal static class ClusterVotersCommand
     public static Command Create() =>
         Session
             .SetAction(
-                new Command("voters", "List, add and remove the voters of the metadata quorum.") { CreateAdd(), CreateRemove() },
+                new Command("voters", "List, add and remove the voters of the KRaft quorum.") { CreateAdd(), CreateRemove() },
                 ListAsync
             )
             .WithExamples(

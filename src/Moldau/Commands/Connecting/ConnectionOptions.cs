@@ -13,8 +13,7 @@ internal static class ConnectionOptions
 
     public static readonly Option<string?> Bootstrap = new("--bootstrap", "-b")
     {
-        Description =
-            $"The addresses of one or more brokers; the port defaults to 9092. The environment variable {BootstrapVariable} sets the default.",
+        Description = $"The bootstrap servers; the port defaults to 9092. The environment variable {BootstrapVariable} sets the default.",
         HelpName = "HOST:PORT,...",
         Recursive = true,
         DefaultValueFactory = static _ => Variable(BootstrapVariable) ?? DefaultBootstrap,

@@ -15,7 +15,7 @@ internal static class DoctorCommand
 
     private static readonly Option<double> Watch = new("--watch")
     {
-        Description = "How long to watch groups that are behind or rebalance, in seconds. It should cover two of their commits.",
+        Description = "How long to watch lagging or rebalancing groups, in seconds. It should cover two of their commits.",
         HelpName = "SECONDS",
         DefaultValueFactory = static _ => Defaults.Watch.TotalSeconds,
     };
@@ -28,7 +28,7 @@ internal static class DoctorCommand
     private static readonly Option<string?> Bundle = new("--bundle")
     {
         Description =
-            "Also write configuration, metrics, events and state to a new ZIP file, for a bug report. It has no secrets or records.",
+            "Also write a support bundle: a new ZIP file with configuration, metrics, events and state, but no secrets or records.",
         HelpName = "FILE",
     };
 
@@ -36,10 +36,7 @@ internal static class DoctorCommand
         Session
             .SetAction(
                 Session.AddOptions(
-                    new Command(
-                        "doctor",
-                        "Find out what is wrong with a cluster or its clients, and what helps. Exits with 1 if something is."
-                    )
+                    new Command("doctor", "Diagnose a cluster and its clients, and suggest fixes. Exits with 1 if there is a problem.")
                     {
                         Watch,
                         Behind,

@@ -9,7 +9,7 @@ internal static class GroupCommand
     public static Command Create() =>
         Session
             .AddOptions(
-                new Command("group", "Inspect groups of all types, reset their offsets, delete them.")
+                new Command("group", "Inspect consumer, share and streams groups: consumer lag, committed offsets, members.")
                 {
                     GroupListCommand.Create(),
                     GroupDescribeCommand.Create(),

@@ -16,7 +16,7 @@ internal static class GroupDescribeCommand
 
     public static Command Create() =>
         Session
-            .SetAction(new Command("describe", "Show the offsets and the lag of a group.") { Name }, RunAsync)
+            .SetAction(new Command("describe", "Show a group's committed offsets and consumer lag.") { Name }, RunAsync)
             .WithExamples("moldau group describe readers", "moldau group describe readers --json | jq '[.partitions[].lag] | add'");
 
     private static async Task<int> RunAsync(Session session)

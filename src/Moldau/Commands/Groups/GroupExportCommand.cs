@@ -14,7 +14,7 @@ internal static class GroupExportCommand
             .SetAction(
                 new Command(
                     "export",
-                    "Print the offsets of groups as CSV, for 'moldau group reset --from-file' and 'kafka-consumer-groups.sh --from-file'."
+                    "Print committed offsets as CSV, for 'moldau group reset --from-file' and 'kafka-consumer-groups.sh --from-file'."
                 )
                 {
                     Names,

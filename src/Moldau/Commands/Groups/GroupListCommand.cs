@@ -23,11 +23,8 @@ internal static class GroupListCommand
         HelpName = "STATE",
         DefaultValueFactory = static _ => [],
     };
-    private static readonly Option<bool> Lag = new("--lag")
-    {
-        Description = "Add how many records each group has not read, over all topics.",
-    };
-    private static readonly Option<bool> ByTopic = new("--by-topic") { Description = "Show the lag of each group in each topic." };
+    private static readonly Option<bool> Lag = new("--lag") { Description = "Add each group's consumer lag, summed over all topics." };
+    private static readonly Option<bool> ByTopic = new("--by-topic") { Description = "Show each group's consumer lag by topic." };
 
     public static Command Create()
     {

@@ -22,7 +22,7 @@ internal static class GroupResetCommand
     public static Command Create() =>
         Session
             .SetAction(
-                new Command("reset", "Change where a group reads: its committed offsets, or the start offsets of a share group.")
+                new Command("reset", "Reset a group's committed offsets, or the start offsets of a share group.")
                 {
                     Name,
                     Topics,

@@ -21,7 +21,7 @@ internal sealed class NewOffsets(Session session, string group, Dictionary<Topic
     public static readonly Option<string?> To = new("--to")
     {
         Description = $"The new position: {OffsetArgument.Syntax}.",
-        HelpName = "PLACE",
+        HelpName = "POSITION",
     };
     public static readonly Option<string?> By = new("--by")
     {
@@ -30,7 +30,7 @@ internal sealed class NewOffsets(Session session, string group, Dictionary<Topic
     };
     public static readonly Option<string?> FromGroup = new("--from-group")
     {
-        Description = "Take over the offsets of another group.",
+        Description = "Copy the committed offsets of another group.",
         HelpName = "GROUP",
     };
     public static readonly Option<string?> FromFile = new("--from-file")

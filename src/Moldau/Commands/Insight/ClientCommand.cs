@@ -8,7 +8,7 @@ internal static class ClientCommand
     public static Command Create() =>
         Session
             .AddOptions(
-                new Command("client", "See who uses the cluster, and how.")
+                new Command("client", "Show client activity: connections, traffic, errors, throttling.")
                 {
                     ClientListCommand.Create(),
                     ClientTopCommand.Create(),

@@ -22,7 +22,7 @@ internal static class EventListCommand
         HelpName = "KIND",
         DefaultValueFactory = static _ => [],
     };
-    private static readonly Option<bool> Warnings = new("--warnings") { Description = "Only events for which somebody may have to act." };
+    private static readonly Option<bool> Warnings = new("--warnings") { Description = "Only events that may need action." };
     private static readonly Option<string?> From = new("--from")
     {
         Description = "Only events that have last occurred after a time, or within an age such as -10m.",

@@ -18,18 +18,18 @@ internal static class ProfileAddCommand
     private static readonly Argument<string> Name = new("NAME") { Description = "The name of the profile." };
     private static readonly Option<string?> Bootstrap = new("--bootstrap", "-b")
     {
-        Description = "The addresses of one or more brokers; the port defaults to 9092.",
+        Description = "The bootstrap servers; the port defaults to 9092.",
         HelpName = "HOST:PORT,...",
     };
     private static readonly Option<string?> File = new("--command-config")
     {
-        Description = "Take over the properties in this file.",
+        Description = "Copy the properties in this file.",
         HelpName = "FILE",
     };
     private static readonly Option<string?> User = new("--user")
     {
         Description =
-            "Log in as this user. The password is read from the terminal or standard input. Unless other properties say so, the login is SCRAM-SHA-512 over TLS (SASL_SSL).",
+            "Authenticate as this user. The password is read from the terminal or standard input. Default mechanism: SCRAM-SHA-512 over TLS (SASL_SSL).",
         HelpName = "USER",
     };
     private static readonly Option<bool> Replace = new("--replace") { Description = "Replace a profile with the same name." };

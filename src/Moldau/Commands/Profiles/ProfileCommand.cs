@@ -7,7 +7,7 @@ internal static class ProfileCommand
 {
     public static Command Create()
     {
-        var command = new Command("profile", "Save the addresses and logins of clusters, and switch between them.")
+        var command = new Command("profile", "Save the addresses and credentials of clusters, and switch between them.")
         {
             ProfileAddCommand.Create(),
             ProfileListCommand.Create(),

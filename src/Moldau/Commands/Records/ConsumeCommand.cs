@@ -19,13 +19,13 @@ internal static class ConsumeCommand
     {
         Description =
             $"Where to start: {OffsetArgument.Syntax}. Default: the end, so that only new records are printed. With --group, applies to partitions without a committed offset.",
-        HelpName = "PLACE",
+        HelpName = "POSITION",
     };
     private static readonly Option<string?> To = new("--to")
     {
         Description =
             "Exit before this position, given as for --from, or at the present end if that is earlier. Without --from, start at the beginning.",
-        HelpName = "PLACE",
+        HelpName = "POSITION",
     };
     private static readonly Option<int?> Last = new("--last", "-l") { Description = "Start with the last N records.", HelpName = "N" };
     private static readonly Option<bool> Beginning = new("--from-beginning") { Description = "Same as --from beginning." };
@@ -42,7 +42,7 @@ internal static class ConsumeCommand
     private static readonly Option<string?> ShareGroup = new("--share-group")
     {
         Description =
-            "Join a share group, whose members take records from the same partitions like from a queue. Printed records are accepted. A new group begins at its setting share.auto.offset.reset.",
+            "Join a share group, whose members take records from the same partitions as from a queue. Printed records are accepted. A new group begins at its setting share.auto.offset.reset.",
         HelpName = "GROUP",
     };
     private static readonly Option<long?> Max = new("--max", "-n") { Description = "Exit after N records.", HelpName = "N" };
@@ -71,7 +71,7 @@ internal static class ConsumeCommand
     public static Command Create()
     {
         ProtocolName.AcceptOnlyFromAmong("classic", "consumer");
-        var command = new Command("consume", "Print records.")
+        var command = new Command("consume", "Consume records and print them.")
         {
             ConsumedTopics.Names,
             ConsumedTopics.Numbers,

@@ -139,7 +139,7 @@ internal sealed class GroupOffsetCommitter(Session session, Consumer consumer, C
             return;
         hasPrintedHint = true;
         Console.Error.WriteLine(
-            $"Group '{Group}' continues at its committed offsets. To change them: moldau group reset {Group} --to PLACE"
+            $"Group '{Group}' continues at its committed offsets. To change them: moldau group reset {Group} --to POSITION"
         );
     }
 

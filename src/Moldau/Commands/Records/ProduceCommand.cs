@@ -114,7 +114,7 @@ internal static class ProduceCommand
         Format.AcceptOnlyFromAmong("value", "json");
         Compression.AcceptOnlyFromAmong("none", "gzip", "snappy", "lz4", "zstd");
         AcksOption.AcceptOnlyFromAmong("all", "1", "0", "-1");
-        var command = new Command("produce", "Send each input line as a record.")
+        var command = new Command("produce", "Produce each input line as a record.")
         {
             Topic,
             Source,

@@ -36,7 +36,7 @@ internal static class SchemaCheckCommand
         Level.AcceptOnlyFromAmong(StringComparer.OrdinalIgnoreCase, CompatibilityNames.All);
         return RegistrySession
             .SetAction(
-                new Command("check", "Tell whether a schema may follow an earlier one, and why not. Exits with 1 if it may not.")
+                new Command("check", "Check a schema's compatibility with earlier versions. Exits with 1 if it is incompatible.")
                 {
                     Files,
                     Subject,

@@ -25,7 +25,7 @@ internal static class SchemaLevelCommand
     {
         Set.AcceptOnlyFromAmong(StringComparer.OrdinalIgnoreCase, CompatibilityNames.All);
         return RegistrySession
-            .SetAction(new Command("level", "Show or set which changes of a schema are allowed.") { Subject, Set, Reset }, RunAsync)
+            .SetAction(new Command("level", "Show or set the compatibility level of schemas.") { Subject, Set, Reset }, RunAsync)
             .WithExamples("moldau schema level", "moldau schema level orders-value --set full", "moldau schema level orders-value --reset");
     }
 

@@ -27,12 +27,12 @@ internal static class AclAddCommand
     };
     private static readonly Option<bool> Deny = new("--deny")
     {
-        Description = "Deny instead of allow. That takes precedence over everything that is allowed.",
+        Description = "Deny instead of allow. A deny ACL overrides every allow ACL.",
     };
 
     public static Command Create() =>
         Session
-            .SetAction(new Command("add", "Allow or deny something to a user.") { User, Operations, Resources, Host, Deny }, RunAsync)
+            .SetAction(new Command("add", "Add ACLs that allow or deny operations.") { User, Operations, Resources, Host, Deny }, RunAsync)
             .WithExamples(
                 "moldau acl add alice read topic:orders group:billing",
                 "moldau acl add alice write,create topic:team-*",

@@ -8,7 +8,7 @@ internal static class AclCommand
     public static Command Create() =>
         Session
             .AddOptions(
-                new Command("acl", "Show and change what users may do. The cluster needs an authorizer.")
+                new Command("acl", "Manage authorization (ACLs). The cluster needs an authorizer.")
                 {
                     AclAddCommand.Create(),
                     AclListCommand.Create(),

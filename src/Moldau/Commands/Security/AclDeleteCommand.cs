@@ -11,7 +11,7 @@ internal static class AclDeleteCommand
 {
     public static Command Create()
     {
-        var command = new Command("delete", "Delete what 'acl list' shows with the same options.") { DryRun.Option };
+        var command = new Command("delete", "Delete the ACLs that 'acl list' shows with the same options.") { DryRun.Option };
         foreach (Option option in AclSelection.Options)
             command.Add(option);
         return Session

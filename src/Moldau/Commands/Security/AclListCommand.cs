@@ -12,7 +12,7 @@ internal static class AclListCommand
 {
     public static Command Create()
     {
-        var command = new Command("list", "Show what users may do.");
+        var command = new Command("list", "List ACLs.");
         foreach (Option option in AclSelection.Options)
             command.Add(option);
         return Session

@@ -8,20 +8,20 @@ namespace Moldau.Commands.Security;
 /// <summary>The options that select access control entries.</summary>
 internal static class AclSelection
 {
-    private static readonly Option<string?> User = new("--user", "-u") { Description = "Entries of this user.", HelpName = "USER" };
+    private static readonly Option<string?> User = new("--user", "-u") { Description = "ACLs of this user.", HelpName = "USER" };
     private static readonly Option<string?> Resource = new("--resource", "-r")
     {
-        Description = "Entries with exactly this resource.",
+        Description = "ACLs with exactly this resource.",
         HelpName = AclArguments.ResourceSyntax,
     };
     private static readonly Option<string?> AppliesTo = new("--applies-to")
     {
-        Description = "All entries that count for this resource, also those with a prefix or *.",
+        Description = "All ACLs that apply to this resource, including prefixed and wildcard ones.",
         HelpName = AclArguments.ResourceSyntax,
     };
     private static readonly Option<string?> Operation = new("--operation", "-o")
     {
-        Description = "Entries with one of these operations, separated by commas.",
+        Description = "ACLs with one of these operations, separated by commas.",
         HelpName = "OPERATION",
     };
 

@@ -52,7 +52,7 @@ internal sealed class CertificateIssuer : IDisposable
         X509Certificate2 loaded = X509Certificate2.CreateFromPem(certificate, key);
         return new CertificateIssuer(
             loaded,
-            loaded.GetECDsaPrivateKey() ?? throw new CryptographicException("the key of the authority is no elliptic curve"),
+            loaded.GetECDsaPrivateKey() ?? throw new CryptographicException("the CA's key is not an elliptic curve key"),
             now
         );
     }

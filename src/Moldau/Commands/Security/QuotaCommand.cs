@@ -8,7 +8,7 @@ internal static class QuotaCommand
     public static Command Create() =>
         Session
             .AddOptions(
-                new Command("quota", "Limit what clients may take from each broker.")
+                new Command("quota", "Manage quotas, which throttle clients on each broker.")
                 {
                     QuotaListCommand.Create(),
                     QuotaSetCommand.Create(),

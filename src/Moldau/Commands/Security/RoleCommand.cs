@@ -19,7 +19,7 @@ internal static class RoleCommand
     public static Command Create() =>
         Session
             .AddOptions(
-                new Command("role", "Show and change who has a role. 'moldau acl add Role:NAME …' gives it permissions.")
+                new Command("role", "Manage the members of roles (RBAC). 'moldau acl add Role:NAME …' gives a role ACLs.")
                 {
                     Session
                         .SetAction(new Command("assign", "Make users members of a role.") { Role, Users }, AssignAsync)

@@ -11,9 +11,7 @@ namespace Moldau.Commands.Security;
 internal static class RoleListCommand
 {
     public static Command Create() =>
-        Session
-            .SetAction(new Command("list", "Show all roles with their members and permissions."), RunAsync)
-            .WithExamples("moldau role list");
+        Session.SetAction(new Command("list", "List roles with their members and ACLs."), RunAsync).WithExamples("moldau role list");
 
     public static string MemberOf(AclEntry membership) =>
         $"{membership.ResourceName}{(membership.Pattern == PatternType.Prefixed ? "*" : "")}";

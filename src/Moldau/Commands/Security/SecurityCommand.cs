@@ -6,7 +6,7 @@ namespace Moldau.Commands.Security;
 internal static class SecurityCommand
 {
     public static Command Create() =>
-        new Command("security", "Create certificates and configurations.") { SecurityInitCommand.Create() }.WithExamples(
+        new Command("security", "Set up TLS, mTLS, SASL and ACLs.") { SecurityInitCommand.Create() }.WithExamples(
             "moldau security init cluster"
         );
 }

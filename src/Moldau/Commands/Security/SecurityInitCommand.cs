@@ -38,7 +38,7 @@ internal static class SecurityInitCommand
     {
         var command = new Command(
             "init",
-            "Prepare a cluster with encryption, logins and permissions: an authority, certificates, configurations, formatted directories and a first administrator."
+            "Prepare a cluster with TLS, mutual TLS (mTLS) between nodes, authentication (SASL) and authorization (ACLs): a CA, certificates, configurations, formatted directories and a first administrator."
         )
         {
             Folder,

@@ -8,7 +8,7 @@ internal static class TokenCommand
     public static Command Create() =>
         Session
             .AddOptions(
-                new Command("token", "Manage delegation tokens, with which programs log in for a user.")
+                new Command("token", "Manage delegation tokens, with which applications authenticate on behalf of a user.")
                 {
                     TokenListCommand.Create(),
                     TokenCreateCommand.Create(),

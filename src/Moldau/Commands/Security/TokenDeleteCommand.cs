@@ -14,7 +14,7 @@ internal static class TokenDeleteCommand
 
     public static Command Create() =>
         Session
-            .SetAction(new Command("delete", "Delete tokens, so that nobody logs in with them any more.") { Ids, DryRun.Option }, RunAsync)
+            .SetAction(new Command("delete", "Delete tokens, so that they can no longer authenticate.") { Ids, DryRun.Option }, RunAsync)
             .WithExamples("moldau token delete Yh1bJ0v9T3OMWyAnl8mJ0g --command-config alice.properties");
 
     private static async Task<int> RunAsync(Session session)

@@ -8,7 +8,7 @@ internal static class UserCommand
     public static Command Create() =>
         Session
             .AddOptions(
-                new Command("user", "Manage the users that log in with SCRAM.")
+                new Command("user", "Manage users for SCRAM authentication (SASL).")
                 {
                     UserListCommand.Create(),
                     UserAddCommand.Create(),

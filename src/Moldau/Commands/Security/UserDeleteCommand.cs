@@ -24,7 +24,7 @@ internal static class UserDeleteCommand
 
     private static readonly Option<bool> Permissions = new("--permissions")
     {
-        Description = "Also delete the permissions, roles and quotas of the users. Otherwise the next users of these names get them.",
+        Description = "Also delete the users' ACLs, roles and quotas. Otherwise the next users of these names get them.",
     };
 
     public static Command Create() =>

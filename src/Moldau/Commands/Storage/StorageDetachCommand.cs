@@ -27,7 +27,7 @@ internal static class StorageDetachCommand
 
     private static readonly Option<string?> From = new("--from")
     {
-        Description = "The store of the original, if it has tiered topics. The copy only reads from it.",
+        Description = "The original's object storage, if it has tiered topics. The copy only reads from it.",
         HelpName = "URL",
     };
 

@@ -27,15 +27,15 @@ internal static class StorageFormatCommand
     };
     private static readonly Option<bool> Standalone = new("--standalone", "-s")
     {
-        Description = "Create a quorum with this node as the only voter.",
+        Description = "Create a KRaft quorum with this node as the only voter.",
     };
     private static readonly Option<bool> NoInitialControllers = new("--no-initial-controllers", "-N")
     {
-        Description = "Join an existing quorum.",
+        Description = "Join an existing KRaft quorum.",
     };
     private static readonly Option<string?> InitialControllers = new("--initial-controllers", "-I")
     {
-        Description = "Create a quorum with these voters.",
+        Description = "Create a KRaft quorum with these voters.",
         HelpName = "ID@HOST:PORT:DIRECTORY,...",
     };
     private static readonly Option<bool> IgnoreFormatted = new("--ignore-formatted", "-g")

@@ -71,7 +71,7 @@ internal static class RestoreCommand
 
     public static Command Create()
     {
-        var command = new Command("restore", "Make a new cluster from the backup in a store.")
+        var command = new Command("restore", "Restore a cluster from its backup in object storage (disaster recovery).")
         {
             From,
             Data,

@@ -72,7 +72,7 @@ internal static class RestoreOutput
         yield return "";
         yield return $"Restored the cluster {report.OriginClusterId} as {report.ClusterId}.";
         yield return $"It has everything up to {Time(report.Coverage.CompleteAtMs)}{others}. Topics, users, permissions and settings are those of {Time(report.Coverage.NewestAtMs)}.";
-        yield return $"Open transactions aborted: {report.Topics.Sum(static topic => topic.AbortedTransactions)}. Offsets of groups moved back to the end of their partition: {report.ClampedOffsets}. Secrets restored: {report.Secrets}.";
+        yield return $"Open transactions aborted: {report.Topics.Sum(static topic => topic.AbortedTransactions)}. Committed offsets moved back to the end of their partition: {report.ClampedOffsets}. Secrets restored: {report.Secrets}.";
         yield return "A transaction over several partitions that ended at about that time may be cut: committed in some, and missing in others.";
         yield return options.TakesOver
             ? $"The new cluster owns {options.Store.Address} now, and continues the backup. The old one can no longer write there."

@@ -6,7 +6,7 @@ namespace Moldau.Commands.Stores;
 internal static class StoreCommand
 {
     public static Command Create() =>
-        new Command("store", "Work with an object store: a folder, S3, Azure Blob Storage or HDFS.")
+        new Command("store", "Work with object storage: a directory, S3-compatible storage, Azure Blob Storage or HDFS.")
         {
             StoreCheckCommand.Create(),
         }.WithExamples("moldau store check s3://bucket/prod");

@@ -13,7 +13,7 @@ internal static class TableArguments
     private static readonly Option<string> To = new("--to")
     {
         Description =
-            "The table's own folder, below a place that the workers allow: a path, s3://BUCKET/FOLDER, hdfs://NAMENODE/FOLDER, or catalog://CATALOG/NAMESPACE/TABLE.",
+            "The table's own directory, under a warehouse location of the workers: a path, s3://BUCKET/FOLDER, hdfs://NAMENODE/FOLDER, or catalog://CATALOG/NAMESPACE/TABLE.",
         HelpName = "DESTINATION",
         Required = true,
     };
@@ -44,7 +44,7 @@ internal static class TableArguments
     private static readonly Option<string> Mode = new Option<string>("--mode")
     {
         Description =
-            "Which records have a row: all (append), the latest of each key (latest), or the same for Debezium's events (debezium).",
+            "append: a row for each record; latest: upsert by key; debezium: upsert from Debezium's change data capture (CDC) events.",
         HelpName = "MODE",
         DefaultValueFactory = static _ => "append",
     }.AcceptOnlyFromAmong("append", "latest", "debezium");

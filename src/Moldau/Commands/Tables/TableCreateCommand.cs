@@ -205,8 +205,8 @@ internal static class TableCreateCommand
         string remedy =
             problem.Cause != TableFailure.NotAllowed ? ""
             : destination.StartsWith("catalog://", StringComparison.Ordinal)
-                ? " Workers allow catalogs with the keys moldau.tables.catalog.NAME.*, and their folders with --tables PLACE."
-            : " Choose a folder below an allowed place, or start the workers with --tables PLACE for this one.";
+                ? " Workers allow catalogs with the keys moldau.tables.catalog.NAME.*, and their folders with --tables LOCATION."
+            : " Choose a folder under a warehouse location, or start the workers with --tables LOCATION for this one.";
         return $"the table '{name}' was not created: {message}.{remedy}";
     }
 }

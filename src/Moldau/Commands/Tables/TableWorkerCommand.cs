@@ -23,8 +23,9 @@ internal static class TableWorkerCommand
 {
     private static readonly Option<string[]> Places = new("--tables")
     {
-        Description = "A folder or the URL of a store below which tables may be written; overrides moldau.tables.places. Repeatable.",
-        HelpName = "PLACE",
+        Description =
+            "A warehouse location: a directory or object storage URL under which tables may be written; overrides moldau.tables.places. Repeatable.",
+        HelpName = "LOCATION",
         DefaultValueFactory = static _ => [],
     };
 
@@ -56,7 +57,7 @@ internal static class TableWorkerCommand
     public static Command Create() =>
         Session
             .SetAction(
-                new Command("worker", "Write the tables of a cluster, also one of Apache Kafka. Workers share the tables.")
+                new Command("worker", "Write and maintain the tables of a Moldau or Apache Kafka cluster. Workers share the tables.")
                 {
                     Places,
                     Config,
@@ -119,7 +120,7 @@ internal static class TableWorkerCommand
         foreach (string warning in configuration.Warnings)
             Terminal.Warning(warning);
         return TableOptions.Find(configuration.Options.Values)
-            ?? throw new UsageException($"give --tables PLACE, or --config with a file that sets {TableKeys.Places.Name}");
+            ?? throw new UsageException($"give --tables LOCATION, or --config with a file that sets {TableKeys.Places.Name}");
     }
 
     private static IAsyncDisposable? Serve(Session session, NodeMetrics metrics, ILogger logger)

@@ -37,7 +37,7 @@ internal static class TopicAcceptGapCommand
     public static Command Create() =>
         Session
             .SetAction(
-                new Command("accept-gap", "Give up damaged records of which no intact copy exists, so that consumers go on after them.")
+                new Command("accept-gap", "Give up corrupt records that have no intact copy, so that consumers can read past them.")
                 {
                     Topic,
                     Offsets,

@@ -21,7 +21,7 @@ internal static class TopicElectCommand
     };
     private static readonly Option<bool> Unclean = new("--unclean")
     {
-        Description = "For partitions without a leader, elect any live replica, even if it is not in sync. Records may be lost.",
+        Description = "Unclean leader election: for offline partitions, elect any live replica, even one out of sync. Records may be lost.",
     };
 
     public static Command Create() =>

@@ -21,13 +21,13 @@ internal static class TopicMoveCommand
         Description = "The ids of the brokers to move to, the preferred leader first.",
         HelpName = "ID,...",
     };
-    private static readonly Option<bool> Cancel = new("--cancel") { Description = "Cancel moves in progress." };
+    private static readonly Option<bool> Cancel = new("--cancel") { Description = "Cancel reassignments in progress." };
     private static readonly Option<bool> KeepFactor = new("--keep-factor") { Description = "Fail if the number of replicas would change." };
 
     public static Command Create() =>
         Session
             .SetAction(
-                new Command("move", "Start moving partitions to other brokers. 'moldau topic moves' shows the progress.")
+                new Command("move", "Reassign partitions to other brokers. 'moldau topic moves' shows the progress.")
                 {
                     Name,
                     Partitions,

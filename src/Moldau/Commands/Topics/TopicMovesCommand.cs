@@ -10,7 +10,7 @@ internal static class TopicMovesCommand
 {
     public static Command Create() =>
         Session
-            .SetAction(new Command("moves", "List partitions that are being moved between brokers."), RunAsync)
+            .SetAction(new Command("moves", "List the partition reassignments in progress."), RunAsync)
             .WithExamples("moldau topic moves");
 
     private static async Task<int> RunAsync(Session session)

@@ -20,7 +20,7 @@ internal static class TopicRestoreCommand
     public static Command Create() =>
         Session
             .SetAction(
-                new Command("restore", "Bring back a deleted topic from the backup, with its records and settings.")
+                new Command("restore", "Restore a deleted topic from the backup, with its records and configs.")
                 {
                     Name,
                     Id,

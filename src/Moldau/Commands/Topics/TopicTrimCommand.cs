@@ -21,7 +21,7 @@ internal static class TopicTrimCommand
     private static readonly Option<string> Before = new("--before")
     {
         Description = $"Delete the records before this position: {OffsetArgument.Syntax}.",
-        HelpName = "PLACE",
+        HelpName = "POSITION",
         Required = true,
     };
 

@@ -8,7 +8,7 @@ internal static class TransactionCommand
     public static Command Create() =>
         Session
             .AddOptions(
-                new Command("transaction", "Inspect transactions, end those that hang.")
+                new Command("transaction", "Inspect transactions, and abort hanging ones.")
                 {
                     TransactionListCommand.Create(),
                     TransactionDescribeCommand.Create(),

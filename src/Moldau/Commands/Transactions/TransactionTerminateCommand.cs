@@ -12,11 +12,7 @@ internal static class TransactionTerminateCommand
     public static Command Create() =>
         Session
             .SetAction(
-                new Command("terminate", "Abort the open transaction of a transactional id, and exclude its producer.")
-                {
-                    Id,
-                    DryRun.Option,
-                },
+                new Command("terminate", "Abort the open transaction of a transactional id, and fence its producer.") { Id, DryRun.Option },
                 RunAsync
             )
             .WithExamples("moldau transaction terminate orders-1", "moldau transaction terminate orders-1 --dry-run");

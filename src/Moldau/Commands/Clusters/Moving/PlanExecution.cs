@@ -15,7 +15,7 @@ internal static class PlanExecution
 {
     public static readonly Option<string?> Throttle = new("--throttle")
     {
-        Description = "Limit the bytes per second that each broker sends and receives for the copies, for example 50M. Default: no limit.",
+        Description = "Throttle replication to this many bytes per second per broker, for example 50M. Default: no limit.",
         HelpName = "RATE",
     };
 
