@@ -43,9 +43,6 @@ internal static class Limits
     /// <summary>Longest time of a cell that is bound by time, seconds.</summary>
     public const double CellSecondsMax = 600;
 
-    /// <summary>Ratios nearer to 1 than this are ties: a stock client was the limit then, and sees no winner.</summary>
-    public const double TieWithin = 0.05;
-
     /// <summary>How long a busy machine is given to become quiet: what was built right before still shows in the pressure.</summary>
     public static readonly TimeSpan Calming = TimeSpan.FromSeconds(60);
 

@@ -61,8 +61,8 @@ public sealed class CellCatalogTests
     [Fact]
     public void A_driver_chooses_its_own_cells()
     {
-        Assert.All(CellCatalog.Chosen([], Driver.Stock), cell => Assert.NotNull(cell.Confirms));
-        Assert.All(CellCatalog.Chosen([], Driver.Wire), cell => Assert.Null(cell.Confirms));
+        Assert.All(CellCatalog.Chosen([], Driver.Stock), cell => Assert.True(cell.HasStockClients));
+        Assert.All(CellCatalog.Chosen([], Driver.Wire), cell => Assert.False(cell.HasStockClients));
     }
 
     [Fact]
@@ -71,14 +71,6 @@ public sealed class CellCatalogTests
         Assert.Equal(CellCatalog.All.Count, CellCatalog.All.Select(cell => cell.Name).Distinct().Count());
         foreach (Cell cell in CellCatalog.All)
         {
-            Assert.All(cell.Figures.Select(figure => figure.Floor).OfType<string>(), floor =>
-                Assert.Contains(floor, cell.Figures.Select(figure => figure.Name))
-            );
-            if (cell.Confirms is { } confirmed)
-                Assert.Equal(
-                    cell.Figures.Select(figure => figure.Name),
-                    CellCatalog.All.Single(each => each.Name == confirmed).Figures.Take(2).Select(figure => figure.Name)
-                );
             foreach (
                 (string other, string figure) in cell.Figures.Select(each => each.Against ?? each.AgainstOurs).OfType<(string, string)>()
             )

@@ -47,7 +47,7 @@ internal sealed record CompareOptions
           compare              Moldau and Apache Kafka one after the other, the same load, the same machine
             --peer DIR         Apache Kafka (none: only Moldau is measured)
             --cells A,B        cells by name, or by how names begin (all but the long ones; an unknown name lists them)
-            --cells headline   the cells of bench/RESULTS.md, which is written anew
+            --cells headline   the cells of bench/RESULTS.md, whose comparison is replaced
             --runs N           how often each is measured (5)
             --attempts N       measurements of a cell in one run, while the host of a virtual machine disturbs it (2)
             --quick            little data and one run: does it work
@@ -127,6 +127,6 @@ internal enum Driver
     /// <summary>librdkafka and Apache Kafka's tools, which many use.</summary>
     Stock,
 
-    /// <summary>Both: figures of the first count where the second see the same winner.</summary>
+    /// <summary>Both kinds of clients.</summary>
     Both,
 }

@@ -147,9 +147,9 @@ internal sealed class ScrubBench(ScrubOptions options, MoldauProgram program, No
         reading.Stop();
         Disk.Forget(Segments);
         TimeSpan scrubbing = await BetweenAsync(PassRequested, PassEnded);
-        Row($"Reading the files, {bytes / 1e9:0.0} GB (MB/s)", $"{bytes / 1e6 / reading.Elapsed.TotalSeconds:0}");
-        Row("The scrubber without a limit (MB/s)", $"{bytes / 1e6 / scrubbing.TotalSeconds:0}");
-        Row("… as a share of that", $"{reading.Elapsed / scrubbing * 100:0} %");
+        Row($"Plain sequential read of the segments, {bytes / 1e9:0.0} GB (MB/s)", $"{bytes / 1e6 / reading.Elapsed.TotalSeconds:0}");
+        Row("Scrubbing without a rate limit (MB/s)", $"{bytes / 1e6 / scrubbing.TotalSeconds:0}");
+        Row("… as a share of the plain read", $"{reading.Elapsed / scrubbing * 100:0} %");
     }
 
     // In the order A B B A, three times. A pass cannot be stopped, but one at a byte a second replaces it. The median leaves out the

@@ -56,8 +56,8 @@ internal sealed class TablesBench(TablesOptions options, MoldauProgram program, 
             `dotnet run -c Release --project bench/Load -- tables`: {options.Records
                 / 1_000_000} million orders from one node into a folder; one run.
 
-            | | worker | Spark 4.1 | ratio | aim | |
-            |---|---:|---:|---:|---:|---|
+            | | worker | Spark 4.1 | ratio |
+            |---|---:|---:|---:|
             {rows}
             """;
 
@@ -79,7 +79,7 @@ internal sealed class TablesBench(TablesOptions options, MoldauProgram program, 
         Ingest[]? spark = options.HasSpark && LakePeer.SparkAbsence is null ? await RunSparkAsync(topics) : null;
         Compare("Avro", ours[2], spark?[2]);
         Compare("JSON", ours[3], spark?[3]);
-        Row("Peak resident memory (MB)", ours[3].PeakBytes / 1e6, spark?[3].PeakBytes / 1e6, atMost: 0.2);
+        Row("Peak resident memory (MB)", ours[3].PeakBytes / 1e6, spark?[3].PeakBytes / 1e6);
         await MeasureWideAsync(schemaId);
         await MeasureUpsertsAsync(schemaId);
     }
@@ -89,7 +89,7 @@ internal sealed class TablesBench(TablesOptions options, MoldauProgram program, 
         var topic = new OrderTopic("upserts", schemaId, 2 * options.Keys) { Keys = options.Keys };
         await topic.WriteAsync(client);
         Ingest upserts = (await RunWorkerAsync([topic]))[0];
-        Row($"Upserts: {options.Keys:N0} keys, then as many random updates: records a second", upserts.RowsPerSecond, null);
+        Row($"Upserts: {options.Keys:N0} keys, then as many random updates: records/s", upserts.RowsPerSecond, null);
         Row("… peak resident memory when all keys have a row (MB)", upserts.HalfwayPeakBytes / 1e6, null);
         Row("… peak resident memory (MB)", upserts.PeakBytes / 1e6, null);
     }
@@ -102,7 +102,7 @@ internal sealed class TablesBench(TablesOptions options, MoldauProgram program, 
         await wide.WriteAsync(client);
         Ingest spread = (await RunWorkerAsync([warmup, wide]))[1];
         Row(
-            $"Half as many, in {options.Width:N0} partitions and at random over {options.Width:N0} days: rows a second",
+            $"Half as many, in {options.Width:N0} partitions and at random over {options.Width:N0} days: rows/s",
             spread.RowsPerSecond,
             null
         );
@@ -113,20 +113,14 @@ internal sealed class TablesBench(TablesOptions options, MoldauProgram program, 
 
     private void Compare(string format, Ingest ours, Ingest? spark)
     {
-        Row($"{format}: rows a second", ours.RowsPerSecond, spark?.RowsPerSecond, atLeast: 2);
-        Row("… processor time for a million rows (s)", ours.SecondsPerMillion, spark?.SecondsPerMillion);
-        Row("… data files (MB)", ours.FileBytes / 1e6, spark?.FileBytes / 1e6, atMost: 1.2);
+        Row($"{format}: rows/s", ours.RowsPerSecond, spark?.RowsPerSecond);
+        Row("… CPU time per million rows (s)", ours.SecondsPerMillion, spark?.SecondsPerMillion);
+        Row("… data files (MB)", ours.FileBytes / 1e6, spark?.FileBytes / 1e6);
     }
 
-    private void Row(string what, double ours, double? spark, double? atLeast = null, double? atMost = null)
+    private void Row(string what, double ours, double? spark)
     {
-        double? ratio = ours / spark;
-        string aim = FormattableString.Invariant($"{(atLeast is null ? atMost is null ? "" : "≤ " : "≥ ")}{atLeast ?? atMost}");
-        string verdict =
-            ratio is null || aim.Length == 0 ? ""
-            : ratio >= atLeast || ratio <= atMost ? "met"
-            : "**missed**";
-        string row = $"| {what} | {Figure(ours)} | {Figure(spark)} | {Figure(ratio)} | {aim} | {verdict} |";
+        string row = $"| {what} | {Figure(ours)} | {Figure(spark)} | {Figure(ours / spark)} |";
         rows.AppendLine(row);
         Console.WriteLine(row);
 

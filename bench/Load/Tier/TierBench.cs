@@ -49,17 +49,17 @@ internal sealed class TierBench(TierOptions options, MoldauProgram program, stri
             {Machine.Describe()}; commit {Machine.Commit(RepositoryFolder.Root)}.
             `dotnet run -c Release --project bench/Load -- tier`: three nodes, records of 1 KiB, and S3 on the same machine with 20 ms to the first byte.
 
-            | | result | aim |
-            |---|---:|---:|
+            | | result |
+            |---|---:|
             {bench.rows}
             """;
         if (options.Results is { } page)
             ResultsFile.Write(Path.Combine(RepositoryFolder.Root, page), "tier", table);
     }
 
-    private void Row(string what, FormattableString result, string aim = "")
+    private void Row(string what, FormattableString result)
     {
-        string row = $"| {what} | {result.ToString(CultureInfo.InvariantCulture)} | {aim} |";
+        string row = $"| {what} | {result.ToString(CultureInfo.InvariantCulture)} |";
         rows.AppendLine(row);
         Console.WriteLine(row);
     }
@@ -93,12 +93,11 @@ internal sealed class TierBench(TierOptions options, MoldauProgram program, stri
         long early = Machine.ResidentBytes(cluster.First.ProcessId);
         (long Bytes, TimeSpan Time) rest = await ColdReader.ReadAsync(cluster.Bootstrap, localStart / 10, localStart, TimeSpan.MaxValue);
         double bytes = first.Bytes + rest.Bytes;
-        Row($"One cold partition of {bytes / 1e9:0.0} GB (MB/s)", $"{bytes / 1e6 / (first.Time + rest.Time).TotalSeconds:0}", "≥ 200");
-        Row("GETs for 4 MiB", $"{(bucket.Gets - gets) / (bytes / (4 << 20)):0.00}", "≤ 1");
+        Row($"Remote read of one partition, {bytes / 1e9:0.0} GB (MB/s)", $"{bytes / 1e6 / (first.Time + rest.Time).TotalSeconds:0}");
+        Row("GET requests per 4 MiB", $"{(bucket.Gets - gets) / (bytes / (4 << 20)):0.00}");
         Row(
-            "Resident memory after a tenth, and after all (MB)",
-            $"{early / 1e6:0}, {Machine.ResidentBytes(cluster.First.ProcessId) / 1e6:0}",
-            "no growth"
+            "Resident memory after a tenth of that read, and after all of it (MB)",
+            $"{early / 1e6:0}, {Machine.ResidentBytes(cluster.First.ProcessId) / 1e6:0}"
         );
     }
 
@@ -120,9 +119,9 @@ internal sealed class TierBench(TierOptions options, MoldauProgram program, stri
         }
 
         double[] p99 = [.. loads.Select(load => latencies[load].Order().ElementAt(latencies[load].Count * 99 / 100))];
-        Row("Produce p99 at 500 records/s, without cold reads (ms)", $"{p99[0]:0.00}");
-        Row("… beside a cold reader at 50 MB/s", $"{p99[1] / p99[0]:0.00}×", "≤ 1.2×");
-        Row("… beside a cold reader at full speed", $"{p99[2] / p99[0]:0.00}×", "≤ 1.2×");
+        Row("Produce p99 at 500 records/s, without remote reads (ms)", $"{p99[0]:0.00}");
+        Row("… during a remote read at 50 MB/s", $"{p99[1] / p99[0]:0.00}×");
+        Row("… during a remote read at full speed", $"{p99[2] / p99[0]:0.00}×");
 
         static string Text(double number) => number.ToString(CultureInfo.InvariantCulture);
     }
@@ -137,7 +136,7 @@ internal sealed class TierBench(TierOptions options, MoldauProgram program, stri
         await TierCluster.UntilAsync(async () =>
             await cluster.Client.Admin.Topics.DescribeAsync([TierCluster.Cold]) is [{ Partitions: [{ Isr.Count: 2 }] }]
         );
-        Row($"An empty replica in sync, with {localBytes / 1e9:0.0} GB local (s)", $"{watch.Elapsed.TotalSeconds:0.0}", "≤ 10");
+        Row($"Time until a new replica is in sync, with {localBytes / 1e9:0.0} GB local (s)", $"{watch.Elapsed.TotalSeconds:0.0}");
     }
 
     // The records are written without their objects: the uploads would take an hour, and a start does not look at them.
@@ -165,11 +164,7 @@ internal sealed class TierBench(TierOptions options, MoldauProgram program, stri
 
         await using TierCluster node = await TierCluster.StartAsync(program, setup, store, OneMetadataPartition);
         await TierCluster.UntilAsync(async () => await node.OffsetAsync(LatestTiered) == options.Segments - 1);
-        Row(
-            $"From the start of a node until it knows {options.Segments:N0} remote segments (s)",
-            $"{node.First.SinceStart.TotalSeconds:0.0}",
-            "≤ 5"
-        );
+        Row($"Startup until {options.Segments:N0} remote segments are loaded (s)", $"{node.First.SinceStart.TotalSeconds:0.0}");
     }
 
     private async Task MeasureRestoreAsync()
@@ -202,8 +197,7 @@ internal sealed class TierBench(TierOptions options, MoldauProgram program, stri
 
         Row(
             $"Restore {options.Partitions:N0} partitions, start, and read {RecordsEach} records of each (s)",
-            $"{watch.Elapsed.TotalSeconds:0.0}",
-            "≤ 30"
+            $"{watch.Elapsed.TotalSeconds:0.0}"
         );
     }
 

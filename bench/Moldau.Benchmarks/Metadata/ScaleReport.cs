@@ -30,7 +30,7 @@ internal sealed class ScaleReport(int partitions, int brokers)
         var report = new Steps(print);
         if (print)
             Console.WriteLine(
-                $"{partitions:N0} partitions with {ScaleCluster.ReplicationFactor} replicas, {brokers:N0} brokers\n\n| step | processor time |\n|---|---:|"
+                $"{partitions:N0} partitions with {ScaleCluster.ReplicationFactor} replicas, {brokers:N0} brokers\n\n| step | CPU time |\n|---|---:|"
             );
         var cluster = new ScaleCluster(brokers);
         report.Time("register and unfence all brokers", () => ForEachBroker(cluster, broker =>

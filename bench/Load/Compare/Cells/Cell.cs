@@ -19,9 +19,6 @@ internal abstract class Cell(string name, string what, IReadOnlyList<Figure> fig
     /// <summary>Whether stock clients make its load, and not the replayer.</summary>
     public virtual bool HasStockClients => false;
 
-    /// <summary>The cell whose winner this one must see too; null: it stands for itself.</summary>
-    public virtual string? Confirms => null;
-
     /// <summary>The flush tier in which it runs.</summary>
     public abstract FlushTier Tier { get; }
 

@@ -41,7 +41,7 @@ internal static class CellCatalog
             SmallTemplate,
             batch => new ProducePlan(batch, 6, BigDepth, 1),
             ProduceVolume.Small,
-            [new(Records, Bar.AtLeast(2)), new(Cost, Bar.AtMost(0.4))]
+            [new(Records), new(Cost)]
         ),
         .. OneRecord(),
         Compressed("lz4", CompressionType.Lz4),
@@ -62,7 +62,7 @@ internal static class CellCatalog
             BigTemplate,
             1,
             ConsumeKind.Big,
-            [new(Throughput, Bar.AtLeast(1.2)), new(Cost, Bar.AtMost(0.7)), new(BareSend, new Bar(true, null, 80))]
+            [new(Throughput), new(Cost), new(BareSend)]
         ),
         new ConsumeCell(
             "consume-small",
@@ -70,7 +70,7 @@ internal static class CellCatalog
             SmallTemplate,
             1,
             ConsumeKind.Small,
-            [new(Records, Bar.AtLeast(1.5)), new(Cost), new(BareSend)]
+            [new(Records), new(Cost), new(BareSend)]
         ),
         new ConsumeCell(
             "catch-up",
@@ -78,7 +78,7 @@ internal static class CellCatalog
             BigTemplate,
             4,
             ConsumeKind.Big,
-            [new(Throughput, Bar.AtLeast(1.2)), new(Cost), new(BareSend)]
+            [new(Throughput), new(Cost), new(BareSend)]
         ),
         new ConsumeCell(
             "consume-cold",
@@ -86,7 +86,7 @@ internal static class CellCatalog
             BigTemplate,
             1,
             ConsumeKind.Cold,
-            [new(Throughput, Bar.AtLeast(1.0)), new(Cost), new(BareSend)]
+            [new(Throughput), new(Cost), new(BareSend)]
         ),
         new EndToEndCell(1000),
         new EndToEndCell(10_000),
@@ -95,7 +95,7 @@ internal static class CellCatalog
             "memory",
             "resident memory after the cells above on the same node, and its peak",
             FlushTier.PageCache,
-            [new("MB under load", Bar.AtMost(0.25)), new("MB at the peak", Bar.AtMost(0.25))]
+            [new("MB under load"), new("MB at the peak")]
         ),
         .. Stock("librdkafka"),
         .. Stock("java"),
@@ -108,9 +108,9 @@ internal static class CellCatalog
             batch => new ProducePlan(batch, BigConnections, BigDepth, -1),
             ProduceVolume.Big,
             [
-                new(Throughput, Bar.AtLeast(5)),
+                new(Throughput),
                 new(Cost),
-                new("MB/s beside Kafka on the page cache", Bar.AtLeast(1)) { Against = ("produce-big-1-all", Throughput) },
+                new("MB/s, against Kafka on the page cache") { Against = ("produce-big-1-all", Throughput) },
                 new("% of a bare loop that appends and syncs"),
             ]
         ),
@@ -122,7 +122,7 @@ internal static class CellCatalog
             "acknowledgement at 1,000 records/s of 1 KiB from 10 producers, one record a request, acks=all, open loop",
             requestsPerSecond: 1000,
             FlushTier.Synced,
-            [new("p50 ms"), new("p99 ms", Bar.AtMost(0.3)) { Floor = LatencyCell.BareP99 }, new("p99.9 ms"), new(LatencyCell.BareP99)]
+            [new("p50 ms"), new("p99 ms"), new("p99.9 ms"), new(LatencyCell.BareP99)]
         ),
         new TransactionsCell("transactions", 1, FlushTier.PageCache),
         new RebalanceCell(),
@@ -169,7 +169,7 @@ internal static class CellCatalog
         "partitions-100k",
     ];
 
-    private static IReadOnlyList<Figure> BigFigures => [new(Throughput, Bar.AtLeast(1.2)), new(Cost, Bar.AtMost(0.5))];
+    private static IReadOnlyList<Figure> BigFigures => [new(Throughput), new(Cost)];
 
     /// <summary>The cells that names choose: a whole name, or how names begin.</summary>
     /// <exception cref="Startup.LoadUsageException">A name chooses none.</exception>
@@ -224,10 +224,10 @@ internal static class CellCatalog
         var small = new StockLoad(0, SmallRecord, SmallBatch, 1);
         return
         [
-            new StockCell(client, "produce-big-1-all", big, 1, isConsumer: false),
-            new StockCell(client, "produce-small", small, 6, isConsumer: false),
-            new StockCell(client, "consume-big", big, 1, isConsumer: true),
-            new StockCell(client, "consume-small", small, 1, isConsumer: true),
+            new StockCell(client, big, 1, isConsumer: false),
+            new StockCell(client, small, 6, isConsumer: false),
+            new StockCell(client, big, 1, isConsumer: true),
+            new StockCell(client, small, 1, isConsumer: true),
         ];
     }
 

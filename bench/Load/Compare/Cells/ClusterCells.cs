@@ -25,7 +25,7 @@ internal static class ClusterCells
             Stock("java"),
             .. Of(FlushTier.Defaults),
             .. Of(FlushTier.PageCache),
-            .. WidthCatalog.AtFullSpeed("cluster-wide", Nodes, 0.75),
+            .. WidthCatalog.AtFullSpeed("cluster-wide", Nodes),
             new TransactionsCell("cluster-transactions", Nodes, FlushTier.PageCache) { Nodes = Nodes },
             new FailoverCell(),
         ];
@@ -40,7 +40,7 @@ internal static class ClusterCells
                 static () => BatchTemplate.OfBytes(256 * 1024, 1024),
                 Plan,
                 ProduceVolume.Replicated,
-                [new(Throughput, Bar.AtLeast(1.3)), new(Cost, Bar.AtMost(0.5))]
+                [new(Throughput), new(Cost)]
             )
             {
                 Nodes = Nodes,
@@ -53,7 +53,7 @@ internal static class ClusterCells
                 static () => BatchTemplate.OfBytes(8 * 1024, 100),
                 Plan,
                 ProduceVolume.Small,
-                [new(Records, Bar.AtLeast(1.3)), new(Cost, Bar.AtMost(0.5))]
+                [new(Records), new(Cost)]
             )
             {
                 Nodes = Nodes,
@@ -63,17 +63,12 @@ internal static class ClusterCells
                 "acknowledgement, one record of 1 KiB a request, open loop",
                 requestsPerSecond: 500,
                 tier,
-                [new("p50 ms"), new("p99 ms", Bar.AtMost(0.5)), new("p99.9 ms")]
+                [new("p50 ms"), new("p99 ms"), new("p99.9 ms")]
             )
             {
                 Nodes = Nodes,
             },
-            new MemoryCell(
-                NameOf("cluster-memory", tier),
-                "resident memory after the cells above",
-                tier,
-                [new(Resident, Bar.AtMost(0.25)), new(Peak, Bar.AtMost(0.25))]
-            )
+            new MemoryCell(NameOf("cluster-memory", tier), "resident memory after the cells above", tier, [new(Resident), new(Peak)])
             {
                 Nodes = Nodes,
             },
@@ -85,8 +80,5 @@ internal static class ClusterCells
     private static string NameOf(string name, FlushTier tier) => tier == FlushTier.PageCache ? name + "-pagecache" : name;
 
     private static StockCell Stock(string client) =>
-        new(client, "cluster-produce-big", new StockLoad(0, 1024, 256 * 1024, -1), Partitions, isConsumer: false, "cluster-")
-        {
-            Nodes = Nodes,
-        };
+        new(client, new StockLoad(0, 1024, 256 * 1024, -1), Partitions, isConsumer: false, "cluster-") { Nodes = Nodes };
 }

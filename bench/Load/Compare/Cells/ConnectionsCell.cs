@@ -14,12 +14,7 @@ internal sealed class ConnectionsCell()
     : LifeCell(
         "connections",
         "5,000 idle connections and 100 busy ones that send 5,000 one-record requests/s, open loop",
-        [
-            new("KiB for each idle one", new Bar(false, null, 12)),
-            new("busy p99 with them : without", new Bar(false, null, 1.1)) { Floor = BareRatio },
-            new("busy p99 ms with them"),
-            new(BareRatio),
-        ]
+        [new("KiB for each idle one"), new("busy p99 with them : without"), new("busy p99 ms with them"), new(BareRatio)]
     )
 {
     private const int Busy = 100,

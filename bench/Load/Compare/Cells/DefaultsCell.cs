@@ -14,7 +14,7 @@ internal sealed class DefaultsCell()
         "producer-perf",
         "Java's producer-perf without options: 1 KiB records in 16 KiB batches, 1 partition, acks=all",
         FlushTier.Defaults,
-        [new("MB/s", Bar.AtLeast(1.05)), new("CPU-s per GB")]
+        [new("MB/s"), new("CPU-s per GB")]
     )
 {
     private const int RecordBytes = 1024;

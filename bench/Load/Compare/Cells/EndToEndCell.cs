@@ -19,14 +19,7 @@ internal sealed class EndToEndCell(int recordsPerSecond)
             $"end to end at {recordsPerSecond:#,0} records/s of 100 B, acks=all, open loop, from the intended send to the consumer"
         ),
         FlushTier.PageCache,
-        [
-            new("p50 ms", Bar.AtMost(0.7)) { Floor = RelayP50 },
-            new("p99 ms", Bar.AtMost(0.5)) { Floor = RelayP99 },
-            new("p99.9 ms", Bar.AtMost(0.25)) { Floor = RelayP999 },
-            new(RelayP50),
-            new(RelayP99),
-            new(RelayP999),
-        ]
+        [new("p50 ms"), new("p99 ms"), new("p99.9 ms"), new(RelayP50), new(RelayP99), new(RelayP999)]
     )
 {
     private const int Partitions = 6,

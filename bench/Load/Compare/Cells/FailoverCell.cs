@@ -13,7 +13,7 @@ internal sealed class FailoverCell()
     : LifeCell(
         "cluster-recovery",
         "1,000 partitions with 3 replicas on 3 nodes, acks=all: from kill -9 of a node until every partition has acknowledged a record",
-        [new("s without a node", Bar.AtMost(0.5)), new("s without the active controller", Bar.AtMost(0.5))]
+        [new("s without a node"), new("s without the active controller")]
     )
 {
     private const int Nodes = 3;

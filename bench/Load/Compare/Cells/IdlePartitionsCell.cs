@@ -12,7 +12,7 @@ internal sealed class IdlePartitionsCell()
     : LifeCell(
         "partitions-100k",
         "100,000 partitions with a record each, killed after a checkpoint: from the start of the process until the last one takes a record",
-        [new("s after kill -9", new Bar(false, null, 10)), new("MB then", new Bar(false, null, 400))]
+        [new("s after kill -9"), new("MB then")]
     )
 {
     // Only shortens the wait for the checkpoint.

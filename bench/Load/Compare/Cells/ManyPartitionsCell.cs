@@ -3,17 +3,12 @@ using Moldau.Load.Partitions;
 
 namespace Moldau.Load.Compare.Cells;
 
-/// <summary>The partitions bench as a cell. Moldau is as it is by default: the bars are about itself.</summary>
+/// <summary>Runs the partitions benchmark as a cell, with Moldau's defaults.</summary>
 internal sealed class ManyPartitionsCell()
     : LifeCell(
         "partitions",
         "10,000 partitions: create, write one record to each, idle for ten seconds, restart",
-        [
-            new("s to create", new Bar(false, null, 5)),
-            new("MB added", new Bar(false, null, 150)),
-            new("% of a core when idle", new Bar(false, null, 1)),
-            new("s to start again", new Bar(false, null, 3)),
-        ]
+        [new("s to create"), new("MB added"), new("% of a core when idle"), new("s to start again")]
     )
 {
     public override bool IsDefault => false;

@@ -10,12 +10,7 @@ internal sealed class OneRecordCell(int connections, int depth)
         $"one-record-{connections}{(depth > 1 ? "-pipelined" : "")}",
         $"one-record requests, {connections} connection{(connections == 1 ? "" : "s")}{(depth > 1 ? $", {depth} in flight each" : "")}",
         FlushTier.PageCache,
-        [
-            new("requests/s", Bar.AtLeast(2)),
-            new("CPU-µs per request", Bar.AtMost(0.4, 40)) { Floor = BareCost },
-            new("% of a bare request loop"),
-            new(BareCost),
-        ]
+        [new("requests/s"), new("CPU-µs per request"), new("% of a bare request loop"), new(BareCost)]
     )
 {
     private const int RecordBytes = 100,

@@ -31,7 +31,7 @@ internal sealed class RecoveryCell(int partitions, bool isStoppedToo)
 
     private static IReadOnlyList<Figure> FiguresOf(bool isStoppedToo)
     {
-        var killed = new Figure("s after kill -9", Bar.AtMost(0.1, 2));
-        return isStoppedToo ? [killed, new Figure("s after a stop", Bar.AtMost(0.2))] : [killed];
+        var killed = new Figure("s after kill -9");
+        return isStoppedToo ? [killed, new Figure("s after a stop")] : [killed];
     }
 }

@@ -13,7 +13,7 @@ internal sealed class ShareCell()
         "share",
         $"{Members} members of a share group read and accept records of 100 B from {Partitions} partitions",
         FlushTier.PageCache,
-        [new("records/s", Bar.AtLeast(1.5)), new("broker's CPU-µs for each record")]
+        [new("records/s"), new("broker's CPU-µs for each record")]
     )
 {
     private const int Members = 4,

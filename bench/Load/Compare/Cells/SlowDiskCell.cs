@@ -13,7 +13,7 @@ internal sealed class SlowDiskCell(int partitions)
     : LifeCell(
         $"slow-disk-{partitions}",
         $"as wide-{partitions}, on a simulated disk with 2 ms and 3,000 operations/s",
-        [new("p50 ms"), new("p99 ms", new Bar(false, null, 25)), new("disk writes/s")]
+        [new("p50 ms"), new("p99 ms"), new("disk writes/s")]
     )
 {
     public override FlushTier Tier => FlushTier.Defaults;

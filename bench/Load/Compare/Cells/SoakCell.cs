@@ -15,12 +15,7 @@ internal sealed class SoakCell()
     : LifeCell(
         "soak",
         "at 60 % of the highest load with one request in flight for each connection, with retention and compaction; last quarter of the time against the first",
-        [
-            new("memory, last : first", new Bar(false, null, 1.05)),
-            new("p99.9, last : first", new Bar(false, null, 1.2)),
-            new("p99.9 ms, last"),
-            new("requests/s"),
-        ]
+        [new("memory, last : first"), new("p99.9, last : first"), new("p99.9 ms, last"), new("requests/s")]
     )
 {
     private const int Partitions = 6,

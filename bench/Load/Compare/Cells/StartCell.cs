@@ -9,7 +9,7 @@ internal sealed class StartCell()
     : LifeCell(
         "start",
         "start of the process on an empty folder to the first acknowledged record; memory after a minute of idle time",
-        [new("ms to the first record", Bar.AtMost(0.1, 400)), new("MB idle", Bar.AtMost(1 / 6.0, 60))]
+        [new("ms to the first record"), new("MB idle")]
     )
 {
     public override async Task<double[]> MeasureAsync(Contender contender, CellScale scale)

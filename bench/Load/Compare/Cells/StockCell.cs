@@ -7,12 +7,11 @@ namespace Moldau.Load.Compare.Cells;
 
 /// <summary>What a cell of the replayer does, done by a stock client, with fewer bytes: most of the time goes by in the client.</summary>
 /// <param name="clientName">Begins the cell's name.</param>
-/// <param name="confirmed">The cell whose winner this one must see too.</param>
 /// <param name="load">What is moved, but for the number of records.</param>
 /// <param name="partitions">Partitions of the topic.</param>
 /// <param name="isConsumer">Whether it reads, what the replayer then writes before.</param>
 /// <param name="prefix">Stands before the name.</param>
-internal sealed class StockCell(string clientName, string confirmed, StockLoad load, int partitions, bool isConsumer, string prefix = "")
+internal sealed class StockCell(string clientName, StockLoad load, int partitions, bool isConsumer, string prefix = "")
     : ServedCell(
         $"{prefix}{clientName}-{(isConsumer ? "consume" : "produce")}-{(IsSmall(load) ? "small" : "big")}",
         $"{(clientName == "java" ? "Java" : clientName)} {(isConsumer ? "reads" : "writes")} {load.RecordBytes} B records in {load.BatchBytes / 1024} KiB batches, "
@@ -28,8 +27,6 @@ internal sealed class StockCell(string clientName, string confirmed, StockLoad l
     private const int Readings = 3;
 
     public override bool HasStockClients => true;
-
-    public override string? Confirms => confirmed;
 
     public override async Task<double[]> MeasureAsync(BrokerUnderTest broker, CellScale scale)
     {

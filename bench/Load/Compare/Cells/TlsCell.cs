@@ -10,12 +10,7 @@ internal sealed class TlsCell()
     : LifeCell(
         "tls",
         "TLS 1.3: produce and consume 1 KiB records in 256 KiB batches, 4 connections with a partition each",
-        [
-            new("MB/s produced", Bar.AtLeast(1.5)),
-            new("CPU-s per GB produced", Bar.AtMost(0.5)),
-            new("MB/s consumed", Bar.AtLeast(1.5)),
-            new("CPU-s per GB consumed", Bar.AtMost(0.5)),
-        ]
+        [new("MB/s produced"), new("CPU-s per GB produced"), new("MB/s consumed"), new("CPU-s per GB consumed")]
     )
 {
     private const int Partitions = 4,

@@ -16,7 +16,7 @@ internal sealed class TransactionsCell(string name, int nodes, FlushTier tier)
         name,
         $"{Producers} producers on {nodes} node{(nodes == 1 ? "" : "s")}, each with one transaction after the other: 3 records of 100 B to 3 partitions",
         tier,
-        [new("transactions/s", Bar.AtLeast(1.5)), new("commit p50 ms"), new("commit p99 ms", Bar.AtMost(0.5))]
+        [new("transactions/s"), new("commit p50 ms"), new("commit p99 ms")]
     )
 {
     private const int Producers = 20,

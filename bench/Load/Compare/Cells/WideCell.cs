@@ -12,7 +12,7 @@ internal sealed class WideCell(int partitions, bool isWide)
         $"wide-{partitions}",
         WideLoad.Describe(partitions),
         FlushTier.Defaults,
-        [new("p50 ms", Bar.AtMost(1.25)), new("p99 ms", Bar.AtMost(1)), new("disk writes/s", isWide ? new Bar(false, null, 1500) : null)]
+        [new("p50 ms"), new("p99 ms"), new("disk writes/s")]
     )
 {
     public override bool IsDefault => false;

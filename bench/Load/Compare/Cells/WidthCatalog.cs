@@ -6,7 +6,7 @@ namespace Moldau.Load.Compare.Cells;
 /// <summary>The cells that tell what durability costs with many partitions.</summary>
 internal static class WidthCatalog
 {
-    public const string BesidePageCache = "records/s beside our own page cache";
+    public const string BesidePageCache = "records/s, against Moldau on the page cache";
 
     private const int Partitions = 500,
         Connections = 24,
@@ -21,17 +21,17 @@ internal static class WidthCatalog
             new WideCell(5000, isWide: true),
             new SlowDiskCell(500),
             new SlowDiskCell(5000),
-            .. AtFullSpeed("wide-full", 1, 0.7),
+            .. AtFullSpeed("wide-full", 1),
         ];
 
     /// <summary>
     /// Returns a cell with the defaults, and one on the page cache with which it is compared. About as many requests are unanswered as
     /// there are partitions, and batches are small, as they are when a producer's records spread over many partitions.
     /// </summary>
-    public static IEnumerable<Cell> AtFullSpeed(string name, int nodes, double target)
+    public static IEnumerable<Cell> AtFullSpeed(string name, int nodes)
     {
         string plain = $"{name}-pagecache";
-        var beside = new Figure(BesidePageCache, Bar.AtLeast(target)) { AgainstOurs = (plain, Records) };
+        var beside = new Figure(BesidePageCache) { AgainstOurs = (plain, Records) };
         return
         [
             Of(name, nodes, FlushTier.Defaults, [new(Records), new(Cost), beside]),

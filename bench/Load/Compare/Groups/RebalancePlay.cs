@@ -32,7 +32,7 @@ internal sealed class RebalancePlay(IStockMembers clients, GroupWatch watch, int
     /// <summary>Returns the figures of <see cref="RunAsync"/>.</summary>
     public static IEnumerable<Figure> FiguresOf(string client) =>
         [
-            new($"{client}, a member joins: ms that a moving partition has no reader", Bar.AtMost(0.2)),
+            new($"{client}, a member joins: ms that a moving partition has no reader"),
             new($"{client}, a member joins: ms until settled"),
             new($"{client}, a member leaves: ms that a moving partition has no reader"),
             new($"{client}, rolling restart: ms that a partition has no reader, in all"),

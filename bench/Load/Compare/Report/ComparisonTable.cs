@@ -35,13 +35,13 @@ internal static class ComparisonTable
             text.AppendLine()
                 .AppendLine(
                     CultureInfo.InvariantCulture,
-                    $"## {(table.Key.IsReplayed ? "Our own drivers" : "Stock clients")}, {table.Key.Tier.Describe()}"
+                    $"## {(table.Key.IsReplayed ? "Benchmark drivers" : "Stock clients")}, {table.Key.Tier.Describe()}"
                 )
                 .AppendLine()
-                .AppendLine("| cell | figure | Moldau | Apache Kafka | ratio | target | |")
-                .AppendLine("|---|---|---:|---:|---:|---:|---|");
+                .AppendLine("| cell | figure | Moldau | Apache Kafka | ratio |")
+                .AppendLine("|---|---|---:|---:|---:|");
             foreach (Cell cell in table)
-                AddRows(text, cell, results, cells);
+                AddRows(text, cell, results);
         }
 
         foreach (Cell cell in shown)
@@ -50,7 +50,7 @@ internal static class ComparisonTable
         return text.ToString();
     }
 
-    private static void AddRows(StringBuilder text, Cell cell, IReadOnlyDictionary<string, CellResult> results, IReadOnlyList<Cell> cells)
+    private static void AddRows(StringBuilder text, Cell cell, IReadOnlyDictionary<string, CellResult> results)
     {
         CellResult result = results[cell.Name];
         string title =
@@ -61,12 +61,8 @@ internal static class ComparisonTable
                 others = Others(figure, result, results);
             Spread? our = Spread.Of(ours),
                 ratio = Spread.OfRatios(ours, others);
-            string verdict = Verdicts.Of(cell, figure, ratio, our, cells, results),
-                peer = figure.AgainstOurs == null ? Show(Spread.Of(others)) : "–";
-            text.AppendLine(
-                CultureInfo.InvariantCulture,
-                $"| {title} | {figure.Name} | {Show(our)} | {peer} | {Show(ratio)} | {Show(figure.Bar)} | {verdict} |"
-            );
+            string peer = figure.AgainstOurs == null ? Show(Spread.Of(others)) : "–";
+            text.AppendLine(CultureInfo.InvariantCulture, $"| {title} | {figure.Name} | {Show(our)} | {peer} | {Show(ratio)} |");
             title = "";
         }
     }
@@ -83,21 +79,6 @@ internal static class ComparisonTable
         spread == null || double.IsNaN(spread.Median) ? "–"
         : spread.Min == spread.Max ? Show(spread.Median)
         : $"{Show(spread.Median)} ({Show(spread.Min)}–{Show(spread.Max)})";
-
-    private static string Show(Bar? bar)
-    {
-        if (bar == null)
-            return "";
-        string sign = bar.IsAtLeast ? "≥" : "≤";
-        return string.Join(
-            ", ",
-            new[]
-            {
-                bar.Ratio is { } ratio ? $"{sign} {Show(ratio)}" : null,
-                bar.Ours is { } ours ? $"ours {sign} {Show(ours)}" : null,
-            }.OfType<string>()
-        );
-    }
 
     /// <summary>Three digits that count, and no exponent.</summary>
     internal static string Show(double value) =>
