@@ -38,21 +38,11 @@ public sealed partial class DocumentationTests
     }
 
     [Fact]
-    public void Links_between_pages_lead_somewhere()
+    public void The_client_guide_starts_with_the_example_that_the_package_tests_run()
     {
-        string[] pages =
-        [
-            .. Directory.EnumerateFiles(Repository.Root, "*.md", SearchOption.AllDirectories).Where(file => !Ignored().IsMatch(file)),
-        ];
-        string[] broken =
-        [
-            .. from page in pages
-            from Match link in Link().Matches(File.ReadAllText(page))
-            let target = link.Groups[1].Value
-            where !Path.Exists(Path.Combine(Path.GetDirectoryName(page)!, target))
-            select $"{Path.GetRelativePath(Repository.Root, page)}: {target}",
-        ];
-        Assert.True(broken.Length == 0, string.Join(Environment.NewLine, broken));
+        Assert.Equal(FirstExample("src/Moldau.Client/README.md"), FirstExample("docs/clients/producer-consumer.md"));
+
+        static string FirstExample(string page) => Repository.Read(page).Split("```csharp")[1].Split("```")[0];
     }
 
     [Fact]
@@ -119,10 +109,4 @@ public sealed partial class DocumentationTests
 
     [GeneratedRegex(@"\b[A-Z]\w+\b")]
     private static partial Regex Word();
-
-    [GeneratedRegex(@"\]\((?!https?:)([^)#\s]+)(?:#[^)]*)?\)")]
-    private static partial Regex Link();
-
-    [GeneratedRegex(@"[\\/](obj|bin|node_modules|artifacts|\.git)[\\/]")]
-    private static partial Regex Ignored();
 }

@@ -1,0 +1,106 @@
+using System.Text.RegularExpressions;
+
+namespace Moldau.House.Tests;
+
+/// <summary>Checks that the manual, the help texts and the console use the terms that Kafka's users search for.</summary>
+public sealed partial class TerminologyTests
+{
+    private static readonly (string Paraphrase, string Term)[] Paraphrases =
+    [
+        ("logins", "authentication (SASL), or credentials"),
+        ("clients with certificates", "mutual TLS (mTLS)"),
+        ("(?<!certificate )authorit(y|ies)", "CA"),
+        ("metadata quorum", "KRaft quorum"),
+        (@"how far (a group is|(the )?(groups|consumers) are) behind|(?-i:Records behind|Behind by)", "consumer lag"),
+        ("offsets of groups", "committed offsets"),
+        ("keys of the tier", "tiered storage configs"),
+        ("empty a broker", "decommission"),
+        ("stops in order", "graceful shutdown"),
+        ("the node ends", "the node exits"),
+        ("going back to Apache Kafka", "rolling back"),
+        ("S3 and what is like it", "S3-compatible"),
+        ("after a loss(?! of)", "disaster recovery"),
+        ("allowed places?", "warehouse location"),
+        ("upkeep", "table maintenance"),
+        ("latest row of each key", "upsert"),
+        ("Debezium's changes", "change data capture (CDC)"),
+        ("foreign clients?", "third-party clients"),
+        ("processor time", "CPU time"),
+        ("mend(s|ed)?", "fix"),
+        ("anew", "again"),
+    ];
+
+    // CONTRIBUTING.md is not for users, and the table of APIs quotes the comments of the protocol's schemas.
+    [Fact]
+    public void The_manual_has_no_paraphrases() =>
+        AssertNoParaphrases(
+            from page in MarkdownPages.All
+            where page is not ("CONTRIBUTING.md" or "docs/apis.md")
+            select (page, CodeAndTargets().Replace(MarkdownPages.ReadProse(page), ""))
+        );
+
+    [Fact]
+    public void Commands_and_the_console_have_no_paraphrases() =>
+        AssertNoParaphrases(
+            from file in Repository.SourceFiles("src/Moldau/Commands", "src/Moldau.Web.Console")
+            from Match literal in StringLiteral().Matches(Comment().Replace(Repository.Read(file), ""))
+            select (file, Interpolation().Replace(literal.Value, ""))
+        );
+
+    [Theory]
+    [InlineData("Authentication (SASL)", "docs/operations/logins.md")]
+    [InlineData("Authorization (ACLs)", "docs/operations/permissions.md")]
+    [InlineData("mTLS", "docs/operations/security.md")]
+    [InlineData("KRaft quorum", "docs/operations/clusters.md")]
+    [InlineData("decommission", "docs/operations/clusters.md")]
+    [InlineData("JBOD", "docs/operations/disks.md")]
+    [InlineData("consumer lag", "docs/operations/monitoring.md")]
+    [InlineData("committed offsets", "docs/command-line.md")]
+    [InlineData("tiered storage configs", "docs/operations/tiered-storage-settings.md")]
+    [InlineData("graceful shutdown", "docs/operations/containers.md")]
+    [InlineData("rolling back to Apache Kafka", "docs/operations/going-back.md")]
+    [InlineData("object storage", "docs/operations/object-stores.md")]
+    [InlineData("disaster recovery", "docs/operations/backups.md")]
+    [InlineData("table maintenance", "docs/tables.md")]
+    [InlineData("upsert", "docs/tables.md")]
+    [InlineData("change data capture (CDC)", "docs/tables.md")]
+    public void A_term_is_in_a_heading_of_its_page(string term, string page) =>
+        Assert.Contains(MarkdownPages.Headings(page), heading => heading.Contains(term, StringComparison.OrdinalIgnoreCase));
+
+    [Theory]
+    [InlineData("bench/RESULTS.md")]
+    [InlineData("bench/README.md")]
+    [InlineData("docs/internals/performance.md")]
+    [InlineData("docs/internals/scale.md")]
+    public void Results_name_no_targets(string page) => Assert.DoesNotMatch(Verdict(), Repository.Read(page));
+
+    private static void AssertNoParaphrases(IEnumerable<(string File, string Text)> texts)
+    {
+        (string File, string Text)[] all = [.. texts];
+        string[] found =
+        [
+            .. from entry in Paraphrases
+            let pattern = new Regex($@"\b({entry.Paraphrase})(?!\w)", RegexOptions.IgnoreCase | RegexOptions.CultureInvariant)
+            from text in all
+            from Match match in pattern.Matches(text.Text)
+            select $"{text.File}: instead of \"{match.Value}\", write {entry.Term}",
+        ];
+        Assert.NotEmpty(all);
+        Assert.True(found.Length == 0, string.Join(Environment.NewLine, found));
+    }
+
+    [GeneratedRegex(@"`[^`\n]*`|\]\([^)]*\)")]
+    private static partial Regex CodeAndTargets();
+
+    [GeneratedRegex("^ *//.*$", RegexOptions.Multiline)]
+    private static partial Regex Comment();
+
+    [GeneratedRegex("\"\"\"(?s:.*?)\"\"\"|\"(?:[^\"\\\\\\n]|\\\\.)*\"")]
+    private static partial Regex StringLiteral();
+
+    [GeneratedRegex(@"\{[^}]*\}?")]
+    private static partial Regex Interpolation();
+
+    [GeneratedRegex(@"\b(met|missed|aims?|targets?)\b|does not count:")]
+    private static partial Regex Verdict();
+}
