@@ -41,6 +41,8 @@
       href: operations/permissions.md
     - name: Quotas
       href: operations/quotas.md
+    - name: Threat model
+      href: ../SECURITY.md
   - name: Storage
     items:
     - name: Disks and JBOD
@@ -73,6 +75,8 @@
     items:
     - name: Tuning
       href: operations/tuning.md
+    - name: Memory
+      href: operations/memory.md
     - name: Partition balancing
       href: operations/balancing.md
     - name: Consumer group rebalances
@@ -158,6 +162,10 @@
     href: internals/performance.md
   - name: Scaling limits
     href: internals/scale.md
+  - name: Libraries
+    href: internals/libraries.md
+  - name: NuGet packages
+    href: internals/packages.md
   - name: Benchmarks
     href: ../bench/README.md
   - name: Contributing

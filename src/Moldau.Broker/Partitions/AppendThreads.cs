@@ -97,7 +97,8 @@ internal sealed class AppendThreads(PartitionFinder partitions, IScheduler sched
             work => partition.RunBlockingAsync(threads, work),
             AppendSome,
             ExpectedRatio * (long)left.Max(static each => each.CompressedBytes),
-            partition.Memory.DecompressedBytesMax
+            partition.Memory.DecompressedBytesMax,
+            running => WaitUnlessHangingAsync(running, partition)
         );
 
         // Only the append itself is measured: if the time in the queue or for decompression counted, busy threads would look like a slow
@@ -114,6 +115,12 @@ internal sealed class AppendThreads(PartitionFinder partitions, IScheduler sched
             if (delay == AppendDelay.Pressure)
                 pressure.Record(scheduler.Time.GetElapsedTime(start));
         }
+    }
+
+    // An append that waits for a hanging disk has no buffer, and must not keep the memory from those of other disks.
+    private async Task WaitUnlessHangingAsync(Task running, IPartition partition)
+    {
+        while (!partition.IsHanging && !await running.EndsWithinAsync(TimeSpan.FromSeconds(1), scheduler)) { }
     }
 
     // Compressed batches are decompressed for validation, and others are compressed if the topic has a codec of its own. If they are large,

@@ -24,27 +24,36 @@ public static class DecompressionMemory
     /// <param name="work">The work, which must be able to continue after a <see cref="DecompressionLimitException"/>.</param>
     /// <param name="expectedBytes">The expected size of the largest decompressed batch.</param>
     /// <param name="bytesMax">The size of the largest buffer, a power of two.</param>
+    /// <param name="needsMemory">Waits for as long as running work may use its buffer; null if that is until it ends.</param>
     /// <exception cref="DecompressionLimitException">A batch does not fit the largest buffer.</exception>
     public static async Task DecompressAsync(
         this MemoryBudget memory,
         Func<Action, Task> run,
         Action work,
         long expectedBytes = 0,
-        int bytesMax = StoredBytesMax
+        int bytesMax = StoredBytesMax,
+        Func<Task, Task>? needsMemory = null
     )
     {
         int bytes = (int)BitOperations.RoundUpToPowerOf2((uint)Math.Min(Math.Max(expectedBytes, UnleasedBytes), bytesMax));
         for (; ; bytes = Math.Min(Growth * bytes, bytesMax))
         {
             // Twice the buffer: beside it is the one that it replaces while it grows, and later a copy in another codec.
-            using MemoryLease lease = bytes <= UnleasedBytes ? default : await memory.Decompression.TakeAsync(2L * bytes);
+            MemoryLease lease = bytes <= UnleasedBytes ? default : await memory.Decompression.TakeAsync(2L * bytes);
             try
             {
-                await run(() =>
+                Task running;
+                using (lease)
                 {
-                    using DecompressionLimit limit = DecompressionLimit.Enter(bytes);
-                    work();
-                });
+                    running = run(() =>
+                    {
+                        using DecompressionLimit limit = DecompressionLimit.Enter(bytes);
+                        work();
+                    });
+                    await (bytes > UnleasedBytes && needsMemory is not null ? needsMemory(running) : running);
+                }
+
+                await running;
                 return;
             }
             catch (DecompressionLimitException) when (bytes < bytesMax)

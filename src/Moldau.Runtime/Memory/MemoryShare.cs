@@ -129,14 +129,20 @@ public sealed class MemoryShare(string name, long limit, Action<MemoryShare>? ex
     // Called with the lock.
     private void Grant()
     {
+        // Holders with a claim that waits for their own leases. Their later claims must not keep it waiting.
+        List<MemoryHolder>? overdrawn = null;
         for (int i = 0; i < queue.Count; )
         {
             Claim claim = queue[i];
-            switch (TryCount(claim.Bytes, claim.Holder, out MemoryLease lease))
+            MemoryLease lease = default;
+            bool isBehind = claim.Holder is not null && overdrawn?.Contains(claim.Holder) == true;
+            switch (isBehind ? Verdict.Passed : TryCount(claim.Bytes, claim.Holder, out lease))
             {
                 case Verdict.Full:
                     return;
                 case Verdict.Passed:
+                    if (!isBehind && claim.Holder is { } holder && holder.Bytes + Math.Min(claim.Bytes, half) > half)
+                        (overdrawn ??= []).Add(holder);
                     i++;
                     break;
                 default:

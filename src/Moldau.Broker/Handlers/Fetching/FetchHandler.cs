@@ -40,6 +40,8 @@ internal sealed class FetchHandler(
     private const short FirstVersionWithRack = 11,
         FirstVersionWithTopicIds = 13;
 
+    private const int UnleasedWaitBytes = 64 * 1024;
+
     private readonly IClientQuota quota = quota ?? UnlimitedQuota.Instance;
     private readonly DirectoryThreads threads = new(scheduler);
 
@@ -48,6 +50,9 @@ internal sealed class FetchHandler(
 
     /// <summary>Gets what limits the reads of a fetch to the room in the cache of cold reads.</summary>
     public ColdCacheUse ColdCache { get; init; } = new();
+
+    /// <summary>Gets the memory for the partitions of large fetches that wait without a session; null if it is not limited.</summary>
+    public MemoryShare? WaitMemory { get; init; }
 
     // As in Kafka, a controller listener serves the metadata log only, and the other listeners do not serve it.
     protected internal override ValueTask HandleAsync(RequestContext<FetchRequest, FetchResponse> context) =>
@@ -180,8 +185,9 @@ internal sealed class FetchHandler(
         int minBytes = Math.Min(context.Request.MinBytes, maxBytes);
         bool byId = context.Version >= 13;
         bool isReady = await ReadAllAsync(plan, byId, maxBytes, minBytes, origin);
-        if (!isReady && !plan.HasCold && context.Request.MaxWaitMs > 0 && !plan.IsEmpty)
+        if (!isReady && !plan.HasCold && context.Request.MaxWaitMs > 0 && !plan.IsEmpty && TryHold(plan, origin, out MemoryLease lease))
         {
+            using MemoryLease held = lease;
             DropRecords(plan);
             origin = origin with { IsRepeated = true };
             await wait.WaitAsync(plan, origin, minBytes, TimeSpan.FromMilliseconds(context.Request.MaxWaitMs), context.Cancellation);
@@ -190,6 +196,18 @@ internal sealed class FetchHandler(
 
         if (plan.HasCold)
             await ReadColdAsync(plan, byId, maxBytes, minBytes, origin, context.Cancellation);
+    }
+
+    // A session has the memory of its partitions already. Without room, a consumer is answered at once.
+    private bool TryHold(FetchPlan plan, in FetchOrigin origin, out MemoryLease lease)
+    {
+        lease = default;
+        if (WaitMemory is null || plan.Session is not null || origin.IsFollower)
+            return true;
+        long bytes = 0;
+        for (FetchTarget? target = plan.First; target is not null; target = target.Next)
+            bytes += FetchSessionCache.PartitionBytes;
+        return bytes <= UnleasedWaitBytes || WaitMemory.TryTake(bytes, null, out lease);
     }
 
     // All partitions are read again after the wait: their leaders and starts may have changed, and the others get the bytes of the reads

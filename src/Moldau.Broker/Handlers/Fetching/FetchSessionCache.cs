@@ -18,7 +18,7 @@ internal sealed class FetchSessionCache
     public static readonly TimeSpan EvictionAge = TimeSpan.FromMinutes(2);
 
     // A FetchTarget, and its entry in the dictionary of the session.
-    private const int PartitionBytes = 320;
+    internal const int PartitionBytes = 320;
 
     private readonly IScheduler scheduler;
     private readonly MemoryShare? memory;

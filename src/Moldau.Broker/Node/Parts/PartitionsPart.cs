@@ -69,6 +69,7 @@ internal sealed class PartitionsPart(
                     new RequestQuota(node.Quotas, node.Scheduler.Time)
                 )
                 {
+                    WaitMemory = node.Memory.FetchSessions,
                     AnyReplica = new AnyReplicaFetch(replicas, node.Options.NodeId),
                     ColdCache = node.ColdCache,
                 },

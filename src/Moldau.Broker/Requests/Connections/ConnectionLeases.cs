@@ -7,7 +7,7 @@ namespace Moldau.Broker.Requests.Connections;
 
 /// <summary>
 /// Takes the memory of one connection from the budget: for a request that outgrows the receive buffer, and for responses that the socket
-/// does not take at once. The connections of nodes are counted, but never wait and are never closed.
+/// does not take at once. The connections of nodes are counted, but wait only with the largest requests.
 /// </summary>
 internal sealed class ConnectionLeases(ClientConnection connection, ServerParts parts)
 {
@@ -49,12 +49,13 @@ internal sealed class ConnectionLeases(ClientConnection connection, ServerParts 
     {
         MemoryBudget budget = parts.Budget;
         int bytes = BufferPool.CapacityFor(size);
-        if (IsNode)
+        // Without an authorizer, any client can call itself a node.
+        if (IsNode && key != ApiKey.Produce && size <= budget.RequestBytesMax)
             return request = new Transfer(budget.Replication, budget.Replication.Take(bytes), size);
         (MemoryShare share, MemoryHolder holder, long sizeMax) =
             key == ApiKey.Produce
                 ? (budget.Produce, Client.Produce, budget.ProduceBytesMax)
-                : (budget.Requests, Client.Requests, budget.RequestBytesMax);
+                : (budget.Requests, Client.Requests, IsNode ? budget.ProduceBytesMax : budget.RequestBytesMax);
         if (size > sizeMax)
         {
             parts.Evictions.Close(connection, $"its {key} request has {size} bytes, and the memory of this node allows {sizeMax}");
@@ -74,9 +75,11 @@ internal sealed class ConnectionLeases(ClientConnection connection, ServerParts 
     public Transfer? TakeForResponses(WireWriter writer)
     {
         // Small sends also wait for the system call that they share with others.
-        if (writer.Length <= TransportLimits.BatchedSendBytes || IsNode)
+        if (writer.Length <= TransportLimits.BatchedSendBytes)
             return null;
         (long encoded, bool holdsColdCache) = Measure(writer.Segments);
+        if (IsNode && !holdsColdCache)
+            return null;
         long bytes = Math.Max(ResponseWeight * encoded, connection.Listener.Tls is null ? PlainSendBytes : EncryptedSendBytes);
         MemoryShare share = parts.Budget.Responses;
         MemoryLease lease;
@@ -88,8 +91,14 @@ internal sealed class ConnectionLeases(ClientConnection connection, ServerParts 
         }
         else if (!share.TryTake(bytes, Client.Responses, out lease))
         {
-            parts.Evictions.Close(connection, $"the memory for responses has no room for one of {encoded} bytes");
-            return null;
+            // Others may have filled the share, and are about to be closed for it.
+            if (share.Used + bytes > 2 * share.Limit)
+            {
+                parts.Evictions.Close(connection, $"the memory for responses has no room for one of {encoded} bytes");
+                return null;
+            }
+
+            lease = share.Take(bytes);
         }
 
         return response = new Transfer(share, lease, writer.Length) { HoldsColdCache = holdsColdCache };

@@ -18,7 +18,13 @@ internal sealed class StalledClients(ServerParts parts, ConnectionTable connecti
     private const string ColdCache = "room in the cache of cold reads";
 
     private readonly Lock gate = new();
-    private readonly MemoryShare[] shares = [parts.Budget.Produce, parts.Budget.Requests, parts.Budget.Responses];
+    private readonly MemoryShare[] shares =
+    [
+        parts.Budget.Produce,
+        parts.Budget.Requests,
+        parts.Budget.Responses,
+        parts.Budget.SocketBuffers,
+    ];
 
     // When each share, or the cache, was last short.
     private readonly Dictionary<object, long> shortAtMs = [];
@@ -85,6 +91,7 @@ internal sealed class StalledClients(ServerParts parts, ConnectionTable connecti
         string? lacking =
             scarce.Contains(transfer.Share) ? $"the memory for {transfer.Share.Name}"
             : transfer.HoldsColdCache && scarce.Contains(ColdCache) ? ColdCache
+            : connection.Listener.Tls is not null && scarce.Contains(parts.Budget.SocketBuffers) ? "socket buffers"
             : null;
         if (lacking is not null)
             parts.Evictions.Close(connection, $"it is too slow to {task} of {transfer.Size} bytes, while others lack {lacking}");
