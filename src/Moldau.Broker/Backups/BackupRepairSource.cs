@@ -58,7 +58,9 @@ internal sealed class BackupRepairSource(BackupServices services, ColdReads read
         if (state.Find(partition.TopicId, partition.Name.Partition)?.Log is not { } saved)
             return [];
         ImmutableArray<SegmentEpoch> epochs = TierView.EpochsOf(partition.Log.Epochs);
-        long end = SavePlan.CommonEnd(saved, new LeaderLog(offset, partition.Log.LogEndOffset, epochs), offset);
+        // Nothing contradicts saved records from before the first epoch of a log that has lost its folder.
+        long knownFrom = epochs is [var oldest, ..] ? oldest.StartOffset : partition.Log.LogEndOffset,
+            end = offset < knownFrom ? knownFrom : SavePlan.CommonEnd(saved, new LeaderLog(offset, partition.Log.LogEndOffset, epochs), offset);
         IEnumerable<StoredCopy> tail = saved.Tail.Select(piece => CopyIn(piece, Math.Min(end, piece.EndOffset)));
         if (saved.Tail is [var first, ..] && offset >= first.StartOffset)
             return [.. tail];

@@ -102,6 +102,22 @@ public sealed class EmptyNodeTests
         );
 
     [Fact]
+    public void The_lost_folder_of_an_only_replica_is_filled_from_the_backup() =>
+        Play(
+            static async (world, store) =>
+            {
+                SavedCluster cluster = await SavedLinesAsync(world, store, 40);
+                await cluster.Nodes[0].StopForGoodAsync();
+                cluster.Nodes[0].Host.Disk.DeleteDirectory($"{SavedCluster.Data}/lines-0");
+                await StartAgainAsync(cluster, cluster.Nodes[0]);
+                await cluster.PauseAsync(4 * SavedCluster.Age);
+
+                Assert.Empty(cluster.Nodes[0].Running!.Context.Damage.Open);
+                Assert.Equal(Enumerable.Range(0, 40), await NumbersAsync(cluster));
+            }
+        );
+
+    [Fact]
     public void After_the_unclean_election_of_an_empty_replica_the_tiered_topic_is_deleted_and_restored_with_its_records() =>
         Play(
             static async (world, store) =>
