@@ -60,7 +60,9 @@ internal sealed class BackupRepairSource(BackupServices services, ColdReads read
         ImmutableArray<SegmentEpoch> epochs = TierView.EpochsOf(partition.Log.Epochs);
         // Nothing contradicts saved records from before the first epoch of a log that has lost its folder.
         long knownFrom = epochs is [var oldest, ..] ? oldest.StartOffset : partition.Log.LogEndOffset,
-            end = offset < knownFrom ? knownFrom : SavePlan.CommonEnd(saved, new LeaderLog(offset, partition.Log.LogEndOffset, epochs), offset);
+            end = offset < knownFrom
+                ? knownFrom
+                : SavePlan.CommonEnd(saved, new LeaderLog(offset, partition.Log.LogEndOffset, epochs), offset);
         IEnumerable<StoredCopy> tail = saved.Tail.Select(piece => CopyIn(piece, Math.Min(end, piece.EndOffset)));
         if (saved.Tail is [var first, ..] && offset >= first.StartOffset)
             return [.. tail];
