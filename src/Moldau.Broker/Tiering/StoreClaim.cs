@@ -75,7 +75,10 @@ internal sealed class StoreClaim(IObjectStore store, Func<string> clusterId, Tim
             byte[]? marker = await store.GetAsync(Key, MarkerBytesMax, cancellation);
             // A volume that is unmounted leaves an empty folder, which must not get the segments.
             if (marker is null && Volatile.Read(ref trustedUntilMs) != long.MinValue)
-                throw new TierException(objection = $"{MissingMarker(store)}. If its objects are lost, restart the node");
+                throw new TierException(
+                    objection =
+                        $"{MissingMarker(store)}. If its objects are lost, delete .moldau_store beside the metadata log of each node, and restart them"
+                );
             if (marker is null && await store.PutIfAbsentAsync(Key, Encoding.UTF8.GetBytes(own + "\n"), cancellation))
                 return own;
             marker ??= await store.GetAsync(Key, MarkerBytesMax, cancellation);

@@ -108,6 +108,7 @@ public sealed class EmptyNodeTests
             {
                 SavedCluster cluster = await SavedLinesAsync(world, store, 40);
                 await cluster.Nodes[0].StopForGoodAsync();
+                cluster.Nodes[0].MayBeDamaged = true;
                 cluster.Nodes[0].Host.Disk.DeleteDirectory($"{SavedCluster.Data}/lines-0");
                 await StartAgainAsync(cluster, cluster.Nodes[0]);
                 await cluster.PauseAsync(4 * SavedCluster.Age);
