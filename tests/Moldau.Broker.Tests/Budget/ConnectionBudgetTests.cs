@@ -107,11 +107,11 @@ public sealed class ConnectionBudgetTests
         );
 
     [Fact]
-    public void Large_responses_that_nobody_reads_stay_within_their_share_and_give_way() =>
+    public void Large_responses_that_nobody_reads_stay_within_twice_their_share_and_give_way() =>
         SmallNode.Run(
             static async (world, lines) =>
             {
-                for (int i = 0; i < 6; i++)
+                for (int i = 0; i < 10; i++)
                     await (await SmallNode.ClientAsync(world, $"{i}")).SendAsync(FetchOf(3000), 12, $"{i}");
                 await world.PassAsync(1);
                 Assert.InRange(world.Node.Memory.Responses.Used, 1, 2 * world.Node.Memory.Responses.Limit);
@@ -119,7 +119,7 @@ public sealed class ConnectionBudgetTests
 
                 await world.PassAsync(3);
                 Assert.Equal(3000, (await (await world.ConnectAsync()).AskAsync(FetchOf(3000), 12)).Responses[0].Partitions.Count);
-                Assert.Equal(6, world.Node.Part<ListenersPart>().Network.Evictions.Count);
+                Assert.Equal(10, world.Node.Part<ListenersPart>().Network.Evictions.Count);
             }
         );
 

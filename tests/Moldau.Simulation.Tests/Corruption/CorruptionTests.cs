@@ -53,7 +53,7 @@ public sealed class CorruptionTests
     [InlineData("refused-repairs", 205)]
     [InlineData("emptied-repairs", 3)]
     [InlineData("forged-repairs", 3)]
-    [InlineData("blind-scrubber", 6)]
+    [InlineData("blind-scrubber", 17)]
     [InlineData("false-alarms", 1)]
     public void Each_injected_bug_is_detected(string name, ulong kept) =>
         LieSearch.Find(CorruptionLies.All.Single(lie => lie.Name == name), kept, static (seed, lie) => CorruptionScenario.Play(seed, lie));

@@ -50,7 +50,8 @@ internal sealed class ConnectionLeases(ClientConnection connection, ServerParts 
         MemoryBudget budget = parts.Budget;
         int bytes = BufferPool.CapacityFor(size);
         // Without an authorizer, any client can call itself a node.
-        if (IsNode && key != ApiKey.Produce && size <= budget.RequestBytesMax)
+        bool isSmall = key != ApiKey.Produce && size <= budget.RequestBytesMax;
+        if (IsNode && (isSmall || budget.Replication.Used + bytes <= budget.Replication.Limit))
             return request = new Transfer(budget.Replication, budget.Replication.Take(bytes), size);
         (MemoryShare share, MemoryHolder holder, long sizeMax) =
             key == ApiKey.Produce
