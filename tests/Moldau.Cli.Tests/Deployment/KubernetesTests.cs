@@ -144,16 +144,20 @@ public sealed class KubernetesTests : IAsyncLifetime
         );
     }
 
-    private async Task<Finished> RunAsync(string? input, params string[] arguments) =>
-        (
-            await ChildProcess.RunAsync(
-                MoldauCli.Executable,
-                [.. arguments, "--command-config", ClientSettings],
-                input,
-                timeout: TimeSpan.FromMinutes(1),
-                token: Cancellation
-            )
-        ).Succeeded();
+    private async Task<Finished> RunAsync(string? input, params string[] arguments)
+    {
+        try
+        {
+            string[] all = [.. arguments, "--command-config", ClientSettings];
+            return (
+                await ChildProcess.RunAsync(MoldauCli.Executable, all, input, timeout: TimeSpan.FromMinutes(1), token: Cancellation)
+            ).Succeeded();
+        }
+        catch (ProgramFailedException failure)
+        {
+            throw new ProgramFailedException($"{failure.Message}\n{string.Join('\n', pods.Select(static pod => pod.Log))}");
+        }
+    }
 
     private async Task<bool> ProbeAsync(NodeProcess pod, string name)
     {
