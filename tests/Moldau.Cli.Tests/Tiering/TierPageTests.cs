@@ -33,7 +33,7 @@ public sealed class TierPageTests
         foreach (string address in pages)
         {
             page = await browser.UntilAsync(address, "Copies fail: Cannot upload");
-            Assert.Matches("(?s)memory://store.*In the store 6.1 KiB.*Backlog 4 KiB", PageText.Of(page));
+            Assert.Matches("(?s)memory://store.*In object storage 6.1 KiB.*Backlog 4 KiB", PageText.Of(page));
         }
 
         Assert.Equal(["0", "0", "2", "3", "6.1 KiB", "6.1 KiB", "4 KiB"], TierRowOf(page)[..7]);
