@@ -56,9 +56,10 @@ internal static class MetaPropertiesCopy
             );
     }
 
-    // Damage flips bits, cuts a value short, or joins it with the next line.
+    // Damage flips bits, cuts a value short, or joins it with the next line. A character that has become a backslash is dropped.
     private static bool IsEdit(string before, string after, int flippedMax) =>
         !after.Any(char.IsControl)
+        && !Enumerable.Range(0, before.Length).Any(at => before.Remove(at, 1) == after)
         && before.Zip(after, static (a, b) => BitOperations.PopCount((uint)(a ^ b))).Sum() > flippedMax
         && !after.Contains('\uFFFD', StringComparison.Ordinal);
 

@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using Moldau.Protocol;
 using Moldau.Storage.Files;
 
 namespace Moldau.Storage.Indexes;
@@ -33,12 +32,11 @@ internal sealed class TimeIndex(IFileSystem files, IndexPageCache pieces, string
     /// </summary>
     public bool IsFull(int bytesMax) => File.Count >= bytesMax / EntryBytes - 1;
 
-    /// <summary>Adds an entry if its timestamp is larger than the last one.</summary>
+    /// <summary>Adds an entry if its timestamp is larger than the last one. That one is read from the file, and may be damaged.</summary>
     public void MaybeAppend(in TimestampOffset entry, in TimestampOffset last)
     {
         if (entry.TimestampMs <= last.TimestampMs)
             return;
-        Invariant.That(entry.Offset >= last.Offset);
         Span<byte> bytes = stackalloc byte[EntryBytes];
         BinaryPrimitives.WriteInt64BigEndian(bytes, entry.TimestampMs);
         BinaryPrimitives.WriteInt32BigEndian(bytes[8..], checked((int)(entry.Offset - baseOffset)));

@@ -120,18 +120,24 @@ public sealed class SegmentValidator : IDisposable
         return batch.IsLegacy || HasRightEpoch(batch) ? null : DamageKind.Epoch;
     }
 
-    // A raised base offset looks like a gap before the batch, and makes it overlap its successor. The successor is to blame instead if it
-    // leaves no room for this batch at all.
+    // A raised base offset looks like a gap before the batch, and makes it overlap its successor. A successor that is damaged itself, such
+    // as one that leaves no room for this batch at all, neither confirms the gap nor refutes it.
     private bool IsGapConfirmed(in PlacedBatch batch)
     {
-        if (reader.ReadHeader(batch.End, out PlacedBatch next) is not null)
-            return batch.IsLegacy
-                || hasGaps
-                || bounds.MissingEnds?.Contains(batch.BaseOffset) == true
-                || batch.LastOffset + 1 == bounds.GapsEnd
-                || (batch.LastOffset < bounds.GapsEnd && (bounds.IsCompacted || batch.End >= bounds.Size));
-        long end = EndIfMovedDown(batch);
-        return next.BaseOffset > batch.LastOffset || next.BaseOffset < end || (next.BaseOffset > end && reader.Verify(next) is not null);
+        if (reader.ReadHeader(batch.End, out PlacedBatch next) is null)
+        {
+            if (next.BaseOffset > batch.LastOffset)
+                return true;
+            long end = EndIfMovedDown(batch);
+            if (next.BaseOffset == end || (next.BaseOffset > end && reader.Verify(next) is null))
+                return false;
+        }
+
+        return batch.IsLegacy
+            || hasGaps
+            || bounds.MissingEnds?.Contains(batch.BaseOffset) == true
+            || batch.LastOffset + 1 == bounds.GapsEnd
+            || (batch.LastOffset < bounds.GapsEnd && (bounds.IsCompacted || batch.End >= bounds.Size));
     }
 
     private long EndIfMovedDown(in PlacedBatch batch) => NextOffset + (batch.LastOffset - batch.BaseOffset) + 1;

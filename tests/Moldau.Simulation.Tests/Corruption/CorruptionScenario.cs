@@ -7,7 +7,11 @@ using Moldau.Simulation.Tests.Nodes;
 namespace Moldau.Simulation.Tests.Corruption;
 
 /// <summary>Contains the trace hash of a seed, the kinds of files that it has damaged, and how often nodes have reported damage.</summary>
-internal readonly record struct CorruptionOutcome(ulong Hash, IReadOnlyList<string> Struck, int Reports);
+internal readonly record struct CorruptionOutcome(ulong Hash, IReadOnlyList<string> Struck, int Reports)
+{
+    /// <summary>Gets whether the seed has ended early, because it has left the premise of the promise.</summary>
+    public bool IsVoid { get; init; }
+}
 
 /// <summary>
 /// Three nodes whose files are damaged at rest, while machines, disks, clocks and the network fail. After each round of faults the cluster
@@ -47,8 +51,18 @@ internal sealed class CorruptionScenario
         using SimulatedWorld world = new(seed);
         world.Trace.Lines = lines;
         CorruptionScenario scenario = new(world, lie);
-        world.Run(scenario.RunAsync, TimeSpan.FromMinutes(20));
-        return new(world.Trace.Hash, scenario.damager.Struck, scenario.cluster.Nodes.Sum(static node => node.Reports.Count));
+        bool isVoid = false;
+        try
+        {
+            world.Run(scenario.RunAsync, TimeSpan.FromMinutes(20));
+        }
+        catch (SimulationException failure) when (scenario.damager.Tails.Explain(failure))
+        {
+            isVoid = true;
+        }
+
+        int reports = scenario.cluster.Nodes.Sum(static node => node.Reports.Count);
+        return new(world.Trace.Hash, scenario.damager.Struck, reports) { IsVoid = isVoid };
     }
 
     private async Task RunAsync()

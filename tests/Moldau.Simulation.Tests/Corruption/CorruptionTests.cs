@@ -13,10 +13,11 @@ public sealed class CorruptionTests
     public void A_cluster_repairs_damaged_files_and_loses_nothing_acknowledged()
     {
         ConcurrentBag<string> struck = [];
+        ConcurrentBag<ulong> voided = [];
         (int count, SortedDictionary<ulong, Exception> failures) = NodeTests.Setting("MOLDAU_MINUTES", 0) is > 0 and var minutes
             ? Seeds.PlayFor(NodeTests.FirstSeed, TimeSpan.FromMinutes(minutes), Play)
             : (NodeTests.SeedCount / 10, Seeds.PlayAll(NodeTests.FirstSeed, NodeTests.SeedCount / 10, Play));
-        string summary = $"{failures.Count} of {count} seeds from {NodeTests.FirstSeed} fail";
+        string summary = $"{failures.Count} of {count} seeds from {NodeTests.FirstSeed} fail; {voided.Count} end with an ambiguous tail";
         IEnumerable<string> blows = FileKind.All.Select(kind => $"{kind.Name} {struck.Count(name => name == kind.Name)}");
         TestContext.Current.TestOutputHelper?.WriteLine($"{summary}. Damaged files: {string.Join(", ", blows)}");
         IEnumerable<string> lines = failures
@@ -26,7 +27,10 @@ public sealed class CorruptionTests
 
         void Play(ulong seed)
         {
-            foreach (string kind in CorruptionScenario.Play(seed, Lie.None).Struck)
+            CorruptionOutcome outcome = CorruptionScenario.Play(seed, Lie.None);
+            if (outcome.IsVoid)
+                voided.Add(seed);
+            foreach (string kind in outcome.Struck)
                 struck.Add(kind);
         }
     }

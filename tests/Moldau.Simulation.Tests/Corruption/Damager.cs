@@ -28,6 +28,7 @@ internal sealed class Damager
         {
             awaitingStart[node] = [];
             node.Inspecting = () => BeforeStart(node);
+            node.Reports.LeftUncompared = () => Tails.LeftUncompared(node);
         }
     }
 
@@ -38,6 +39,9 @@ internal sealed class Damager
 
     /// <summary>Gets what consumers may get of the damage.</summary>
     public Exposure Exposure { get; } = new();
+
+    /// <summary>Gets the logs whose ends may be lost.</summary>
+    public AmbiguousTails Tails { get; } = new();
 
     /// <summary>Gets whether nodes count as undamaged all the same, so that their reports are false alarms.</summary>
     public bool IsSecret { get; init; }
@@ -102,13 +106,12 @@ internal sealed class Damager
             FileKind kind = random.Pick(present);
             string path = PickFile([.. files[kind]]);
             Blow blow = Blow.Draw(random, disk, path, random.Chance(700) ? [.. files[kind]] : all);
-            if (
-                IsForgery(disk, kind, path, blow, all)
-                || IsOtherFile(disk, path, blow)
-                || IsPlausibleEpoch(disk, kind, path, blow)
-                || !Premise.TryAdd(Losses(node, kind, path, blow, all))
-            )
+            if (IsForgery(disk, kind, path, blow, all) || IsOtherFile(disk, path, blow) || IsPlausibleEpoch(disk, kind, path, blow))
                 continue;
+            List<Loss> losses = Losses(node, kind, path, blow, all);
+            if (!Premise.TryAdd(losses))
+                continue;
+            losses.FindAll(static loss => loss.To == long.MaxValue).ForEach(loss => Tails.Struck(node, loss.Log));
             bool evicts = !isRunning || random.Chance(700);
             world.Driver.Note(
                 $"damages {node.Host.Name}{(isRunning ? " while it runs" : "")}: {blow.What}{(evicts ? "" : ", still cached")}"
@@ -158,7 +161,12 @@ internal sealed class Damager
         string name = node.Host.Name;
         return kind.Stake switch
         {
-            Stake.Batches when ChangesEpoch(node, path, blow) =>
+            Stake.Batches when blow.Written.Length == 1 && BeginsIn(node, path, blow, 0, RecordBatchLayout.Length) =>
+            [
+                LostBatches(node, path, blow, all),
+                new($"{kind.Name} {Struck.Count}", $"{name}{path} base offsets", 0, 1),
+            ],
+            Stake.Batches when BeginsIn(node, path, blow, RecordBatchLayout.LeaderEpoch, RecordBatchLayout.Magic) =>
             [
                 LostBatches(node, path, blow, all),
                 new($"{kind.Name} {Struck.Count}", $"{name}{FolderOf(path)} {FileKind.Epochs}", 0, 1),
@@ -177,10 +185,9 @@ internal sealed class Damager
         };
     }
 
-    private static bool ChangesEpoch(SimulatedNode node, string path, Blow blow) =>
-        StoredBatches
-            .Of(node.Host.Disk.Damage.Read(path))
-            .Exists(batch => blow.From - batch.Position is >= RecordBatchLayout.LeaderEpoch and < RecordBatchLayout.Magic);
+    // Returns whether a blow begins in a field of the header of a batch.
+    private static bool BeginsIn(SimulatedNode node, string path, Blow blow, int from, int to) =>
+        StoredBatches.Of(node.Host.Disk.Damage.Read(path)).Exists(batch => blow.From - batch.Position is var at && at >= from && at < to);
 
     private Loss LostBatches(SimulatedNode node, string path, Blow blow, IReadOnlyList<string> all)
     {

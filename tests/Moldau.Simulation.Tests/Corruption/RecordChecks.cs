@@ -56,6 +56,8 @@ internal sealed class RecordChecks(CorruptionPlan plan, ClusterLedger produced)
             Transactions.Compare([
                 [.. content.Select(static each => each.Value).OfType<string>()],
             ]);
+        else if (Accepted.Exists(gap => gap.Topic == partition.Topic))
+            produced.Of(partition).CompareWithGaps([.. content.Select(static each => each.Offset)]);
         else
             produced.Of(partition).Compare([.. content.Select(static each => (each.Offset, each.Value!))]);
     }

@@ -84,6 +84,13 @@ internal sealed class PartitionLedger(string name)
         CheckOrder(content, start);
     }
 
+    /// <summary>Checks that a partition in which records were given up has all that were acknowledged or read.</summary>
+    public void CompareWithGaps(HashSet<long> offsets)
+    {
+        foreach ((long offset, string value) in known.Where(each => !offsets.Contains(each.Key)))
+            throw new BrokenPromiseException($"{name}: {value} was at offset {offset} and is gone");
+    }
+
     // An idempotent producer numbers its records of a partition, so its part of the log counts up by one.
     private void CheckOrder(IReadOnlyList<(long Offset, string Value)> content, long start)
     {

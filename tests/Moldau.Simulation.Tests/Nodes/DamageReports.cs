@@ -13,6 +13,9 @@ internal sealed class DamageReports(SimulatedWorld world, SimulatedHost host, Fu
     /// <summary>Gets how often the node has reported corruption.</summary>
     public int Count { get; private set; }
 
+    /// <summary>Gets or sets what is called when the node starts without having compared the ends of its logs with all replicas.</summary>
+    public Action? LeftUncompared { get; set; }
+
     public ILogger CreateLogger(string categoryName) => this;
 
     public void AddProvider(ILoggerProvider provider) { }
@@ -33,6 +36,8 @@ internal sealed class DamageReports(SimulatedWorld world, SimulatedHost host, Fu
     )
     {
         trace?.Log(logLevel, eventId, state, exception, formatter);
+        if (eventId.Name == "TailsNotCompared")
+            LeftUncompared?.Invoke();
         if (logLevel < LogLevel.Warning || eventId.Name is not { } name || !IsReport(name))
             return;
         Count++;

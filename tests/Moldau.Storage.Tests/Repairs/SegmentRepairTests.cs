@@ -50,6 +50,37 @@ public sealed class SegmentRepairTests
         }
     }
 
+    [Fact]
+    public async Task A_raised_base_offset_is_found_if_that_of_its_successor_is_lowered()
+    {
+        SimulatedDisk disk = await WrittenAsync(isClean: false);
+        await using TestStore intact = await TestStore.Open(disk.Clone(1), "/data", Config);
+        disk.Damage.FlipBit(Last, 0, 3);
+        disk.Damage.FlipBit(Last, BatchOf(intact["t", 0], 8).Length + sizeof(long) - 1, 3);
+        disk.Damage.Evict(Last);
+        await using TestStore store = await TestStore.Open(disk, "/data", Config);
+
+        store["t", 0].Inspect((Offset)8);
+        Assert.Equal((12, 8), (store["t", 0].LogEndOffset.Value, store["t", 0].Damage[0].From));
+        Repair(store["t", 0], intact["t", 0]);
+        AssertSame(intact["t", 0], store["t", 0]);
+    }
+
+    [Fact]
+    public async Task A_time_index_that_is_damaged_after_the_start_does_not_fail_a_roll()
+    {
+        SimulatedDisk disk = await WrittenAsync(isClean: true);
+        await using TestStore store = await TestStore.Open(disk, "/data", Config);
+        string index = Path.ChangeExtension(Last, ".timeindex");
+        disk.Damage.FlipBit(index, (int)disk.FileLength(index) - 3, 3);
+        disk.Damage.Evict(index);
+
+        PartitionLog log = store["t", 0];
+        log.AppendAsLeader(TestBatch.Of(TestStore.Epoch.ToUnixTimeMilliseconds() + 12, "v12"), new AppendContext((LeaderEpoch)4));
+        log.Roll();
+        Assert.Equal(12, LogReading.Consume(log, log.LogEndOffset)[^1].Offset.Value);
+    }
+
     [Theory]
     [InlineData("flipped")]
     [InlineData("shortened")]

@@ -171,6 +171,16 @@ public sealed class SmallFileDamageTests : ILogListener
     }
 
     [Fact]
+    public async Task A_backslash_in_the_cluster_id_is_damage()
+    {
+        (SimulatedDisk disk, _) = await WriteAsync();
+        var written = new MetaProperties("EjrOXB1uQEWkHJh3HeBvQw", (BrokerId)1, new Uuid(1, 2));
+        MetaPropertiesCopy.Write(disk, "/data", written);
+        AtomicFile.Write(disk, "/data", MetaProperties.FileName, written.Format().Replace("OXB", "O\\B", StringComparison.Ordinal));
+        Assert.Equal(written, MetaPropertiesCopy.Read(disk, "/data"));
+    }
+
+    [Fact]
     public async Task A_log_that_has_lost_all_snapshots_keeps_its_open_transaction()
     {
         (SimulatedDisk disk, string[] expected) = await WriteAsync();
