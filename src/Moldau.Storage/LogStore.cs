@@ -89,8 +89,13 @@ public sealed class LogStore
     // -1 unless all directories were closed cleanly.
     private long CleanBrokerEpoch => Directories.Count == 0 ? -1 : Directories.Min(static directory => directory.PreviousBrokerEpoch);
 
-    /// <summary>Gets whether the last run has registered and stopped cleanly, and the start has found no loss: no tail is in doubt.</summary>
-    public bool WasClosedComplete => CleanBrokerEpoch >= 0 && !MayHaveLostRecords;
+    /// <summary>
+    /// Gets whether no tail is in doubt: the last run has registered and stopped cleanly, and its recovery points have shown no loss.
+    /// </summary>
+    public bool WasClosedComplete =>
+        CleanBrokerEpoch >= 0
+        && !MayHaveLostRecords
+        && Logs.All(static log => log.Directory.HadRecoveryPoints || log.Partition == WellKnown.ClusterMetadata);
 
     /// <summary>Gets or sets the listener for appends, flushes and failures. Set it before logs are used.</summary>
     public ILogListener Listener

@@ -174,6 +174,9 @@ public sealed class LogDirectory
     /// <summary>Gets whether the last run stored a high watermark only when the records below it were durable.</summary>
     internal bool HasDurableWatermarks => LastRegistration is not null && FlushPolicy == FlushPolicy.Fsync;
 
+    /// <summary>Gets or sets whether the start has found recovery points, which tell where the logs ended at a clean stop.</summary>
+    internal bool HadRecoveryPoints { get; set; }
+
     /// <summary>Gets or sets whether a high watermark has changed since the last checkpoint.</summary>
     internal bool HighWatermarksChanged { get; set; }
 

@@ -372,6 +372,7 @@ internal sealed class StoreOpening(LogStore store, IProgress<RecoveryProgress>? 
         Dictionary<TopicPartition, long> starts = CheckpointCheck.Open(directory, OffsetCheckpointFile.LogStart);
         Dictionary<TopicPartition, long> watermarks = CheckpointCheck.Open(directory, OffsetCheckpointFile.HighWatermark);
         Dictionary<TopicPartition, long> cleaned = CheckpointCheck.Open(directory, OffsetCheckpointFile.Cleaner);
+        directory.HadRecoveryPoints = recoveryPoints.Count > 0;
         lastRun.AddCommitted(watermarks);
         return partition => new LogCheckpoints(
             directory.WasClean,

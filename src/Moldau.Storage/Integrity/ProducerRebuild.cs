@@ -63,6 +63,8 @@ internal static class ProducerRebuild
         }
 
         LogFlush.Run(log, FlushScope.All);
+        // The new entries may be below the recovery point, where only their checksums show a loss.
+        log.TransactionChecksums.Save();
         lock (log.Gate)
             log.Damage.Applied(missed);
     }

@@ -22,6 +22,9 @@ public readonly record struct SegmentBounds(long BaseOffset, long NextOffset, in
     /// <summary>Gets whether the log may be compacted. Otherwise a first gap does not pass before a batch that is followed by damage.</summary>
     public bool IsCompacted { get; init; } = true;
 
+    /// <summary>Gets the offset below which the cleaner has worked; -1 if it is not known to have.</summary>
+    public long CleanedTo { get; init; } = -1;
+
     /// <summary>
     /// Gets the ends of known damage without bytes, at which a batch may follow a gap in any case; null if there is none. At the end of
     /// other damage, such a batch would be the damaged one with a raised base offset.

@@ -78,6 +78,7 @@ internal sealed class SegmentInspection : IDisposable
                 ? null
                 : [.. from range in segment.Damage where range.EndPosition == range.Position select range.To],
             IsCompacted = log.Config.Compact || log.CleanedTo >= 0 || log.Damage.WasCompacted || log.Damage.Opening is not null,
+            CleanedTo = log.CleanedTo,
             IndexedPosition = position => IndexedPosition(segment, position),
         };
     }

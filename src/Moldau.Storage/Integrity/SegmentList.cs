@@ -74,7 +74,8 @@ internal sealed class SegmentList(LogState log)
         string lines = string.Concat(
             segments
                 .Take(flushed)
-                .Where(static segment => segment.Size > 0)
+                // The cleaner may have emptied the first one, which still marks the start of the log.
+                .Where(static (segment, index) => segment.Size > 0 || (index == 0 && segment.Damage.Length == 0))
                 .Select(static segment => string.Create(CultureInfo.InvariantCulture, $"{segment.BaseOffset} {segment.Size}\n"))
         );
         try

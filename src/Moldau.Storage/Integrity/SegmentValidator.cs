@@ -222,9 +222,14 @@ public sealed class SegmentValidator : IDisposable
         return null;
     }
 
-    // A lowered base offset of the first batch after damage would pass for a gap behind that batch.
+    // A lowered base offset of the first batch after damage would pass for a gap behind that batch. Where gaps are expected, the doubt
+    // would do more harm: another replica may need this one to confirm the gap.
     private PlacedBatch Confirmed(in PlacedBatch first) =>
-        !hasGaps && !first.IsLegacy && reader.TryRead(first.End, out PlacedBatch second) && IsInOrder(second, first.LastOffset + 2)
+        !hasGaps
+        && !first.IsLegacy
+        && reader.TryRead(first.End, out PlacedBatch second)
+        && IsInOrder(second, first.LastOffset + 2)
+        && second.BaseOffset > bounds.CleanedTo
             ? second
             : first;
 

@@ -116,11 +116,11 @@ internal static class LogReader
                 throw new DamagedRangeException(
                     new DamagedRange(undecided.From, undecided.To, DamageKind.Missing, segment.BaseOffset, segment.Size, segment.Size)
                 );
-            long upperBound =
-                segment.Offsets.AtOrAfter((long)read.Position + read.SizeInBytes, mayWait) is { } entry ? entry.Offset
-                : read.SegmentIndex + 1 < segments.Length ? segments[read.SegmentIndex + 1].BaseOffset
-                : log.End.Offset;
-            return Aborted(segments, read.SegmentIndex, from, Math.Min(before, upperBound), Limits.AbortedTransactionsMax, mayWait);
+            long end = Math.Min(before, read.SegmentIndex + 1 < segments.Length ? segments[read.SegmentIndex + 1].BaseOffset : log.End.Offset);
+            if (Aborted(segments, read.SegmentIndex, from, end, countMax: 1, mayWait) is [] none)
+                return none;
+            end = Math.Min(end, IndexedOffsetFrom(segment, (long)read.Position + read.SizeInBytes, mayWait));
+            return Aborted(segments, read.SegmentIndex, from, end, Limits.AbortedTransactionsMax, mayWait);
         }
         catch (ColdReadException)
         {
@@ -134,6 +134,25 @@ internal static class LogReader
     /// </summary>
     public static List<AbortedTransaction> AbortedIn(LogSegment[] segments, int index) =>
         Aborted(segments, index, segments[index].BaseOffset, segments[index + 1].BaseOffset, int.MaxValue);
+
+    // Returns an offset above those of the batches before a position. It is compared with the log, because an entry that damage has
+    // lowered would hide aborted transactions.
+    private static long IndexedOffsetFrom(LogSegment segment, long position, bool mayWait)
+    {
+        try
+        {
+            return
+                segment.Offsets.AtOrAfter(position, mayWait) is { } entry
+                && entry.Position >= position
+                && segment.Find(entry.Offset, entry.Position, segment.Size, out _, mayWait)
+                ? entry.Offset
+                : long.MaxValue;
+        }
+        catch (IOException misfit) when (SegmentRead.IsMisfit(misfit))
+        {
+            return long.MaxValue;
+        }
+    }
 
     // Some of the segments may have been replaced in the log meanwhile.
     private static List<AbortedTransaction> Aborted(

@@ -60,7 +60,7 @@ internal readonly record struct SegmentRead(long From, int BytesMax, long UpperB
         int limit = Math.Min(EndPosition(log, segments, index, UpperBound, end, MayWait), damage?.Position ?? int.MaxValue);
         OffsetPosition start = segment.Offsets.Lookup(From, MayWait);
         bool isRecent = IsRecent(log, segments, index, start.Position);
-        if (!FindFirst(segment, start, limit, isRecent, out BatchPlace first))
+        if (!segment.Find(From, start.Position, limit, out BatchPlace first, MayWait || isRecent))
             return EndsHere(log, segment, damage, limit);
         // A partial batch may only follow a complete one: a client that gets nothing else cannot continue, and takes its own limit for too
         // small.
@@ -88,28 +88,6 @@ internal readonly record struct SegmentRead(long From, int BytesMax, long UpperB
         }
 
         return null;
-    }
-
-    private bool FindFirst(LogSegment segment, in OffsetPosition start, int limit, bool isRecent, out BatchPlace first)
-    {
-        try
-        {
-            if (!segment.Find(From, start.Position, limit, out first, MayWait || isRecent))
-                return false;
-        }
-        catch (ColdReadException)
-        {
-            // The failed attempt has the system read the pages, so that the next one may find them cached.
-            ReadVerification.Distrust(segment, start.Position);
-            throw;
-        }
-
-        if (first.Position == start.Position && start.Position > 0 && first.BaseOffset > start.Offset)
-            throw new IndexException(
-                segment.Offsets.File.Path,
-                $"the entry for {start.Offset} points to the batch at offset {first.BaseOffset}"
-            );
-        return true;
     }
 
     // Returns false if the read goes on in the next segment, because the offsets up to there are a gap that compaction has left.

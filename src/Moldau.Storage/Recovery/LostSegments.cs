@@ -65,11 +65,18 @@ internal static class LostSegments
         return offset;
     }
 
-    // A crash may come between retention and the update of the list, and then leaves the renamed files.
+    // A crash may come between retention and the update of the list, and then leaves the renamed files. The cleaner leaves such files too,
+    // but the list has their successors.
     private static HashSet<long> Listed(LogState log, IReadOnlyList<string> names, long first, bool isClean)
     {
-        long removed = isClean ? -1 : OffsetsOf(names, SegmentNames.Log + SegmentNames.Deleted).LastOrDefault(each => each < first, -1);
-        return [.. log.Damage.Opening!.Listed.Keys.Where(offset => offset > removed)];
+        Dictionary<long, int> sizes = log.Damage.Opening!.Listed;
+        const string Renamed = SegmentNames.Log + SegmentNames.Deleted;
+        long last = sizes.Keys.DefaultIfEmpty(-1).Max(),
+            removed = isClean ? -1 : OffsetsOf(names, Renamed).LastOrDefault(each => each < first && !WasReplaced(each), -1);
+        return [.. sizes.Keys.Where(offset => offset > removed)];
+
+        bool WasReplaced(long offset) =>
+            offset <= last && log.Files.FileLength(Path.Join(log.Folder, SegmentNames.File(offset, Renamed))) != sizes.GetValueOrDefault(offset);
     }
 
     // After a clean stop the epochs begin with the log. After a crash they may be older than the last retention.

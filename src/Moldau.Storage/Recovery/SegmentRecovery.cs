@@ -99,6 +99,7 @@ internal sealed class SegmentRecovery(LogState log, LogCheckpoints checkpoints, 
         {
             Epochs = storedEpochs,
             IsCompacted = checkpoints.IsForeign || checkpoints.CleanedTo >= 0,
+            CleanedTo = checkpoints.CleanedTo,
             // Batches that were appended after a missing tail follow a gap.
             MissingEnds = log.Damage.Opening!.MissingEnds,
             EpochsEnd = checkpoints.ProvenEnd,

@@ -25,7 +25,7 @@ internal sealed class IndexScrub
     {
         (this.log, this.segment, rebuilds, isClosed) = (log, segment, segment.IndexRebuilds, segment != log.Active);
         // The active segment of an unchanged log is as the clean stop has closed it.
-        isClosed |= !log.Touched && segment.Size > 0;
+        isClosed |= !log.Touched;
         (offsets, times) = (segment.Offsets.File.Current, segment.Times.File.Current);
     }
 

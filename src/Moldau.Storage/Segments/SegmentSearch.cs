@@ -1,6 +1,7 @@
 using Moldau.Protocol.Batches;
 using Moldau.Storage.Files;
 using Moldau.Storage.Indexes;
+using Moldau.Storage.Integrity;
 
 namespace Moldau.Storage.Segments;
 
@@ -59,7 +60,7 @@ internal static class SegmentSearch
             Array.Find(segment.Damage, range => range.From >= offset)?.Position ?? int.MaxValue
         );
 
-    /// <summary>Finds the first batch that ends at or after an offset between two positions. The first one is that of a batch.</summary>
+    /// <summary>Finds the first batch that ends at or after an offset between two positions. The first is what the index has for it.</summary>
     public static bool Find(
         this LogSegment segment,
         long offset,
@@ -85,6 +86,8 @@ internal static class SegmentSearch
             {
                 if (walk.Header.LastOffset < offset)
                     continue;
+                if (walk.Position == fromPosition && fromPosition > 0 && walk.Header.BaseOffset > offset)
+                    throw new IndexException(segment.Offsets.File.Path, $"the entry for {offset} points to offset {walk.Header.BaseOffset}");
                 place = new BatchPlace(walk.Header.BaseOffset, walk.Header.LastOffset, walk.Position, walk.Size);
                 return true;
             }
@@ -92,6 +95,12 @@ internal static class SegmentSearch
             if (walk.State != BatchScan.End)
                 throw new IndexException(segment.Offsets.File.Path, $"no batch at byte {walk.Position}");
             return false;
+        }
+        catch (ColdReadException)
+        {
+            // The failed attempt has the system read the pages, so that the next one may find them cached.
+            ReadVerification.Distrust(segment, fromPosition);
+            throw;
         }
         finally
         {

@@ -104,6 +104,20 @@ public sealed class LastRunTests
         Assert.Equal(5, await RestartAsync());
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Tails_are_in_doubt_after_a_clean_stop_if_the_recovery_points_are_lost(bool areLost)
+    {
+        await CrashAsync(5);
+        await (await TestStore.Open(disk, "/a,/b")).Logs.CloseAsync(clean: true, brokerEpoch: 5);
+        if (areLost)
+            disk.Damage.Lose($"/b/{OffsetCheckpointFile.RecoveryPoint}");
+
+        await using TestStore store = await TestStore.Open(disk, "/a,/b");
+        Assert.Equal(!areLost, store.Logs.WasClosedComplete);
+    }
+
     [Fact]
     public async Task A_directory_that_was_added_changes_nothing()
     {

@@ -192,6 +192,8 @@ public sealed class DamagedFileTests
         await using (TestStore store = await TestStore.Open(disk, "/data", indexed))
         {
             PartitionLog log = store.Create("t", indexed);
+            log.AppendAsLeader(TestBatch.Idempotent(7, 0, 0, 1, transactional: true), new((LeaderEpoch)0, AppendOrigin.Client, 13));
+            log.AppendAsLeader(TestBatch.Marker(7, 0, commit: false), new((LeaderEpoch)0, AppendOrigin.Coordinator, 13));
             for (int i = 0; i < 8000; i++)
                 log.AppendAsLeader(TestBatch.Of(5, "a"), Client);
             await store.Close();

@@ -43,6 +43,36 @@ public sealed class LostSegmentTests
     }
 
     [Fact]
+    public async Task The_log_start_stays_if_a_first_segment_that_the_cleaner_has_emptied_is_lost()
+    {
+        CompactedLog log = await WriteAsync(Compacted);
+        log.Write(("k0", "2"), ("k1", "2"));
+        log.Roll();
+        await log.Store.Clean();
+        log.Log.Directory.Deletions.Run(long.MaxValue);
+        Assert.Equal(0, log.Log.State.Segments[0].Size);
+        await log.Store.Close(clean: false);
+        Lose(0, "");
+
+        await using TestStore store = await TestStore.Open(disk, "/data", Compacted);
+        Assert.Equal((0, 0), (store["t", 0].LogStartOffset.Value, store["t", 0].Damage.Count));
+    }
+
+    [Fact]
+    public async Task What_the_cleaner_has_replaced_does_not_explain_a_lost_first_segment()
+    {
+        CompactedLog log = await WriteAsync(Compacted);
+        log.Write(("k0", "2"));
+        log.Roll();
+        await log.Store.Clean();
+        await log.Store.Close(clean: false);
+        Lose(0, ".log");
+        Lose(0, "index");
+
+        Assert.Equal([(0, 2, DamageKind.Missing)], await DamageAsync(Compacted));
+    }
+
+    [Fact]
     public async Task The_first_local_segment_of_a_tiered_log_is_missed_after_a_crash()
     {
         LogConfig tiered = Compacted with { Compact = false, IsTiered = true };

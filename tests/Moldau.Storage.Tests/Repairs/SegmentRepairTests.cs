@@ -67,6 +67,25 @@ public sealed class SegmentRepairTests
     }
 
     [Fact]
+    public async Task No_flipped_bit_in_an_offset_index_in_use_moves_the_end_of_a_read_or_hides_an_aborted_transaction()
+    {
+        const string Index = "/data/t-0/00000000000000000000.index";
+        SimulatedDisk written = await WrittenAsync(isClean: true);
+        for (int bit = 0; bit < 8 * written.FileLength(Index); bit++)
+        {
+            SimulatedDisk disk = written.Clone(1);
+            await using TestStore store = await TestStore.Open(disk, "/data", Config);
+            PartitionLog log = store["t", 0];
+            log.State.Segments[0].IndexesTrusted = true;
+            disk.Damage.FlipBit(Index, bit / 8, bit % 8);
+            disk.Damage.Evict(Index);
+
+            Assert.Equal(BatchOf(log, 0), LogReading.Bytes(log.Read(Offset.Zero, 1000, (Offset)1, atLeastOneBatch: true)));
+            Assert.DoesNotContain(LogReading.Consume(log, (Offset)12, committed: true), static record => (long)record.Offset is 2 or 3);
+        }
+    }
+
+    [Fact]
     public async Task A_time_index_that_is_damaged_after_the_start_does_not_fail_a_roll()
     {
         SimulatedDisk disk = await WrittenAsync(isClean: true);
@@ -134,6 +153,23 @@ public sealed class SegmentRepairTests
     }
 
     [Fact]
+    public async Task An_aborted_transaction_that_a_repair_has_restored_is_guarded_at_once()
+    {
+        SimulatedDisk disk = await WrittenAsync(isClean: true);
+        await using TestStore intact = await TestStore.Open(disk.Clone(1), "/data", Config);
+        Damage(disk, "lost");
+        disk.Damage.Lose($"/data/t-0/{TransactionChecksums.Name}");
+        await using TestStore store = await TestStore.Open(disk, "/data", Config);
+        Repair(store["t", 0], intact["t", 0]);
+
+        SimulatedDisk crashed = disk.Clone(2);
+        crashed.PowerCut();
+        crashed.Damage.Lose(Path.ChangeExtension(Middle, ".txnindex"));
+        await using TestStore again = await TestStore.Open(crashed, "/data", Config);
+        AssertSame(intact["t", 0], again["t", 0]);
+    }
+
+    [Fact]
     public async Task Records_that_are_given_up_leave_a_batch_without_records()
     {
         SimulatedDisk disk = await WrittenAsync(isClean: true);
@@ -154,6 +190,27 @@ public sealed class SegmentRepairTests
             [0, 1, 5, 7, 8, 9, 10, 11],
             LogReading.Consume(again["t", 0], (Offset)12, committed: true).Select(static record => (long)record.Offset)
         );
+    }
+
+    [Fact]
+    public async Task A_batch_that_is_given_up_before_it_is_committed_can_be_sent_again()
+    {
+        SimulatedDisk disk = await WrittenAsync(isClean: true);
+        await using TestStore store = await TestStore.Open(disk, "/data", Config);
+        (PartitionLog log, var client) = (store["t", 0], new AppendContext((LeaderEpoch)4));
+        log.AppendAsLeader(TestBatch.Idempotent(9, 0, 0, 1), client);
+        log.Roll();
+        disk.Damage.FlipBit(Last, (int)disk.FileLength(Last) - 1, 0);
+        disk.Damage.Evict(Last);
+        log.Inspect((Offset)8);
+        using (SegmentRepair repair = SegmentRepair.Begin(log, 8)!)
+        {
+            repair.GiveUp(13);
+            Assert.True(repair.Commit());
+        }
+
+        log.FinishRepairs();
+        Assert.Equal(13, log.AppendAsLeader(TestBatch.Idempotent(9, 0, 0, 1), client).BaseOffset.Value);
     }
 
     [Fact]
