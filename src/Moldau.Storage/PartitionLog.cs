@@ -551,7 +551,7 @@ public sealed class PartitionLog
         bool mayGoOn;
         lock (now.Gate)
             mayGoOn = now.IsConsistent && Partition != WellKnown.ClusterMetadata;
-        if (mayGoOn && broken is IndexException or EndOfStreamException)
+        if (mayGoOn && Recovery.IndexRebuild.MayHelp(broken))
             Recovery.IndexRebuild.Begin(now, now.Active, isForced: true);
         else if (!mayGoOn || !now.Directory.StaysOnlineAfter(broken))
             now.Directory.Fail(broken);

@@ -102,7 +102,7 @@ internal static class EarlierBatches
     }
 
     private static int Start(LogSegment segment, int position) =>
-        position <= 0 ? 0 : segment.Offsets.AtOrAfter(position)?.Position ?? segment.Size;
+        position <= 0 ? 0 : Math.Clamp(segment.Offsets.AtOrAfter(position)?.Position ?? segment.Size, 0, segment.Size);
 
     private static List<ProducedBatch> BatchesIn(LogSegment segment, ProducerState producer, long before, int position)
     {

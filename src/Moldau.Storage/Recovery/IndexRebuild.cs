@@ -18,6 +18,11 @@ internal static class IndexRebuild
     /// <summary>What is done about a damaged index.</summary>
     public const string Remedy = "rebuilt from the log";
 
+    /// <summary>Returns whether the failure of a write is due to a short or lost file of a segment, and says nothing about the disk.</summary>
+    public static bool MayHelp(IOException failure) =>
+        failure is IndexException or EndOfStreamException
+        || Path.GetExtension((failure as FileNotFoundException)?.FileName) is SegmentNames.OffsetIndex or SegmentNames.TimeIndex;
+
     /// <summary>
     /// Finds out why a search has failed in a segment: records the damage of its log file, or rebuilds its indexes. Blocking. Of several
     /// callers at a time, one does the work.

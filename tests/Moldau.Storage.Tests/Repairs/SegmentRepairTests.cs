@@ -86,6 +86,20 @@ public sealed class SegmentRepairTests
     }
 
     [Fact]
+    public async Task A_time_index_that_is_lost_after_the_start_leaves_the_directory_online()
+    {
+        SimulatedDisk disk = await WrittenAsync(isClean: true);
+        await using TestStore store = await TestStore.Open(disk, "/data", Config);
+        PartitionLog log = store["t", 0];
+        _ = log.State.Active.Times.File.Count;
+        disk.Damage.Lose(Path.ChangeExtension(Last, ".timeindex"));
+
+        byte[] batch = TestBatch.Of(TestStore.Epoch.ToUnixTimeMilliseconds() + 12, new string('v', 200));
+        Assert.Equal(ErrorCode.KafkaStorageError, log.AppendAsLeader(batch, new AppendContext((LeaderEpoch)4)).Error);
+        Assert.False(log.Directory.IsOffline);
+    }
+
+    [Fact]
     public async Task A_time_index_that_is_damaged_after_the_start_does_not_fail_a_roll()
     {
         SimulatedDisk disk = await WrittenAsync(isClean: true);
