@@ -166,6 +166,11 @@ internal sealed class Damager
                 LostBatches(node, path, blow, all),
                 new($"{kind.Name} {Struck.Count}", $"{name}{path} base offsets", 0, 1),
             ],
+            Stake.Batches when blow is { Written: [], From: > 0 } && BeginsIn(node, path, blow, 0, 1) =>
+            [
+                LostBatches(node, path, blow, all),
+                new("cut between batches", $"{name}{path} base offsets", 0, 1),
+            ],
             Stake.Batches when BeginsIn(node, path, blow, RecordBatchLayout.LeaderEpoch, RecordBatchLayout.Magic) =>
             [
                 LostBatches(node, path, blow, all),
