@@ -53,6 +53,30 @@ internal static class Limits
     /// </summary>
     public static readonly TimeSpan SlowResponse = TimeSpan.FromSeconds(2);
 
+    /// <summary>How long a connection may take before another broker is tried beside it, if any broker will do.</summary>
+    public static readonly TimeSpan SlowConnection = TimeSpan.FromMilliseconds(500);
+
+    /// <summary>How long a broker may be quiet beyond the wait that a request allows, before it gets a probe.</summary>
+    public static readonly TimeSpan OverdueResponse = TimeSpan.FromMilliseconds(400);
+
+    /// <summary>How long a probe may take beyond two round trips, before the broker counts as silent.</summary>
+    public static readonly TimeSpan ProbeResponse = TimeSpan.FromMilliseconds(250);
+
+    /// <summary>The shortest pause between two probes of a broker, and the longest one during a long poll.</summary>
+    public static readonly TimeSpan ProbeInterval = TimeSpan.FromMilliseconds(1500);
+
+    /// <summary>How long a cluster may take to replace a silent broker. Apache Kafka takes 9 s (<c>broker.session.timeout.ms</c>).</summary>
+    public static readonly TimeSpan ElectionTime = TimeSpan.FromSeconds(20);
+
+    /// <summary>The pause between metadata requests while a broker is silent, within <see cref="ElectionTime"/>.</summary>
+    public static readonly TimeSpan ElectionCheck = TimeSpan.FromMilliseconds(250);
+
+    /// <summary>The same after <see cref="ElectionTime"/>.</summary>
+    public static readonly TimeSpan LateElectionCheck = TimeSpan.FromSeconds(1);
+
+    /// <summary>The longest <c>fetch.max.wait.ms</c> for which a partition that has lost its leader waits at the next one.</summary>
+    public static readonly TimeSpan ShortFetchWait = TimeSpan.FromMilliseconds(500);
+
     /// <summary>Groups whose coordinator a client caches.</summary>
     public const int KnownCoordinators = 10_000;
 

@@ -28,6 +28,13 @@ internal static partial class LogMessages
     public static partial void TopicRecreated(this ILogger logger, TopicPartition partition, long position);
 
     [LoggerMessage(
+        2008,
+        LogLevel.Warning,
+        "The broker at {Host}:{Port} does not answer, and the cluster has replaced it. Its connections are closed, and the requests are retried"
+    )]
+    public static partial void SilentBrokerAbandoned(this ILogger logger, string host, int port);
+
+    [LoggerMessage(
         2007,
         LogLevel.Information,
         "The brokers refuse the metrics of the client, which sends no more (enable.metrics.push): {Reason}"

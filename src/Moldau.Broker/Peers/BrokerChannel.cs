@@ -23,6 +23,8 @@ internal sealed class BrokerChannel(
     Func<ClientOptions> options
 )
 {
+    private static readonly TimeSpan AvailabilityCheck = TimeSpan.FromMilliseconds(100);
+
     private readonly ConcurrentDictionary<Route, PeerConnection> connections = new();
     private volatile bool isClosed;
 
@@ -39,8 +41,18 @@ internal sealed class BrokerChannel(
         if (isClosed || addressOf(route.Broker) is not { } endpoint)
             throw new KafkaConnectionException($"broker {route.Broker} is not available");
         PeerConnection peer = connections.GetOrAdd(route, _ => new PeerConnection(transport, scheduler, options));
-        KafkaConnection connection = await peer.ToAsync(endpoint.Host, endpoint.Port);
-        return await connection.SendAsync(request);
+        Task<KafkaConnection> connecting = peer.ToAsync(endpoint.Host, endpoint.Port);
+        Task<TResponse> response = AskAsync();
+        // A frozen broker keeps its connections open. Once it is fenced, transactions must not wait for the request timeout.
+        while (!await response.EndsWithinAsync(AvailabilityCheck, scheduler))
+        {
+            if (addressOf(route.Broker) is null)
+                peer.GiveUp(connecting);
+        }
+
+        return await response;
+
+        async Task<TResponse> AskAsync() => await (await connecting).SendAsync(request);
     }
 
     /// <summary>Closes the connections for good. Requests that are on their way fail.</summary>

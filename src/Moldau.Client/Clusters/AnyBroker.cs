@@ -4,8 +4,8 @@ using Moldau.Client.Waiting;
 namespace Moldau.Client.Clusters;
 
 /// <summary>
-/// Asks any broker about the cluster. If it cannot be reached or does not respond soon, another one is asked too, and repeated questions
-/// reach different brokers. Thread-safe.
+/// Asks any broker about the cluster. If it cannot be reached, does not respond soon or may be frozen, another one is asked too,
+/// and repeated questions reach different brokers. Thread-safe.
 /// </summary>
 internal sealed class AnyBroker(Cluster cluster)
 {
@@ -17,31 +17,40 @@ internal sealed class AnyBroker(Cluster cluster)
     /// <exception cref="KafkaException">No broker responds.</exception>
     public async Task<TResponse> AskAsync<TResponse>(Func<KafkaConnection, Task<TResponse>> ask, CancellationToken cancellation)
     {
-        KafkaConnection? asked = null;
-        Task<TResponse> first = AskFirstAsync();
+        List<KafkaConnection> asked = [];
+        CancellationToken silence = cluster.Silent.NextFound;
+        Task<TResponse> answer = AskOneAsync(earlier: null);
         using CancellationTokenSource slow = new(Limits.SlowResponse, cluster.Scheduler.Time);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(slow.Token, cancellation);
-        try
+        while (true)
         {
-            return await first.OrCancelled(either.Token);
-        }
-        catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
-        {
-            return await Race.FirstSuccess(first, AskAnotherAsync()).OrCancelled(cancellation);
+            using var any = CancellationTokenSource.CreateLinkedTokenSource(
+                slow.IsCancellationRequested ? CancellationToken.None : slow.Token,
+                silence,
+                cancellation
+            );
+            await ((Task)answer)
+                .OrCancelled(any.Token)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+            if (answer.IsCompleted)
+                return await answer;
+            cancellation.ThrowIfCancellationRequested();
+            silence = cluster.Silent.NextFound;
+            answer = Race.FirstSuccess(answer, AskOneAsync(answer));
         }
 
-        async Task<TResponse> AskFirstAsync()
+        async Task<TResponse> AskOneAsync(Task<TResponse>? earlier)
         {
-            asked = await cluster.AnyAsync(hasAsked, cancellation);
+            KafkaConnection connection = await cluster.AnyAsync(hasAsked || earlier is not null, cancellation);
             hasAsked = true;
-            return await ask(asked);
-        }
+            bool isNew;
+            lock (asked)
+            {
+                // A slow broker is chosen again only if there is no other one.
+                isNew = earlier is null || !asked.Contains(connection);
+                asked.Add(connection);
+            }
 
-        async Task<TResponse> AskAnotherAsync()
-        {
-            // The slow broker is chosen again only if there is no other one.
-            KafkaConnection other = await cluster.AnyAsync(isRepeated: true, cancellation);
-            return await (other == asked ? first : ask(other));
+            return await (isNew ? ask(connection) : earlier!);
         }
     }
 }

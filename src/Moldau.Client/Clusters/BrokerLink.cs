@@ -18,12 +18,59 @@ internal sealed class BrokerLink(
 {
     private readonly Lock gate = new();
     private readonly Backoff backoff = new(scheduler, options.ReconnectBackoff, options.ReconnectBackoffMax);
-    private readonly CancellationTokenSource closing = new();
+    private CancellationTokenSource? attempt;
+    private KafkaException? abandonment;
+    private bool isAwaited;
     private Task<KafkaConnection>? connection;
     private TimeSpan pause;
     private bool disposed;
     private bool isRetired;
     private long openingSince;
+    private TimeSpan openingPause;
+    private long? doubtedAt;
+
+    /// <summary>Gets the broker. The id of a bootstrap address is negative.</summary>
+    public BrokerEndpoint Endpoint => endpoint;
+
+    /// <summary>Gets the purpose of the connection.</summary>
+    public LinkPurpose Purpose { get; init; }
+
+    /// <summary>Gets what is called when the link begins to wait for the broker.</summary>
+    public Action? Requested { get; init; }
+
+    /// <summary>
+    /// Gets what the link has last received, and what it waits for. An attempt to connect counts only if a caller needs this very broker.
+    /// </summary>
+    public ConnectionActivity Activity
+    {
+        get
+        {
+            Task<KafkaConnection>? last;
+            lock (gate)
+            {
+                last = connection;
+                if (last is { IsCompleted: false } && isAwaited)
+                {
+                    long pauseTicks = (long)(openingPause.TotalSeconds * scheduler.Time.TimestampFrequency);
+                    return new ConnectionActivity { WaitingSince = openingSince + pauseTicks, IsOpening = true };
+                }
+            }
+
+            return last is { IsCompletedSuccessfully: true } ? last.Result.Activity : default;
+        }
+    }
+
+    /// <summary>Gets whether nothing has arrived since the last call of <see cref="Doubt"/>.</summary>
+    public bool IsDoubted
+    {
+        get
+        {
+            long? since;
+            lock (gate)
+                since = doubtedAt;
+            return since is not null && !(Activity.ReceivedAt > since);
+        }
+    }
 
     /// <summary>Gets a limit for waits that is shorter than the timeouts; null if there is none.</summary>
     public BrokerPatience? Patience { get; init; }
@@ -57,15 +104,49 @@ internal sealed class BrokerLink(
             bool isUsable = connection is { IsCompleted: false } or { IsCompletedSuccessfully: true, Result.IsClosed: false };
             if (!isUsable)
             {
-                TimeSpan wait = pause;
+                TimeSpan wait = openingPause = pause;
                 openingSince = scheduler.Time.GetTimestamp();
-                connection = scheduler.StartShared("broker connection", () => OpenAsync(wait));
+                (attempt, abandonment, isAwaited) = (new CancellationTokenSource(), null, false);
+                CancellationToken ended = attempt.Token;
+                connection = scheduler.StartShared("broker connection", () => OpenAsync(wait, ended));
             }
 
             opening = Patience?.ConnectAsync(connection!, openingSince) ?? connection!;
         }
 
         return opening.IsCompleted || !cancellation.CanBeCanceled ? opening : opening.OrCancelled(cancellation);
+    }
+
+    /// <summary>Returns the connection as <see cref="ConnectAsync"/> does, for a caller to which no other broker is of use.</summary>
+    public Task<KafkaConnection> RequireAsync(CancellationToken cancellation)
+    {
+        Task<KafkaConnection> opening = ConnectAsync(cancellation);
+        if (opening.IsCompleted)
+            return opening;
+        lock (gate)
+            isAwaited = true;
+        Requested?.Invoke();
+        return opening;
+    }
+
+    /// <summary>Records that the address may belong to a broker that is silent.</summary>
+    public void Doubt()
+    {
+        lock (gate)
+            doubtedAt = scheduler.Time.GetTimestamp();
+    }
+
+    /// <summary>Fails the requests of the connection, or the attempt to open it. The next call opens another one.</summary>
+    public void Abandon(KafkaException reason)
+    {
+        Task<KafkaConnection>? last;
+        CancellationTokenSource? opening;
+        lock (gate)
+            (last, opening, abandonment) = (connection, attempt, reason);
+        if (last is { IsCompletedSuccessfully: true })
+            last.Result.Fail(reason);
+        else
+            opening?.Cancel();
     }
 
     /// <summary>Returns the exception for calls on a closed client. It is not retriable, so that background work ends.</summary>
@@ -112,7 +193,7 @@ internal sealed class BrokerLink(
 
         if (last is null)
             return;
-        closing.Cancel();
+        attempt!.Cancel();
         try
         {
             await (await last).DisposeAsync();
@@ -125,22 +206,23 @@ internal sealed class BrokerLink(
 
     // Takes no token from a caller, because several callers may wait for the same connection. ClientOptions.ConnectTimeout limits the
     // attempt.
-    private async Task<KafkaConnection> OpenAsync(TimeSpan wait)
+    private async Task<KafkaConnection> OpenAsync(TimeSpan wait, CancellationToken ended)
     {
         try
         {
             if (wait > TimeSpan.Zero)
-                await scheduler.Delay(wait, closing.Token);
+                await scheduler.Delay(wait, ended);
             KafkaConnection opened = await KafkaConnection.OpenAsync(
                 transport,
                 scheduler,
                 endpoint.Host,
                 endpoint.Port,
                 options,
-                closing.Token
+                ended
             );
             opened.LimitIdleTime();
             opened.Patience = Patience;
+            opened.Requested = Requested;
             opened.Latency = meter?.Open(endpoint.Id);
             lock (gate)
             {
@@ -152,7 +234,8 @@ internal sealed class BrokerLink(
         }
         catch (OperationCanceledException)
         {
-            throw Closed();
+            lock (gate)
+                throw disposed ? Closed() : abandonment!;
         }
         catch (KafkaException)
         {
@@ -185,4 +268,7 @@ internal enum LinkPurpose
 
     /// <summary>Requests for the events and clients of a broker, which must not wait for its disks, and may be abandoned.</summary>
     Reports,
+
+    /// <summary>Requests that only find out whether the broker answers (<see cref="BrokerWatch"/>).</summary>
+    Probe,
 }

@@ -11,7 +11,14 @@ namespace Moldau.Client.Clusters;
 /// <param name="scheduler">Runs their loops.</param>
 /// <param name="options">The options of the client.</param>
 /// <param name="meterOf">Returns the meter for the connections of a producer or consumer; null if they are not measured.</param>
-internal sealed class BrokerLinkPool(ITransport transport, IScheduler scheduler, ClientOptions options, Func<int, ConnectionMeter?> meterOf)
+/// <param name="silence">Finds the brokers that have stopped answering.</param>
+internal sealed class BrokerLinkPool(
+    ITransport transport,
+    IScheduler scheduler,
+    ClientOptions options,
+    Func<int, ConnectionMeter?> meterOf,
+    SilentBrokers silence
+)
 {
     private readonly Lock gate = new();
     private readonly Dictionary<(int Broker, LinkPurpose Purpose, int Owner), BrokerLink> links = [];
@@ -20,7 +27,7 @@ internal sealed class BrokerLinkPool(ITransport transport, IScheduler scheduler,
         .. options
             .BootstrapServers.Select(HostAndPort.Parse)
             .Select((at, index) => new BrokerEndpoint(-1 - index, at.Host, at.Port))
-            .Select(at => new BrokerLink(at, transport, scheduler, options, null) { Patience = PatienceWith(at, scheduler, options) }),
+            .Select(at => new BrokerLink(at, transport, scheduler, options, null) { Patience = PatienceWith(at, scheduler, options), Requested = silence.Watch }),
     ];
     private readonly Dictionary<BrokerLink, int> retired = [];
     private readonly CancellationTokenSource closing = new();
@@ -32,6 +39,16 @@ internal sealed class BrokerLinkPool(ITransport transport, IScheduler scheduler,
     /// <summary>Gets the internal error that has closed the client; null if there was none.</summary>
     public KafkaException? Fault => fault;
 
+    /// <summary>Gets the bootstrap addresses.</summary>
+    public IReadOnlyList<BrokerLink> Bootstrap => bootstrap;
+
+    /// <summary>Returns all links. Those to bootstrap addresses come last.</summary>
+    public List<BrokerLink> All()
+    {
+        lock (gate)
+            return [.. links.Values, .. retired.Keys, .. bootstrap];
+    }
+
     /// <summary>Returns a connection to a broker.</summary>
     /// <param name="broker">The broker.</param>
     /// <param name="purpose">The purpose of the connection.</param>
@@ -39,12 +56,12 @@ internal sealed class BrokerLinkPool(ITransport transport, IScheduler scheduler,
     /// <param name="cancellation">Stops waiting for the connection.</param>
     /// <exception cref="KafkaException">The connection cannot be opened.</exception>
     public Task<KafkaConnection> ConnectAsync(BrokerEndpoint broker, LinkPurpose purpose, int owner, CancellationToken cancellation) =>
-        LinkTo(broker, purpose, owner).ConnectAsync(cancellation);
+        LinkTo(broker, purpose, owner).RequireAsync(cancellation);
 
     /// <summary>
     /// Returns a connection to any broker: the open connection with the fewest requests in flight, otherwise a new one to a known broker,
     /// otherwise one to a bootstrap address.
-    /// Unreachable and slow brokers are tried last.
+    /// Unreachable, slow and silent brokers are tried last.
     /// </summary>
     /// <param name="known">The metadata.</param>
     /// <param name="isRepeated">
@@ -60,31 +77,23 @@ internal sealed class BrokerLinkPool(ITransport transport, IScheduler scheduler,
         // A random start spreads the load over equal brokers.
         List<BrokerLink> brokers = Rotate([.. known.Brokers.Select(broker => LinkTo(broker, LinkPurpose.General, 0))]);
         if (isRepeated)
-            ConnectAnother(brokers.Count > 0 ? brokers : bootstrap);
-        if (brokers.Concat(Rotate(bootstrap)).Where(static link => link.Load is not null).MinBy(static link => link.Load) is { } best)
+            ConnectAnother([.. (brokers.Count > 0 ? brokers : [.. bootstrap]).Where(IsResponsive)]);
+        IEnumerable<BrokerLink> open = brokers.Concat(Rotate(bootstrap)).Where(link => link.Load is not null && IsResponsive(link));
+        if (open.MinBy(static link => link.Load) is { } best)
             return await best.ConnectAsync(cancellation);
         List<BrokerLink> candidates =
         [
             .. brokers
                 .Concat(bootstrap)
                 .OrderBy(link =>
-                    link.IsOpen ? 3
+                    silence.Includes(link.Endpoint) ? 4
+                    : link.IsOpen || link.IsDoubted ? 3
                     : link.HasFailed ? 2
                     : isRepeated && link.IsUsed ? 1
                     : 0
                 ),
         ];
-        for (int i = 0; ; i++)
-        {
-            try
-            {
-                return await candidates[i].ConnectAsync(cancellation);
-            }
-            catch (KafkaException) when (i + 1 < candidates.Count)
-            {
-                // Try the next broker.
-            }
-        }
+        return await ConnectFirstAsync(candidates, cancellation);
     }
 
     /// <summary>Returns an attempt to connect to each known broker and each bootstrap address.</summary>
@@ -128,7 +137,7 @@ internal sealed class BrokerLinkPool(ITransport transport, IScheduler scheduler,
         List<BrokerLink> all;
         lock (gate)
         {
-            all = [.. links.Values, .. retired.Keys, .. bootstrap];
+            all = All();
             links.Clear();
         }
 
@@ -197,6 +206,8 @@ internal sealed class BrokerLinkPool(ITransport transport, IScheduler scheduler,
 
             return links[key] = new BrokerLink(broker, transport, scheduler, options, meterOf(owner))
             {
+                Purpose = purpose,
+                Requested = silence.Watch,
                 // Producers and consumers have time limits of their own.
                 Patience = owner == 0 ? PatienceWith(broker, scheduler, options) : null,
             };
@@ -217,6 +228,26 @@ internal sealed class BrokerLinkPool(ITransport transport, IScheduler scheduler,
             lock (gate)
                 retired.Remove(link);
         });
+    }
+
+    private bool IsResponsive(BrokerLink link) => !silence.Includes(link.Endpoint) && !link.IsDoubted;
+
+    // A frozen broker accepts a connection and never answers, so the next one is tried beside it. An open connection is a last resort: it
+    // would win at once.
+    private async Task<KafkaConnection> ConnectFirstAsync(List<BrokerLink> candidates, CancellationToken cancellation)
+    {
+        Task<KafkaConnection> first = AttemptAsync(candidates[0]);
+        foreach (BrokerLink next in candidates.Skip(1))
+        {
+            await first.EndsWithinAsync(next.IsOpen || !IsResponsive(next) ? Limits.SlowResponse : Limits.SlowConnection, scheduler);
+            if (first.IsCompletedSuccessfully || cancellation.IsCancellationRequested)
+                break;
+            first = Race.FirstSuccess(first, AttemptAsync(next));
+        }
+
+        return await first;
+
+        async Task<KafkaConnection> AttemptAsync(BrokerLink link) => await link.ConnectAsync(cancellation);
     }
 
     private void ConnectAnother(IReadOnlyList<BrokerLink> links)

@@ -36,7 +36,8 @@ internal sealed class Cluster
         Logger = new SafeLogger(options.LoggerFactory.CreateLogger("Moldau.Client"));
         Scheduler = scheduler = DetachedScheduler.Of(scheduler);
         Metrics = new MetricsPusher(this);
-        Links = new BrokerLinkPool(transport, scheduler, options, Metrics.ConnectionsOf);
+        Silent = new SilentBrokers(this);
+        Links = new BrokerLinkPool(transport, scheduler, options, Metrics.ConnectionsOf, Silent);
         Retries = new Retries(scheduler, options);
         Coordinators = new CoordinatorFinder(this);
         interests = new TopicInterests(scheduler.Time);
@@ -54,6 +55,9 @@ internal sealed class Cluster
     public ILogger Logger { get; }
 
     public BrokerLinkPool Links { get; }
+
+    /// <summary>Gets the brokers that have stopped answering.</summary>
+    public SilentBrokers Silent { get; }
 
     /// <summary>Gets the metrics that are sent to the brokers.</summary>
     public MetricsPusher Metrics { get; }

@@ -68,14 +68,14 @@ internal sealed class CoordinatorFinder(Cluster cluster)
             known.Remove(key);
     }
 
-    /// <summary>Removes coordinators whose address has changed from the cache.</summary>
+    /// <summary>Removes coordinators that are fenced, or whose address has changed, from the cache.</summary>
     public void UpdateAddresses(ClusterSnapshot snapshot)
     {
         lock (gate)
         {
             foreach ((CoordinatorKey key, BrokerEndpoint coordinator) in known.ToArray())
             {
-                if (snapshot.Broker(coordinator.Id) is { } broker && (broker.Host != coordinator.Host || broker.Port != coordinator.Port))
+                if (snapshot.Broker(coordinator.Id) is not { } broker || broker.Host != coordinator.Host || broker.Port != coordinator.Port)
                     known.Remove(key);
             }
         }

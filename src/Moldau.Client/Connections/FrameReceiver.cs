@@ -7,7 +7,7 @@ using Moldau.Protocol.Transport;
 namespace Moldau.Client.Connections;
 
 /// <summary>Splits the byte stream of a connection into frames. Used by the connection's receive loop only.</summary>
-internal sealed class FrameReceiver(IConnection connection)
+internal sealed class FrameReceiver(IConnection connection, TimeProvider time)
 {
     private const byte TlsAlert = 21,
         TlsHandshake = 22,
@@ -17,6 +17,10 @@ internal sealed class FrameReceiver(IConnection connection)
     private int start;
     private int end;
     private bool hasReceived;
+    private long receivedAt = time.GetTimestamp();
+
+    /// <summary>Gets when bytes have last arrived, as a timestamp of the clock. Any thread may read it.</summary>
+    public long ReceivedAt => Volatile.Read(ref receivedAt);
 
     /// <summary>Receives the size of the next frame; -1 if the peer has closed the connection between two frames.</summary>
     /// <exception cref="IOException">The connection ended inside a frame.</exception>
@@ -36,6 +40,7 @@ internal sealed class FrameReceiver(IConnection connection)
             if (count == 0)
                 return start == end ? -1 : throw new EndOfStreamException("the broker closed the connection inside a frame");
             end += count;
+            Volatile.Write(ref receivedAt, time.GetTimestamp());
         }
 
         int size = BinaryPrimitives.ReadInt32BigEndian(ahead.AsSpan(start));
@@ -66,6 +71,7 @@ internal sealed class FrameReceiver(IConnection connection)
             if (count == 0)
                 throw new EndOfStreamException("the broker closed the connection inside a frame");
             frame = frame[count..];
+            Volatile.Write(ref receivedAt, time.GetTimestamp());
         }
     }
 

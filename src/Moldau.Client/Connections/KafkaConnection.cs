@@ -30,9 +30,11 @@ public sealed class KafkaConnection : IAsyncDisposable
     private readonly Permits slots = new(Limits.InFlightRequests);
     private readonly Signal work;
     private readonly RequestTimeouts timeouts;
+    private readonly FrameReceiver receiver;
     private IdleLimit? idle;
     private Exception? failure;
-    private long throttledUntil;
+    private long throttledUntil,
+        postedAt;
     private Task running = Task.CompletedTask;
     private SaslSession? session;
 
@@ -42,6 +44,7 @@ public sealed class KafkaConnection : IAsyncDisposable
         this.scheduler = scheduler;
         this.options = options;
         work = new Signal(scheduler.Time);
+        receiver = new FrameReceiver(connection, scheduler.Time);
         timeouts = new RequestTimeouts(scheduler.Time, requests, overdue =>
             End(new KafkaTimeoutException($"{connection.Remote}: {overdue}"))
         );
@@ -58,6 +61,21 @@ public sealed class KafkaConnection : IAsyncDisposable
 
     /// <summary>Gets or sets a limit for waits that is shorter than the timeout of requests; null if there is none.</summary>
     internal BrokerPatience? Patience { get; set; }
+
+    /// <summary>Gets or sets what is called after a request was queued.</summary>
+    internal Action? Requested { get; set; }
+
+    /// <summary>Gets what the connection has last received, and what it waits for.</summary>
+    internal ConnectionActivity Activity =>
+        !IsClosed && requests.Oldest() is var oldest
+            ? new ConnectionActivity
+            {
+                ReceivedAt = receiver.ReceivedAt,
+                WaitingSince = oldest is null ? null : Math.Max(oldest.QueuedAt, Volatile.Read(ref throttledUntil)),
+                AllowedWait = oldest?.AllowedWait ?? default,
+                PostedAt = Volatile.Read(ref postedAt) is not 0 and var posted ? posted : null,
+            }
+            : new ConnectionActivity { ReceivedAt = receiver.ReceivedAt };
 
     /// <summary>Gets the number of requests without a response.</summary>
     internal int InFlight => requests.Load().Count;
@@ -357,7 +375,9 @@ public sealed class KafkaConnection : IAsyncDisposable
                 }
             );
             timeouts.Add(posted.Deadline);
+            Volatile.Write(ref postedAt, posted.QueuedAt);
             Wake();
+            Requested?.Invoke();
             return posted;
         }
         catch
@@ -385,6 +405,7 @@ public sealed class KafkaConnection : IAsyncDisposable
                 {
                     Deadline = DeadlineIn(timeout),
                     QueuedAt = scheduler.Time.GetTimestamp(),
+                    AllowedWait = PendingRequest.AllowedWaitOf(request, timeout),
                     Buffer = buffer,
                     Slots = slotCount,
                 };
@@ -392,6 +413,7 @@ public sealed class KafkaConnection : IAsyncDisposable
         );
         timeouts.Add(pending.Deadline);
         Wake();
+        Requested?.Invoke();
         return pending;
     }
 
@@ -530,7 +552,6 @@ public sealed class KafkaConnection : IAsyncDisposable
 
     private async Task ReceiveLoopAsync()
     {
-        var receiver = new FrameReceiver(connection);
         var strings = new StringCache();
         for (int answers = 0; ; answers++)
         {

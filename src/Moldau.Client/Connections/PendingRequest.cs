@@ -21,6 +21,9 @@ internal abstract class PendingRequest(ApiKey api, short version, int correlatio
     /// <summary>Gets the time at which the request was queued, as a timestamp of the clock.</summary>
     public long QueuedAt { get; init; }
 
+    /// <summary>Gets how long the request allows the broker to wait for records, or for other members of a group.</summary>
+    public TimeSpan AllowedWait { get; init; }
+
     /// <summary>Gets the throttle time in the response: the client must not send further requests before it has passed.</summary>
     public TimeSpan Throttle { get; protected set; }
 
@@ -39,6 +42,16 @@ internal abstract class PendingRequest(ApiKey api, short version, int correlatio
     /// Gets whether the record bytes of the response are slices of its frame, so that the frame cannot return to the pool.
     /// </summary>
     public bool KeepsFrame => api is ApiKey.Fetch or ApiKey.ShareFetch or ApiKey.FetchSnapshot;
+
+    /// <summary>Returns the <see cref="AllowedWait"/> of a request with a timeout.</summary>
+    public static TimeSpan AllowedWaitOf(IRequest request, TimeSpan timeout) =>
+        request switch
+        {
+            FetchRequest fetch => TimeSpan.FromMilliseconds(fetch.MaxWaitMs),
+            ShareFetchRequest fetch => TimeSpan.FromMilliseconds(fetch.MaxWaitMs),
+            JoinGroupRequest or SyncGroupRequest => timeout,
+            _ => TimeSpan.Zero,
+        };
 
     public abstract void Complete(ReadOnlyMemory<byte> frame, StringCache strings);
 

@@ -93,6 +93,13 @@ internal sealed class RequestQueue
         }
     }
 
+    /// <summary>Returns the oldest incomplete request; null if there is none.</summary>
+    public PendingRequest? Oldest()
+    {
+        lock (gate)
+            return All.FirstOrDefault();
+    }
+
     /// <summary>Returns the earliest deadline of all requests; null if there are none.</summary>
     public long? EarliestDeadline()
     {

@@ -71,6 +71,9 @@ internal sealed class AssignedPartition(TopicPartition partition, Uuid topicId =
     /// <summary>Gets or sets whether a fetch is in progress.</summary>
     public bool IsFetching { get; set; }
 
+    /// <summary>Gets or sets whether the last fetch got no response, and no other one has been sent.</summary>
+    public bool HasLostSource { get; set; }
+
     /// <summary>Gets or sets the last fetched records that have not been handed out; null if there are none.</summary>
     public FetchedPartition? LastFetched { get; set; }
 

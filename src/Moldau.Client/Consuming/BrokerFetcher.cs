@@ -14,6 +14,8 @@ internal sealed class BrokerFetcher(BrokerEndpoint broker, Cluster cluster, int 
     private readonly FetchSession session = new();
     private HashSet<AssignedPartition> empty = [];
     private long emptySince;
+    private KafkaConnection? waiting;
+    private int isWaitEnded;
 
     public BrokerEndpoint Broker => broker;
 
@@ -35,7 +37,7 @@ internal sealed class BrokerFetcher(BrokerEndpoint broker, Cluster cluster, int 
     /// <param name="mayWait">Whether the broker may wait for records.</param>
     public async Task<FetchResult> FetchAsync(List<AssignedPartition> partitions, ClusterSnapshot known, bool mayWait)
     {
-        IsBusy = true;
+        (IsBusy, isWaitEnded) = (true, 0);
         var memory = new FetchMemory();
         Dictionary<TopicPartition, FetchPosition> wanted = [];
         Dictionary<TopicPartition, (AssignedPartition Partition, int Revision)> requested = [];
@@ -53,11 +55,13 @@ internal sealed class BrokerFetcher(BrokerEndpoint broker, Cluster cluster, int 
         try
         {
             KafkaConnection connection = await cluster.Links.ConnectAsync(broker, LinkPurpose.Fetch, owner, CancellationToken.None);
+            // Either this call sees the flag, or EndLongWait sees the connection.
+            Interlocked.Exchange(ref waiting, mayWait ? connection : null);
             bool hasIds = wanted.Values.All(static position => position.TopicId != Uuid.Zero);
             short version = connection.VersionOf(ApiKey.Fetch, hasIds ? short.MaxValue : (short)(FirstVersionByTopicId - 1));
             var request = new FetchRequest
             {
-                MaxWaitMs = mayWait ? (int)options.FetchWaitMax.TotalMilliseconds : 0,
+                MaxWaitMs = mayWait && Volatile.Read(ref isWaitEnded) == 0 ? (int)options.FetchWaitMax.TotalMilliseconds : 0,
                 MinBytes = options.FetchBytesMin,
                 MaxBytes = options.FetchBytesMax,
                 IsolationLevel = (sbyte)options.IsolationLevel,
@@ -74,6 +78,7 @@ internal sealed class BrokerFetcher(BrokerEndpoint broker, Cluster cluster, int 
                 cluster.Options.RequestTimeout + options.FetchWaitMax,
                 version
             );
+            Volatile.Write(ref waiting, null);
             meter.Fetches.Add(cluster.Scheduler.Time.GetElapsedTime(began));
             return new FetchResult(
                 this,
@@ -91,6 +96,18 @@ internal sealed class BrokerFetcher(BrokerEndpoint broker, Cluster cluster, int 
             KafkaException failure = KafkaException.ToCaller(e, "a fetch");
             return new FetchResult(this, requested, wanted, memory, null, failure.Code, failure);
         }
+    }
+
+    /// <summary>
+    /// Ends the fetch in progress if it may wait for long, so that the next one can include further partitions. Only closing its connection
+    /// does that.
+    /// </summary>
+    public void EndLongWait()
+    {
+        if (options.FetchWaitMax <= Limits.ShortFetchWait || Interlocked.Exchange(ref isWaitEnded, 1) == 1)
+            return;
+        // With this code the next fetch begins a session, without a backoff.
+        Volatile.Read(ref waiting)?.Fail(new KafkaException(ErrorCode.FetchSessionIdNotFound, "the fetch was ended for other partitions"));
     }
 
     /// <summary>Ends a fetch after its result was read.</summary>

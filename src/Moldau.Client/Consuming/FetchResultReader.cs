@@ -32,7 +32,7 @@ internal sealed class FetchResultReader(Cluster cluster, ConsumerOptions options
         metadata.RequestRefresh();
         foreach ((AssignedPartition partition, _) in result.Requested.Values)
         {
-            partition.Preferred = null;
+            (partition.Preferred, partition.HasLostSource) = (null, true);
             metadata.BackOff(partition);
             if (result.Failure is { IsRetriable: false } failure && !partition.HasFetched)
                 failures.Add(partition, failure);

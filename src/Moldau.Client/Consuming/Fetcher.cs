@@ -64,10 +64,12 @@ internal sealed class Fetcher(
             bool mayWait = !buffered.Any(fetched =>
                 fetched.Broker == broker && fetched.IsCurrent && !fetched.Partition.IsHeld && !fetched.Partition.CanFetch
             );
+            if (fetcher.IsBusy && partitions.Exists(static partition => partition.HasLostSource))
+                fetcher.EndLongWait();
             if (fetcher.IsBusy || (!mayWait && !fetcher.CanFetchMeanwhile(partitions)))
                 continue;
             foreach (AssignedPartition partition in partitions)
-                partition.IsFetching = true;
+                (partition.IsFetching, partition.HasLostSource) = (true, false);
             Task<FetchResult> fetch = fetcher.FetchAsync(partitions, known, mayWait);
             _ = cluster.Scheduler.Start("fetch", () => ReceiveAsync(fetch));
         }

@@ -77,6 +77,8 @@ internal sealed class ScriptedBroker
                     : cluster.Answer(Id, request, version);
                 if (request is ShareFetchRequest share && response is ShareFetchResponse { ErrorCode: 0, Responses.Count: 0 })
                     await process.Scheduler.Delay(TimeSpan.FromMilliseconds(share.MaxWaitMs));
+                if (cluster.Delay(request) is { Ticks: > 0 } delay)
+                    await process.Scheduler.Delay(delay);
                 while (IsSilent)
                     await process.Scheduler.Delay(TimeSpan.FromSeconds(1));
                 if (request is ProduceRequest { Acks: 0 })

@@ -35,6 +35,9 @@ internal sealed class ScriptedCluster
     /// <summary>Gets or sets the responses that a test defines; null for the default response.</summary>
     public Func<int, IRequest, IResponse?> Special { get; set; } = static (_, _) => null;
 
+    /// <summary>Gets or sets how long brokers take for a request.</summary>
+    public Func<IRequest, TimeSpan> Delay { get; set; } = static _ => default;
+
     public ScriptedTopic Add(string name, int partitions = 1) =>
         Topics[name] = new ScriptedTopic(
             name,
