@@ -12,6 +12,14 @@ public sealed record GroupPace
     /// </summary>
     private const int RestingIntervalMs = 500;
 
+    /// <summary>
+    /// The round trips that an interval has room for. librdkafka gives up a heartbeat after one interval, and never learns of a longer one
+    /// if all of them take more. Java's clients poll without a pause from then on.
+    /// </summary>
+    private const int RoundTripsPerInterval = 3;
+
+    private const int LinkStepMs = 100;
+
     /// <summary>Gets <c>heartbeat.interval.ms</c>: the longest interval of heartbeats.</summary>
     public int HeartbeatIntervalMs { get; init; } = 5_000;
 
@@ -33,7 +41,8 @@ public sealed record GroupPace
     /// <summary>Returns the interval for the response to a heartbeat.</summary>
     /// <param name="members">The members of the shard, which all cause load on its loop.</param>
     /// <param name="newsInMs">How soon the coordinator can have something new for the member; null if it waits for nothing.</param>
-    internal int NextHeartbeatMs(MemberCensus members, long? newsInMs)
+    /// <param name="roundTripMs">The round trip time of the member's link.</param>
+    internal int NextHeartbeatMs(MemberCensus members, long? newsInMs, int roundTripMs = 0)
     {
         // In steps, because Java's clients log each change of the interval.
         long step = 1 + (members.Count - 1) / Limits.MembersAtFullPace;
@@ -41,7 +50,8 @@ public sealed record GroupPace
             newsInMs is { } soonestMs ? Math.Max(soonestMs, step * RebalanceIntervalMs)
             : IsHeartbeatIntervalSet ? HeartbeatIntervalMs
             : step * Math.Max(RestingIntervalMs, RebalanceIntervalMs);
-        return (int)Math.Min(intervalMs, HeartbeatIntervalMs);
+        long linkMs = (long)RoundTripsPerInterval * roundTripMs / LinkStepMs * LinkStepMs;
+        return (int)Math.Min(Math.Max(intervalMs, linkMs), HeartbeatIntervalMs);
     }
 
     /// <summary>Returns how long the next assignment has to wait; 0 if it may begin.</summary>

@@ -11,4 +11,7 @@ public readonly record struct RequestOrigin(string ClientId, string ClientHost, 
     /// connects again, and goes on as if it had not sent that heartbeat.
     /// </summary>
     public bool MayHaveLostResponse { get; init; }
+
+    /// <summary>Gets an upper bound for the round trip time of the client's link, in milliseconds; 0 if it is unknown.</summary>
+    public int RoundTripMs { get; init; }
 }

@@ -32,6 +32,7 @@ internal sealed partial class ApiVersionsHandler(
             RefuseVersion(context.Response);
         else
             Answer(context);
+        context.Connection.RoundTrip.VersionsSent();
         return ValueTask.CompletedTask;
     }
 

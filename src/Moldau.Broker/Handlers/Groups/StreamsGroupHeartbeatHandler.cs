@@ -44,6 +44,7 @@ internal sealed class StreamsGroupHeartbeatHandler(
 
         StreamsGroupHeartbeatResponse response = context.Response,
             result = answer.Response;
+        context.Connection.RoundTrip.HeartbeatAnswered(result.MemberId, context.Request.MemberEpoch, result.MemberEpoch);
         response.ErrorCode = result.ErrorCode;
         response.ErrorMessage = result.ErrorMessage;
         response.MemberId = result.MemberId;
@@ -96,7 +97,7 @@ internal sealed class StreamsGroupHeartbeatHandler(
     private Task<StreamsHeartbeatAnswer> ExecuteAsync(RequestContext<StreamsGroupHeartbeatRequest, StreamsGroupHeartbeatResponse> context)
     {
         StreamsGroupHeartbeatRequest request = context.Request;
-        RequestOrigin origin = RequestOriginFactory.Of(context);
+        RequestOrigin origin = RequestOriginFactory.OfHeartbeat(context, request.MemberId, request.MemberEpoch);
         return coordinator.Shards.ExecuteAsync(
             request.GroupId,
             (shard, now, token) => shard.Streams.StreamsGroupHeartbeat(now, request, origin, token),

@@ -27,14 +27,15 @@ internal sealed class ShareGroupHeartbeatHandler(GroupCoordinator coordinator, S
             return;
         }
 
-        RequestOrigin origin = RequestOriginFactory.Of(context);
-        context.Answer(
+        RequestOrigin origin = RequestOriginFactory.OfHeartbeat(context, request.MemberId, request.MemberEpoch);
+        ShareGroupHeartbeatResponse answer =
             await coordinator.Shards.ExecuteAsync(
                 request.GroupId,
                 (shard, now, token) => shard.Share.Heartbeat(now, request, origin, token),
                 static failure => new ShareGroupHeartbeatResponse { ErrorCode = (short)failure }
-            )
-        );
+            );
+        context.Connection.RoundTrip.HeartbeatAnswered(answer.MemberId, request.MemberEpoch, answer.MemberEpoch);
+        context.Answer(answer);
     }
 
     private ApiError Check(RequestContext<ShareGroupHeartbeatRequest, ShareGroupHeartbeatResponse> context)

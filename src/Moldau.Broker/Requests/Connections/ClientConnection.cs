@@ -56,6 +56,7 @@ internal sealed class ClientConnection : IResponseOwner
         memory = parts.Memory is { } shared ? new ConnectionMemory(shared) : null;
         throttle = new ConnectionThrottle(parts.Scheduler);
         Leases = new ConnectionLeases(this, parts);
+        RoundTrip = new RoundTrip(parts.Scheduler.Time);
         frames = new FrameReader(connection, parts.Buffers, WaitWhileMutedAsync, Leases);
         decoder = new RequestDecoder(parts.Handlers, listener.Kind, this);
         responses = new ResponseQueue(connection, parts, this, Leases);
@@ -75,6 +76,9 @@ internal sealed class ClientConnection : IResponseOwner
 
     /// <summary>Gets what the connection holds of the memory budget.</summary>
     public ConnectionLeases Leases { get; }
+
+    /// <summary>Gets the estimate of the round trip time.</summary>
+    public RoundTrip RoundTrip { get; }
 
     /// <inheritdoc cref="FrameReader.ReceivedBytes"/>
     public long ReceivedBytes => frames.ReceivedBytes;
@@ -330,6 +334,7 @@ internal sealed class ClientConnection : IResponseOwner
     {
         RequestContext context = access is null && Authentication.ExpectsRawToken ? decoder.WrapToken(frame) : decoder.Decode(frame);
         hasValidRequest = true;
+        RoundTrip.RequestReceived();
         responses.Add(context);
         nextRequest.Reset();
         using ActionQueue.Scope actions = ActionQueue.Open();

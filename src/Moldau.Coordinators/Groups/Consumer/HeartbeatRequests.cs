@@ -242,20 +242,21 @@ internal sealed class HeartbeatRequests(
                 Accepted(
                     group,
                     member,
+                    heartbeat.Origin,
                     heartbeat.NeedsAssignment || !MemberAssignment.AreSame(before.Assigned, member.Assignment.Assigned),
                     result.NowMs
                 ),
             Refuse = static error => Refused(new Refusal(error)),
         };
 
-    private ConsumerGroupHeartbeatResponse Accepted(ConsumerGroup group, ConsumerMember member, bool includesAssignment, long nowMs)
+    private ConsumerGroupHeartbeatResponse Accepted(ConsumerGroup group, ConsumerMember member, RequestOrigin origin, bool includesAssignment, long nowMs)
     {
         GroupPace pace = config.Consumers.Of(group.GroupId).Pace;
         var response = new ConsumerGroupHeartbeatResponse
         {
             MemberId = member.Id,
             MemberEpoch = member.Assignment.Epoch,
-            HeartbeatIntervalMs = pace.NextHeartbeatMs(directory.Members, rebalance.NewsInMs(group, member, nowMs)),
+            HeartbeatIntervalMs = pace.NextHeartbeatMs(directory.Members, rebalance.NewsInMs(group, member, nowMs), origin.RoundTripMs),
         };
         if (!includesAssignment)
             return response;

@@ -52,17 +52,8 @@ internal sealed class ShareHeartbeat(
             groups.Settle(request.GroupId, context.Cluster);
         ShareGroupIntervals intervals = config.Shares.Of(request.GroupId);
         result.SetTimer(new ShareSessionTimer(request.GroupId, request.MemberId), intervals.SessionTimeoutMs);
-        var response = new ShareGroupHeartbeatResponse
-        {
-            MemberId = request.MemberId,
-            MemberEpoch = member.Epoch,
-            HeartbeatIntervalMs = intervals.Pace.NextHeartbeatMs(directory.Members, areStatesMissing ? 0 : UntilAssignmentMs(update)),
-        };
-        // A request with all topics comes from a member that does not know what it has.
-        bool isFull = request.MemberEpoch == Joining || request.SubscribedTopicNames is not null;
-        if (isFull || !ShareAssignment.IsSame(before?.Current ?? ShareAssignment.None, member.Current))
-            response.Assignment = ToWire(member.Current);
-        return response;
+        int intervalMs = intervals.Pace.NextHeartbeatMs(directory.Members, areStatesMissing ? 0 : UntilAssignmentMs(update), origin.RoundTripMs);
+        return Accepted(request, before, member, intervalMs);
     }
 
     /// <summary>Removes a member whose session has ended.</summary>
@@ -72,6 +63,21 @@ internal sealed class ShareHeartbeat(
             return;
         var update = new ShareGroupUpdate(group, groups, result);
         update.Remove(Cause.Silent(update.Named(memberId), "group.share.session.timeout.ms", config.Shares.Of(groupId).SessionTimeoutMs));
+    }
+
+    private static ShareGroupHeartbeatResponse Accepted(ShareGroupHeartbeatRequest request, ShareMember? before, ShareMember member, int intervalMs)
+    {
+        var response = new ShareGroupHeartbeatResponse
+        {
+            MemberId = request.MemberId,
+            MemberEpoch = member.Epoch,
+            HeartbeatIntervalMs = intervalMs,
+        };
+        // A request with all topics comes from a member that does not know what it has.
+        bool isFull = request.MemberEpoch == Joining || request.SubscribedTopicNames is not null;
+        if (isFull || !ShareAssignment.IsSame(before?.Current ?? ShareAssignment.None, member.Current))
+            response.Assignment = ToWire(member.Current);
+        return response;
     }
 
     private static void BeginEpoch(ShareGroupUpdate update, long topicsHash, string memberId, bool isNew, bool isSubscriptionNew)

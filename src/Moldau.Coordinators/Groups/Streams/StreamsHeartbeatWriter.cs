@@ -59,7 +59,7 @@ internal sealed class StreamsHeartbeatWriter(GroupConfig config, IShardContext c
         {
             MemberId = member.Id,
             MemberEpoch = member.Tasks.Epoch,
-            HeartbeatIntervalMs = NextHeartbeatMs(group, member, settings, statuses.Count > 0, nowMs),
+            HeartbeatIntervalMs = NextHeartbeatMs(group, member, heartbeat.Origin, statuses.Count > 0, nowMs),
             TaskOffsetIntervalMs = settings.TaskOffsetIntervalMs,
             AcceptableRecoveryLag = settings.AcceptableRecoveryLag,
             Status = statuses,
@@ -78,8 +78,9 @@ internal sealed class StreamsHeartbeatWriter(GroupConfig config, IShardContext c
     /// Returns the interval of a member. One with a status that may last gets the longest: Kafka Streams logs a warning for each response with a
     /// status, and ends if source topics are missing for two intervals.
     /// </summary>
-    private int NextHeartbeatMs(StreamsGroup group, StreamsMember member, StreamsGroupSettings settings, bool hasStatus, long nowMs)
+    private int NextHeartbeatMs(StreamsGroup group, StreamsMember member, RequestOrigin origin, bool hasStatus, long nowMs)
     {
+        StreamsGroupSettings settings = config.Streams.Of(group.GroupId);
         GroupPace pace = settings.Pace;
         StreamsActivity activity = groups.ActivityOf(group.GroupId);
         long? newsInMs =
@@ -90,11 +91,12 @@ internal sealed class StreamsHeartbeatWriter(GroupConfig config, IShardContext c
         bool isJoinRecent = activity.JoinedMs <= nowMs && nowMs - activity.JoinedMs < pace.HeartbeatIntervalMs;
         return activity.TopologyOf(group.Topology!, context.Cluster).Status switch
         {
-            TopologyStatus.Ready when newsInMs is not null || !hasStatus => pace.NextHeartbeatMs(members, newsInMs),
+            TopologyStatus.Ready when newsInMs is not null || !hasStatus => pace.NextHeartbeatMs(members, newsInMs, origin.RoundTripMs),
             // They are being created. If that takes longer than an interval, something is wrong.
             TopologyStatus.MissingInternalTopics when isJoinRecent => pace.NextHeartbeatMs(
                 members,
-                Math.Max(newsInMs ?? 0, TopicCreationMs)
+                Math.Max(newsInMs ?? 0, TopicCreationMs),
+                origin.RoundTripMs
             ),
             _ => pace.HeartbeatIntervalMs,
         };
