@@ -45,7 +45,7 @@ internal sealed class NodeHost(TimeProvider time, int nodes, LogLevel minimumLev
         MemoryBudget memory = MemoryOptions.BudgetOf(options.Values, MemoryOptions.ProcessBytes / nodes);
         return node = new BrokerNode(
             options,
-            NewTransport(options, descriptors, scheduler, new BufferPool(memory.SocketBuffers)),
+            NewTransport(options, descriptors, scheduler, memory.Buffers),
             Files ?? new PhysicalFileSystem(),
             scheduler,
             log

@@ -6,14 +6,24 @@ namespace Moldau.Protocol.Transport;
 /// </summary>
 public sealed class BufferPool
 {
+    // Larger buffers leave a quarter of the idle bytes to these, which every request needs.
+    private const int SmallBufferBytes = 64 * 1024;
+
     private readonly SizeClass[] classes;
     private readonly MemoryShare? share;
+    private readonly MemoryHolder renters = new();
+
+    // Null if the limits of the size classes are enough. Renting and returning then count nothing.
+    private readonly long? idleBytesMax;
+    private long countedIdleBytes;
 
     /// <summary>Initializes an empty pool.</summary>
     public BufferPool()
         : this(null) { }
 
-    /// <summary>Initializes an empty pool whose idle buffers, and those of <see cref="RentUpTo"/>, are bounded by a share.</summary>
+    /// <summary>
+    /// Initializes the empty pool of a share. Half of the share is for idle buffers, and half for those of <see cref="RentUpTo"/>.
+    /// </summary>
     public BufferPool(MemoryShare? share)
     {
         this.share = share;
@@ -22,6 +32,9 @@ public sealed class BufferPool
         classes = new SizeClass[count];
         for (int i = 0; i < count; i++)
             classes[i] = new SizeClass(TransportLimits.SmallestBufferBytes << i, idleBytes);
+        if (share?.Limit / 2 < (long)count * TransportLimits.IdleBytesPerClass)
+            idleBytesMax = share!.Limit / 2;
+        share?.Measure = () => IdleBytes;
     }
 
     /// <summary>Gets the bytes of all buffers that are in the pool and not rented.</summary>
@@ -45,7 +58,9 @@ public sealed class BufferPool
         if (bytes > TransportLimits.LargestBufferBytes)
             return new PooledBuffer(null, bytes);
         SizeClass size = classes[ClassOf(bytes)];
-        PooledBuffer buffer = size.Pop() ?? new PooledBuffer(this, size.BufferBytes);
+        if (size.Pop() is not { } buffer)
+            return new PooledBuffer(this, size.BufferBytes);
+        CountIdle(-buffer.Capacity);
         buffer.MarkRented();
         return buffer;
     }
@@ -60,7 +75,7 @@ public sealed class BufferPool
     {
         if (share is null || bytes <= leastBytes)
             return Rent(bytes);
-        if (!share.TryTake(CapacityFor(bytes), null, out MemoryLease lease))
+        if (!share.TryTake(CapacityFor(bytes), renters, out MemoryLease lease))
             return Rent(leastBytes);
         try
         {
@@ -83,16 +98,23 @@ public sealed class BufferPool
     public void Trim()
     {
         foreach (SizeClass size in classes)
-            size.Trim();
+            CountIdle(-size.Trim());
     }
 
-    internal void Return(PooledBuffer buffer) => classes[ClassOf(buffer.Capacity)].Push(buffer);
+    internal void Return(PooledBuffer buffer)
+    {
+        long? most = buffer.Capacity <= SmallBufferBytes ? idleBytesMax : idleBytesMax / 4 * 3;
+        if (CountIdle(buffer.Capacity) > most || !classes[ClassOf(buffer.Capacity)].TryPush(buffer))
+            CountIdle(-buffer.Capacity);
+    }
 
     private static int ClassOf(int bytes)
     {
         int rounded = Math.Max(bytes, TransportLimits.SmallestBufferBytes);
         return 32 - System.Numerics.BitOperations.LeadingZeroCount((uint)(rounded - 1) / TransportLimits.SmallestBufferBytes);
     }
+
+    private long CountIdle(long change) => idleBytesMax is null ? 0 : Interlocked.Add(ref countedIdleBytes, change);
 
     private sealed class SizeClass(int bufferBytes, int idleBytesMax)
     {
@@ -118,16 +140,19 @@ public sealed class BufferPool
             }
         }
 
-        public void Push(PooledBuffer buffer)
+        public bool TryPush(PooledBuffer buffer)
         {
             lock (gate)
             {
-                if (count < idle.Length)
-                    idle[count++] = buffer;
+                if (count == idle.Length)
+                    return false;
+                idle[count++] = buffer;
+                return true;
             }
         }
 
-        public void Trim()
+        // Returns the bytes that were dropped.
+        public long Trim()
         {
             lock (gate)
             {
@@ -141,6 +166,7 @@ public sealed class BufferPool
                 }
 
                 leastSinceTrim = count;
+                return (long)unused * BufferBytes;
             }
         }
     }

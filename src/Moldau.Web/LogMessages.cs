@@ -25,6 +25,13 @@ internal static partial class LogMessages
     public static partial void AnswerTooLate(this ILogger logger, string method, string path, double seconds);
 
     [LoggerMessage(
+        9111,
+        LogLevel.Warning,
+        "The HTTP connection from {Remote} is closed: it is too slow to send the rest of a body of up to {Bytes} bytes, while other requests wait for memory"
+    )]
+    public static partial void SlowUploadClosed(this ILogger logger, string remote, int bytes);
+
+    [LoggerMessage(
         431,
         LogLevel.Warning,
         "The cluster does not confirm permissions. The schema registry has served a schema to {User} by earlier ones, and {Times} schemas since the last warning"

@@ -14,11 +14,11 @@ internal static class WebLimits
     /// <summary>Size up to which a body needs no place among the larger ones. No more is read of a sender who has not logged in.</summary>
     public const int SmallBodyBytes = 64 * 1024;
 
-    /// <summary>Maximum size of a medium body, and the number of them that are in memory at a time.</summary>
+    /// <summary>Maximum size of a medium body, and how many one address has in memory at a time. All have twice that.</summary>
     public const int MediumBodyBytes = 4 * 1024 * 1024,
         MediumBodies = 16;
 
-    /// <summary>Number of still larger bodies that are in memory at a time.</summary>
+    /// <summary>Number of still larger bodies that one address has in memory at a time. All have twice that.</summary>
     public const int LargeBodies = 2;
 
     /// <summary>Lowest average rate of a body, from ten seconds after its beginning.</summary>

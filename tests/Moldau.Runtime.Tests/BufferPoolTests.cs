@@ -46,6 +46,36 @@ public sealed class BufferPoolTests
     }
 
     [Fact]
+    public void Idle_and_leased_buffers_of_all_sizes_together_stay_within_the_share()
+    {
+        var budget = new MemoryBudget(192 << 20);
+        (BufferPool shared, MemoryShare share) = (budget.Buffers, budget.SocketBuffers);
+        for (int round = 0; round < 2; round++)
+        {
+            for (int bytes = TransportLimits.LargestBufferBytes; bytes >= TransportLimits.SmallestBufferBytes; bytes /= 2)
+                Enumerable.Repeat(bytes, (4 << 20) / bytes).Select(shared.Rent).ToList().ForEach(static buffer => buffer.Dispose());
+            Assert.InRange(shared.IdleBytes, (share.Limit / 2) - TransportLimits.SmallestBufferBytes, share.Limit / 2);
+            List<PooledBuffer> leased = [.. Enumerable.Range(0, 100).Select(_ => shared.RentUpTo(256 * 1024, 4096))];
+            Assert.InRange(share.Used, share.Limit * 3 / 4, share.Limit);
+            leased.ForEach(static buffer => buffer.Dispose());
+            shared.Trim();
+            shared.Trim();
+            Assert.Equal(0, share.Used);
+        }
+    }
+
+    [Fact]
+    public void Idle_large_buffers_leave_room_for_small_ones()
+    {
+        var bounded = new BufferPool(new MemoryShare("test", 8 << 20));
+        foreach (int bytes in (int[])[2 << 20, 1 << 20, 1 << 19, 1 << 18])
+            Enumerable.Repeat(bytes, 4).Select(bounded.Rent).ToList().ForEach(static buffer => buffer.Dispose());
+        PooledBuffer small = bounded.Rent(16 * 1024);
+        small.Dispose();
+        Assert.Same(small, bounded.Rent(16 * 1024));
+    }
+
+    [Fact]
     public void A_buffer_larger_than_every_class_is_not_kept()
     {
         pool.Rent(TransportLimits.LargestBufferBytes + 1).Dispose();

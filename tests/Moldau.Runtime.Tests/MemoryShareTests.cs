@@ -32,6 +32,41 @@ public sealed class MemoryShareTests
     }
 
     [Fact]
+    public async Task A_claim_that_waits_for_its_own_holder_is_not_starved_by_later_ones_of_that_holder()
+    {
+        var holder = new MemoryHolder();
+        MemoryLease held = await share.TakeAsync(100, holder);
+        Task<MemoryLease> large = share.TakeAsync(450, holder).AsTask();
+        for (int i = 0; i < 4; i++)
+            (await share.TakeAsync(100, holder)).Dispose();
+        Task<MemoryLease> later = share.TakeAsync(100, holder).AsTask();
+        Assert.Equal(2, share.Waiting);
+        held.Dispose();
+        Assert.Equal((450L, 1), (share.Used, share.Waiting));
+        (await large).Dispose();
+        (await later).Dispose();
+    }
+
+    [Fact]
+    public async Task Decompression_returns_its_memory_when_its_work_needs_it_no_longer()
+    {
+        var budget = new MemoryBudget();
+        TaskCompletionSource hanging = new(),
+            needed = new();
+        Task work = budget.DecompressAsync(_ => hanging.Task, static () => { }, 2 << 20, needsMemory: _ => needed.Task);
+        Assert.Equal(4 << 20, budget.Decompression.Used);
+        ValueTask<MemoryLease> half = budget.Decompression.TakeAsync(budget.Decompression.Limit / 2),
+            rest = budget.Decompression.TakeAsync(budget.Decompression.Limit / 2);
+        Assert.Equal(1, budget.Decompression.Waiting);
+        needed.SetResult();
+        (await half).Dispose();
+        (await rest).Dispose();
+        Assert.False(work.IsCompleted);
+        hanging.SetResult();
+        await work;
+    }
+
+    [Fact]
     public async Task Leases_larger_than_the_share_are_granted_one_at_a_time_and_leave_half_to_others()
     {
         MemoryLease first = await share.TakeAsync(5000);

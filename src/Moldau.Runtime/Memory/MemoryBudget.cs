@@ -17,6 +17,7 @@ public sealed class MemoryBudget
     private static readonly TimeSpan RestartPause = TimeSpan.FromSeconds(2);
 
     private readonly List<MemoryShare> shares = [];
+    private readonly Lazy<BufferPool> buffers;
     private long outOfMemory;
 
     /// <summary>Initializes a budget for a heap.</summary>
@@ -38,6 +39,7 @@ public sealed class MemoryBudget
         ClientMetrics = Add("client-metrics", percent: 2);
         Http = Add("http", percent: 3);
         Tables = Add("tables", percent: 7);
+        buffers = new Lazy<BufferPool>(() => new BufferPool(SocketBuffers));
     }
 
     /// <summary>Raised when a user of a share has to wait or do with less. Handlers must not block.</summary>
@@ -63,6 +65,9 @@ public sealed class MemoryBudget
 
     /// <summary>Gets the share for buffers that make sockets faster, and for which smaller ones can stand in.</summary>
     public MemoryShare SocketBuffers { get; }
+
+    /// <summary>Gets the pool of <see cref="SocketBuffers"/>, which all sockets and servers of the node use.</summary>
+    public BufferPool Buffers => buffers.Value;
 
     /// <summary>Gets the share for decompressed batches.</summary>
     public MemoryShare Decompression { get; }

@@ -34,7 +34,7 @@ internal sealed class KestrelApplication(WebSite site, WebAddress address, HttpC
             logger.AnswerTooLate(request.Method, request.Path, site.AnswerTime.TotalSeconds);
             connection.Abort();
         });
-        using var body = new RequestBody(sent.Body, sent.Headers.ContentLength, connection, places, late.Token);
+        using var body = new RequestBody(sent.Body, sent.Headers.ContentLength, connection, places, time, logger, late.Token);
         // A client that expects 100 (Continue) may never send a body that was not asked for, and its next request would be taken for it.
         var reply = new KestrelReply(context, connection, challenge, () => connections.IsCrowded || (request.HasBody && !body.IsRead));
         try

@@ -1,4 +1,5 @@
 using System.IO.Pipelines;
+using System.Net;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Http.Features;
 using Moldau.Broker.Requests.Connections;
@@ -53,6 +54,9 @@ internal sealed class KestrelConnection : ConnectionContext, IDuplexPipe
 
     /// <inheritdoc/>
     public PipeWriter Output { get; }
+
+    /// <summary>Gets the address of the client.</summary>
+    public IPAddress Address => (accepted.Remote as IPEndPoint)?.Address ?? IPAddress.None;
 
     /// <inheritdoc cref="TransportStream.IsLost"/>
     public bool IsLost => stream.IsLost;

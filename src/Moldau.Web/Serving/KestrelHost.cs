@@ -16,8 +16,6 @@ namespace Moldau.Web.Serving;
 /// </summary>
 internal sealed class KestrelHost(HttpConnections connections, WebAddress address) : IConnectionListenerFactory, IConnectionListener
 {
-    private readonly BufferPool buffers = new(address.Memory.SocketBuffers);
-
     /// <inheritdoc/>
     public EndPoint EndPoint => connections.Local;
 
@@ -42,7 +40,7 @@ internal sealed class KestrelHost(HttpConnections connections, WebAddress addres
 
     /// <inheritdoc/>
     public async ValueTask<ConnectionContext?> AcceptAsync(CancellationToken cancellationToken = default) =>
-        await connections.AcceptAsync() is { } accepted ? new KestrelConnection(accepted, address.Tls, buffers) : null;
+        await connections.AcceptAsync() is { } accepted ? new KestrelConnection(accepted, address.Tls, address.Memory.Buffers) : null;
 
     /// <inheritdoc/>
     public ValueTask UnbindAsync(CancellationToken cancellationToken = default)

@@ -1,4 +1,5 @@
 using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.Logging;
 using Moldau.Protocol.Transport;
 
 namespace Moldau.Web.Serving;
@@ -11,14 +12,19 @@ namespace Moldau.Web.Serving;
 /// <param name="length">The size that the client has announced; null if it sends chunks.</param>
 /// <param name="connection">The connection.</param>
 /// <param name="places">The places for bodies.</param>
+/// <param name="time">The clock.</param>
+/// <param name="logger">Logs uploads that are closed.</param>
 /// <param name="late">Cancelled when the time for the answer is over.</param>
-internal sealed class RequestBody(Stream source, long? length, KestrelConnection connection, BodyPlaces places, CancellationToken late)
+internal sealed class RequestBody(Stream source, long? length, KestrelConnection connection, BodyPlaces places, TimeProvider time, ILogger logger, CancellationToken late)
     : IDisposable
 {
     private const int FirstBytes = 4 * 1024;
 
-    private SemaphoreSlim? place;
-    private MemoryLease memory;
+    private BodyPlaces.Sender? sender;
+    private MemoryLease place,
+        memory;
+    private int leasedBytes;
+    private UploadWatch? watch;
 
     /// <summary>Gets whether the body has been read to its end.</summary>
     public bool IsRead { get; private set; }
@@ -41,18 +47,26 @@ internal sealed class RequestBody(Stream source, long? length, KestrelConnection
         {
             throw new IOException("the connection was closed before the end of the body", e);
         }
+        finally
+        {
+            watch?.Dispose();
+        }
     }
 
     /// <inheritdoc/>
     public void Dispose()
     {
         ReturnMemory();
-        place?.Release();
-        place = null;
+        place.Dispose();
+        place = default;
+        if (sender is not null)
+            places.Leave(sender);
+        sender = null;
     }
 
     private void ReturnMemory()
     {
+        watch?.Dispose();
         memory.Dispose();
         memory = default;
     }
@@ -73,6 +87,7 @@ internal sealed class RequestBody(Stream source, long? length, KestrelConnection
             if (read == 0)
                 break;
             count += read;
+            watch?.Report(count);
         }
 
         IsRead = count <= limit;
@@ -83,16 +98,19 @@ internal sealed class RequestBody(Stream source, long? length, KestrelConnection
     private async Task<int> NextSizeAsync(int size, int most)
     {
         int next = length is not null && size >= WebLimits.SmallBodyBytes ? most : (int)Math.Min(4L * size, most);
-        if (next <= WebLimits.SmallBodyBytes + 1 || places.For(next) == place)
+        if (next <= WebLimits.SmallBodyBytes + 1 || next <= leasedBytes)
             return next;
         connection.SetInUse(true);
-        SemaphoreSlim larger = places.For(next);
+        sender ??= places.Enter(connection.Address);
+        bool isLarge = next > WebLimits.MediumBodyBytes;
         // The owner of a lease must not wait. The place that the body has bounds it meanwhile.
         ReturnMemory();
-        await larger.WaitAsync(late);
-        place?.Release();
+        MemoryLease larger = await places.TakePlaceAsync(sender, isLarge, late);
+        place.Dispose();
         place = larger;
-        memory = await places.TakeAsync(next <= WebLimits.MediumBodyBytes ? Math.Min(most, WebLimits.MediumBodyBytes) : most, late);
+        leasedBytes = isLarge ? most : Math.Min(most, WebLimits.MediumBodyBytes);
+        memory = await places.TakeMemoryAsync(sender, leasedBytes, late);
+        watch = new UploadWatch(connection, places, leasedBytes, size, time, logger);
         return next;
     }
 

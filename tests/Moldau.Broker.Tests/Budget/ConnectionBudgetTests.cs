@@ -2,9 +2,11 @@ using Moldau.Broker.Node.Parts;
 using Moldau.Broker.Tests.Insight;
 using Moldau.Broker.Tests.Metrics;
 using Moldau.Broker.Tests.Node;
+using Moldau.Broker.Tests.Quotas;
 using Moldau.Insight;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
+using Moldau.Protocol.Transport;
 
 namespace Moldau.Broker.Tests.Budget;
 
@@ -74,14 +76,70 @@ public sealed class ConnectionBudgetTests
         );
 
     [Fact]
-    public void A_request_that_the_heap_cannot_hold_closes_its_connection_with_the_reason() =>
+    public void A_producer_that_is_muted_in_the_middle_of_a_request_returns_its_memory_first() =>
         SmallNode.Run(
-            static async (world, lines) =>
+            static async (world, _) =>
             {
-                RawClient client = await SmallNode.ClientAsync(world, "huge");
-                await client.SendBytesAsync(RawClient.Encode(Batches.Produce("t", 0, new byte[9 << 20]), 9, 1, "huge")[..10_000]);
+                RawClient client = await ThrottledAsync(world);
+                world.World.Weather.FlushMax = TimeSpan.FromMilliseconds(100);
+                byte[] large = Encoded(world, LargeValue.Length, 2);
+                await client.SendBytesAsync([.. Encoded(world, 5000, 1), .. large[..20_000]]);
+                Assert.InRange((await client.AnswerAsync<ProduceResponse>(ApiKey.Produce, 9, 1)).ThrottleTimeMs, 20_000, int.MaxValue);
+                Assert.Equal(1 << 20, world.Node.Memory.Produce.Used);
+                Assert.InRange(await world.SecondsOfAsync(() => client.SendBytesAsync(large[20_000..])), 0, 1);
+                await client.AnswerAsync<ProduceResponse>(ApiKey.Produce, 9, 2);
+                Assert.Equal(0, world.Node.Memory.Produce.Used);
+
+                await client.SendBytesAsync(Encoded(world, 1, 3));
+                Assert.True(await client.IsSilentForAsync(TimeSpan.FromMinutes(1)));
+            }
+        );
+
+    [Fact]
+    public void A_muted_producer_keeps_no_large_buffer_for_a_few_bytes() =>
+        SmallNode.Run(
+            static async (world, _) =>
+            {
+                RawClient client = await ThrottledAsync(world, bytesPerSecond: 10_000);
+                // After this request the connection receives into a large buffer.
+                await client.SendBytesAsync(Encoded(world, 90_000, 1, acks: 1));
+                Assert.Equal(0, (await client.AnswerAsync<ProduceResponse>(ApiKey.Produce, 9, 1)).ThrottleTimeMs);
+                await client.SendBytesAsync([.. Encoded(world, 90_000, 2, acks: 1), .. Encoded(world, 100, 3, acks: 1)]);
+                Assert.NotEqual(0, (await client.AnswerAsync<ProduceResponse>(ApiKey.Produce, 9, 2)).ThrottleTimeMs);
+                await world.PassAsync(1);
+                Assert.Equal(world.Node.Memory.Buffers.IdleBytes, world.Node.Memory.SocketBuffers.Used);
+                Assert.Equal(2, (await client.AnswerAsync<ProduceResponse>(ApiKey.Produce, 9, 3)).Responses[0].PartitionResponses[0].BaseOffset);
+            }
+        );
+
+    [Fact]
+    public void A_large_fetch_without_a_session_waits_only_with_memory() =>
+        SmallNode.Run(
+            static async (world, _) =>
+            {
+                const int Partitions = 210;
+                await world.CreateTopicAsync("t", Partitions);
+                RawClient client = await world.ConnectAsync();
+                FetchRequest request = Batches.Fetch("t", 0, 0, maxWaitMs: 5000);
+                for (int partition = 1; partition < Partitions; partition++)
+                    Batches.Add(request, "t", partition, 0);
+                await world.PassAsync(5);
+                Assert.InRange(await world.SecondsOfAsync(() => client.AskAsync(request, 12)), 5, 6);
+                MemoryShare share = world.Node.Memory.FetchSessions;
+                using MemoryLease all = share.Take(share.Limit);
+                Assert.InRange(await world.SecondsOfAsync(() => client.AskAsync(request, 12)), 0, 1);
+            }
+        );
+
+    [Theory, InlineData("huge"), InlineData("broker-2-huge")]
+    public void A_request_that_the_heap_cannot_hold_closes_its_connection_with_the_reason(string id) =>
+        SmallNode.Run(
+            async (world, lines) =>
+            {
+                RawClient client = await SmallNode.ClientAsync(world, id);
+                await client.SendBytesAsync(RawClient.Encode(Batches.Produce("t", 0, new byte[9 << 20]), 9, 1, id)[..10_000]);
                 Assert.Null(await client.ReadFrameAsync());
-                Assert.Matches($"'huge' .* Produce request .* allows {8 << 20}", Assert.Single(lines.Of(SmallNode.Closed)));
+                Assert.Matches($"'{id}' .* Produce request .* allows {8 << 20}", Assert.Single(lines.Of(SmallNode.Closed)));
             }
         );
 
@@ -161,6 +219,17 @@ public sealed class ConnectionBudgetTests
             topic.Partitions.Add().Partition = i;
         return request;
     }
+
+    private static async Task<RawClient> ThrottledAsync(NodeWorld world, int bytesPerSecond = 100)
+    {
+        await world.CreateTopicAsync("t");
+        await ClientQuotaTests.SetAsync(await world.ConnectAsync(), "producer_byte_rate", bytesPerSecond, ("client-id", "muted"));
+        await world.PassAsync(1);
+        return await SmallNode.ClientAsync(world, "muted");
+    }
+
+    private static byte[] Encoded(NodeWorld world, int valueBytes, int correlation, short acks = -1) =>
+        RawClient.Encode(Batches.Produce("t", 0, Batches.Of(world.Now(), new string('x', valueBytes)), acks), 9, correlation, "muted");
 
     // Each client sends the first 20 KB of a large request.
     private static async Task<List<RawClient>> StallAsync(NodeWorld world, IEnumerable<string> ids)

@@ -25,7 +25,8 @@ internal static class SmallNode
             await world.PassAsync(1);
             Assert.Empty(
                 from share in world.Node.Memory.Shares
-                where share.Measure is null && (share.Used, share.Waiting) != (0, 0)
+                let leased = share.Used - (share.Measure?.Invoke() ?? 0)
+                where (leased, share.Waiting) != (0, 0)
                 select share.Name
             );
         });

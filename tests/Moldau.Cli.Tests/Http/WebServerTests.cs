@@ -1,7 +1,9 @@
+using System.Net;
 using System.Threading.Channels;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
 using Moldau.Http;
+using Moldau.Protocol.Transport;
 using Moldau.Web;
 using Moldau.Web.Serving;
 
@@ -17,6 +19,7 @@ public sealed class WebServerTests : IAsyncLifetime
     private readonly Channel<string> events = Channel.CreateUnbounded<string>();
     private readonly TaskCompletionSource released = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly List<RawHttp> clients = [];
+    private readonly MemoryBudget memory = new();
     private WebServer server = null!;
     private int port;
     private int held;
@@ -26,7 +29,7 @@ public sealed class WebServerTests : IAsyncLifetime
 
     public ValueTask InitializeAsync()
     {
-        var address = new WebAddress(WebAddress.Listen("127.0.0.1", 0));
+        var address = new WebAddress(WebAddress.Listen("127.0.0.1", 0)) { Memory = memory };
         port = address.Listener.Local.Port;
         server = new WebServer(
             address,
@@ -113,6 +116,42 @@ public sealed class WebServerTests : IAsyncLifetime
         foreach (RawHttp upload in all)
             Assert.Equal($"{BodyBytes}", (await upload.ReadAsync()).Body);
         Assert.Equal(0, excess);
+    }
+
+    [Fact]
+    public async Task A_slow_upload_keeps_its_memory_until_another_request_waits_for_it()
+    {
+        const string Upload = $"POST /{Head}Content-Length: 200000\r\n\r\n";
+        using MemoryLease others = memory.Http.Take(memory.Http.Limit - (3 * BodyBytes));
+        using var pace = new PeriodicTimer(TimeSpan.FromMilliseconds(10));
+        RawHttp slow = await SendAsync(Upload + new string('x', BodyBytes / 2));
+        while (memory.Http.Used < memory.Http.Limit)
+            await pace.WaitForNextTickAsync(Cancellation);
+        time.Advance(TimeSpan.FromMinutes(1));
+        Assert.Equal(memory.Http.Limit, memory.Http.Used);
+
+        Task<RawHttp> fast = SendAsync(Upload + new string('x', BodyBytes));
+        while (memory.Http.Shortages == 0)
+            await pace.WaitForNextTickAsync(Cancellation);
+        for (int i = 0; i < 1000 && memory.Http.Waiting > 0; i++, await pace.WaitForNextTickAsync(Cancellation))
+            time.Advance(TimeSpan.FromSeconds(1));
+        Assert.Equal($"{BodyBytes}", (await (await fast).ReadAsync()).Body);
+        Assert.Equal(0, (await slow.ReadAsync()).Status);
+    }
+
+    [Fact]
+    public async Task The_uploads_of_one_address_leave_half_of_the_places_and_of_the_memory_to_others()
+    {
+        var places = new BodyPlaces(new MemoryShare("http", 6 * BodyBytes));
+        BodyPlaces.Sender greedy = places.Enter(IPAddress.Loopback),
+            other = places.Enter(IPAddress.IPv6Loopback);
+        for (int i = 0; i < WebLimits.MediumBodies; i++)
+            await places.TakePlaceAsync(greedy, isLarge: false, Cancellation);
+        await places.TakeMemoryAsync(greedy, BodyBytes, Cancellation);
+        Assert.False(places.TakePlaceAsync(greedy, isLarge: false, Cancellation).AsTask().IsCompleted);
+        Assert.False(places.TakeMemoryAsync(greedy, BodyBytes, Cancellation).AsTask().IsCompleted);
+        Assert.True(places.TakePlaceAsync(other, isLarge: false, Cancellation).AsTask().IsCompleted);
+        Assert.True(places.TakeMemoryAsync(other, BodyBytes, Cancellation).AsTask().IsCompleted);
     }
 
     [Theory]

@@ -41,7 +41,7 @@ public sealed class UnreadResponseTests
             server.Abort();
         }
 
-        Assert.Equal(0, share.Used);
+        Assert.Equal(buffers.IdleBytes, share.Used);
     }
 
     private static async Task<(TlsConnection, TlsConnection)> ConnectAsync(

@@ -56,8 +56,7 @@ internal sealed class ListenersPart(
     public override async Task StartAsync(CancellationToken cancellation)
     {
         var options = NetworkOptions.From(node.Options.Values);
-        var buffers = new BufferPool(node.Memory.SocketBuffers);
-        var shared = new ServerParts(options, Table, node.Scheduler, buffers, new ResponseWriters(), node.Logger, node.Fatal)
+        var shared = new ServerParts(options, Table, node.Scheduler, node.Memory.Buffers, new ResponseWriters(), node.Logger, node.Fatal)
         {
             Authorizer = node.Authorizer,
             VerifyNode = (claim, listener) => new NodeVerification(claim, node.Metadata, IsForNodes(listener)),

@@ -163,6 +163,9 @@ internal sealed class ClientConnection : IResponseOwner
             ? access = new Access(principal, RemoteAddress?.ToString() ?? "", parts.Authorizer) { IsByToken = Authentication.IsByToken }
         : Access.None;
 
+    // A request that has its memory is received and handled, because a quota may mute the client for hours. The next one waits.
+    private bool MustPause => throttle.IsMuted && !frames.HasLease;
+
     private int MaxFrameBytes
     {
         get
@@ -350,7 +353,7 @@ internal sealed class ClientConnection : IResponseOwner
     // Completes when the rest of the next request may be received, and the request may begin: the client is not muted, has read enough of
     // its responses, and the memory is taken. False: the connection was closed.
     private ValueTask<bool> MayGoOnAsync() =>
-        !isHeld && (frames.IsEmpty || (memory is null && !throttle.IsMuted && responses.HasRoom))
+        !isHeld && (frames.IsEmpty || (memory is null && !MustPause && responses.HasRoom))
             ? new ValueTask<bool>(true)
             : WaitToGoOnAsync();
 
@@ -377,9 +380,10 @@ internal sealed class ClientConnection : IResponseOwner
 
         do
         {
-            if (throttle.IsMuted)
+            if (MustPause)
             {
-                // Other clients use the memory meanwhile: a quota may mute this one for hours.
+                // Other clients use the memory meanwhile.
+                frames.Shrink();
                 memory?.Return();
                 responses.Send();
                 if (!await throttle.WaitAsync(Closed))
@@ -394,7 +398,7 @@ internal sealed class ClientConnection : IResponseOwner
             if (!taken.IsCompleted)
                 responses.Send();
             await taken;
-        } while (throttle.IsMuted);
+        } while (MustPause);
         return true;
     }
 

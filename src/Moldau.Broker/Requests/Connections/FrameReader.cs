@@ -38,6 +38,9 @@ internal sealed class FrameReader(IConnection connection, BufferPool buffers, Fu
     /// <summary>Gets whether all received bytes have been taken.</summary>
     public bool IsEmpty => start == end;
 
+    /// <summary>Gets whether the frame in the buffer has a lease for all of its size.</summary>
+    public bool HasLease => leased is not null;
+
     /// <summary>Takes the next frame if all of it has arrived.</summary>
     /// <param name="maxBytes">The largest size allowed.</param>
     /// <param name="frame">The frame without its size; valid until <see cref="FillAsync"/> or <see cref="ReleaseIfEmpty"/> is
@@ -103,6 +106,20 @@ internal sealed class FrameReader(IConnection connection, BufferPool buffers, Fu
             Release();
     }
 
+    /// <summary>Moves the received bytes to a smaller buffer, if one holds them. Called before a long wait.</summary>
+    public void Shrink()
+    {
+        int held = end - start,
+            bytes = Math.Max(held, Limits.ReceiveBufferBytes);
+        if (buffer is null || BufferPool.CapacityFor(bytes) >= buffer.Capacity)
+            return;
+        PooledBuffer smaller = buffers.RentUpTo(bytes, Limits.ReceiveBufferBytes);
+        if (smaller.Capacity >= held)
+            Move(smaller, held);
+        else
+            smaller.Dispose();
+    }
+
     public void Dispose() => Release();
 
     private bool TryReadSize(out int size)
@@ -137,11 +154,11 @@ internal sealed class FrameReader(IConnection connection, BufferPool buffers, Fu
             MoveDown(held);
     }
 
-    private void Move(PooledBuffer larger, int held)
+    private void Move(PooledBuffer other, int held)
     {
-        buffer!.Span[start..end].CopyTo(larger.Span);
+        buffer!.Span[start..end].CopyTo(other.Span);
         buffer.Dispose();
-        buffer = larger;
+        buffer = other;
         (start, end) = (0, held);
     }
 
