@@ -8,11 +8,17 @@ using Moldau.Processes;
 
 namespace Moldau.Cli.Tests.Memory;
 
-/// <summary>Runs the program with the heap of a small container. <c>MOLDAU_MINUTES</c> is the length of the test with three nodes.</summary>
+/// <summary>
+/// Runs the program with the heap of a small container. <c>MOLDAU_MINUTES</c> is how long the test with three nodes goes on after each load
+/// has run once.
+/// </summary>
 [Trait("category", "long")]
 public sealed class SmallContainerTests(ITestOutputHelper output)
 {
     private const string Orders = "orders";
+
+    // Compiled code and threads still grow a little after the warm-up.
+    private const int DriftMebibytes = 24;
 
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
@@ -85,13 +91,13 @@ public sealed class SmallContainerTests(ITestOutputHelper output)
     private static ProducerRecord Order(int id) => new(Orders, Encoding.UTF8.GetBytes($$"""{"id":{{id}}}"""));
 
     // Returns samples of the resident memory of the nodes. A round that has begun is finished, so that each load is checked.
-    private async Task<List<long[]>> CarryAsync(LimitedCluster cluster, TimeSpan length)
+    private async Task<List<Sample>> CarryAsync(LimitedCluster cluster, TimeSpan length)
     {
         using var over = CancellationTokenSource.CreateLinkedTokenSource(Token);
-        over.CancelAfter(length);
         var loads = new HeavyLoads(cluster, Token);
         var hold = TimeSpan.FromSeconds(15);
-        List<long[]> samples = [];
+        List<Sample> samples = [];
+        int firstRounds = 0;
         await Task.WhenAll(
             RepeatAsync("compactions", 60, loads.CompactAsync),
             RepeatAsync("unread responses", 1, () => loads.LeaveUnreadAsync(hold)),
@@ -99,7 +105,7 @@ public sealed class SmallContainerTests(ITestOutputHelper output)
             RepeatAsync("paused cold consumers", 1, () => loads.PinCacheAsync(hold)),
             RepeatAsync("stalled requests", 1, () => loads.StallRequestsAsync(hold)),
             RepeatAsync("visits of the services", 2, () => VisitAsync(cluster)),
-            RepeatAsync("samples", 2, () => Task.Run(() => samples.Add(cluster.ResidentMebibytes()), Token)),
+            RepeatAsync("samples", 2, () => Task.Run(() => samples.Add(new Sample(Volatile.Read(ref firstRounds) == 0, cluster.ResidentMebibytes())), Token)),
             BehaveAsync(cluster, over.Token)
         );
         return samples;
@@ -107,11 +113,14 @@ public sealed class SmallContainerTests(ITestOutputHelper output)
         async Task RepeatAsync(string name, int pauseSeconds, Func<Task> round)
         {
             int rounds = 0;
+            Interlocked.Increment(ref firstRounds);
             try
             {
                 for (; !over.IsCancellationRequested; rounds++)
                 {
                     await round();
+                    if (rounds == 0 && Interlocked.Decrement(ref firstRounds) == 0)
+                        over.CancelAfter(length);
                     await Task.Delay(TimeSpan.FromSeconds(pauseSeconds), over.Token)
                         .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
                 }
@@ -177,19 +186,21 @@ public sealed class SmallContainerTests(ITestOutputHelper output)
         }
     }
 
-    // The first half is for code and pools to settle.
-    private void AssertFlat(List<long[]> samples)
+    // The first round of a load takes the memory that it needs: the first compaction, for example, adds a key map to every replica. After
+    // that the memory rises and falls with the rounds, so the second half is compared with the peak before it.
+    private void AssertFlat(List<Sample> samples)
     {
-        for (int node = 0; node < samples[0].Length; node++)
+        int half = samples.Count(static sample => sample.IsWarm) / 2;
+        Assert.True(half > 0, "the run is too short");
+        for (int node = 0; node < samples[0].Mebibytes.Length; node++)
         {
-            long[] series = [.. samples.Select(sample => sample[node])];
-            int quarter = series.Length / 4;
-            (long earlier, long last) = (series[..(2 * quarter)].Max(), (long)series[^quarter..].Average());
+            long[] series = [.. samples.Select(sample => sample.Mebibytes[node])];
+            (long earlier, long last) = (series[..^half].Max(), (long)series[^half..].Average());
             output.WriteLine(
-                $"node {node + 1}: at most {earlier} MiB in the first half, {last} MiB on average in the last quarter, peak {series.Max()} MiB"
+                $"node {node + 1}: at most {earlier} MiB until the middle, {last} MiB on average after it, peak {series.Max()} MiB"
             );
             Assert.InRange(series.Max(), 0, 512);
-            Assert.InRange(last, 0, earlier + 48);
+            Assert.InRange(last, 0, earlier + DriftMebibytes);
         }
     }
 
@@ -203,4 +214,6 @@ public sealed class SmallContainerTests(ITestOutputHelper output)
         )
             output.WriteLine(line);
     }
+
+    private sealed record Sample(bool IsWarm, long[] Mebibytes);
 }
