@@ -212,14 +212,7 @@ internal sealed class BrokerLink(
         {
             if (wait > TimeSpan.Zero)
                 await scheduler.Delay(wait, ended);
-            KafkaConnection opened = await KafkaConnection.OpenAsync(
-                transport,
-                scheduler,
-                endpoint.Host,
-                endpoint.Port,
-                options,
-                ended
-            );
+            KafkaConnection opened = await KafkaConnection.OpenAsync(transport, scheduler, endpoint.Host, endpoint.Port, options, ended);
             opened.LimitIdleTime();
             opened.Patience = Patience;
             opened.Requested = Requested;

@@ -27,7 +27,11 @@ internal sealed class BrokerLinkPool(
         .. options
             .BootstrapServers.Select(HostAndPort.Parse)
             .Select((at, index) => new BrokerEndpoint(-1 - index, at.Host, at.Port))
-            .Select(at => new BrokerLink(at, transport, scheduler, options, null) { Patience = PatienceWith(at, scheduler, options), Requested = silence.Watch }),
+            .Select(at => new BrokerLink(at, transport, scheduler, options, null)
+            {
+                Patience = PatienceWith(at, scheduler, options),
+                Requested = silence.Watch,
+            }),
     ];
     private readonly Dictionary<BrokerLink, int> retired = [];
     private readonly CancellationTokenSource closing = new();

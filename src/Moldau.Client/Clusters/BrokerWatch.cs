@@ -67,7 +67,8 @@ internal sealed class BrokerWatch(Cluster cluster, Signal work)
             // With acks=0, only a probe shows that the records arrive.
             return activity.PostedAt > receivedAt ? Limits.ProbeInterval - time.GetElapsedTime(receivedAt!.Value) : null;
         TimeSpan allowed = Limits.OverdueResponse + activity.AllowedWait;
-        return (allowed < Limits.ProbeInterval ? allowed : Limits.ProbeInterval) - time.GetElapsedTime(Math.Max(since, receivedAt ?? since));
+        return (allowed < Limits.ProbeInterval ? allowed : Limits.ProbeInterval)
+            - time.GetElapsedTime(Math.Max(since, receivedAt ?? since));
     }
 
     private TimeSpan NextProbeIn()

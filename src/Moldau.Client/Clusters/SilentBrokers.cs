@@ -60,7 +60,9 @@ internal sealed class SilentBrokers
     private static bool HasLostPartition(int broker, ClusterSnapshot before, ClusterSnapshot now) =>
         before.Topics.Any(topic =>
             topic.Partitions.Any(partition =>
-                partition.LeaderId == broker && now.LeaderOf(new TopicPartition(topic.Name, partition.Number)) is { } leader && leader.Id != broker
+                partition.LeaderId == broker
+                && now.LeaderOf(new TopicPartition(topic.Name, partition.Number)) is { } leader
+                && leader.Id != broker
             )
         );
 
@@ -94,7 +96,9 @@ internal sealed class SilentBrokers
         ClusterSnapshot? fresh = Interlocked.Exchange(ref refreshed, null);
         HashSet<(string Host, int Port)> addresses = [];
         List<TimeSpan?> times = [];
-        foreach (IGrouping<(string Host, int Port), BrokerLink> group in cluster.Links.All().GroupBy(static link => AddressOf(link.Endpoint)))
+        foreach (
+            IGrouping<(string Host, int Port), BrokerLink> group in cluster.Links.All().GroupBy(static link => AddressOf(link.Endpoint))
+        )
         {
             BrokerLink[] links = [.. group];
             if (!HasOthers(links[0]))

@@ -15,8 +15,15 @@ namespace Moldau.Web.Serving;
 /// <param name="time">The clock.</param>
 /// <param name="logger">Logs uploads that are closed.</param>
 /// <param name="late">Cancelled when the time for the answer is over.</param>
-internal sealed class RequestBody(Stream source, long? length, KestrelConnection connection, BodyPlaces places, TimeProvider time, ILogger logger, CancellationToken late)
-    : IDisposable
+internal sealed class RequestBody(
+    Stream source,
+    long? length,
+    KestrelConnection connection,
+    BodyPlaces places,
+    TimeProvider time,
+    ILogger logger,
+    CancellationToken late
+) : IDisposable
 {
     private const int FirstBytes = 4 * 1024;
 

@@ -108,7 +108,10 @@ public sealed class ConnectionBudgetTests
                 Assert.NotEqual(0, (await client.AnswerAsync<ProduceResponse>(ApiKey.Produce, 9, 2)).ThrottleTimeMs);
                 await world.PassAsync(1);
                 Assert.Equal(world.Node.Memory.Buffers.IdleBytes, world.Node.Memory.SocketBuffers.Used);
-                Assert.Equal(2, (await client.AnswerAsync<ProduceResponse>(ApiKey.Produce, 9, 3)).Responses[0].PartitionResponses[0].BaseOffset);
+                Assert.Equal(
+                    2,
+                    (await client.AnswerAsync<ProduceResponse>(ApiKey.Produce, 9, 3)).Responses[0].PartitionResponses[0].BaseOffset
+                );
             }
         );
 

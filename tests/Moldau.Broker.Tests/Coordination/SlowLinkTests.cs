@@ -16,8 +16,7 @@ public sealed class SlowLinkTests
         Run(seconds, async (_, client) => Assert.Equal(expectedMs, (await client.AskAsync(Joining("a"), 1)).HeartbeatIntervalMs));
 
     [Fact]
-    public void A_slow_link_lengthens_the_interval_of_its_own_member_only() =>
-        Run(1.2, static async (world, slow) =>
+    public void A_slow_link_lengthens_the_interval_of_its_own_member_only() => Run(1.2, static async (world, slow) =>
         {
             await slow.AskAsync(Joining("a"), 1);
             Assert.Equal(100, (await (await SmallNode.ClientAsync(world, "fast")).AskAsync(Joining("b"), 1)).HeartbeatIntervalMs);
@@ -39,8 +38,7 @@ public sealed class SlowLinkTests
         });
 
     [Fact]
-    public void Share_groups_allow_for_the_link() =>
-        Run(1.2, static async (_, client) =>
+    public void Share_groups_allow_for_the_link() => Run(1.2, static async (_, client) =>
         {
             var request = new ShareGroupHeartbeatRequest
             {
@@ -52,8 +50,7 @@ public sealed class SlowLinkTests
         });
 
     [Fact]
-    public void Streams_groups_allow_for_the_link() =>
-        Run(1.2, static async (_, client) =>
+    public void Streams_groups_allow_for_the_link() => Run(1.2, static async (_, client) =>
         {
             var request = new StreamsGroupHeartbeatRequest
             {
@@ -70,14 +67,16 @@ public sealed class SlowLinkTests
         });
 
     private static void Run(double roundTripSeconds, Func<NodeWorld, RawClient, Task> scenario) =>
-        SmallNode.Run(async (world, _) =>
-        {
-            await GroupApiClient.ConnectAsync(world);
-            await world.CreateTopicAsync("in", 3);
-            RawClient client = await SmallNode.ClientAsync(world, "slow");
-            await world.PassAsync(roundTripSeconds);
-            await scenario(world, client);
-        });
+        SmallNode.Run(
+            async (world, _) =>
+            {
+                await GroupApiClient.ConnectAsync(world);
+                await world.CreateTopicAsync("in", 3);
+                RawClient client = await SmallNode.ClientAsync(world, "slow");
+                await world.PassAsync(roundTripSeconds);
+                await scenario(world, client);
+            }
+        );
 
     private static ConsumerGroupHeartbeatRequest Joining(string memberId, string group = "g") =>
         new()

@@ -105,7 +105,9 @@ public sealed class SmallContainerTests(ITestOutputHelper output)
             RepeatAsync("paused cold consumers", 1, () => loads.PinCacheAsync(hold)),
             RepeatAsync("stalled requests", 1, () => loads.StallRequestsAsync(hold)),
             RepeatAsync("visits of the services", 2, () => VisitAsync(cluster)),
-            RepeatAsync("samples", 2, () => Task.Run(() => samples.Add(new Sample(Volatile.Read(ref firstRounds) == 0, cluster.ResidentMebibytes())), Token)),
+            RepeatAsync("samples", 2, () =>
+                Task.Run(() => samples.Add(new Sample(Volatile.Read(ref firstRounds) == 0, cluster.ResidentMebibytes())), Token)
+            ),
             BehaveAsync(cluster, over.Token)
         );
         return samples;

@@ -70,8 +70,7 @@ public sealed class FrozenBrokerTests : IDisposable
     [InlineData(One, false)]
     [InlineData(Alias, true)]
     [InlineData(Alias, false)]
-    public void An_idle_producer_loses_less_than_a_second(string bootstrap, bool isConnected) =>
-        Run(bootstrap, async client =>
+    public void An_idle_producer_loses_less_than_a_second(string bootstrap, bool isConnected) => Run(bootstrap, async client =>
         {
             await using var producer = new Producer(client);
             await producer.ProduceAsync(Record with { Partition = isConnected ? 0 : 1 });
@@ -82,8 +81,7 @@ public sealed class FrozenBrokerTests : IDisposable
         });
 
     [Fact]
-    public void A_new_client_is_not_held_up_by_a_frozen_bootstrap_server() =>
-        Run(All, async client =>
+    public void A_new_client_is_not_held_up_by_a_frozen_bootstrap_server() => Run(All, async client =>
         {
             Freeze();
             Elect();
@@ -92,8 +90,7 @@ public sealed class FrozenBrokerTests : IDisposable
         });
 
     [Fact]
-    public void A_producer_without_acknowledgements_finds_the_new_leader() =>
-        Run(One, async client =>
+    public void A_producer_without_acknowledgements_finds_the_new_leader() => Run(One, async client =>
         {
             await using var producer = new Producer(client, new ProducerOptions { Acks = Acks.None, Idempotence = false });
             await producer.ProduceAsync(Record);
@@ -110,8 +107,7 @@ public sealed class FrozenBrokerTests : IDisposable
         });
 
     [Theory, InlineData(0.5), InlineData(60)]
-    public void A_consumer_goes_on_within_a_second_of_the_election(double waitSeconds) =>
-        Run(One, async client =>
+    public void A_consumer_goes_on_within_a_second_of_the_election(double waitSeconds) => Run(One, async client =>
         {
             await using var consumer = new Consumer(
                 client,
@@ -139,8 +135,7 @@ public sealed class FrozenBrokerTests : IDisposable
         });
 
     [Fact]
-    public void A_member_that_waits_for_a_rebalance_joins_the_next_coordinator_within_a_second() =>
-        Run(One, async client =>
+    public void A_member_that_waits_for_a_rebalance_joins_the_next_coordinator_within_a_second() => Run(One, async client =>
         {
             cluster.Delay = request => request is JoinGroupRequest && cluster.Brokers[0].IsAlive ? 60 * Second : default;
             await using var consumer = new Consumer(client, new ConsumerOptions { GroupId = "g", OffsetReset = OffsetReset.Earliest });
@@ -157,8 +152,7 @@ public sealed class FrozenBrokerTests : IDisposable
         });
 
     [Theory, InlineData(One), InlineData(Alias), InlineData(All)]
-    public void Admin_calls_go_on_within_a_second_of_the_election(string bootstrap) =>
-        Run(bootstrap, async client =>
+    public void Admin_calls_go_on_within_a_second_of_the_election(string bootstrap) => Run(bootstrap, async client =>
         {
             TopicPartition[] partitions = [new("t", 0)];
             await client.Admin.Partitions.ListOffsetsAsync(partitions, OffsetSpec.Latest);
@@ -175,8 +169,7 @@ public sealed class FrozenBrokerTests : IDisposable
         });
 
     [Fact]
-    public void Metadata_comes_from_the_one_broker_that_is_not_frozen() =>
-        Run(One, async client =>
+    public void Metadata_comes_from_the_one_broker_that_is_not_frozen() => Run(One, async client =>
         {
             await using var producer = new Producer(client);
             await producer.ProduceAsync(Record);
@@ -190,8 +183,7 @@ public sealed class FrozenBrokerTests : IDisposable
         });
 
     [Fact]
-    public void A_broker_that_continues_keeps_its_requests() =>
-        Run(One, async client =>
+    public void A_broker_that_continues_keeps_its_requests() => Run(One, async client =>
         {
             await using var producer = new Producer(client);
             await producer.ProduceAsync(Record);
@@ -207,8 +199,7 @@ public sealed class FrozenBrokerTests : IDisposable
         });
 
     [Theory, InlineData(0.2, 0), InlineData(0.7, 40), InlineData(6, 40)]
-    public void A_slow_broker_gets_few_probes_and_causes_no_metadata_request(double seconds, int probesMax) =>
-        Run(One, async client =>
+    public void A_slow_broker_gets_few_probes_and_causes_no_metadata_request(double seconds, int probesMax) => Run(One, async client =>
         {
             await using var producer = new Producer(client);
             await producer.ProduceAsync(Record);
@@ -221,8 +212,7 @@ public sealed class FrozenBrokerTests : IDisposable
         });
 
     [Theory, InlineData(0.5, 0), InlineData(20, 2 * 8)]
-    public void Long_polls_cause_no_metadata_request(double waitSeconds, int probesMax) =>
-        Run(One, async client =>
+    public void Long_polls_cause_no_metadata_request(double waitSeconds, int probesMax) => Run(One, async client =>
         {
             await using var consumer = new Consumer(client, new ConsumerOptions { GroupId = "g", FetchWaitMax = waitSeconds * Second });
             consumer.Subscribe(["t"]);

@@ -66,7 +66,10 @@ internal sealed class ConsumerGroupHeartbeatHandler(GroupCoordinator coordinator
         ConsumerGroupHeartbeatRequest request = context.Request;
         // Tools that send bare requests, each on a new connection, name no software and get Kafka's responses.
         bool isConnectionNew = context.Connection is { HasSoftwareName: true, HasConsumerHeartbeat: false };
-        RequestOrigin origin = RequestOriginFactory.OfHeartbeat(context, request.MemberId, request.MemberEpoch) with { MayHaveLostResponse = isConnectionNew };
+        RequestOrigin origin = RequestOriginFactory.OfHeartbeat(context, request.MemberId, request.MemberEpoch) with
+        {
+            MayHaveLostResponse = isConnectionNew,
+        };
         var client = new TopicVisibility(context.Access with { IsQuiet = true });
         string newMemberId = request.MemberId.Length > 0 ? "" : coordinator.NewMemberId();
         return coordinator.Shards.ExecuteAsync(

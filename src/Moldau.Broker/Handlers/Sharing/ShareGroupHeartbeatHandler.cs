@@ -28,12 +28,11 @@ internal sealed class ShareGroupHeartbeatHandler(GroupCoordinator coordinator, S
         }
 
         RequestOrigin origin = RequestOriginFactory.OfHeartbeat(context, request.MemberId, request.MemberEpoch);
-        ShareGroupHeartbeatResponse answer =
-            await coordinator.Shards.ExecuteAsync(
-                request.GroupId,
-                (shard, now, token) => shard.Share.Heartbeat(now, request, origin, token),
-                static failure => new ShareGroupHeartbeatResponse { ErrorCode = (short)failure }
-            );
+        ShareGroupHeartbeatResponse answer = await coordinator.Shards.ExecuteAsync(
+            request.GroupId,
+            (shard, now, token) => shard.Share.Heartbeat(now, request, origin, token),
+            static failure => new ShareGroupHeartbeatResponse { ErrorCode = (short)failure }
+        );
         context.Connection.RoundTrip.HeartbeatAnswered(answer.MemberId, request.MemberEpoch, answer.MemberEpoch);
         context.Answer(answer);
     }

@@ -353,9 +353,7 @@ internal sealed class ClientConnection : IResponseOwner
     // Completes when the rest of the next request may be received, and the request may begin: the client is not muted, has read enough of
     // its responses, and the memory is taken. False: the connection was closed.
     private ValueTask<bool> MayGoOnAsync() =>
-        !isHeld && (frames.IsEmpty || (memory is null && !MustPause && responses.HasRoom))
-            ? new ValueTask<bool>(true)
-            : WaitToGoOnAsync();
+        !isHeld && (frames.IsEmpty || (memory is null && !MustPause && responses.HasRoom)) ? new ValueTask<bool>(true) : WaitToGoOnAsync();
 
     // Responses do not wait for that.
     private async ValueTask<bool> WaitToGoOnAsync()

@@ -249,7 +249,13 @@ internal sealed class HeartbeatRequests(
             Refuse = static error => Refused(new Refusal(error)),
         };
 
-    private ConsumerGroupHeartbeatResponse Accepted(ConsumerGroup group, ConsumerMember member, RequestOrigin origin, bool includesAssignment, long nowMs)
+    private ConsumerGroupHeartbeatResponse Accepted(
+        ConsumerGroup group,
+        ConsumerMember member,
+        RequestOrigin origin,
+        bool includesAssignment,
+        long nowMs
+    )
     {
         GroupPace pace = config.Consumers.Of(group.GroupId).Pace;
         var response = new ConsumerGroupHeartbeatResponse

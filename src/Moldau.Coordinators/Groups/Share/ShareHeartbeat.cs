@@ -52,7 +52,11 @@ internal sealed class ShareHeartbeat(
             groups.Settle(request.GroupId, context.Cluster);
         ShareGroupIntervals intervals = config.Shares.Of(request.GroupId);
         result.SetTimer(new ShareSessionTimer(request.GroupId, request.MemberId), intervals.SessionTimeoutMs);
-        int intervalMs = intervals.Pace.NextHeartbeatMs(directory.Members, areStatesMissing ? 0 : UntilAssignmentMs(update), origin.RoundTripMs);
+        int intervalMs = intervals.Pace.NextHeartbeatMs(
+            directory.Members,
+            areStatesMissing ? 0 : UntilAssignmentMs(update),
+            origin.RoundTripMs
+        );
         return Accepted(request, before, member, intervalMs);
     }
 
@@ -65,7 +69,12 @@ internal sealed class ShareHeartbeat(
         update.Remove(Cause.Silent(update.Named(memberId), "group.share.session.timeout.ms", config.Shares.Of(groupId).SessionTimeoutMs));
     }
 
-    private static ShareGroupHeartbeatResponse Accepted(ShareGroupHeartbeatRequest request, ShareMember? before, ShareMember member, int intervalMs)
+    private static ShareGroupHeartbeatResponse Accepted(
+        ShareGroupHeartbeatRequest request,
+        ShareMember? before,
+        ShareMember member,
+        int intervalMs
+    )
     {
         var response = new ShareGroupHeartbeatResponse
         {
