@@ -228,7 +228,7 @@ internal sealed class BrokerLink(
         catch (OperationCanceledException)
         {
             lock (gate)
-                throw disposed ? Closed() : abandonment!;
+                throw disposed || abandonment is null ? Closed() : abandonment;
         }
         catch (KafkaException)
         {

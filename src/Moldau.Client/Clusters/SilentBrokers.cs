@@ -77,6 +77,10 @@ internal sealed class SilentBrokers
             for (TimeSpan? next = null; !closing.IsCancellationRequested; )
             {
                 await work.WaitAsync(next < Limits.OverdueResponse ? next.Value + TimeSpan.FromMilliseconds(1) : Limits.OverdueResponse);
+                next = Check();
+                if (next is not null)
+                    continue;
+                // A request that was queued before the flag is set does not wake the loop.
                 Interlocked.Exchange(ref isIdle, 1);
                 next = Check();
                 if (next is null && !closing.IsCancellationRequested)
