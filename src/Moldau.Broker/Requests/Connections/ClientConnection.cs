@@ -56,6 +56,7 @@ internal sealed class ClientConnection : IResponseOwner
         memory = parts.Memory is { } shared ? new ConnectionMemory(shared) : null;
         throttle = new ConnectionThrottle(parts.Scheduler);
         Leases = new ConnectionLeases(this, parts);
+        RoundTrip = new RoundTrip(parts.Scheduler.Time);
         frames = new FrameReader(connection, parts.Buffers, WaitWhileMutedAsync, Leases);
         decoder = new RequestDecoder(parts.Handlers, listener.Kind, this);
         responses = new ResponseQueue(connection, parts, this, Leases);
@@ -75,6 +76,9 @@ internal sealed class ClientConnection : IResponseOwner
 
     /// <summary>Gets what the connection holds of the memory budget.</summary>
     public ConnectionLeases Leases { get; }
+
+    /// <summary>Gets the estimate of the round trip time.</summary>
+    public RoundTrip RoundTrip { get; }
 
     /// <inheritdoc cref="FrameReader.ReceivedBytes"/>
     public long ReceivedBytes => frames.ReceivedBytes;
@@ -158,6 +162,9 @@ internal sealed class ClientConnection : IResponseOwner
         : Authentication.Principal is { } principal
             ? access = new Access(principal, RemoteAddress?.ToString() ?? "", parts.Authorizer) { IsByToken = Authentication.IsByToken }
         : Access.None;
+
+    // A request that has its memory is received and handled, because a quota may mute the client for hours. The next one waits.
+    private bool MustPause => throttle.IsMuted && !frames.HasLease;
 
     private int MaxFrameBytes
     {
@@ -330,6 +337,7 @@ internal sealed class ClientConnection : IResponseOwner
     {
         RequestContext context = access is null && Authentication.ExpectsRawToken ? decoder.WrapToken(frame) : decoder.Decode(frame);
         hasValidRequest = true;
+        RoundTrip.RequestReceived();
         responses.Add(context);
         nextRequest.Reset();
         using ActionQueue.Scope actions = ActionQueue.Open();
@@ -345,9 +353,7 @@ internal sealed class ClientConnection : IResponseOwner
     // Completes when the rest of the next request may be received, and the request may begin: the client is not muted, has read enough of
     // its responses, and the memory is taken. False: the connection was closed.
     private ValueTask<bool> MayGoOnAsync() =>
-        !isHeld && (frames.IsEmpty || (memory is null && !throttle.IsMuted && responses.HasRoom))
-            ? new ValueTask<bool>(true)
-            : WaitToGoOnAsync();
+        !isHeld && (frames.IsEmpty || (memory is null && !MustPause && responses.HasRoom)) ? new ValueTask<bool>(true) : WaitToGoOnAsync();
 
     // Responses do not wait for that.
     private async ValueTask<bool> WaitToGoOnAsync()
@@ -372,9 +378,10 @@ internal sealed class ClientConnection : IResponseOwner
 
         do
         {
-            if (throttle.IsMuted)
+            if (MustPause)
             {
-                // Other clients use the memory meanwhile: a quota may mute this one for hours.
+                // Other clients use the memory meanwhile.
+                frames.Shrink();
                 memory?.Return();
                 responses.Send();
                 if (!await throttle.WaitAsync(Closed))
@@ -389,7 +396,7 @@ internal sealed class ClientConnection : IResponseOwner
             if (!taken.IsCompleted)
                 responses.Send();
             await taken;
-        } while (throttle.IsMuted);
+        } while (MustPause);
         return true;
     }
 
