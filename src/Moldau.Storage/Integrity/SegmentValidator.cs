@@ -156,7 +156,7 @@ public sealed class SegmentValidator : IDisposable
             return Seconds(previous, batch) || Seconds(next, batch);
         if (next is null && FallsBack(batch))
             return false;
-        return previous is not { IsLegacy: false, Epoch: var before }
+        return EpochBefore(batch) is not (>= 0 and var before)
             || next is not { Epoch: var after }
             || before > after
             || (batch.Epoch >= before && batch.Epoch <= after)
@@ -176,7 +176,11 @@ public sealed class SegmentValidator : IDisposable
     private bool FallsBack(in PlacedBatch batch) =>
         bounds.Epochs is { Count: > 0 } all
         && EpochTable.EpochAt(all, batch.BaseOffset).Value > batch.Epoch
-        && (previous?.Epoch ?? EpochAt(Math.Min(batch.BaseOffset, bounds.EpochsEnd) - 1)) > batch.Epoch;
+        && EpochBefore(batch) > batch.Epoch;
+
+    // For the first batch of a file, the table stands in for its predecessor. Returns -1 if the epoch is not known.
+    private int EpochBefore(in PlacedBatch batch) =>
+        previous is { } before ? (before.IsLegacy ? -1 : before.Epoch) : EpochAt(Math.Min(batch.BaseOffset, bounds.EpochsEnd) - 1);
 
     private bool Seconds(PlacedBatch? neighbour, in PlacedBatch batch) =>
         neighbour is { IsLegacy: false } other
