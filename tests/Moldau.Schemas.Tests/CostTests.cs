@@ -1,9 +1,8 @@
-using System.Diagnostics;
 using System.Text;
 
 namespace Moldau.Schemas.Tests;
 
-/// <summary>A schema of a stranger must not occupy a registry for long. Each of these took minutes, or did not end.</summary>
+/// <summary>A schema of a stranger must not occupy a registry for long. Without limits, each of these takes minutes of CPU time.</summary>
 public sealed class CostTests
 {
     [Fact]
@@ -52,17 +51,10 @@ public sealed class CostTests
 
     private static void AssertQuick(Action action)
     {
-        long start = Stopwatch.GetTimestamp();
-        try
-        {
-            action();
-        }
-        catch (SchemaException)
-        {
-            // It may be refused.
-        }
-
-        // A loaded machine takes several times as long as an idle one.
-        Assert.True(Stopwatch.GetElapsedTime(start) < TimeSpan.FromSeconds(30));
+        Exception? error = null;
+        (TimeSpan time, _) = ThreadCost.Measure(() => error = Record.Exception(action));
+        // The schema may be refused.
+        Assert.True(error is null or SchemaException, $"{error}");
+        Assert.InRange(time, TimeSpan.Zero, TimeSpan.FromSeconds(45));
     }
 }

@@ -1,6 +1,4 @@
 using System.Buffers;
-using System.Diagnostics;
-using System.Globalization;
 using Moldau.Schemas.Avro;
 using Moldau.Schemas.Protobuf;
 
@@ -10,7 +8,6 @@ namespace Moldau.Schemas.Tests;
 public sealed class GrowthTests
 {
     private const int Usual = 2_000;
-    private const string ThreadStatistics = "/proc/thread-self/schedstat";
     private const string Nulls = """{"type":"array","items":"null"}""";
 
     // Each is valid, and compatible with itself.
@@ -156,8 +153,8 @@ public sealed class GrowthTests
     {
         Action<int> act = Data.GetValueOrDefault(name) ?? (n => Use(Schemas[name].Type, Schemas[name].Text(n)));
         act(10);
-        (TimeSpan time, long bytes) = Measure(() => act(Usual));
-        (TimeSpan tenfoldTime, long tenfoldBytes) = Measure(() => act(10 * Usual));
+        (TimeSpan time, long bytes) = ThreadCost.Measure(() => act(Usual));
+        (TimeSpan tenfoldTime, long tenfoldBytes) = ThreadCost.Measure(() => act(10 * Usual));
         Assert.InRange(tenfoldBytes, 0, 20 * bytes);
         // Collections and the cache make large inputs slower. Quadratic work takes a hundred times as long, and seconds.
         Assert.InRange(tenfoldTime, TimeSpan.Zero, (30 * time) + TimeSpan.FromSeconds(3));
@@ -168,7 +165,7 @@ public sealed class GrowthTests
     public void A_limit_names_itself_and_ends_the_work_for(string name)
     {
         Exception? error = null;
-        (_, long bytes) = Measure(() => error = Xunit.Record.Exception(Excesses[name].Act));
+        (_, long bytes) = ThreadCost.Measure(() => error = Xunit.Record.Exception(Excesses[name].Act));
         Assert.True(error is SchemaException or SchemaDataException, $"{error}");
         Assert.Contains(Excesses[name].Limit, error.Message);
         Assert.InRange(bytes, 0, 500_000_000);
@@ -255,19 +252,4 @@ public sealed class GrowthTests
             separator,
             Enumerable.Range(0, count).Select(i => text.Replace("10000#", $"{100_000 + i}").Replace("#", $"{i}").Replace('§', '#'))
         );
-
-    private static (TimeSpan Time, long Bytes) Measure(Action act)
-    {
-        (TimeSpan time, long bytes) = (ThreadTime(), GC.GetAllocatedBytesForCurrentThread());
-        act();
-        return (ThreadTime() - time, GC.GetAllocatedBytesForCurrentThread() - bytes);
-    }
-
-    // Only Linux tells the processor time of a thread so simply. Elsewhere the time is that of the clock.
-    private static TimeSpan ThreadTime() =>
-        File.Exists(ThreadStatistics)
-            ? TimeSpan.FromTicks(
-                long.Parse(File.ReadAllText(ThreadStatistics).Split(' ')[0], CultureInfo.InvariantCulture) / TimeSpan.NanosecondsPerTick
-            )
-            : Stopwatch.GetElapsedTime(0);
 }

@@ -11,6 +11,9 @@ internal sealed class JsonPattern
 {
     // .NET's expressions cannot count their steps, so that each use counts for the time that it may take.
     private const int ForeignSteps = SchemaLimits.ComparisonStepsMax / 1000;
+
+    // The limit is of real time, which also passes while the process is paused. Only a match that exceeds it repeatedly is too slow.
+    private const int Attempts = 5;
     private static readonly TimeSpan TimeMax = TimeSpan.FromMilliseconds(100);
 
     private readonly SchemaBudget steps;
@@ -51,14 +54,18 @@ internal sealed class JsonPattern
 
     private bool IsForeignMatch(string text)
     {
-        steps.Spend(foreign!.Options.HasFlag(RegexOptions.NonBacktracking) ? foreign.ToString().Length : 10 * ForeignSteps);
-        try
+        for (int attempt = 1; ; attempt++)
         {
-            return foreign.IsMatch(text);
-        }
-        catch (RegexMatchTimeoutException error)
-        {
-            throw new SchemaException($"the pattern '{error.Pattern}' of a property takes too long", error);
+            steps.Spend(foreign!.Options.HasFlag(RegexOptions.NonBacktracking) ? foreign.ToString().Length : 10 * ForeignSteps);
+            try
+            {
+                return foreign.IsMatch(text);
+            }
+            catch (RegexMatchTimeoutException error)
+            {
+                if (attempt == Attempts)
+                    throw new SchemaException($"the pattern '{error.Pattern}' of a property takes too long", error);
+            }
         }
     }
 

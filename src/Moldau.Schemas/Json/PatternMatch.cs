@@ -6,7 +6,13 @@ namespace Moldau.Schemas.Json;
 internal delegate List<PatternState> PatternPart(PatternMatch match, PatternState start);
 
 /// <param name="Groups">What the groups have matched; null if the pattern has no back reference.</param>
-internal readonly record struct PatternState(int Position, ImmutableDictionary<int, (int Start, int End)>? Groups);
+internal readonly record struct PatternState(int Position, ImmutableDictionary<int, (int Start, int End)>? Groups)
+{
+    // Most steps compare states. The generated methods would look up a comparer for the dictionary each time.
+    public bool Equals(PatternState other) => Position == other.Position && ReferenceEquals(Groups, other.Groups);
+
+    public override int GetHashCode() => Position ^ (Groups?.GetHashCode() ?? 0);
+}
 
 /// <summary>
 /// Represents the match of a regular expression with a text. Parts yield sets of positions instead of backtracking, so that
@@ -99,7 +105,7 @@ internal sealed class PatternMatch(int[] text, SchemaBudget steps)
             List<PatternState> ends = [];
             HashSet<(PatternState, int)> visited = [];
             Continue(start, 0);
-            return [.. ends.Distinct()];
+            return ends.Count > 1 ? [.. ends.Distinct()] : ends;
 
             void Continue(PatternState state, int count)
             {

@@ -12,8 +12,9 @@ public sealed class PrincipalMapping
     private const string Default = "DEFAULT",
         RulePrefix = "RULE:";
 
-    // Clients choose the name, so that a careless expression must not hold a thread.
-    private static readonly TimeSpan LongestMatch = TimeSpan.FromMilliseconds(100);
+    // Clients choose the name, so that a careless expression must not hold a thread. The limit is of real time, and has to outlast a
+    // garbage collection or CPU throttling.
+    private static readonly TimeSpan LongestMatch = TimeSpan.FromSeconds(1);
 
     private readonly List<Rule> rules = [];
 
