@@ -82,6 +82,9 @@ internal sealed class Placement
     /// <summary>Returns the brokers with a replica of a partition, starting with the preferred leader.</summary>
     public IEnumerable<PlacedBroker> ReplicasOf(int partition) => replicas[partition].Select(index => Brokers[index]);
 
+    /// <summary>Returns the preferred leader of a partition that has replicas.</summary>
+    public PlacedBroker LeaderOf(int partition) => Brokers[replicas[partition][0]];
+
     public bool IsOn(int partition, PlacedBroker broker) => Array.IndexOf(replicas[partition], broker.Index) >= 0;
 
     public bool IsLedBy(int partition, PlacedBroker broker) => replicas[partition][0] == broker.Index;

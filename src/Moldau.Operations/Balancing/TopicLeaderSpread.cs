@@ -14,6 +14,9 @@ internal sealed class TopicLeaderSpread
     private readonly int[] topicOf;
     private readonly int[][] leaders;
 
+    // The partitions with a replica on each broker whose leader may change.
+    private readonly int[][] movable;
+
     private TopicLeaderSpread(Placement placement)
     {
         this.placement = placement;
@@ -24,6 +27,7 @@ internal sealed class TopicLeaderSpread
                 .GroupBy(placement.TopicOf, StringComparer.Ordinal)
                 .Select(static topic => topic.ToArray()),
         ];
+        movable = [.. placement.Brokers.Select(broker => broker.Partitions.Where(partition => !IsKept(partition)).ToArray())];
         topicOf = new int[placement.Partitions];
         leaders = [.. topics.Select(_ => new int[placement.Brokers.Count])];
         for (int topic = 0; topic < topics.Length; topic++)
@@ -73,7 +77,9 @@ internal sealed class TopicLeaderSpread
             ];
             if (takers.Length == 0)
                 continue;
-            Dictionary<PlacedBroker, Change> returns = Array.Exists(takers, to => to.Leaders < from.Leaders) ? [] : Givers(topic, from);
+            Dictionary<PlacedBroker, Change> returns = Array.Exists(takers, to => to.Leaders < from.Leaders)
+                ? []
+                : Givers(topic, from, takers[0]);
             if (Array.Find(takers, to => to.Leaders < from.Leaders || returns.ContainsKey(to)) is not { } taker)
                 continue;
             for (PlacedBroker at = taker; at != from; at = reached[at].Other)
@@ -109,19 +115,20 @@ internal sealed class TopicLeaderSpread
         return reached;
     }
 
-    // Returns the brokers that can give a leadership of another topic in return, without a worse spread of that one.
-    private Dictionary<PlacedBroker, Change> Givers(int topic, PlacedBroker end)
+    // Returns the brokers that can give a leadership of another topic in return, without a worse spread of that one. The search
+    // ends when it has reached the preferred broker.
+    private Dictionary<PlacedBroker, Change> Givers(int topic, PlacedBroker end, PlacedBroker preferred)
     {
         Dictionary<PlacedBroker, Change> reached = [];
         Queue<PlacedBroker> queue = new([end]);
-        while (queue.TryDequeue(out PlacedBroker? at))
+        while (!reached.ContainsKey(preferred) && queue.TryDequeue(out PlacedBroker? at))
         {
-            foreach (int partition in at.Partitions)
+            foreach (int partition in movable[at.Index])
             {
                 int[] counts = leaders[topicOf[partition]];
-                if (topicOf[partition] == topic || IsKept(partition))
+                if (topicOf[partition] == topic)
                     continue;
-                PlacedBroker giver = placement.ReplicasOf(partition).First();
+                PlacedBroker giver = placement.LeaderOf(partition);
                 if (
                     giver.Use == BrokerUse.Balanced
                     && giver != end
@@ -140,7 +147,7 @@ internal sealed class TopicLeaderSpread
     private void Lead(int partition, PlacedBroker broker)
     {
         int[] counts = leaders[topicOf[partition]];
-        counts[placement.ReplicasOf(partition).First().Index]--;
+        counts[placement.LeaderOf(partition).Index]--;
         counts[broker.Index]++;
         placement.Lead(partition, broker);
     }
