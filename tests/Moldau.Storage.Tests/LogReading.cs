@@ -18,7 +18,7 @@ internal static class LogReading
         while (at < upperBound)
         {
             LogReadResult read = log.Read(at, bytesMax, upperBound, atLeastOneBatch: true);
-            Assert.True(read.Error == ErrorCode.None, $"{read.Error} at offset {at}. {string.Join("; ", log.Damage)}");
+            Check.True(read.Error == ErrorCode.None, $"{read.Error} at offset {at}. {string.Join("; ", log.Damage)}");
             if (read.SizeInBytes == 0)
                 return records;
             byte[] bytes = Bytes(read);

@@ -24,18 +24,18 @@ internal static class CleaningAudit
     /// <summary>Checks that only overridden records are missing, and that no others are there.</summary>
     public static void AssertKeeps(PartitionLog log, CleaningPromise promise)
     {
-        Assert.True(log.LogEndOffset >= promise.Acknowledged, $"ends at {log.LogEndOffset}, acknowledged up to {promise.Acknowledged}");
-        Assert.True(log.LogEndOffset <= promise.Written.Length, $"ends at {log.LogEndOffset}, only {promise.Written.Length} were written");
-        Assert.True(log.LogStartOffset <= promise.Start, $"starts at {log.LogStartOffset}, promised from {promise.Start}");
+        Check.True(log.LogEndOffset >= promise.Acknowledged, $"ends at {log.LogEndOffset}, acknowledged up to {promise.Acknowledged}");
+        Check.True(log.LogEndOffset <= promise.Written.Length, $"ends at {log.LogEndOffset}, only {promise.Written.Length} were written");
+        Check.True(log.LogStartOffset <= promise.Start, $"starts at {log.LogStartOffset}, promised from {promise.Start}");
         log.SetHighWatermark(log.LogEndOffset);
         AssertNewest(log, promise);
         long last = -1;
         foreach (DecodedRecord record in LogReading.Consume(log, log.LogEndOffset))
         {
-            Assert.True(record.Offset > last, $"offset {record.Offset} behind {last}");
+            Check.True(record.Offset > last, $"offset {record.Offset} behind {last}");
             last = record.Offset;
             WrittenRecord written = promise.Written[record.Offset];
-            Assert.Equal((record.Offset.Value, written.Key, written.Value), (record.Offset.Value, Text(record.Key), Text(record.Value)));
+            Check.Equal((record.Offset.Value, written.Key, written.Value), (record.Offset.Value, Text(record.Key), Text(record.Value)));
         }
     }
 
@@ -52,12 +52,12 @@ internal static class CleaningAudit
             var walk = new RecordBatchEnumerator(bytes);
             while (walk.MoveNext())
             {
-                Assert.True(RecordBatch.IsValid(walk.CurrentBytes), $"{segment.BaseOffset}: the batch at {walk.Position} is damaged");
+                Check.True(RecordBatch.IsValid(walk.CurrentBytes), $"{segment.BaseOffset}: the batch at {walk.Position} is damaged");
                 places[walk.Position] = walk.Current.LastOffset;
             }
 
             foreach (OffsetPosition entry in segment.Offsets.All())
-                Assert.Equal((segment.BaseOffset, places.GetValueOrDefault(entry.Position, -1)), (segment.BaseOffset, entry.Offset));
+                Check.Equal((segment.BaseOffset, places.GetValueOrDefault(entry.Position, -1)), (segment.BaseOffset, entry.Offset));
             foreach (TimestampOffset entry in segment.Times.All())
                 Assert.Contains(entry.Offset, places.Values);
         }
@@ -70,7 +70,7 @@ internal static class CleaningAudit
         foreach (DecodedRecord record in LogReading.Consume(log, log.LogEndOffset, committed: true))
         {
             if (record.Offset < log.State.CleanedTo)
-                Assert.True(keys.Add(Text(record.Key)!), $"{Text(record.Key)} is twice below {log.State.CleanedTo}");
+                Check.True(keys.Add(Text(record.Key)!), $"{Text(record.Key)} is twice below {log.State.CleanedTo}");
         }
     }
 
@@ -85,7 +85,7 @@ internal static class CleaningAudit
         {
             if (offset < promise.Start || promise.Written[offset].WrittenMs + log.Config.DeleteRetentionMs <= promise.NowMs)
                 continue;
-            Assert.True(found.Contains(offset), $"{key} at {offset} is gone too early");
+            Check.True(found.Contains(offset), $"{key} at {offset} is gone too early");
         }
     }
 
@@ -103,7 +103,7 @@ internal static class CleaningAudit
         {
             if (offset < promise.Start)
                 continue;
-            Assert.Equal(
+            Check.Equal(
                 (producer, sequence),
                 (
                     producer,
@@ -139,12 +139,12 @@ internal static class CleaningAudit
         {
             bool mayBeGone = promise.Written[offset].Value is null || offset < promise.Start;
             if (found.TryGetValue(key, out long at))
-                Assert.True(
+                Check.True(
                     at == offset || (at < offset && offset < promise.Start),
                     $"{key} was last written at {offset}, the log has it at {at}"
                 );
             else
-                Assert.True(
+                Check.True(
                     mayBeGone,
                     $"{key} was written at {offset} and is gone; the log starts at {log.LogStartOffset}, cleaned up to {log.State.CleanedTo}"
                 );

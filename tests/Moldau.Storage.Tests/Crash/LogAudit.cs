@@ -14,22 +14,23 @@ internal static class LogAudit
     /// <summary>Checks that everything acknowledged is there in order, and that nothing else is.</summary>
     public static void AssertKeeps(PartitionLog log, LogPromise promise)
     {
-        Assert.True(
+        Check.True(
             log.LogEndOffset >= promise.Acknowledged,
             $"{log}: ends at {log.LogEndOffset}, acknowledged up to {promise.Acknowledged}"
         );
-        Assert.True(
+        Check.True(
             log.LogEndOffset <= promise.Values.Length,
             $"{log}: ends at {log.LogEndOffset}, only {promise.Values.Length} were appended"
         );
-        Assert.True(log.LogStartOffset <= promise.Start, $"{log}: starts at {log.LogStartOffset}, promised from {promise.Start}");
+        Check.True(log.LogStartOffset <= promise.Start, $"{log}: starts at {log.LogStartOffset}, promised from {promise.Start}");
         Assert.True(!log.FlushOnAppend || log.LogEndOffset == log.FlushedOffset);
-        foreach (DecodedRecord record in LogReading.Consume(log, log.LogEndOffset))
-            Assert.Equal(promise.Values[record.Offset], Encoding.UTF8.GetString(record.Value!));
+        List<DecodedRecord> records = LogReading.Consume(log, log.LogEndOffset);
+        foreach (DecodedRecord record in records)
+            Check.Equal(promise.Values[record.Offset], Encoding.UTF8.GetString(record.Value!));
         long data = Enumerable
             .Range((int)log.LogStartOffset.Value, (int)(log.LogEndOffset - log.LogStartOffset))
             .Count(offset => promise.Values[offset].Length > 0);
-        Assert.Equal(data, LogReading.Consume(log, log.LogEndOffset).Count);
+        Assert.Equal(data, records.Count);
     }
 
     /// <summary>
@@ -40,15 +41,16 @@ internal static class LogAudit
     {
         log.State.Verify();
         var expected = new ProducerStateTable();
+        string segments = $"{log} with the segments {string.Join(' ', log.State.Segments.Select(static each => each.BaseOffset))}";
         foreach (LogSegment segment in log.State.Segments)
-            AssertIndexes(log, segment, expected, wholeFromStart);
+            AssertIndexes(segments, segment, expected, wholeFromStart);
         if (!wholeFromStart)
             return;
-        Assert.Equal(Describe(expected), Describe(log.State.Producers));
+        Check.Equal(string.Join('\n', Describe(expected)), string.Join('\n', Describe(log.State.Producers)));
         Assert.Equal(expected.OngoingTransactions, log.State.Producers.OngoingTransactions);
     }
 
-    private static void AssertIndexes(PartitionLog log, LogSegment segment, ProducerStateTable producers, bool wholeFromStart)
+    private static void AssertIndexes(string log, LogSegment segment, ProducerStateTable producers, bool wholeFromStart)
     {
         byte[] bytes = segment.Size == 0 ? [] : ReadAll(segment);
         Dictionary<int, long> places = [];
@@ -67,16 +69,16 @@ internal static class LogAudit
         }
 
         Assert.Equal(BatchScan.End, walk.State);
-        string where = $"{log}, segment {segment.BaseOffset} of {string.Join(' ', log.State.Segments.Select(static s => s.BaseOffset))}";
-        Assert.Equal((where, largest), (where, segment.Largest.TimestampMs));
+        string where = $"{log}, segment {segment.BaseOffset}";
+        Check.Equal((where, largest), (where, segment.Largest.TimestampMs));
         foreach (OffsetPosition entry in segment.Offsets.All())
-            Assert.Equal((where, places[entry.Position]), (where, entry.Offset));
+            Check.Equal((where, places[entry.Position]), (where, entry.Offset));
         TimestampOffset[] times = segment.Times.All();
         for (int i = 1; i < times.Length; i++)
             Assert.True(times[i].TimestampMs > times[i - 1].TimestampMs && times[i].Offset >= times[i - 1].Offset);
         foreach (TimestampOffset entry in times)
             Assert.Contains(entry.Offset, places.Values);
-        if (wholeFromStart)
+        if (wholeFromStart && !aborted.SequenceEqual(segment.Transactions.Entries))
             Assert.Equal(aborted, segment.Transactions.Entries);
     }
 

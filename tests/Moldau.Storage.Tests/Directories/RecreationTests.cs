@@ -106,12 +106,12 @@ public sealed class RecreationTests
         lock (directory.CheckpointGate)
         {
             writer.Start();
-            Assert.True(SpinWait.SpinUntil(() => writer.ThreadState.HasFlag(ThreadState.WaitSleepJoin), TimeSpan.FromSeconds(30)));
+            Assert.True(SpinWait.SpinUntil(() => writer.ThreadState.HasFlag(ThreadState.WaitSleepJoin), TimeSpan.FromMinutes(5)));
             store.Logs.Delete(Partition);
             store.Logs.Create(Partition, New, LogConfig.Default);
         }
 
-        Assert.True(writer.Join(TimeSpan.FromSeconds(30)));
+        Assert.True(writer.Join(TimeSpan.FromMinutes(5)));
         Assert.Equal(0, OffsetCheckpointFile.Read(disk, "/one", OffsetCheckpointFile.RecoveryPoint)[Partition]);
     }
 

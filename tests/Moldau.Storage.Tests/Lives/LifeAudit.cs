@@ -48,7 +48,7 @@ internal static class LifeAudit
             return;
         }
 
-        Assert.True(log.LogStartOffset >= promise.DeletedTo, $"{log}: starts at {log.LogStartOffset}, deleted up to {promise.DeletedTo}");
+        Check.True(log.LogStartOffset >= promise.DeletedTo, $"{log}: starts at {log.LogStartOffset}, deleted up to {promise.DeletedTo}");
         if (log.Config.Compact)
             await CheckTableAsync(store, log, promise);
         else

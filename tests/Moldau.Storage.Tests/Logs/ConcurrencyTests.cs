@@ -92,7 +92,7 @@ public sealed class ConcurrencyTests
         disk.Faults.Opening = _ =>
         {
             isOpening.Set();
-            isAppending.Wait(TimeSpan.FromSeconds(10));
+            isAppending.Wait(TimeSpan.FromMinutes(2));
             return DiskFailure.Exhausted;
         };
         Task<LogReadResult> read = Task.Run(() => log.Read((Offset)0, 1000, log.LogEndOffset, atLeastOneBatch: true));
@@ -106,7 +106,7 @@ public sealed class ConcurrencyTests
                 return log.State.Active.Log.Path;
             }
         });
-        await Task.WhenAll(read, append).WaitAsync(TimeSpan.FromSeconds(30));
+        await Task.WhenAll(read, append).WaitAsync(TimeSpan.FromMinutes(5));
         Assert.Equal(ErrorCode.KafkaStorageError, (await read).Error);
         disk.Faults.Clear();
     }

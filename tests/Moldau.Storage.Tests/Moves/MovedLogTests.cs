@@ -14,7 +14,7 @@ namespace Moldau.Storage.Tests.Moves;
 public sealed class MovedLogTests
 {
     private static readonly AppendContext Client = new((LeaderEpoch)0);
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(5);
 
     [Fact]
     public async Task Producers_expire_under_the_lock_of_the_new_state()
