@@ -38,8 +38,12 @@ trap 'exit 130' INT
 # A program that ends by a signal leaves the stacks of its threads here.
 export DOTNET_DbgEnableMiniDump=1 DOTNET_EnableCrashReportOnly=1 DOTNET_DbgMiniDumpName="$logs/%e.%p"
 
-# The tools end before profiles and a small heap pay off: this saves a quarter of the compiler's time.
-sdk() { DOTNET_TieredPGO=0 DOTNET_gcConcurrent=0 DOTNET_GCDynamicAdaptationMode=0 DOTNET_GCgen0size=0x4000000 dotnet "$@" -c Release -v q --nologo; }
+# The tools end before profiles and a small heap pay off: this saves a quarter of the compiler's time. The compiler server is used also where
+# the environment turns it off: without it, each project starts the compiler and the analyzers again, which takes longer than most compile.
+sdk() {
+  DOTNET_TieredPGO=0 DOTNET_gcConcurrent=0 DOTNET_GCDynamicAdaptationMode=0 DOTNET_GCgen0size=0x4000000 \
+    dotnet "$@" -c Release -v q --nologo -p:UseSharedCompilation=true
+}
 
 build_quick() {
   mkdir -p artifacts
@@ -52,6 +56,7 @@ build_full() {
   if [ -z "${MOLDAU_EXE:-}" ]; then
     export MOLDAU_EXE=$PWD/artifacts/published/moldau
     sdk publish src/Moldau -o artifacts/published || return
+    echo "published in $SECONDS s"
   fi
   sdk build Moldau.slnx -clp:NoSummary
 }
@@ -105,12 +110,17 @@ run_job() {
     "${options[@]}" >"$file.log" 2>&1 </dev/null; } 2>"$file.time" || touch "$file.failed"
   rm -f "$file.pid"
 
-  # The log has every test; the reader sees those that did not pass, and one line for the project.
+  # The log has every test. The reader sees those that failed, one line for each reason to skip tests, and one for the project.
   awk -v job="${job##*/}" -v seconds=$((SECONDS - began)) -v cpu="$(tail -1 "$file.time" | awk '{ printf "%.0f", $1 + $2 }')" '
-    /^[^ ]/ { shown = /^(failed|skipped) / }
+    is_reason { sub(/^ +/, ""); sub(/^needs \.\.\/shared.*/, "needs ../shared"); skipped[$0]++ }
+    { is_reason = /^skipped / }
+    /^[^ ]/ { shown = /^failed / }
     shown { print }
     /^  (succeeded|failed): / { count[$1] = $2 }
-    END { printf "%-38s %5d passed, %d failed in %d s (%d s of CPU)\n", job, count["succeeded:"], count["failed:"], seconds, cpu }' "$file.log"
+    END {
+      printf "%-38s %5d passed, %d failed in %d s (%d s of CPU)\n", job, count["succeeded:"], count["failed:"], seconds, cpu
+      for (reason in skipped) printf "  %d skipped: %s\n", skipped[reason], reason
+    }' "$file.log"
 }
 
 # Tests that only compute get the processors while the others wait for nodes and timeouts.
