@@ -12,46 +12,72 @@ internal static class TaskEndpoints
     /// Returns the partitions of each endpoint. Apache Kafka has an entry for each member instead, of which clients before 4.4 take only the last
     /// one if several threads have the same endpoint.
     /// </summary>
+    /// <remarks>Each member gets the whole list after each change, so this runs once per heartbeat while a group rebalances.</remarks>
     public static IEnumerable<EndpointToPartitions> Of(StreamsGroup group, IClusterView cluster)
     {
         var processes = group
             .Members()
             .Where(static member => member.Metadata.UserEndpoint is not null)
             .GroupBy(static member => (member.Metadata.UserEndpoint!.Host, member.Metadata.UserEndpoint.Port));
+        Source[]? sources = null;
+        TasksBySubtopology active = new(),
+            standby = new();
         foreach (var members in processes)
         {
-            ILookup<bool, TaskId> tasks = members
-                .SelectMany(static member => member.Tasks.Assigned.Keys)
-                .ToLookup(static task => task.Role == TaskRole.Active, static task => task.Task);
+            foreach (StreamsMember member in members)
+            {
+                foreach (TaskInRole task in member.Tasks.Assigned.Keys)
+                    (task.Role == TaskRole.Active ? active : standby).Add(task.Task);
+            }
+
+            sources ??= [.. SourcesOf(group.Topology!, cluster)];
             yield return new EndpointToPartitions
             {
                 UserEndpoint = new StreamsGroupHeartbeatResponse.Endpoint { Host = members.Key.Host, Port = members.Key.Port },
-                ActivePartitions = [.. Partitions(group.Topology!, tasks[true], cluster)],
-                StandbyPartitions = [.. Partitions(group.Topology!, tasks[false], cluster)],
+                ActivePartitions = active.TakePartitions(sources),
+                StandbyPartitions = standby.TakePartitions(sources),
             };
         }
     }
 
-    private static IEnumerable<TopicPartition> Partitions(
-        StreamsGroupTopologyValue topology,
-        IEnumerable<TaskId> tasks,
-        IClusterView cluster
-    )
+    private static IEnumerable<Source> SourcesOf(StreamsGroupTopologyValue topology, IClusterView cluster) =>
+        from subtopology in topology.Subtopologies
+        from topic in subtopology
+            .SourceTopics.Concat(subtopology.RepartitionSourceTopics.Select(static each => each.Name))
+            .Distinct(StringComparer.Ordinal)
+        select new Source(subtopology.SubtopologyId, topic, cluster.Find(topic)?.PartitionCount ?? 0);
+
+    /// <summary>Represents a topic that a subtopology reads.</summary>
+    private sealed record Source(string Subtopology, string Topic, int PartitionCount);
+
+    /// <summary>Collects the tasks of one endpoint after the other, in the same lists.</summary>
+    private sealed class TasksBySubtopology
     {
-        ILookup<string, int> bySubtopology = tasks.ToLookup(static task => task.Subtopology, static task => task.Partition);
-        foreach (StreamsGroupTopologyValue.Subtopology subtopology in topology.Subtopologies)
+        private readonly Dictionary<string, List<int>> tasks = new(StringComparer.Ordinal);
+
+        public void Add(TaskId task)
         {
-            IEnumerable<string> topics = subtopology.SourceTopics.Concat(
-                subtopology.RepartitionSourceTopics.Select(static topic => topic.Name)
-            );
-            foreach (string topic in topics.Distinct(StringComparer.Ordinal))
+            if (!tasks.TryGetValue(task.Subtopology, out List<int>? numbers))
+                tasks.Add(task.Subtopology, numbers = []);
+            numbers.Add(task.Partition);
+        }
+
+        /// <summary>Returns the partitions that the tasks read, and removes the tasks.</summary>
+        public MessageArray<TopicPartition> TakePartitions(Source[] sources)
+        {
+            MessageArray<TopicPartition> topics = [];
+            foreach (List<int> numbers in tasks.Values)
+                numbers.Sort();
+            foreach (Source source in sources)
             {
                 // A subtopology has as many tasks as its largest topic has partitions.
-                int count = cluster.Find(topic)?.PartitionCount ?? 0;
-                int[] partitions = [.. bySubtopology[subtopology.SubtopologyId].Where(partition => partition < count).Order()];
-                if (partitions.Length > 0)
-                    yield return new TopicPartition { Topic = topic, Partitions = [.. partitions] };
+                if (tasks.GetValueOrDefault(source.Subtopology)?.FindAll(task => task < source.PartitionCount) is { Count: > 0 } partitions)
+                    topics.Add(new TopicPartition { Topic = source.Topic, Partitions = [.. partitions] });
             }
+
+            foreach (List<int> numbers in tasks.Values)
+                numbers.Clear();
+            return topics;
         }
     }
 }
