@@ -2,7 +2,7 @@ using System.Text.RegularExpressions;
 
 namespace Moldau.House.Tests;
 
-/// <summary>Checks that the manual, the help texts and the console use the terms that Kafka's users search for.</summary>
+/// <summary>Checks that the manual, the help texts, the messages and the console use the terms that Kafka's users search for.</summary>
 public sealed partial class TerminologyTests
 {
     private static readonly (string Paraphrase, string Term)[] Paraphrases =
@@ -30,19 +30,19 @@ public sealed partial class TerminologyTests
         ("anew", "again"),
     ];
 
-    // CONTRIBUTING.md is not for users, and the table of APIs quotes the comments of the protocol's schemas.
+    // CONTRIBUTING.md is not for users.
     [Fact]
     public void The_manual_has_no_paraphrases() =>
         AssertNoParaphrases(
             from page in MarkdownPages.All
-            where page is not ("CONTRIBUTING.md" or "docs/apis.md")
+            where page is not "CONTRIBUTING.md"
             select (page, CodeAndTargets().Replace(MarkdownPages.ReadProse(page), ""))
         );
 
     [Fact]
-    public void Commands_and_the_console_have_no_paraphrases() =>
+    public void Commands_messages_and_the_console_have_no_paraphrases() =>
         AssertNoParaphrases(
-            from file in Repository.SourceFiles("src/Moldau/Commands", "src/Moldau.Web.Console")
+            from file in Repository.SourceFiles("src")
             from Match literal in StringLiteral().Matches(Comment().Replace(Repository.Read(file), ""))
             select (file, Interpolation().Replace(literal.Value, ""))
         );

@@ -29,7 +29,8 @@ internal sealed record OpenIdOptions(Uri Issuer, string ClientId, string? Client
             );
 
     private static Uri UrlOf(ConfigValues values, ConfigKey<string?> key) =>
-        values.Get(key) is not { Length: > 0 } text ? throw ConfigException.Missing(key.Name, "logins at an identity provider need it")
+        values.Get(key) is not { Length: > 0 } text
+            ? throw ConfigException.Missing(key.Name, "authentication at an identity provider needs it")
         : Uri.TryCreate(text.TrimEnd('/') + "/", UriKind.Absolute, out Uri? url) && url.Scheme is "http" or "https" ? url
         : throw new ConfigException(key.Name, text, "expected a URL that begins with https://");
 }

@@ -12,7 +12,7 @@ internal static partial class QuorumLogMessages
     )]
     public static partial void SnapshotFailed(this ILogger logger, Exception failure);
 
-    [LoggerMessage(200, LogLevel.Information, "Leader of the metadata quorum: node {LeaderId} in epoch {Epoch}")]
+    [LoggerMessage(200, LogLevel.Information, "Leader of the KRaft quorum: node {LeaderId} in epoch {Epoch}")]
     public static partial void LeaderChanged(this ILogger logger, int leaderId, int epoch);
 
     [LoggerMessage(201, LogLevel.Information, "Wrote metadata snapshot at offset {Offset}, epoch {Epoch}: {Bytes} bytes")]
@@ -21,26 +21,26 @@ internal static partial class QuorumLogMessages
     [LoggerMessage(202, LogLevel.Debug, "The metadata log failed; the node must stop")]
     public static partial void MetadataLogFailed(this ILogger logger, Exception failure);
 
-    [LoggerMessage(203, LogLevel.Information, "The metadata quorum has no leader in epoch {Epoch}")]
+    [LoggerMessage(203, LogLevel.Information, "The KRaft quorum has no leader in epoch {Epoch}")]
     public static partial void LeaderLost(this ILogger logger, int epoch);
 
     [LoggerMessage(
         204,
         LogLevel.Warning,
-        "Metadata quorum: {Member} at {Host}:{Port} cannot be reached: {Reason}. The quorum needs a majority of its voters; check that the node runs and that its address is right"
+        "KRaft quorum: {Member} at {Host}:{Port} cannot be reached: {Reason}. The quorum needs a majority of its voters; check that the node runs and that its address is right"
     )]
     public static partial void QuorumMemberUnreachable(this ILogger logger, string member, string host, int port, string reason);
 
-    [LoggerMessage(205, LogLevel.Information, "Metadata quorum: {Member} at {Host}:{Port} can be reached again")]
+    [LoggerMessage(205, LogLevel.Information, "KRaft quorum: {Member} at {Host}:{Port} can be reached again")]
     public static partial void QuorumMemberReachable(this ILogger logger, string member, string host, int port);
 
-    [LoggerMessage(211, LogLevel.Warning, "Metadata quorum: {Member} at {Host}:{Port} runs, but cannot be used: {Reason}")]
+    [LoggerMessage(211, LogLevel.Warning, "KRaft quorum: {Member} at {Host}:{Port} runs, but cannot be used: {Reason}")]
     public static partial void QuorumMemberRefused(this ILogger logger, string member, string host, int port, string reason);
 
     [LoggerMessage(
         212,
         LogLevel.Warning,
-        "Node {NodeId} has no metadata of cluster {ClusterId} yet, and the metadata quorum has no leader. Start the voters that have been in the cluster: this node cannot replace them, because it may have lost metadata with an earlier disk"
+        "Node {NodeId} has no metadata of cluster {ClusterId} yet, and the KRaft quorum has no leader. Start the voters that have been in the cluster: this node cannot replace them, because it may have lost metadata with an earlier disk"
     )]
     public static partial void EmptyVoterWithoutLeader(this ILogger logger, int nodeId, string clusterId);
 
@@ -50,7 +50,7 @@ internal static partial class QuorumLogMessages
     [LoggerMessage(
         214,
         LogLevel.Error,
-        "Metadata quorum: the node at {Host} is refused, because its user is not in super.users of this node. With an authorizer the voters elect no leader, and the cluster does not start, until they are super users: add {User} to super.users on every node, and restart them"
+        "KRaft quorum: the node at {Host} is refused, because its user is not in super.users of this node. With an authorizer the voters elect no leader, and the cluster does not start, until they are super users: add {User} to super.users on every node, and restart them"
     )]
     public static partial void VoterIsNoSuperUser(this ILogger logger, string host, string user);
 

@@ -70,7 +70,7 @@ internal static partial class SecurityLogMessages
     [LoggerMessage(
         210,
         LogLevel.Warning,
-        "Other nodes cannot connect to listener {Listener} with a certificate like that of this node: {Reason}. Nodes are clients of each other: issue certificates with serverAuth and clientAuth, of an authority in the truststore of every node"
+        "Other nodes cannot connect to listener {Listener} with a certificate like that of this node: {Reason}. Nodes are clients of each other: issue certificates with serverAuth and clientAuth, of a CA in the truststore of every node"
     )]
     public static partial void CertificateNotForNodes(this ILogger logger, string listener, string reason);
 

@@ -4,7 +4,7 @@ namespace Moldau.Broker.Quorum;
 
 /// <summary>Thrown when a node appends in an epoch that it does not lead. Nothing has been appended.</summary>
 public sealed class NotLeaderException(int epoch, int currentEpoch)
-    : InvalidOperationException($"this node does not lead the metadata quorum in epoch {epoch}; the epoch is {currentEpoch}");
+    : InvalidOperationException($"this node does not lead the KRaft quorum in epoch {epoch}; the epoch is {currentEpoch}");
 
 /// <summary>Thrown when records that must be appended as one batch exceed its maximum size. Nothing has been appended.</summary>
 public sealed class MetadataBatchTooLargeException(int records)

@@ -376,7 +376,7 @@ public sealed class RaftNode
         throw new UnsupportedQuorumException(
             current.Count == 0
                 ? "the metadata log names no voters: set controller.quorum.bootstrap.servers to join a quorum, or format the directory with the initial voters"
-                : $"the voters of the metadata quorum are {current}: this node is {options.Core.Local} and has no listener for other voters; set controller.listener.names to one that does not serve clients"
+                : $"the voters of the KRaft quorum are {current}: this node is {options.Core.Local} and has no listener for other voters; set controller.listener.names to one that does not serve clients"
         );
     }
 

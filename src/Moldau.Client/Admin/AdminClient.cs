@@ -48,7 +48,7 @@ public sealed class AdminClient
     /// <summary>Gets the calls for feature levels.</summary>
     public FeatureAdmin Features { get; }
 
-    /// <summary>Gets the calls for the metadata quorum and its voters.</summary>
+    /// <summary>Gets the calls for the KRaft quorum and its voters.</summary>
     public QuorumAdmin Quorum { get; }
 
     /// <summary>Gets the calls for replicas: leader elections and reassignments.</summary>

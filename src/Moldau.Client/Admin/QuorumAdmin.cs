@@ -3,7 +3,7 @@ using Moldau.Protocol.Messages;
 
 namespace Moldau.Client.Admin;
 
-/// <summary>Represents the state of the metadata quorum (DescribeQuorum).</summary>
+/// <summary>Represents the state of the KRaft quorum (DescribeQuorum).</summary>
 /// <param name="LeaderId">The node id of the active controller.</param>
 /// <param name="LeaderEpoch">The leader epoch.</param>
 /// <param name="HighWatermark">The high watermark of the metadata log.</param>
@@ -17,7 +17,7 @@ public sealed record QuorumDescription(
     IReadOnlyList<QuorumReplica> Observers
 );
 
-/// <summary>Represents a node of the metadata quorum.</summary>
+/// <summary>Represents a node of the KRaft quorum.</summary>
 /// <param name="Id">The node id.</param>
 /// <param name="DirectoryId">The id of the directory with the metadata log; zero if unknown.</param>
 /// <param name="LogEndOffset">The log end offset of the node.</param>
@@ -39,7 +39,7 @@ public sealed record VoterEndpoint(string Listener, string Host, int Port)
     public override string ToString() => $"{Listener}://{new HostAndPort(Host, Port)}";
 }
 
-/// <summary>Describes the metadata quorum, and adds and removes voters (KIP-853). See <see cref="AdminClient"/>.</summary>
+/// <summary>Describes the KRaft quorum, and adds and removes voters (KIP-853). See <see cref="AdminClient"/>.</summary>
 public sealed class QuorumAdmin
 {
     private readonly AdminRequests requests;
@@ -51,7 +51,7 @@ public sealed class QuorumAdmin
     public async Task<QuorumDescription> DescribeAsync(CancellationToken cancellation = default)
     {
         DescribeQuorumResponse response = await requests.AnyAsync(
-            "the metadata quorum",
+            "the KRaft quorum",
             ApiKey.DescribeQuorum,
             _ => new DescribeQuorumRequest
             {

@@ -11,6 +11,8 @@ internal static class Handshake
     /// </summary>
     private const short FirstVersion = 4;
 
+    private static readonly string SoftwareVersion = typeof(Handshake).Assembly.GetName().Version!.ToString(3);
+
     public static async Task<ApiVersionSet> RunAsync(
         KafkaConnection connection,
         UnknownTag? tag,
@@ -48,7 +50,7 @@ internal static class Handshake
             new ApiVersionsRequest
             {
                 ClientSoftwareName = "moldau",
-                ClientSoftwareVersion = "0.1.0",
+                ClientSoftwareVersion = SoftwareVersion,
                 UnknownTags = tag is { } field ? [field] : null,
             },
             timeout,

@@ -22,7 +22,7 @@ public sealed class KafkaConnection : IAsyncDisposable
 {
     // A broker listens before it has registered, which needs a controller.
     private const string StartingHint =
-        ". It accepts connections: a broker that is starting answers when the metadata quorum has a leader, and its log says what it waits for";
+        ". It accepts connections: a broker that is starting answers when the KRaft quorum has a leader, and its log says what it waits for";
     private readonly IConnection connection;
     private readonly IScheduler scheduler;
     private readonly ClientOptions options;

@@ -82,7 +82,7 @@ internal sealed class ClientTls
             "certificate required" or "bad certificate" or "handshake failure" when current?.Client.HasCertificate != true =>
                 "the broker requires a certificate of the client (ssl.client.auth=required); set ssl.keystore.location, or TlsOptions.Certificate",
             "unknown ca" =>
-                "the broker does not trust the certificate of this client; add the authority that issued it to the truststore of the broker",
+                "the broker does not trust the certificate of this client; add the CA that issued it to the truststore of the broker",
             "certificate expired" =>
                 "the broker refuses the certificate of this client as expired or not valid yet; renew it, or correct the clocks",
             "protocol version" => $"the broker does not support {string.Join(" or ", options.Protocols)} (ssl.enabled.protocols)",

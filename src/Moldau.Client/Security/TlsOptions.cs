@@ -122,7 +122,7 @@ public sealed record TlsOptions
                 $"{nameof(TrustedCertificates)} and a truststore (ssl.truststore.…) are both set; remove one of them"
             );
         if (TrustedCertificates is { Count: 0 })
-            throw new TlsStoreException($"{nameof(TrustedCertificates)} is empty; without it, the authorities of the system are trusted");
+            throw new TlsStoreException($"{nameof(TrustedCertificates)} is empty; without it, the CAs of the system are trusted");
         return new CertificateStores(
             Certificate is null ? stores.Key : KeyEntry.Of(Certificate, CertificateIssuers ?? []),
             TrustedCertificates ?? stores.Trusted

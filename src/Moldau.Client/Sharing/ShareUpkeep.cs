@@ -16,7 +16,7 @@ internal sealed class ShareUpkeep(IScheduler scheduler, ShareFetcher fetcher)
             return;
         stop = new CancellationTokenSource();
         CancellationToken stopped = stop.Token;
-        scheduler.Start("share upkeep", () => RunAsync(stopped));
+        scheduler.Start("share maintenance", () => RunAsync(stopped));
     }
 
     /// <summary>Stops the calls.</summary>

@@ -78,7 +78,7 @@ internal sealed record ClusterStatus(
         List<string> problems = HealthProblems.Of(view, (await quorum).Found, partitions);
         problems.AddRange(HealthProblems.Of(brokers.Damage));
         if ((await quorum).Error is { } error)
-            problems.Insert(0, $"the metadata quorum has no leader, or does not answer{FailureText.OfForwarded(error)}");
+            problems.Insert(0, $"the KRaft quorum has no leader, or does not answer{FailureText.OfForwarded(error)}");
         return new ClusterStatus(view, (await quorum).Found, partitions, lags, problems)
         {
             Failures = brokers.Failures,

@@ -105,8 +105,8 @@ public sealed class CertificateTrust(X509Certificate2Collection? trusted, string
 
     private string Place =>
         trusted is null
-            ? $"set {prefix}ssl.truststore.location to a file with the certificate of that authority"
-            : "add the certificate of that authority to the truststore";
+            ? $"set {prefix}ssl.truststore.location to a file with the certificate of that CA"
+            : "add the certificate of that CA to the truststore";
 
     private CertificateProblem? Untrusted(X509Certificate2 certificate, X509Chain chain, DateTimeOffset now)
     {
@@ -124,7 +124,7 @@ public sealed class CertificateTrust(X509Certificate2Collection? trusted, string
             {
                 return new CertificateProblem(
                     TlsAlert.UnknownAuthority,
-                    $"was issued by an unknown authority that has the name of a trusted one, {NameOf(element.Certificate.IssuerName)}; {Place}"
+                    $"was issued by an unknown CA that has the name of a trusted one, {NameOf(element.Certificate.IssuerName)}; {Place}"
                 );
             }
 
@@ -140,10 +140,7 @@ public sealed class CertificateTrust(X509Certificate2Collection? trusted, string
         bool isAnchored = trusted is null && !Array.Exists(chain.ChainStatus, static status => (status.Status & Unanchored) != 0);
         if (isAnchored)
             return null;
-        return new CertificateProblem(
-            TlsAlert.UnknownAuthority,
-            $"was issued by an unknown authority, {NameOf(certificate.IssuerName)}; {Place}"
-        );
+        return new CertificateProblem(TlsAlert.UnknownAuthority, $"was issued by an unknown CA, {NameOf(certificate.IssuerName)}; {Place}");
     }
 
     private static string UsageProblem(X509Chain chain)
@@ -173,7 +170,7 @@ public sealed class CertificateTrust(X509Certificate2Collection? trusted, string
             ? null
             : new CertificateProblem(
                 TlsAlert.BadCertificate,
-                $"was issued by {NameOf(anchor.SubjectName)}, which is trusted, but is not the certificate of an authority"
+                $"was issued by {NameOf(anchor.SubjectName)}, which is trusted, but is not the certificate of a CA"
             );
     }
 

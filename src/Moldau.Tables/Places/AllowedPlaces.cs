@@ -41,7 +41,7 @@ internal sealed class AllowedPlaces : IDisposable
             catch (StoreSettingException e)
             {
                 Dispose();
-                throw new TableException(TableFailure.Invalid, $"allowed place {index + 1} for tables is not valid: {e.Message}");
+                throw new TableException(TableFailure.Invalid, $"warehouse location {index + 1} for tables is not valid: {e.Message}");
             }
         }
     }

@@ -66,7 +66,7 @@ internal sealed record Location(string Scheme, string Authority, string Path)
         if (text.AsSpan().ContainsAny('?', '#', '%'))
             throw new TableException(
                 TableFailure.Invalid,
-                "a destination may not contain '?', '#' or '%'. Endpoints and regions belong to the allowed places of the workers"
+                "a destination may not contain '?', '#' or '%'. Endpoints and regions belong to the warehouse locations of the workers"
             );
         return Find(text) is { Path.Length: > 0 and < 800 } found
             ? found

@@ -294,9 +294,7 @@ internal sealed class RowBatch
     }
 
     private static ReadOnlySpan<byte> RequireKey(scoped in ConsumedRecord record) =>
-        record.Key.HasValue
-            ? record.Key.Span
-            : throw new SchemaDataException("the record has no key, which a table with the latest row of each key needs");
+        record.Key.HasValue ? record.Key.Span : throw new SchemaDataException("the record has no key, which an upsert table needs");
 
     private bool NeedsId(ReadOnlySpan<byte> key) => layout.DecodesKeys || !FitsRawColumn(key);
 

@@ -87,7 +87,7 @@ internal sealed class TableRun
         {
             await StartAsync(cancellation);
             var upkeep = new TableUpkeep(Definition.Name, progress, writer.Lake, () => errors.Lake);
-            chores = context.Scheduler.Start("table upkeep", () => upkeep.RunAsync(choresDue, ending.Token));
+            chores = context.Scheduler.Start("table maintenance", () => upkeep.RunAsync(choresDue, ending.Token));
             await WorkAsync(cancellation);
         }
         finally

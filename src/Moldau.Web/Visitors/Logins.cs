@@ -235,7 +235,7 @@ internal sealed class Logins<TUser>(ClientOptions options, UserFactory<TUser> cr
         ClientOptions own = OptionsOf(sent);
         // Strangers must not pile up requests while the cluster does not answer.
         if (!await attempts.WaitAsync(options.OperationTimeout, stopping))
-            throw new KafkaTimeoutException($"earlier logins have not ended within {options.OperationTimeout.TotalSeconds:0} s");
+            throw new KafkaTimeoutException($"earlier authentications have not ended within {options.OperationTimeout.TotalSeconds:0} s");
         OpenLogin? login = null;
         try
         {

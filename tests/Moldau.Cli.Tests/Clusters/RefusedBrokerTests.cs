@@ -9,7 +9,7 @@ namespace Moldau.Cli.Tests.Clusters;
 /// <summary>A broker that runs but cannot be asked is a problem of the cluster, as long as others answer.</summary>
 public sealed class RefusedBrokerTests
 {
-    private const string Reason = "host1:9092: the certificate CN=node1 was issued by an unknown authority";
+    private const string Reason = "host1:9092: the certificate CN=node1 was issued by an unknown CA";
 
     private static readonly ClusterDescription Cluster = new("id", 1, [new(1, "host1", 9092), new(2, "host2", 9092)]);
 

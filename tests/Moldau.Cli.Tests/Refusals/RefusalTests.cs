@@ -21,8 +21,8 @@ public sealed class RefusalTests(RefusingNode node) : IClassFixture<RefusingNode
     [InlineData(
         "UNKNOWN",
         "tls",
-        "was issued by an unknown authority, CN=Other CA",
-        "does not know the authority that issued the certificate of this listener, CN=Other CA"
+        "was issued by an unknown CA, CN=Other CA",
+        "does not know the CA that issued the certificate of this listener, CN=Other CA"
     )]
     [InlineData(
         "MISNAMED",
@@ -42,7 +42,7 @@ public sealed class RefusalTests(RefusingNode node) : IClassFixture<RefusingNode
         "MUTUAL",
         "tls unknown",
         "does not trust the certificate of this client",
-        "the certificate CN=alice was issued by an unknown authority, CN=Other CA"
+        "the certificate CN=alice was issued by an unknown CA, CN=Other CA"
     )]
     [InlineData("TLS", "plain", "the broker requires an encrypted connection", "the client does not use TLS")]
     [InlineData("PLAINTEXT", "tls", "the server does not use TLS on this port", "the client uses TLS, but this listener does not")]

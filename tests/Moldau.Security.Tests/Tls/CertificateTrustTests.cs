@@ -29,7 +29,7 @@ public sealed class CertificateTrustTests
     public void An_unknown_authority_is_named()
     {
         string problem = Problem(intermediate.Issue("CN=leaf"), new TestAuthority("CN=Other").Certificate)!;
-        Assert.Contains("CN=leaf was issued by an unknown authority, CN=Intermediate", problem);
+        Assert.Contains("CN=leaf was issued by an unknown CA, CN=Intermediate", problem);
         Assert.Contains("truststore", problem);
     }
 

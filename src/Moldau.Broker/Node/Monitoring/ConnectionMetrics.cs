@@ -26,7 +26,7 @@ internal sealed class ConnectionMetrics(ListenersPart listeners, NodeContext nod
                 $"{Prefix}failed_authentication_total",
                 MetricKind.Counter,
                 "{login}",
-                "Refused logins by listener, TLS included.",
+                "Failed authentications by listener, TLS included.",
                 AddRefused
             ),
             new(

@@ -40,7 +40,7 @@ internal static class ProcessMetrics
             Gauge($"{Server}linux_disk_write_bytes", "By", "Bytes that the process has written to disks since its start.", static () =>
                 DiskBytes("write_bytes")
             ),
-            Counter("process.cpu.seconds", "s", "Processor time of the process.", static () =>
+            Counter("process.cpu.seconds", "s", "CPU time of the process.", static () =>
                 OfProcess(static process => process.TotalProcessorTime.TotalSeconds)
             ),
             Gauge("process.resident_memory_bytes", "By", "Memory of the process that is in RAM.", static () => Environment.WorkingSet),

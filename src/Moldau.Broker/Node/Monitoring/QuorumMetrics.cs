@@ -17,20 +17,20 @@ internal sealed class QuorumMetrics(RaftNode raft, MetadataCache metadata, TimeP
 
     private IEnumerable<MetricFamily> OfNode() =>
         [
-            Gauge($"{Raft}current_leader", "1", "Node id of the leader of the metadata quorum; -1 if there is none.", () =>
+            Gauge($"{Raft}current_leader", "1", "Node id of the leader of the KRaft quorum; -1 if there is none.", () =>
                 raft.Status.LeaderId
             ),
-            Gauge($"{Raft}current_epoch", "1", "Epoch of the metadata quorum. It rises with each election.", () => raft.Status.Epoch),
+            Gauge($"{Raft}current_epoch", "1", "Epoch of the KRaft quorum. It rises with each election.", () => raft.Status.Epoch),
             Gauge($"{Raft}high_watermark", "{record}", "Offset below which the metadata log is committed.", () =>
                 raft.Status.HighWatermark
             ),
             Gauge($"{Raft}log_end_offset", "{record}", "End of this node's copy of the metadata log.", () => raft.LogEndOffset),
-            Gauge($"{Raft}number_of_voters", "{voter}", "Voters of the metadata quorum.", () => raft.Status.Voters.Nodes.Length),
+            Gauge($"{Raft}number_of_voters", "{voter}", "Voters of the KRaft quorum.", () => raft.Status.Voters.Nodes.Length),
             new(
                 $"{Raft}current_state",
                 MetricKind.Gauge,
                 "1",
-                "Always 1; the label says what this node is in the metadata quorum: leader, follower, observer or unattached.",
+                "Always 1; the label says what this node is in the KRaft quorum: leader, follower, observer or unattached.",
                 sink => sink.Add(1, "current_state", State)
             ),
             Gauge($"{Applied}offset", "{record}", "Offset of the last metadata record that the node has applied.", () =>

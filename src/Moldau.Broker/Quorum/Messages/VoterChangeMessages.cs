@@ -66,7 +66,12 @@ internal static class VoterChangeMessages
             },
         };
 
-    public static ApiVersionsRequest AskVersions() => new() { ClientSoftwareName = "moldau", ClientSoftwareVersion = "0.1.0" };
+    public static ApiVersionsRequest AskVersions() =>
+        new()
+        {
+            ClientSoftwareName = "moldau",
+            ClientSoftwareVersion = typeof(VoterChangeMessages).Assembly.GetName().Version!.ToString(3),
+        };
 
     /// <summary>Returns the content of a request.</summary>
     public static RaftAddVoterRequest Read(AddRaftVoterRequest request) =>

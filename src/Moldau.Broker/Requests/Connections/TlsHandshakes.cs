@@ -83,10 +83,10 @@ internal sealed class TlsHandshakes(ServerParts parts)
             "unknown ca" or "certificate unknown" or "bad certificate" or "certificate expired" when listener.TimeProblem is { } problem =>
                 $"the client refuses the certificate of this listener, which {problem}",
             "unknown ca" =>
-                $"the client does not know the authority that issued the certificate of this listener, {listener.Issuer}; add it to the truststore of the client",
+                $"the client does not know the CA that issued the certificate of this listener, {listener.Issuer}; add it to the truststore of the client",
             // Java sends these for every problem.
             "certificate unknown" or "bad certificate" =>
-                $"the client refuses the certificate of this listener: it does not know the authority that issued it, {listener.Issuer} (truststore of the client), or has connected with another host name than {listener.HostNames}",
+                $"the client refuses the certificate of this listener: it does not know the CA that issued it, {listener.Issuer} (truststore of the client), or has connected with another host name than {listener.HostNames}",
             "certificate expired" =>
                 "the client refuses the certificate of this listener as expired, which it is not; correct the clock of the client",
             var alert => $"the client has refused the TLS connection: {alert}",

@@ -149,7 +149,11 @@ internal static class BrokerRules
             Led(status, broker.Id).Length > 0 ? Severity.Critical : Harm.SeverityOf(Harm.By(status, broker.Id)),
             Subject.Broker(broker.Id),
             $"Broker {broker.Id} ({AddressOf(broker)}) {text}.{Effects(status, broker.Id)}",
-            [new Remedy("Read its log, and compare its listeners, advertised.listeners, certificates and logins with those of the others.")]
+            [
+                new Remedy(
+                    "Read its log, and compare its listeners, advertised.listeners, certificates and credentials with those of the others."
+                ),
+            ]
         );
 
     private static string Effects(ClusterStatus status, int broker)

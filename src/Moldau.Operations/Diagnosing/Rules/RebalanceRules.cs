@@ -158,7 +158,7 @@ internal static class RebalanceRules
         {
             PollInterval =>
                 $"It takes too long for the records of one poll. In that consumer, lower max.poll.records or raise {PollInterval}.",
-            null => "Read the log of that application: it restarts, creates its consumer anew, or changes its subscription. "
+            null => "Read the log of that application: it restarts, creates a new consumer, or changes its subscription. "
                 + "With group.instance.id, a restart causes no rebalance.",
             _ => $"That process dies, pauses or loses its network. Read its log, or raise {setting}.",
         };

@@ -24,7 +24,7 @@ public sealed class NodeCertificateTests
     [Fact]
     public void A_certificate_of_an_authority_that_nodes_do_not_trust_is_reported() =>
         Assert.Contains(
-            "was issued by an unknown authority",
+            "was issued by an unknown CA",
             Assert.Single(Reports(Issue(new NodeStores(), null), ("security.inter.broker.protocol", "SSL")))
         );
 

@@ -48,11 +48,11 @@ public sealed class TlsListenerTests
             Assert.Contains("the client has sent no certificate", node);
 
             (client, node) = await world.RefusedAsync(new NodeStores().Client());
-            Assert.Contains("unknown authority", client);
+            Assert.Contains("unknown CA", client);
 
             (client, node) = await world.RefusedAsync(stores.Client(new NodeStores().Authority.Issue("CN=y")));
             Assert.Contains("does not trust the certificate of this client", client);
-            Assert.Contains("CN=y was issued by an unknown authority", node);
+            Assert.Contains("CN=y was issued by an unknown CA", node);
 
             (client, node) = await world.RefusedAsync(
                 stores.Client(stores.Authority.Issue("CN=y", until: new DateTimeOffset(2025, 12, 31, 0, 0, 0, TimeSpan.Zero)))
@@ -82,7 +82,7 @@ public sealed class TlsListenerTests
             encoded[Array.IndexOf(encoded, (byte)0x0C)] = 0x13;
             var name = new X500DistinguishedName(encoded);
             Assert.Contains(
-                "CN=team_a was issued by an unknown authority",
+                "CN=team_a was issued by an unknown CA",
                 (await world.RefusedAsync(stores.Client(new NodeStores().Authority.Issue(name)))).Node
             );
             await world.ConnectAsync(stores.Client(stores.Authority.Issue(name)));

@@ -49,7 +49,7 @@ public sealed class IssuerTlsTests : IDisposable
                 Assert.Single((await connection.SendAsync(new MetadataRequest())).Brokers);
 
                 KafkaException refused = await Assert.ThrowsAsync<KafkaConnectionException>(() => OpenAsync($"{Module};"));
-                Assert.Contains("CN=issuer was issued by an unknown authority", refused.Message, StringComparison.Ordinal);
+                Assert.Contains("CN=issuer was issued by an unknown CA", refused.Message, StringComparison.Ordinal);
                 refused = await Assert.ThrowsAsync<KafkaException>(() => OpenAsync($"{Module} ssl.truststore.location=\"/missing.pem\";"));
                 Assert.Contains("ssl.truststore.location=/missing.pem: the file does not exist", refused.Message, StringComparison.Ordinal);
 
