@@ -80,7 +80,7 @@ internal sealed class CrashRun(CrashOptions options, NodeProgram program, Action
             try
             {
                 node.Start();
-                TimeSpan serving = await node.ServingAsync(token);
+                TimeSpan serving = await node.TimeUntilServingAsync(token);
                 if (serving > options.ServingMax)
                     _violations.Add($"round {number}: serving again took {serving.TotalMilliseconds:0} ms");
                 await LedgersOf(clients).ReadEachAsync(ledger => ledger.Catch(reader, token));

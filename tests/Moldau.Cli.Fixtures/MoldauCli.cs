@@ -74,12 +74,12 @@ public sealed class MoldauCli : TemporaryNode, IAsyncLifetime
     public async Task HealthyAsync(IReadOnlyList<NodeProcess> nodes)
     {
         long begin = Stopwatch.GetTimestamp();
-        using var pace = new PeriodicTimer(TimeSpan.FromMilliseconds(200));
+        var pace = new PollPace(TimeSpan.FromMilliseconds(200));
         while (await RunAsync("cluster", "status", "--bootstrap", nodes[0].Setup.Seat!.Addresses) is { ExitCode: not 0 } status)
         {
             if (Stopwatch.GetElapsedTime(begin) > Timeout)
                 Assert.Fail(string.Join('\n', [status.Output, status.Errors, .. nodes.Select(static each => each.Log)]));
-            await pace.WaitForNextTickAsync(TestContext.Current.CancellationToken);
+            await pace.PauseAsync(TestContext.Current.CancellationToken);
         }
     }
 

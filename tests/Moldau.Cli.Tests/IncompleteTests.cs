@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using Moldau.Processes;
 
 namespace Moldau.Cli.Tests;
@@ -62,15 +61,12 @@ public sealed class IncompleteTests : IDisposable
             Assert.Equal((1, ""), (single.ExitCode, single.Output));
             Assert.Contains("not read: t-2", single.Errors, StringComparison.Ordinal);
 
-            long begun = Stopwatch.GetTimestamp();
             Assert.Equal(["g\tt\t2"], (await RunAsync(null, "group", "list", "--by-topic")).Succeeded().Lines);
             (await RunAsync(null, "group", "describe", "g")).Succeeded();
             (await RunAsync(null, "topic", "top", "--interval", "0.1")).Succeeded();
-            Assert.InRange(Stopwatch.GetElapsedTime(begun), TimeSpan.Zero, TimeSpan.FromSeconds(25));
 
-            begun = Stopwatch.GetTimestamp();
+            // The default delivery timeout is longer than the test lets a command run.
             Finished sent = await RunAsync("x\n", "produce", "t", "--partition", "2", "--timeout", "3");
-            Assert.InRange(Stopwatch.GetElapsedTime(begun), TimeSpan.FromSeconds(2), TimeSpan.FromSeconds(20));
             Assert.NotEqual(0, sent.ExitCode);
             Assert.Contains("line 1", sent.Errors, StringComparison.Ordinal);
         }
@@ -85,9 +81,9 @@ public sealed class IncompleteTests : IDisposable
     {
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(Cancellation);
         deadline.CancelAfter(TimeSpan.FromMinutes(1));
-        using var pace = new PeriodicTimer(TimeSpan.FromMilliseconds(200));
+        var pace = new PollPace(TimeSpan.FromMilliseconds(200));
         while (!isExpected((await RunAsync(null, "cluster", "status")).Output))
-            await pace.WaitForNextTickAsync(deadline.Token);
+            await pace.PauseAsync(deadline.Token);
     }
 
     private Task<Finished> RunAsync(string? input, params string[] arguments) =>

@@ -187,6 +187,9 @@ public sealed partial class PackageTests : IDisposable
             // SDK servers that keep running would hold the folder and the pipes of this process.
             ["MSBUILDDISABLENODEREUSE"] = "1",
             ["UseSharedCompilation"] = "false",
+            // In a compiler that has just started, analyzers and profiles take most of the time.
+            ["RunAnalyzersDuringBuild"] = "false",
+            ["DOTNET_TieredPGO"] = "0",
         };
         (await ChildProcess.RunAsync("dotnet", arguments, environment: environment, timeout: Timeout, token: Cancellation)).Succeeded();
     }

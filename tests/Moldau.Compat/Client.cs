@@ -35,7 +35,7 @@ internal static class Client
         TimeSpan? pause = null
     )
     {
-        using var pace = new PeriodicTimer(pause ?? TimeSpan.FromMilliseconds(50));
+        var pace = new PollPace(pause ?? TimeSpan.FromMilliseconds(50));
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(token);
         deadline.CancelAfter(patience ?? TimeSpan.FromSeconds(60));
         while (true)
@@ -45,7 +45,7 @@ internal static class Client
                 return answer;
             try
             {
-                await pace.WaitForNextTickAsync(deadline.Token);
+                await pace.PauseAsync(deadline.Token);
             }
             catch (OperationCanceledException) when (!token.IsCancellationRequested)
             {

@@ -59,31 +59,15 @@ public sealed class NodeProcess(NodeProgram program, NodeSetup setup) : IAsyncDi
         _process.BeginErrorReadLine();
     }
 
-    /// <summary>Waits until the node acknowledges a record with acks=all, and returns the time since its start.</summary>
+    /// <summary>Waits until the node acknowledges a record with acks=all.</summary>
     /// <exception cref="ProgramFailedException">The node exited or did not acknowledge a record within
     /// <see cref="Limits.NodeStart"/>.</exception>
-    public async Task<TimeSpan> ServingAsync(CancellationToken token)
-    {
-        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(token);
-        deadline.CancelAfter(Limits.NodeStart);
-        using var probe = new WireProbe(EndPoint);
-        using var pace = new PeriodicTimer(TimeSpan.FromMilliseconds(2));
-        try
-        {
-            while (!await probe.TryProduceAsync("moldau-probe", deadline.Token))
-            {
-                if (!IsRunning)
-                    throw new ProgramFailedException(
-                        $"{Program.Name} exited with code {_process?.ExitCode} before it acknowledged a record:\n{Log}"
-                    );
-                await pace.WaitForNextTickAsync(deadline.Token);
-            }
-        }
-        catch (OperationCanceledException) when (!token.IsCancellationRequested)
-        {
-            throw new ProgramFailedException($"{Program.Name} did not acknowledge a record within {Limits.NodeStart}:\n{Log}");
-        }
+    public Task ServingAsync(CancellationToken token) => ProbeAsync(TimeSpan.FromMilliseconds(50), token);
 
+    /// <summary>Waits like <see cref="ServingAsync"/>, and returns the time since the start, to two milliseconds.</summary>
+    public async Task<TimeSpan> TimeUntilServingAsync(CancellationToken token)
+    {
+        await ProbeAsync(TimeSpan.FromMilliseconds(2), token);
         return SinceStart;
     }
 
@@ -137,6 +121,29 @@ public sealed class NodeProcess(NodeProgram program, NodeSetup setup) : IAsyncDi
             await KillAsync();
         _process?.Dispose();
         _process = null;
+    }
+
+    private async Task ProbeAsync(TimeSpan interval, CancellationToken token)
+    {
+        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(token);
+        deadline.CancelAfter(Limits.NodeStart);
+        using var probe = new WireProbe(EndPoint);
+        using var pace = new PeriodicTimer(interval);
+        try
+        {
+            while (!await probe.TryProduceAsync("moldau-probe", deadline.Token))
+            {
+                if (!IsRunning)
+                    throw new ProgramFailedException(
+                        $"{Program.Name} exited with code {_process?.ExitCode} before it acknowledged a record:\n{Log}"
+                    );
+                await pace.WaitForNextTickAsync(deadline.Token);
+            }
+        }
+        catch (OperationCanceledException) when (!token.IsCancellationRequested)
+        {
+            throw new ProgramFailedException($"{Program.Name} did not acknowledge a record within {Limits.NodeStart}:\n{Log}");
+        }
     }
 
     private void Take(string? line)

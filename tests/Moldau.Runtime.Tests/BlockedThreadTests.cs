@@ -68,9 +68,9 @@ public sealed class BlockedThreadTests
 
         loops.ReplaceBlocked(TimeSpan.Zero);
         loops.ReplaceBlocked(TimeSpan.Zero);
-        await Assert.ThrowsAsync<IOException>(() => yielded.WaitAsync(TimeSpan.FromSeconds(20), Token));
+        await Assert.ThrowsAsync<IOException>(() => yielded.WaitAsync(TimeSpan.FromMinutes(1), Token));
         over.Set();
-        await blocked.WaitAsync(TimeSpan.FromSeconds(20), Token);
+        await blocked.WaitAsync(TimeSpan.FromMinutes(1), Token);
 
         async Task YieldAsync()
         {

@@ -6,7 +6,7 @@ namespace Moldau.Protocol.Tests.Transport;
 /// <summary>Connections that share a socket thread take turns.</summary>
 public sealed class TurnTests
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(1);
 
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 

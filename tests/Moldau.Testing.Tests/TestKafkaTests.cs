@@ -44,7 +44,9 @@ public sealed class TestKafkaTests
     public async Task A_record_that_does_not_come_ends_the_test_with_a_reason()
     {
         await using TestKafka kafka = await TestKafka.StartAsync(new TestKafkaOptions { Timeout = TimeSpan.FromSeconds(1) });
-        await kafka.CreateTopicAsync("empty");
+        // With the usual timeout, because one second may be too short for that.
+        await using (KafkaClient client = KafkaClient.Create(kafka.BootstrapServers))
+            (await client.Admin.Topics.CreateAsync([new NewTopic("empty")]))[0].ThrowIfFailed();
         Assert.Equal(
             "topic 'empty' got no further record within 1 s",
             (await Assert.ThrowsAsync<TimeoutException>(() => kafka.NextAsync("empty"))).Message

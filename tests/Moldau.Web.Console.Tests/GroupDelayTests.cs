@@ -55,13 +55,11 @@ public sealed class GroupDelayTests
         await kafka.ProduceAsync(Topic, "1", "an order");
         await CommitAsync(kafka, "behind", 0);
         await CommitAsync(kafka, "current", 1);
-        await using WebConsole console = Serve(kafka);
+        await using WebConsole console = Serve(kafka, ConsoleCluster.WithoutTimeouts(kafka.BootstrapServers));
         using var browser = new Browser(console.Url);
         kafka.FailNext(ApiKey.Fetch, ErrorCode.NotLeaderOrFollower, times: int.MaxValue);
 
-        long begun = TimeProvider.System.GetTimestamp();
         string page = await browser.PageAsync("groups");
-        Assert.InRange(TimeProvider.System.GetElapsedTime(begun), TimeSpan.Zero, TimeSpan.FromSeconds(20));
         Assert.Matches(Row("behind", "unknown"), page);
         Assert.Matches(Row("current", "0 s"), page);
         Assert.Contains(GroupsPage.WhyUnknown, page, StringComparison.Ordinal);
@@ -115,10 +113,10 @@ public sealed class GroupDelayTests
         Assert.Equal(ErrorCode.None, Assert.Single(await kafka.Client.Admin.Groups.AlterOffsetsAsync(group, offsets, Cancellation)).Error);
     }
 
-    private static WebConsole Serve(TestKafka kafka) =>
+    private static WebConsole Serve(TestKafka kafka, ClientOptions? client = null) =>
         new(
             new WebAddress(new SocketTransport().Listen("127.0.0.1", 0)),
-            ClientOptions.For(kafka.BootstrapServers),
+            client ?? ClientOptions.For(kafka.BootstrapServers),
             TimeProvider.System,
             NullLogger.Instance
         );

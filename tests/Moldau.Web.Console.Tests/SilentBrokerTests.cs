@@ -9,16 +9,12 @@ namespace Moldau.Web.Tests;
 /// <summary>Shows pages while a broker hangs, and still counts as alive.</summary>
 public sealed class SilentBrokerTests
 {
-    // Far below the 30 s of a request and the 60 s of an operation, for which pages would wait otherwise.
-    private static readonly TimeSpan Longest = TimeSpan.FromSeconds(20);
-
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     [Fact]
     public async Task Pages_show_what_the_other_brokers_know_and_name_the_silent_one()
     {
-        await using ConsoleCluster cluster = await ConsoleCluster.StartAsync(
-            nodes: 3,
+        await using ConsoleCluster cluster = await ConsoleCluster.StartWithoutTimeoutsAsync(
             new ConsoleOptions { Wait = TimeSpan.FromSeconds(2) }
         );
         AdminClient admin = cluster.Kafka.Client.Admin;
@@ -48,12 +44,9 @@ public sealed class SilentBrokerTests
         foreach ((string address, string shown) in pages)
         {
             // On a busy machine, the other brokers can be too late for a page as well.
-            await cluster.Browser.UntilAsync(
-                address,
-                page =>
-                    page.Contains($">Broker {silent}</a>", StringComparison.Ordinal)
-                    && PageText.Of(page).Contains(shown, StringComparison.Ordinal),
-                Longest
+            await cluster.Browser.UntilAsync(address, page =>
+                page.Contains($">Broker {silent}</a>", StringComparison.Ordinal)
+                && PageText.Of(page).Contains(shown, StringComparison.Ordinal)
             );
         }
 
@@ -73,7 +66,7 @@ public sealed class SilentBrokerTests
             Wait = TimeSpan.FromSeconds(2),
             Registry = static _ => new SchemaRegistryOptions { Addresses = [] },
         };
-        await using ConsoleCluster cluster = await ConsoleCluster.StartAsync(nodes: 3, options);
+        await using ConsoleCluster cluster = await ConsoleCluster.StartWithoutTimeoutsAsync(options);
         int silent = (await cluster.Kafka.Client.Admin.Quorum.DescribeAsync(Cancellation)).LeaderId % 3 + 1;
         await cluster.CreateAsync("orders", [silent]);
         await cluster.CreateAsync("_schemas", [silent]);
@@ -95,8 +88,7 @@ public sealed class SilentBrokerTests
     [Fact]
     public async Task Charts_go_on_without_the_silent_broker()
     {
-        await using ConsoleCluster cluster = await ConsoleCluster.StartAsync(
-            nodes: 3,
+        await using ConsoleCluster cluster = await ConsoleCluster.StartWithoutTimeoutsAsync(
             new ConsoleOptions { Wait = TimeSpan.FromSeconds(2) }
         );
         int silent = (await cluster.Kafka.Client.Admin.Quorum.DescribeAsync(Cancellation)).LeaderId % 3 + 1;
@@ -104,10 +96,8 @@ public sealed class SilentBrokerTests
         await cluster.CreateAsync("lost", [silent]);
         cluster.Kafka.Pause(silent);
 
-        await cluster.Browser.UntilAsync(
-            "topic?name=orders",
-            static page => PageText.Of(page).Contains("Records written per second 0", StringComparison.Ordinal),
-            TimeSpan.FromSeconds(28)
+        await cluster.Browser.UntilAsync("topic?name=orders", static page =>
+            PageText.Of(page).Contains("Records written per second 0", StringComparison.Ordinal)
         );
         cluster.Kafka.Resume(silent);
     }

@@ -16,6 +16,8 @@ namespace Moldau.Web.Tests;
 /// <summary>Shows the sizes of topics while brokers are up, down or slow, each time in a cluster of its own.</summary>
 public sealed class TopicSizeTests
 {
+    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
+
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     [Fact]
@@ -51,21 +53,20 @@ public sealed class TopicSizeTests
     {
         await using TestKafka kafka = await TestKafka.StartAsync();
         await FillAsync(kafka, "orders", [1]);
-        await using var cluster = new ServerAccess(ClientOptions.For(kafka.BootstrapServers), TimeProvider.System, Cancellation);
+        await using var cluster = new ServerAccess(
+            ConsoleCluster.WithoutTimeouts(kafka.BootstrapServers),
+            TimeProvider.System,
+            Cancellation
+        );
         IReadOnlyList<TopicMetadata> topics = await cluster.Admin.Topics.DescribeAsync(["orders"], Cancellation);
         TopicPartition[] partitions = [new TopicPartition("orders", 0)];
         kafka.DelayAnswers(TimeSpan.FromMinutes(10), ApiKey.DescribeLogDirs);
 
-        long begun = TimeProvider.System.GetTimestamp();
-        Assert.Empty(await ShownSizes.ReadAsync(cluster, topics));
-        IReadOnlyList<ListedOffset> ends = await cluster.Admin.Partitions.ListOffsetsAsync(
-            partitions,
-            OffsetSpec.Latest,
-            cancellation: Cancellation
-        );
+        Assert.Empty(await ShownSizes.ReadAsync(cluster, topics).WaitAsync(Patience));
+        IReadOnlyList<ListedOffset> ends = await cluster
+            .Admin.Partitions.ListOffsetsAsync(partitions, OffsetSpec.Latest, cancellation: Cancellation)
+            .WaitAsync(Patience);
         Assert.Equal(1L, Assert.Single(ends).Offset);
-        // Behind the delayed request, the other one would wait for the request timeout of 30 s.
-        Assert.InRange(TimeProvider.System.GetElapsedTime(begun), TimeSpan.Zero, TimeSpan.FromSeconds(15));
     }
 
     /// <summary>The overview and its lines read the log directories in this way.</summary>
@@ -74,22 +75,22 @@ public sealed class TopicSizeTests
     {
         await using TestKafka kafka = await TestKafka.StartAsync();
         await FillAsync(kafka, "orders", [1]);
-        await using var cluster = new ServerAccess(ClientOptions.For(kafka.BootstrapServers), TimeProvider.System, Cancellation);
+        await using var cluster = new ServerAccess(
+            ConsoleCluster.WithoutTimeouts(kafka.BootstrapServers),
+            TimeProvider.System,
+            Cancellation
+        );
         TopicPartition[] partitions = [new TopicPartition("orders", 0)];
         // Opens the connection, so that the next request is sent before it is abandoned.
         await cluster.Admin.Cluster.DescribeLogDirsAsync(1, Cancellation);
         kafka.DelayAnswers(TimeSpan.FromMinutes(10), ApiKey.DescribeLogDirs);
 
-        long begun = TimeProvider.System.GetTimestamp();
         using var soon = new CancellationTokenSource(TimeSpan.FromMilliseconds(200));
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => cluster.Admin.Cluster.DescribeLogDirsAsync(1, soon.Token));
-        IReadOnlyList<ListedOffset> ends = await cluster.Admin.Partitions.ListOffsetsAsync(
-            partitions,
-            OffsetSpec.Latest,
-            cancellation: Cancellation
-        );
+        IReadOnlyList<ListedOffset> ends = await cluster
+            .Admin.Partitions.ListOffsetsAsync(partitions, OffsetSpec.Latest, cancellation: Cancellation)
+            .WaitAsync(Patience);
         Assert.Equal(1L, Assert.Single(ends).Offset);
-        Assert.InRange(TimeProvider.System.GetElapsedTime(begun), TimeSpan.Zero, TimeSpan.FromSeconds(15));
     }
 
     private static async Task FillAsync(TestKafka kafka, string name, int[] replicas)

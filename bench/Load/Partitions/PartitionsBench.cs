@@ -79,7 +79,7 @@ internal static class PartitionsBench
             double idle = await IdleShareAsync(node.ProcessId, options.Idle);
             TimeSpan stop = await TimeAsync(node.StopAsync);
             node.Start();
-            TimeSpan restart = await node.ServingAsync(CancellationToken.None);
+            TimeSpan restart = await node.TimeUntilServingAsync(CancellationToken.None);
             long resident = Machine.ResidentBytes(node.ProcessId);
             await node.StopAsync();
             return new PartitionsSample(create, list, produce, files, added, idle, stop, restart, resident);

@@ -46,12 +46,12 @@ internal static class StartupBench
             await program.PrepareAsync(setup, CancellationToken.None);
             await using var node = new NodeProcess(program, setup);
             node.Start();
-            TimeSpan first = await node.ServingAsync(CancellationToken.None);
+            TimeSpan first = await node.TimeUntilServingAsync(CancellationToken.None);
             await Task.Delay(idle);
             long resident = Machine.ResidentBytes(node.ProcessId);
             await node.StopAsync();
             node.Start();
-            TimeSpan again = await node.ServingAsync(CancellationToken.None);
+            TimeSpan again = await node.TimeUntilServingAsync(CancellationToken.None);
             await node.StopAsync();
             return new StartupSample(first, again, resident);
         }

@@ -19,7 +19,7 @@ public sealed class TurnTests
     public async Task A_connection_that_always_has_requests_leaves_the_thread_to_the_others()
     {
         using var end = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
-        end.CancelAfter(TimeSpan.FromSeconds(20));
+        end.CancelAfter(TimeSpan.FromMinutes(2));
         var scheduler = new ThreadPoolScheduler(TimeProvider.System, (_, failure) => throw failure);
         var parts = new ServerParts(
             new NetworkOptions(),

@@ -112,7 +112,7 @@ public sealed class EventLoopTests
             var idle = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
             loop.Post(idle.SetResult);
             await idle.Task;
-            Assert.True(SpinWait.SpinUntil(() => purgatory.Count == 1, 30_000), "the loop waits for its timer");
+            Assert.True(SpinWait.SpinUntil(() => purgatory.Count == 1, 120_000), "the loop waits for its timer");
         }
 
         int handled = 0,

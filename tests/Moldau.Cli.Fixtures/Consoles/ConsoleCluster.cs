@@ -17,11 +17,12 @@ internal sealed class ConsoleCluster : IAsyncDisposable
     private readonly WebConsole console;
     private readonly Dictionary<string, Producer> producers = [];
 
-    private ConsoleCluster(TestKafka kafka, ConsoleOptions options)
+    private ConsoleCluster(TestKafka kafka, ConsoleOptions options, ClientOptions? client = null)
     {
         Kafka = kafka;
         var address = new WebAddress(new SocketTransport().Listen("127.0.0.1", 0));
-        console = new WebConsole(address, ClientOptions.For(kafka.BootstrapServers), TimeProvider.System, NullLogger.Instance, options);
+        client ??= ClientOptions.For(kafka.BootstrapServers);
+        console = new WebConsole(address, client, TimeProvider.System, NullLogger.Instance, options);
         Browser = new Browser(console.Url);
     }
 
@@ -33,6 +34,25 @@ internal sealed class ConsoleCluster : IAsyncDisposable
 
     public static async Task<ConsoleCluster> StartAsync(int nodes = 1, ConsoleOptions? options = null) =>
         new(await TestKafka.StartAsync(nodes), options ?? new ConsoleOptions());
+
+    /// <summary>Starts three nodes, of which a paused one stays registered, and a console with <see cref="WithoutTimeouts"/>.</summary>
+    public static async Task<ConsoleCluster> StartWithoutTimeoutsAsync(ConsoleOptions options)
+    {
+        Dictionary<string, string> configuration = new() { ["broker.session.timeout.ms"] = "3600000" };
+        TestKafka kafka = await TestKafka.StartAsync(new TestKafkaOptions { Nodes = 3, Configuration = configuration });
+        return new ConsoleCluster(kafka, options, WithoutTimeouts(kafka.BootstrapServers));
+    }
+
+    /// <summary>
+    /// Returns client options with timeouts that no test outlasts. Code that must not wait for them then hangs if it does, so that the test
+    /// need not measure its duration.
+    /// </summary>
+    public static ClientOptions WithoutTimeouts(string bootstrap) =>
+        ClientOptions.For(bootstrap) with
+        {
+            RequestTimeout = TimeSpan.FromHours(1),
+            OperationTimeout = TimeSpan.FromHours(1),
+        };
 
     public static async Task<ConsoleCluster> StartWithRegistryAsync()
     {

@@ -2,6 +2,7 @@ using Moldau.Client;
 using Moldau.Commands;
 using Moldau.Operations.Diagnosing;
 using Moldau.Operations.Diagnosing.Observing;
+using Moldau.Processes;
 using Moldau.Web.Visitors;
 
 namespace Moldau.Cli.Tests.Diagnosing;
@@ -72,9 +73,9 @@ internal static class Visit
     {
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(Cancellation);
         deadline.CancelAfter(Patience);
-        using var pace = new PeriodicTimer(TimeSpan.FromMilliseconds(50));
+        var pace = new PollPace(TimeSpan.FromMilliseconds(50));
         while (!await condition())
-            await pace.WaitForNextTickAsync(deadline.Token);
+            await pace.PauseAsync(deadline.Token);
     }
 
     /// <summary>Returns the commands of a finding.</summary>

@@ -60,8 +60,9 @@ public sealed class ComposeTests : IAsyncLifetime
         string[] command = [.. check.Skip(2), "--metrics", $"{network.PortOf(name, 9404)}"];
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(Cancellation);
         deadline.CancelAfter(Limits.NodeStart);
+        var pace = new PollPace(TimeSpan.FromMilliseconds(200));
         while ((await RunAsync(null, command)).ExitCode != 0)
-            deadline.Token.ThrowIfCancellationRequested();
+            await pace.PauseAsync(deadline.Token);
     }
 
     private static Task<Finished> RunAsync(string? input, params string[] arguments) =>

@@ -34,7 +34,8 @@ public sealed class ImageTests(MoldauCli cli)
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
         deadline.CancelAfter(Limits.NodeStart);
         // In the container the port is the default of the command.
+        var pace = new PollPace(TimeSpan.FromMilliseconds(200));
         while ((await cli.RunAsync("health", "--metrics", $"{network.PortOf(Name, 9404)}")).ExitCode != 0)
-            deadline.Token.ThrowIfCancellationRequested();
+            await pace.PauseAsync(deadline.Token);
     }
 }

@@ -148,9 +148,10 @@ public sealed class KubernetesTests : IAsyncLifetime
     {
         try
         {
-            string[] all = [.. arguments, "--command-config", ClientSettings];
+            // The command gives up before it is killed, so that it reports what it has waited for.
+            string[] all = [.. arguments, "--command-config", ClientSettings, "--timeout", "100"];
             return (
-                await ChildProcess.RunAsync(MoldauCli.Executable, all, input, timeout: TimeSpan.FromMinutes(1), token: Cancellation)
+                await ChildProcess.RunAsync(MoldauCli.Executable, all, input, timeout: TimeSpan.FromMinutes(2), token: Cancellation)
             ).Succeeded();
         }
         catch (ProgramFailedException failure)

@@ -83,12 +83,12 @@ internal sealed class ServiceCluster : IAsyncDisposable
     public async Task UntilAsync(string condition, Func<Task<bool>> holds)
     {
         long begun = Stopwatch.GetTimestamp();
-        using var pace = new PeriodicTimer(TimeSpan.FromMilliseconds(200));
+        var pace = new PollPace(TimeSpan.FromMilliseconds(200));
         while (!await holds())
         {
             if (Stopwatch.GetElapsedTime(begun) > Patience || !nodes.TrueForAll(static node => node.IsRunning))
                 Assert.Fail(string.Join("\n\n", [$"not true: {condition}", .. nodes.Select(static node => node.Log)]));
-            await pace.WaitForNextTickAsync(Cancellation);
+            await pace.PauseAsync(Cancellation);
         }
     }
 

@@ -79,6 +79,7 @@ public sealed class TablesNode : TemporaryNode, IAsyncLifetime
     public static async Task<JsonElement> UntilAsync(Func<string[], Task<Finished>> run, string table, Func<JsonElement, bool> condition)
     {
         long begun = Stopwatch.GetTimestamp();
+        var pace = new PollPace(TimeSpan.FromMilliseconds(200));
         while (true)
         {
             string json = (await run(["table", "describe", table, "--json"])).Succeeded().Output;
@@ -86,7 +87,7 @@ public sealed class TablesNode : TemporaryNode, IAsyncLifetime
             if (condition(described))
                 return described;
             Assert.True(Stopwatch.GetElapsedTime(begun) < TimeSpan.FromMinutes(1), json);
-            await Task.Delay(TimeSpan.FromMilliseconds(200), Cancellation);
+            await pace.PauseAsync(Cancellation);
         }
     }
 

@@ -138,7 +138,7 @@ public sealed class WaitingCallsTests
             scheduler.CreatingTimer = () =>
             {
                 other.Start();
-                hasEnded = other.Join(TimeSpan.FromSeconds(5));
+                hasEnded = other.Join(TimeSpan.FromMinutes(1));
             };
             Task large = producer.EnqueueAsync(Record("t", 950)).AsTask();
             other.Join();

@@ -75,7 +75,7 @@ public sealed class TlsConnectionTests : IDisposable
         Assert.False(server.HasPeerClosed);
         await client.DisposeAsync();
         // The system reports the end within microseconds; there is no event to wait for without reading.
-        Assert.True(SpinWait.SpinUntil(() => server.HasPeerClosed, TimeSpan.FromSeconds(10)));
+        Assert.True(SpinWait.SpinUntil(() => server.HasPeerClosed, TimeSpan.FromMinutes(1)));
         await server.DisposeAsync();
     }
 

@@ -113,7 +113,7 @@ internal sealed class BrokerUnderTest : IAsyncDisposable
             foreach (NodeProcess node in broker.nodes)
                 node.Start();
             if (nodes == 1)
-                broker.Start = await broker.nodes[0].ServingAsync(CancellationToken.None);
+                broker.Start = await broker.nodes[0].TimeUntilServingAsync(CancellationToken.None);
             else
                 await ClusterJoin.WaitAsync(broker.nodes, broker.Bootstrap);
             return broker;

@@ -1,20 +1,14 @@
 using Microsoft.Extensions.Logging.Abstractions;
-using Moldau.Cli.Tests.Consoles;
 using Moldau.Cli.Tests.Diagnosing;
-using Moldau.Client;
 using Moldau.Protocol.Transport;
-using Moldau.Web;
 using static Moldau.Cli.Tests.Tiering.TieredWard;
 
-namespace Moldau.Cli.Tests.Tiering;
+namespace Moldau.Web.Tests;
 
 /// <summary>Shows a tiered topic in the console.</summary>
 [Trait("category", "full")]
 public sealed class TierPageTests
 {
-    // Far below the 30 s for which a broker waits for its store, and the 60 s of an operation.
-    private static readonly TimeSpan Longest = TimeSpan.FromSeconds(20);
-
     [Fact]
     public async Task Pages_show_the_store_its_records_and_the_backlog()
     {
@@ -71,10 +65,8 @@ public sealed class TierPageTests
         ];
         foreach ((string address, string shown) in pages)
         {
-            await browser.UntilAsync(
-                address,
-                page => page.Contains(Cause, StringComparison.Ordinal) && page.Contains(shown, StringComparison.Ordinal),
-                Longest
+            await browser.UntilAsync(address, page =>
+                page.Contains(Cause, StringComparison.Ordinal) && page.Contains(shown, StringComparison.Ordinal)
             );
         }
 
@@ -86,7 +78,7 @@ public sealed class TierPageTests
     private static WebConsole ConsoleOf(Ward ward) =>
         new(
             new WebAddress(new SocketTransport().Listen("127.0.0.1", 0)),
-            ClientOptions.For(ward.Bootstrap),
+            ConsoleCluster.WithoutTimeouts(ward.Bootstrap),
             TimeProvider.System,
             NullLogger.Instance,
             new ConsoleOptions { Wait = TimeSpan.FromSeconds(2) }

@@ -1,4 +1,3 @@
-using Moldau.Cli.Tests.Diagnosing;
 using Moldau.Client.Admin;
 using Moldau.Insight;
 using Moldau.Operations.Diagnosing;
@@ -8,7 +7,7 @@ using Moldau.Web.Visitors;
 using static Moldau.Cli.Tests.Diagnosing.Visit;
 using static Moldau.Cli.Tests.Tiering.TieredWard;
 
-namespace Moldau.Cli.Tests.Tiering;
+namespace Moldau.Operations.Tests.Diagnosing;
 
 /// <summary>Causes incidents of tiered storage.</summary>
 [Trait("category", "full")]

@@ -3,7 +3,7 @@ using Moldau.Insight;
 using Moldau.Operations.Diagnosing;
 using Moldau.Operations.Diagnosing.Rules;
 
-namespace Moldau.Cli.Tests.Backups;
+namespace Moldau.Operations.Tests.Diagnosing;
 
 /// <summary>Tests what the doctor makes of the reports on the backup.</summary>
 public sealed class BackupFindingTests
