@@ -116,7 +116,10 @@ internal static class LogReader
                 throw new DamagedRangeException(
                     new DamagedRange(undecided.From, undecided.To, DamageKind.Missing, segment.BaseOffset, segment.Size, segment.Size)
                 );
-            long end = Math.Min(before, read.SegmentIndex + 1 < segments.Length ? segments[read.SegmentIndex + 1].BaseOffset : log.End.Offset);
+            long end = Math.Min(
+                before,
+                read.SegmentIndex + 1 < segments.Length ? segments[read.SegmentIndex + 1].BaseOffset : log.End.Offset
+            );
             if (Aborted(segments, read.SegmentIndex, from, end, countMax: 1, mayWait) is [] none)
                 return none;
             end = Math.Min(end, IndexedOffsetFrom(segment, (long)read.Position + read.SizeInBytes, mayWait));

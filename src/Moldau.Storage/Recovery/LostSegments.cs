@@ -76,7 +76,8 @@ internal static class LostSegments
         return [.. sizes.Keys.Where(offset => offset > removed)];
 
         bool WasReplaced(long offset) =>
-            offset <= last && log.Files.FileLength(Path.Join(log.Folder, SegmentNames.File(offset, Renamed))) != sizes.GetValueOrDefault(offset);
+            offset <= last
+            && log.Files.FileLength(Path.Join(log.Folder, SegmentNames.File(offset, Renamed))) != sizes.GetValueOrDefault(offset);
     }
 
     // After a clean stop the epochs begin with the log. After a crash they may be older than the last retention.

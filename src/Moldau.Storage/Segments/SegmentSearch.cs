@@ -87,7 +87,10 @@ internal static class SegmentSearch
                 if (walk.Header.LastOffset < offset)
                     continue;
                 if (walk.Position == fromPosition && fromPosition > 0 && walk.Header.BaseOffset > offset)
-                    throw new IndexException(segment.Offsets.File.Path, $"the entry for {offset} points to offset {walk.Header.BaseOffset}");
+                    throw new IndexException(
+                        segment.Offsets.File.Path,
+                        $"the entry for {offset} points to offset {walk.Header.BaseOffset}"
+                    );
                 place = new BatchPlace(walk.Header.BaseOffset, walk.Header.LastOffset, walk.Position, walk.Size);
                 return true;
             }
