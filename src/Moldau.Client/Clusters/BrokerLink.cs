@@ -27,6 +27,7 @@ internal sealed class BrokerLink(
     private bool isRetired;
     private long openingSince;
     private TimeSpan openingPause;
+    private long openTicks;
     private long? doubtedAt;
 
     /// <summary>Gets the broker. The id of a bootstrap address is negative.</summary>
@@ -34,6 +35,9 @@ internal sealed class BrokerLink(
 
     /// <summary>Gets the purpose of the connection.</summary>
     public LinkPurpose Purpose { get; init; }
+
+    /// <summary>Gets how long the last connection has taken to open.</summary>
+    public TimeSpan OpenTime => new(Volatile.Read(ref openTicks));
 
     /// <summary>Gets what is called when the link begins to wait for the broker.</summary>
     public Action? Requested { get; init; }
@@ -221,6 +225,7 @@ internal sealed class BrokerLink(
             {
                 backoff.Reset();
                 pause = TimeSpan.Zero;
+                Volatile.Write(ref openTicks, (scheduler.Time.GetElapsedTime(openingSince) - wait).Ticks);
             }
 
             return opened;

@@ -33,6 +33,9 @@ internal sealed class BrokerWatch(Cluster cluster, Signal work)
     /// <summary>Gets or sets the metadata with which later metadata is compared.</summary>
     public ClusterSnapshot Before { get; set; } = ClusterSnapshot.Empty;
 
+    /// <summary>Gets or sets whether the metadata has ever listed the address. That of a coordinator behind a proxy may be missing.</summary>
+    public bool WasListed { get; set; }
+
     /// <summary>Updates the state. Returns the time until it can change; null if nothing is expected from the broker.</summary>
     /// <param name="links">All links to the address of the broker.</param>
     public TimeSpan? Check(IReadOnlyList<BrokerLink> links)
@@ -57,8 +60,11 @@ internal sealed class BrokerWatch(Cluster cluster, Signal work)
         // An attempt to connect is a probe already. A second one would double the handshakes of a broker that is busy with them.
         if (!probe.IsRunning && NextProbeIn() <= TimeSpan.Zero && !used.Any(static activity => activity.IsOpening))
             probe.Start("broker probe", () => ProbeAsync(links[0].Endpoint));
-        IsSilent = SuspectedFor >= patience;
-        return IsSilent ? Limits.OverdueResponse : patience - SuspectedFor;
+        // The first probe needs a handshake too.
+        bool isProbeOpen = links.Any(static link => link is { Purpose: LinkPurpose.Probe, IsOpen: true });
+        TimeSpan limit = isProbeOpen ? patience : patience + links.Max(static link => link.OpenTime);
+        IsSilent = SuspectedFor >= limit;
+        return IsSilent ? Limits.OverdueResponse : limit - SuspectedFor;
     }
 
     private TimeSpan? OverdueIn(ConnectionActivity activity, long? receivedAt)

@@ -110,6 +110,7 @@ internal sealed class SilentBrokers
             addresses.Add(group.Key);
             if (!watches.TryGetValue(group.Key, out BrokerWatch? watch))
                 watches[group.Key] = watch = new BrokerWatch(cluster, work);
+            watch.WasListed |= IsListed(links[0], cluster.Snapshot);
             times.Add(watch.Check(links));
             if (watch.IsSilent && fresh is not null)
                 AbandonIfReplaced(links, watch, fresh);
@@ -171,7 +172,7 @@ internal sealed class SilentBrokers
 
     private void AbandonIfReplaced(BrokerLink[] links, BrokerWatch watch, ClusterSnapshot now)
     {
-        bool isReplaced = IsReplaced(links[0], watch.Before, now);
+        bool isReplaced = (watch.WasListed || links[0].Endpoint.Id < 0) && IsReplaced(links[0], watch.Before, now);
         watch.Before = now;
         if (!isReplaced)
             return;

@@ -22,8 +22,8 @@ internal sealed class BodyPlaces(MemoryShare memory)
     /// <summary>Gets the size of the largest body. With its copies it takes about a third of the heap.</summary>
     public int BytesMax => (int)Math.Min(4 * memory.Limit, int.MaxValue - 1);
 
-    /// <summary>Gets whether a request waits for a place or for memory.</summary>
-    public bool AreShort => memory.Waiting + medium.Waiting + large.Waiting > 0;
+    /// <summary>Gets whether a request waits for memory, or for a place while none is free.</summary>
+    public bool AreShort => memory.Waiting > 0 || IsFull(medium) || IsFull(large);
 
     /// <summary>Returns the account of an address for one more body. The caller ends it with <see cref="Leave"/>.</summary>
     public Sender Enter(IPAddress address)
@@ -54,6 +54,8 @@ internal sealed class BodyPlaces(MemoryShare memory)
     /// <summary>Takes the memory for a body.</summary>
     public ValueTask<MemoryLease> TakeMemoryAsync(Sender sender, int bytes, CancellationToken cancellation) =>
         memory.TakeAsync((long)BodyWeight * bytes, sender.Memory, cancellation);
+
+    private static bool IsFull(MemoryShare places) => places.Waiting > 0 && places.Used >= places.Limit;
 
     /// <summary>Counts what the bodies from one address hold.</summary>
     internal sealed class Sender(IPAddress address)

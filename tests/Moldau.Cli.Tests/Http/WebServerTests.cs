@@ -124,7 +124,7 @@ public sealed class WebServerTests : IAsyncLifetime
         const string Upload = $"POST /{Head}Content-Length: 200000\r\n\r\n";
         using MemoryLease others = memory.Http.Take(memory.Http.Limit - (3 * BodyBytes));
         using var pace = new PeriodicTimer(TimeSpan.FromMilliseconds(10));
-        RawHttp slow = await SendAsync(Upload + new string('x', BodyBytes / 2));
+        RawHttp slow = await SendAsync(Upload + new string('x', BodyBytes - 1));
         while (memory.Http.Used < memory.Http.Limit)
             await pace.WaitForNextTickAsync(Cancellation);
         time.Advance(TimeSpan.FromMinutes(1));
