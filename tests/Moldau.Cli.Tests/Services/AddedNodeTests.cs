@@ -28,6 +28,7 @@ public sealed class AddedNodeTests : IAsyncDisposable
     {
         string addresses = string.Join(',', Enumerable.Range(0, 3).Select(static _ => ServiceCluster.NextAddress()));
         await cluster.RunAsync("security", "init", cluster.Folder, "--cluster", addresses);
+        await cluster.EnableServicesAsync(3);
         await cluster.StartAsync(3);
         await using KafkaClient admin = cluster.Connect("admin", cluster.AdminPassword);
         await PrepareAsync(admin);
@@ -46,6 +47,7 @@ public sealed class AddedNodeTests : IAsyncDisposable
             )
         );
         await UseTablesAsync(admin);
+        await UseObjectStorageAsync(admin);
         Assert.Equal(["would delete orders"], (await cluster.RunAsync("topic", "delete", "*", "--dry-run")).Lines);
 
         Assert.Equal(0, await cluster.Node(Added).StopAsync());
@@ -119,6 +121,42 @@ public sealed class AddedNodeTests : IAsyncDisposable
                 Encoding.UTF8.GetString(record.Value.Span).Contains("User:eve", StringComparison.Ordinal)
             )
         );
+    }
+
+    // Both topics have their only replica on the new node.
+    private async Task UseObjectStorageAsync(KafkaClient admin)
+    {
+        Dictionary<string, string> tiered = new() { ["remote.storage.enable"] = "true", ["internal.segment.bytes"] = "2800" };
+        int[] replicas = [Added];
+        NewTopic[] topics = [new("saved") { Assignment = [replicas] }, new("tiered") { Assignment = [replicas], Configs = tiered }];
+        foreach (var created in await admin.Admin.Topics.CreateAsync(topics, cancellation: Cancellation))
+            created.ThrowIfFailed();
+        await using var producer = new Producer(admin);
+        await producer.ProduceAsync(new ProducerRecord("saved", "saved by node 4"u8.ToArray()), Cancellation);
+        for (int i = 0; i < 2; i++)
+            await producer.ProduceAsync(new ProducerRecord("tiered", new byte[2000]), Cancellation);
+
+        await cluster.UntilAsync("node 4 has tiered a segment", async () =>
+            await admin.Admin.Partitions.ListOffsetsAsync([new("tiered", 0)], OffsetSpec.LatestTiered, cancellation: Cancellation)
+                is [{ Offset: 0 }]
+        );
+        await cluster.UntilAsync("node 4 has saved the record", () => Task.FromResult(BackupHas("saved by node 4"u8.ToArray())));
+        await cluster.RunAsync("topic", "delete", "saved", "tiered", "--yes");
+    }
+
+    private bool BackupHas(byte[] value)
+    {
+        try
+        {
+            return Directory
+                .EnumerateFiles(cluster.Store, "*", SearchOption.AllDirectories)
+                .Any(file => File.ReadAllBytes(file).AsSpan().IndexOf(value) >= 0);
+        }
+        catch (IOException)
+        {
+            // An upload has been renamed meanwhile.
+            return false;
+        }
     }
 
     // The workers get the tables in turn, so that each of the four has one.

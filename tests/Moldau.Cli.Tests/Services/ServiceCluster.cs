@@ -18,6 +18,8 @@ internal sealed class ServiceCluster : IAsyncDisposable
 
     public string Lake => Path.Combine(folder, "lake");
 
+    public string Store => Directory.CreateDirectory(Path.Combine(folder, "store")).FullName;
+
     public string AdminPassword => Regex.Match(File.ReadAllText(AdminFile), "password=\"([^\"]+)\"").Groups[1].Value;
 
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
@@ -34,6 +36,23 @@ internal sealed class ServiceCluster : IAsyncDisposable
 
     public string RegistryOf(int id) => $"http://127.0.0.1:{Node(id).Setup.Port + 1}/";
 
+    /// <summary>Turns the cluster-wide services on in the files of the first nodes. A node that is added has to get them from there.</summary>
+    public async Task EnableServicesAsync(int nodeCount)
+    {
+        string[] settings =
+        [
+            $"moldau.store={Store}",
+            $"moldau.tables.places={Lake}",
+            "moldau.audit.topic=audit",
+            "moldau.backup.enable=true",
+            "moldau.backup.age.ms=6000",
+            "moldau.auto.balance.enable=true",
+            "moldau.auto.balance.delay.ms=3000",
+        ];
+        foreach (int id in Enumerable.Range(1, nodeCount))
+            await File.AppendAllLinesAsync(Path.Combine(Folder, $"node{id}", "server.properties"), settings, Cancellation);
+    }
+
     /// <summary>Starts the next nodes, and waits for their banners.</summary>
     public async Task StartAsync(int count)
     {
@@ -41,7 +60,7 @@ internal sealed class ServiceCluster : IAsyncDisposable
         for (int i = 0; i < count; i++)
         {
             var setup = new NodeSetup(Path.Combine(Folder, $"node{nodes.Count + 1}"), FreePorts.NextPair());
-            var node = new NodeProcess(new EveryService(Lake, Directory.CreateDirectory(Path.Combine(folder, "store")).FullName), setup);
+            var node = new NodeProcess(new EveryService(), setup);
             node.Said += line => Interlocked.Add(ref ready, line.StartsWith("Stop it", StringComparison.Ordinal) ? 1 : 0);
             nodes.Add(node);
             node.Start();
@@ -99,7 +118,7 @@ internal sealed class ServiceCluster : IAsyncDisposable
         Directory.Delete(folder, recursive: true);
     }
 
-    private sealed class EveryService(string lake, string store) : NodeProgram
+    private sealed class EveryService : NodeProgram
     {
         public override string Name => "moldau";
 
@@ -111,17 +130,15 @@ internal sealed class ServiceCluster : IAsyncDisposable
             [
                 $"moldau.console.listener={setup.Port}",
                 $"moldau.registry.listener={setup.Port + 1}",
-                "moldau.audit.topic=audit",
-                "moldau.backup.enable=true",
-                "moldau.auto.balance.enable=true",
-                "moldau.auto.balance.delay.ms=3000",
                 // For speed only.
+                "log.initial.task.delay.ms=0",
+                "remote.log.manager.task.interval.ms=500",
                 "group.initial.rebalance.delay.ms=0",
                 "offsets.topic.num.partitions=1",
                 "transaction.state.log.num.partitions=1",
                 "rlmm.config.remote.log.metadata.topic.num.partitions=1",
             ];
-            string[] command = ["start", "--config", setup.PropertiesFile, "--tables", lake, "--store", store];
+            string[] command = ["start", "--config", setup.PropertiesFile];
             return ChildProcess.Describe(
                 MoldauCli.Executable,
                 [.. command, .. settings.SelectMany(static each => (string[])["--set", each])]

@@ -7,7 +7,7 @@ using Moldau.Operations.Health;
 using Moldau.Operations.Insight;
 using Moldau.Protocol;
 
-namespace Moldau.Cli.Tests.Memory;
+namespace Moldau.Operations.Tests.Diagnosing;
 
 public sealed class FullCacheRuleTests
 {
