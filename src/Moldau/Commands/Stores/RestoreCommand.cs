@@ -18,7 +18,7 @@ internal static class RestoreCommand
 
     private static readonly Option<string> From = new("--from")
     {
-        Description = "The store with the backup, as for 'moldau start --store'.",
+        Description = "The object store with the backup, as for 'moldau start --store'.",
         HelpName = "URL",
         Required = true,
     };
@@ -47,12 +47,13 @@ internal static class RestoreCommand
 
     private static readonly Option<bool> TakeOver = new("--take-over")
     {
-        Description = "Make the new cluster the owner of the store, which the old one then cannot use. Otherwise it only reads from it.",
+        Description =
+            "Make the new cluster the owner of the object store, which the old one then cannot use. Otherwise it only reads from it.",
     };
 
     private static readonly Option<bool> Force = new("--force")
     {
-        Description = "With --take-over: do not check whether the old cluster still writes to the store.",
+        Description = "With --take-over: do not check whether the old cluster still writes to the object store.",
     };
 
     private static readonly Option<bool> Unsecured = new("--unsecured")
@@ -62,7 +63,8 @@ internal static class RestoreCommand
 
     private static readonly Option<string> Download = new("--download")
     {
-        Description = "How much old data of topics without a tier is copied to the disk, or 'all'. The rest is read from the store.",
+        Description =
+            "How much old data of topics without tiered storage is copied to the disk, or 'all'. The rest is read from the object store.",
         HelpName = "SIZE",
         DefaultValueFactory = static _ => "1G",
     };
@@ -75,7 +77,7 @@ internal static class RestoreCommand
     private static readonly Option<string?> Config = new("--config", "-c")
     {
         Description =
-            $"A node's properties file, for the credentials of the store and {BackupConfigKeys.Secret.Name}. That may also be in {SecretVariable}. Default: the first --node-config.",
+            $"A node's properties file, for the credentials of the object store and {BackupConfigKeys.Secret.Name}. That may also be in {SecretVariable}. Default: the first --node-config.",
         HelpName = "FILE",
     };
 

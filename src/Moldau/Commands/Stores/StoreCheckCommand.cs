@@ -12,13 +12,13 @@ internal static class StoreCheckCommand
 {
     private static readonly Argument<string?> Url = new("URL")
     {
-        Description = "The store, as for 'moldau start --store'.",
+        Description = "The object store, as for 'moldau start --store'.",
         Arity = ArgumentArity.ZeroOrOne,
     };
 
     private static readonly Option<string?> Config = new("--config", "-c")
     {
-        Description = "A node's properties file, which names the store or has its credentials.",
+        Description = "A node's properties file, which names the object store or has its credentials.",
         HelpName = "FILE",
     };
 
