@@ -54,6 +54,9 @@ internal sealed class LogDamage(LogState log)
     /// </summary>
     public OffsetRange? Undecided => undecided;
 
+    /// <summary>Gets the end of the intact batches by which <see cref="Undecided"/> was narrowed; -1 if it has not been.</summary>
+    public long DecidedWith { get; private set; } = -1;
+
     /// <summary>Reads what the last run knew, before the segments are opened.</summary>
     public OpeningDamage BeginOpening(IReadOnlyList<string> names)
     {
@@ -72,19 +75,19 @@ internal sealed class LogDamage(LogState log)
             if (unapplied is { } known && known.With(offsets) == known)
                 return;
             unapplied = offsets.With(unapplied);
-            undecided = unapplied with { From = 0 };
+            (undecided, DecidedWith) = (unapplied with { From = 0 }, -1);
             if (Opening is null)
                 Save();
         }
     }
 
     /// <summary>Narrows <see cref="Undecided"/> once the transactions that are open at the start of a range are known.</summary>
-    public void Decide(OffsetRange missed, long firstOpen)
+    public void Decide(OffsetRange missed, long firstOpen, long intactEnd)
     {
         lock (log.Gate)
         {
             if (unapplied == missed)
-                undecided = missed with { From = firstOpen };
+                (undecided, DecidedWith) = (missed with { From = firstOpen }, intactEnd);
         }
     }
 

@@ -23,11 +23,26 @@ internal static class ProducerRebuild
                 return;
             long from = Math.Clamp(missed.From, log.Segments[0].BaseOffset, log.End.Offset);
             long first = log.Segments[LogState.Floor(log.Segments, from)].BaseOffset;
-            if (!log.Damage.Ranges.Any(range => range.To > Math.Max(first, range.From)))
+            if (log.Damage.Ranges.FirstOrDefault(range => range.To > Math.Max(first, range.From)) is not { } damage)
                 Run(log, first, missed);
-            else if (log.Damage.Undecided is { From: 0 })
-                log.Damage.Decide(missed, StateAt(log, from).FirstInTransaction?.TransactionStart ?? from);
+            else if (Math.Max(from, Math.Min(damage.From, missed.To)) is var intactEnd && intactEnd != log.Damage.DecidedWith)
+                log.Damage.Decide(missed, FirstUndecided(log, from, intactEnd), intactEnd);
         }
+    }
+
+    // Batches that a repair has brought back are served before the rest is there, unless the indexes lack one of their aborts.
+    private static long FirstUndecided(LogState log, long from, long intactEnd)
+    {
+        ProducerStateTable producers = StateAt(log, from);
+        long before = producers.FirstInTransaction?.TransactionStart ?? from;
+        foreach (LogSegment segment in log.Segments[LogState.Floor(log.Segments, from)..])
+        {
+            List<AbortedTransaction> aborted = [];
+            if (!ProducerReplay.Replay(log, producers, segment, intactEnd, aborted) || aborted.Except(segment.Transactions.Entries).Any())
+                return before;
+        }
+
+        return producers.FirstInTransaction?.TransactionStart ?? intactEnd;
     }
 
     private static ProducerStateTable StateAt(LogState log, long offset)

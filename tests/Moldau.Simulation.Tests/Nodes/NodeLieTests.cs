@@ -10,7 +10,7 @@ public sealed class NodeLieTests
     public void Lost_records_are_found() => Find(NodeLies.LostRecords, 5);
 
     [Fact]
-    public void A_log_that_ends_too_early_is_found() => Find(NodeLies.ShorterLog, 31);
+    public void A_log_that_ends_too_early_is_found() => Find(NodeLies.ShorterLog, 117);
 
     [Fact]
     public void A_damaged_log_is_found() => Find(NodeLies.DamagedLog, 1);

@@ -167,6 +167,27 @@ public sealed class SegmentRepairTests
     }
 
     [Fact]
+    public async Task What_a_repair_has_brought_back_is_decided_while_the_rest_is_missing()
+    {
+        SimulatedDisk disk = await WrittenAsync(isClean: true);
+        await using TestStore intact = await TestStore.Open(disk.Clone(1), "/data", Config);
+        disk.Damage.Shorten(Last, 0);
+        disk.Damage.Evict(Last);
+        await using TestStore store = await TestStore.Open(disk, "/data", Config);
+        PartitionLog log = store["t", 0];
+        Assert.Equal(8, log.DecidedEnd(Offset.Zero));
+        using (SegmentRepair repair = SegmentRepair.Begin(log, 8)!)
+        {
+            Assert.True(repair.Add(BatchOf(intact["t", 0], 8), committedEnd: 12));
+            repair.Skip(12);
+            Assert.True(repair.Commit());
+        }
+
+        log.FinishRepairs();
+        Assert.Equal(9, log.DecidedEnd(Offset.Zero));
+    }
+
+    [Fact]
     public async Task An_aborted_transaction_that_a_repair_has_restored_is_guarded_at_once()
     {
         SimulatedDisk disk = await WrittenAsync(isClean: true);
