@@ -172,6 +172,17 @@ internal static class EpochCheck
         log.Epochs.EpochAt(Math.Max(batch.BaseOffset, log.LocalStartOffset)) is { Value: >= 0 } first
         && first != log.Epochs.EpochAt(batch.LastOffset);
 
+    // A damaged batch may be the only one of its epoch. Without that, followers would truncate their intact copies.
+    private static void KeepEpoch(OpenFile file, DamagedRange damage, EpochTable built)
+    {
+        Span<byte> bytes = stackalloc byte[RecordBatchLayout.HeaderBytes];
+        if (file.Read(damage.Position, bytes) < bytes.Length)
+            return;
+        var header = new RecordBatchHeader(bytes);
+        if (!header.IsLegacy && header.BaseOffset == damage.From && header.LeaderEpoch.Value > built.EpochAt(damage.From).Value)
+            built.AssignFromLog(header.LeaderEpoch, damage.From);
+    }
+
     // Collects few contradictions: two show that the table is wrong, and a split batch counts twice.
     private static void Read(LogState log, LogSegment segment, EpochTable built, List<long> contradictions)
     {
@@ -183,6 +194,8 @@ internal static class EpochCheck
             using var batches = new SegmentValidator(file, new SegmentBounds(segment.BaseOffset, log.NextOffsetOf(segment), segment.Size));
             while (batches.MoveNext())
             {
+                if (batches.Damage is { Kind: DamageKind.Checksum } damage && damage.From >= log.LocalStartOffset)
+                    KeepEpoch(file, damage, built);
                 if (batches.Damage is not null || batches.Header.IsLegacy || batches.NextOffset <= log.LocalStartOffset)
                     continue;
                 long offset = Math.Max(batches.Header.BaseOffset, log.LocalStartOffset);

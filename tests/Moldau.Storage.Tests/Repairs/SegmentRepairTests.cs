@@ -167,6 +167,18 @@ public sealed class SegmentRepairTests
     }
 
     [Fact]
+    public async Task Epochs_that_are_rebuilt_include_that_of_a_damaged_batch()
+    {
+        SimulatedDisk disk = await WrittenAsync(isClean: true);
+        disk.Damage.FlipBit(Middle, TestBatch.Of(0, "v4").Length + RecordBatchLayout.HeaderBytes + 6, 0);
+        disk.Damage.Evict(Middle);
+        disk.Damage.Lose("/data/t-0/leader-epoch-checkpoint");
+        await using TestStore store = await TestStore.Open(disk, "/data", Config);
+
+        Assert.Equal(2, store["t", 0].EpochForOffset((Offset)5).Value);
+    }
+
+    [Fact]
     public async Task What_a_repair_has_brought_back_is_decided_while_the_rest_is_missing()
     {
         SimulatedDisk disk = await WrittenAsync(isClean: true);
