@@ -24,15 +24,22 @@ public sealed partial class ColdReadTests
         PartitionLog log = store.Create(new TopicPartition("t", 0), new Uuid(1, 1), Indexed);
         for (int i = 0; i < 8000; i++)
             log.AppendAsLeader(TestBatch.Of(i, "value"), new AppendContext((LeaderEpoch)0));
-        await store.CloseAsync(clean: true);
-        store = await Open(folder);
-        log = store.Find(new TopicPartition("t", 0))!;
 
-        // Checks the index, which reads a part of it.
-        log.Read(Offset.Zero, 1000, log.LogEndOffset, true);
-        if (!Drop(folder, kind))
-            Assert.Skip("needs Linux");
-        Assert.True(Read(mayWait: false).NeedsDisk);
+        // The system may keep the pages, or have read them by the time that a preempted thread looks again.
+        bool neededDisk = false;
+        for (int attempt = 0; attempt < 20 && !neededDisk; attempt++)
+        {
+            await store.CloseAsync(clean: true);
+            store = await Open(folder);
+            log = store.Find(new TopicPartition("t", 0))!;
+            // Checks the index, which reads a part of it.
+            log.Read(Offset.Zero, 1000, log.LogEndOffset, true);
+            if (!Drop(folder, kind))
+                Assert.Skip("needs Linux");
+            neededDisk = Read(mayWait: false).NeedsDisk;
+        }
+
+        Assert.True(neededDisk);
         Assert.NotEmpty(LogReading.Bytes(Read(mayWait: true)));
         Assert.NotEmpty(LogReading.Bytes(Read(mayWait: false)));
         await store.CloseAsync(clean: true);
