@@ -28,8 +28,6 @@ cores=$(nproc 2>/dev/null || getconf _NPROCESSORS_ONLN)
 
 # What the quick run leaves out: everything that is neither in src nor a test of it without third-party programs.
 only_full='^(bench/|examples/|tests/Moldau\.(Compat|Load\.Tests))'
-# Libraries whose tests --full runs with the invariant culture. Their quick tests then run again in tr-TR.
-quick_in_culture=(tests/Moldau.{Broker,ObjectStores,Storage,Streams.Cluster,Tables,Testing}.Tests)
 
 logs=$(mktemp -d)
 watchdog=
@@ -84,7 +82,7 @@ select_quick() {
 has_culture() {
   case ${1#tests/Moldau.} in
     examples/* | Api.* | Cli.* | Compat* | Fuzz* | House.* | Load.* | Operations.* | Simulation.* | Web.*) false ;;
-    *) [[ $has_icu = 1 && " ${quick_in_culture[*]} " != *" $1 "* ]] ;;
+    *) [ "$has_icu" = 1 ] ;;
   esac
 }
 
@@ -199,7 +197,6 @@ for file in tests/Moldau.*/*.csproj examples/Shop.*/*.csproj examples/Sales.Test
     *) waiting+=("$job") ;;
   esac
 done
-if [[ $full = 1 && $has_icu = 1 ]]; then waiting+=("${quick_in_culture[@]/%/:quick}"); fi
 
 watch_for_hangs >/dev/null 2>&1 &
 watchdog=$!
