@@ -544,16 +544,23 @@ public sealed class PartitionLog
     }
 
     // The only place that handles a failed change: the directory goes offline, unless the log is consistent, and only resources were
-    // missing or the change has read damaged batches. Without its metadata log a node cannot continue.
+    // missing or the change has read damaged batches. The quorum cannot put a change off: it repeats it at once, after the indexes
+    // were rebuilt.
     internal void HandleFailure(IOException broken)
     {
         LogState now = log;
-        bool mayGoOn;
+        bool isConsistent,
+            isMetadata = Partition == WellKnown.ClusterMetadata;
         lock (now.Gate)
-            mayGoOn = now.IsConsistent && Partition != WellKnown.ClusterMetadata;
-        if (mayGoOn && Recovery.IndexRebuild.MayHelp(broken))
-            Recovery.IndexRebuild.Begin(now, now.Active, isForced: true);
-        else if (!mayGoOn || !now.Directory.StaysOnlineAfter(broken))
+            isConsistent = now.IsConsistent;
+        if (isConsistent && Recovery.IndexRebuild.MayHelp(broken))
+        {
+            if (isMetadata)
+                Recovery.IndexRebuild.TryRebuild(now, now.Active);
+            else
+                Recovery.IndexRebuild.Begin(now, now.Active, isForced: true);
+        }
+        else if (!isConsistent || isMetadata || !now.Directory.StaysOnlineAfter(broken))
             now.Directory.Fail(broken);
     }
 

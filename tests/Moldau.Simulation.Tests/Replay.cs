@@ -69,6 +69,12 @@ internal static class Replay
             {
                 // At once, because many seeds take long.
                 shared.WriteLine(failure.Message);
+                if (Environment.GetEnvironmentVariable("MOLDAU_TRACES") is { } folder)
+                {
+                    using StreamWriter trace = File.CreateText(Path.Join(folder, $"{seed}.log"));
+                    Run([$"{seed}", .. arguments[2..]], trace);
+                }
+
                 throw;
             }
         });

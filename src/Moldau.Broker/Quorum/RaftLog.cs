@@ -48,6 +48,8 @@ internal sealed class RaftLog(PartitionLog log)
     public void Append(ReadOnlyMemory<byte> batches)
     {
         AppendResult result = log.AppendAsFollower(batches);
+        if (result.Error == ErrorCode.KafkaStorageError && !log.Directory.IsOffline)
+            result = log.AppendAsFollower(batches);
         if (result.Error != ErrorCode.None)
             throw new MetadataLogFailedException(log.Directory.Failure ?? new IOException(result.Reason));
     }
@@ -187,11 +189,16 @@ internal sealed class RaftLog(PartitionLog log)
     private MetadataLogCorruptException Corrupt(long offset) =>
         new(log.FolderPath, $"the metadata log has no intact batch at offset {offset}");
 
-    private static void Guard(Action change)
+    // A failure that leaves the directory online was due to a damaged index, which the log has rebuilt.
+    private void Guard(Action change, bool mayRepeat = true)
     {
         try
         {
             change();
+        }
+        catch (LogUnavailableException) when (mayRepeat && !log.Directory.IsOffline)
+        {
+            Guard(change, mayRepeat: false);
         }
         catch (LogUnavailableException broken)
         {

@@ -122,7 +122,7 @@ internal sealed class SegmentRefill(HostedPartition partition, IEnumerable<IRepa
         {
             cancellation.ThrowIfCancellationRequested();
             RepairRead read = await source.ReadAsync(partition, offset, ReadBytes, cancellation);
-            if (read.Outcome == RepairOutcome.Read && !await OnDiskAsync(() => repair.Add(read.Batches, read.CommittedEnd)))
+            if (read.Outcome == RepairOutcome.Read && !await OnDiskAsync(() => repair.Add(read.Batches, read.CommittedEnd, read.IsInSync)))
                 read = RepairRead.Absent($"its batch at offset {offset} is damaged, or is not the one that this replica had");
             Answered?.Invoke(offset, read);
             if (read.Outcome == RepairOutcome.Read)
@@ -168,7 +168,7 @@ internal sealed class SegmentRefill(HostedPartition partition, IEnumerable<IRepa
 
     private static string ReasonOf(List<Refusal> refusals) =>
         refusals.Count == 0
-            ? "there is no other replica and no store"
+            ? "there is no other replica and no object store"
             : string.Join("; ", refusals.Select(static each => $"{each.Source.Name}: {each.Read.Reason}"));
 
     // For a source that does not tell where its damage ends: finds a batch that it has, in growing steps, and then the first such one.

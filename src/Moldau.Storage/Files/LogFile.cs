@@ -23,6 +23,9 @@ internal sealed class LogFile(FileHandleCache cache, string path)
         set => damage = value;
     }
 
+    /// <summary>Gets the bytes that need no validation before they are sent.</summary>
+    public VerifiedBytes Verified { get; } = new();
+
     // The writes that no flush has begun with, and those of flushes that have not succeeded.
     private UnflushedWrites written,
         flushing;
@@ -214,10 +217,21 @@ internal sealed class OpenFile(Lock gate, LogFile owner, IFile file) : IRegionFi
     }
 
     /// <inheritdoc/>
-    public int Read(long position, Span<byte> target) => file.Read(position, target);
+    public int Read(long position, Span<byte> target) =>
+        ReadCached(position, target) is >= 0 and var count ? count : file.Read(position, target);
 
     /// <inheritdoc/>
-    public int ReadCached(long position, Span<byte> target) => file.ReadCached(position, target);
+    /// <remarks>
+    /// A miss has the system read these pages and later ones from the disk, whoever the reader is. A fetch would then find them cached, and
+    /// take them for the bytes that were verified.
+    /// </remarks>
+    public int ReadCached(long position, Span<byte> target)
+    {
+        int count = file.ReadCached(position, target);
+        if (count < 0)
+            owner.Verified.Forget((int)Math.Min(file.Length, position + target.Length + Limits.ReadAheadBytes));
+        return count;
+    }
 
     /// <inheritdoc/>
     public Task? RunRead(Action read) => owner.RunRead(read);

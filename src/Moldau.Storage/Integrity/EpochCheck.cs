@@ -8,36 +8,46 @@ using Moldau.Storage.Segments;
 
 namespace Moldau.Storage.Integrity;
 
+/// <summary>Represents what is wrong with the file of a log's epochs, and the epochs that are known without its batches.</summary>
+internal sealed record DamagedEpochs(string Problem, EpochStart[] Known);
+
 /// <summary>
 /// Checks <c>leader-epoch-checkpoint</c>, from which replicas learn where to truncate. Its format has no room for a checksum, so a start
-/// compares it with the batches on both sides of each change of the epoch, and with the last one. Blocking.
+/// compares it with the <see cref="ListedEpochs"/>, with the batches on both sides of each change of the epoch, and with the last one.
+/// Blocking.
 /// </summary>
 internal static class EpochCheck
 {
     private const string Contradicted = "the epochs do not match the batches of the log";
 
-    /// <summary>Reads the epochs of a log that is being opened. Returns what is wrong with a file that cannot be used, or null.</summary>
-    public static string? Load(LogState log)
+    /// <summary>Reads the epochs of a log that is being opened. Returns the damage of a file that cannot be used, or null.</summary>
+    public static DamagedEpochs? Load(LogState log, ListedEpochs listed)
     {
         try
         {
             EpochStart[] stored = LeaderEpochCheckpointFile.Read(log.Files, log.Folder);
-            log.Epochs = new EpochTable(stored);
-            return log.Epochs.Entries.Length == stored.Length ? null : "the epochs are out of order";
+            var table = new EpochTable(stored);
+            if (table.Entries.Length != stored.Length)
+                return new DamagedEpochs("the epochs are out of order", listed.Entries);
+            if (!listed.AgreesWith(stored))
+                return new DamagedEpochs($"the epochs are not those in {SegmentList.Name}", listed.ContinuedBy(stored));
+            log.Epochs = table;
+            return null;
         }
         catch (CheckpointException damaged)
         {
-            return damaged.Reason;
+            return new DamagedEpochs(damaged.Reason, listed.Entries);
         }
     }
 
     /// <summary>Rebuilds the epochs from the batches if they are wrong. Called when the end of a log that is being opened is known.</summary>
-    public static void Open(LogState log, string? problem, bool hadEpochs)
+    public static void Open(LogState log, DamagedEpochs? damaged, bool hadEpochs)
     {
+        string? problem = damaged?.Problem;
         // The quorum judges its own log.
         if (problem is null && (log.Partition == Directories.WellKnown.ClusterMetadata || AgreesAtBoundaries(log)))
             return;
-        var built = new EpochTable(log.Epochs.Entries);
+        var built = new EpochTable(damaged?.Known ?? log.Epochs.Entries);
         List<long> contradictions = [];
         foreach (LogSegment segment in log.Segments)
             Read(log, segment, built, contradictions);
@@ -104,9 +114,12 @@ internal static class EpochCheck
         lock (log.Gate)
         {
             epochs = log.Epochs.Entries;
-            // The next flush replaces the file.
             if (log.Epochs.Dirty)
+            {
+                // The flush replaces the file. An idle log would have none.
+                LogFlush.Request(log, FlushScope.Rolled);
                 return null;
+            }
         }
 
         try

@@ -12,18 +12,6 @@ namespace Moldau.Storage.Integrity;
 /// </summary>
 internal static class ReadVerification
 {
-    /// <summary>Has the bytes of a segment validated again, up to some way after a position: the system reads ahead.</summary>
-    public static void Distrust(LogSegment segment, int position) =>
-        segment.Verified.Forget((int)Math.Min(segment.Size, (long)position + Limits.ReadAheadBytes));
-
-    /// <summary>Distrusts a segment if the byte at a position is not in the page cache.</summary>
-    public static void DistrustIfCold(LogSegment segment, IRegionFile file, int position)
-    {
-        byte one = 0;
-        if (file.ReadCached(position, new Span<byte>(ref one)) <= 0)
-            Distrust(segment, position);
-    }
-
     /// <summary>
     /// Validates the batches that end between two positions, and at the end of the segment the gap after them. Returns false if something
     /// is wrong, which a <see cref="SegmentInspection"/> has to examine: it knows the batches before.

@@ -1,6 +1,7 @@
 using System.Globalization;
 using Moldau.Storage.Checkpoints;
 using Moldau.Storage.Directories;
+using Moldau.Storage.Epochs;
 using Moldau.Storage.Files;
 using Moldau.Storage.Logs;
 using Moldau.Storage.Segments;
@@ -9,7 +10,8 @@ namespace Moldau.Storage.Integrity;
 
 /// <summary>
 /// Represents <c>moldau.segments</c> in the folder of a log, which Apache Kafka ignores: the base offset and size of each closed segment
-/// that is flushed. Without it, a segment that is lost with all its files would pass for the work of retention or of the cleaner.
+/// that is flushed. Without it, a segment that is lost with all its files would pass for the work of retention or of the cleaner. The last
+/// line has the <see cref="ListedEpochs"/>.
 /// </summary>
 /// <remarks>
 /// The file may lack the latest segments, and has those that retention removes only while their renamed files exist. Whatever else removes or shortens
@@ -24,8 +26,8 @@ internal sealed class SegmentList(LogState log)
     // The lines that the file has: empty without a file, and null if they are not known.
     private string? saved = "";
 
-    // The segments for which the file is complete, so that most flushes compare one reference.
-    private LogSegment[]? covered;
+    // What the file is complete for, so that most flushes compare two references.
+    private (LogSegment[], EpochStart[])? covered;
     private bool isWithdrawn;
 
     private string PathOfFile => Path.Join(log.Folder, Name);
@@ -39,22 +41,23 @@ internal sealed class SegmentList(LogState log)
         files.FlushDirectory(folder);
     }
 
-    /// <summary>Returns the sizes of the listed segments by base offset.</summary>
-    public Dictionary<long, int> Open()
+    /// <summary>Returns the sizes of the listed segments by base offset, and the epochs.</summary>
+    public (Dictionary<long, int> Sizes, ListedEpochs Epochs) Open()
     {
         if (FileHealing.ReadStoredText(log.Files, PathOfFile) is not { } content)
-            return [];
+            return ([], ListedEpochs.None);
         saved = TextChecksum.Unseal(log.Partition.ToString(), content);
         if (saved is null)
             FileHealing.Run(log, PathOfFile, Damaged, "written again by the next flush or scrub", Delete);
 
-        return (saved ?? "")
-            .Split('\n', StringSplitOptions.RemoveEmptyEntries)
-            .Select(static line => line.Split(' '))
+        string[][] lines = [.. (saved ?? "").Split('\n', StringSplitOptions.RemoveEmptyEntries).Select(static line => line.Split(' '))];
+        Dictionary<long, int> sizes = lines
+            .Where(static words => words[0] != ListedEpochs.Keyword)
             .ToDictionary(
                 static words => long.Parse(words[0], CultureInfo.InvariantCulture),
                 static words => int.Parse(words[1], CultureInfo.InvariantCulture)
             );
+        return (sizes, lines is [.., [ListedEpochs.Keyword, ..] last] ? ListedEpochs.Parse(last) : ListedEpochs.None);
     }
 
     /// <summary>Calls <see cref="Save"/> for a caller that does not hold the lock.</summary>
@@ -68,7 +71,8 @@ internal sealed class SegmentList(LogState log)
     public void Save()
     {
         LogSegment[] segments = log.Segments;
-        if (segments == covered || isWithdrawn || log.Closed || log.Partition == WellKnown.ClusterMetadata)
+        EpochStart[] epochs = log.Epochs.Entries;
+        if ((segments, epochs) == covered || isWithdrawn || log.Closed || log.Partition == WellKnown.ClusterMetadata)
             return;
         int flushed = LogState.Floor(segments, log.Flush.InPlace.Offset);
         string lines = string.Concat(
@@ -80,8 +84,8 @@ internal sealed class SegmentList(LogState log)
         );
         try
         {
-            Write(lines);
-            covered = flushed == segments.Length - 1 ? segments : null;
+            Write(lines, ListedEpochs.Of(epochs, segments[flushed].BaseOffset));
+            covered = flushed == segments.Length - 1 ? (segments, epochs) : null;
         }
         catch (DiskException shortage) when (log.Directory.StaysOnlineAfter(shortage))
         {
@@ -136,8 +140,9 @@ internal sealed class SegmentList(LogState log)
         }
     }
 
-    private void Write(string lines)
+    private void Write(string segments, ListedEpochs epochs)
     {
+        string lines = segments + epochs.Format();
         if (lines == saved)
             return;
         if (lines.Length == 0)
@@ -147,7 +152,7 @@ internal sealed class SegmentList(LogState log)
         }
 
         // The renamed files of retention may be deleted to make room for the new list.
-        if (saved is null || !lines.StartsWith(saved, StringComparison.Ordinal))
+        if (saved is null || !segments.StartsWith(saved.Split(ListedEpochs.Keyword)[0], StringComparison.Ordinal))
             log.Files.DeleteFile(PathOfFile);
         saved = null;
         AtomicFile.Write(log.Files, log.Folder, Name, TextChecksum.Seal(log.Partition.ToString(), lines));

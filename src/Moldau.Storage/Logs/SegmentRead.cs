@@ -116,7 +116,8 @@ internal readonly record struct SegmentRead(long From, int BytesMax, long UpperB
             OpenFile file = segment.Log.Acquire();
             try
             {
-                ReadVerification.DistrustIfCold(segment, file, end - 1);
+                // If the last page has left the cache, the file forgets what was verified.
+                file.ReadCached(end - 1, stackalloc byte[1]);
             }
             finally
             {

@@ -81,21 +81,25 @@ internal static class IndexRebuild
         segment.IsRebuilding = true;
         _ = log.Directory.RunBlocking(() =>
         {
-            GuardedReads.Run(
-                log.Ticket.Owner,
-                _ =>
-                {
-                    if (isForced)
-                        Rebuild(log, segment);
-                    else
-                        Ensure(log, segment);
-                    return true;
-                },
-                false
-            );
+            TryRebuild(log, segment, isForced);
             segment.IsRebuilding = false;
         });
     }
+
+    /// <summary>Does the work of <see cref="Begin"/> on this thread, and handles a failure as that of a read. Blocking.</summary>
+    public static void TryRebuild(LogState log, LogSegment segment, bool isForced = true) =>
+        GuardedReads.Run(
+            log.Ticket.Owner,
+            _ =>
+            {
+                if (isForced)
+                    Rebuild(log, segment);
+                else
+                    Ensure(log, segment);
+                return true;
+            },
+            false
+        );
 
     /// <summary>
     /// Rebuilds the offset and time index of a segment that is not in use yet, up to the first batch with impossible offsets. Readers find

@@ -52,9 +52,8 @@ internal static class LogLoader
         };
         IReadOnlyList<string> names = log.Files.ListFiles(folder);
         OpeningDamage damage = log.Damage.BeginOpening(names);
-        if (names.Contains(SegmentList.Name))
-            damage.Listed = log.SegmentList.Open();
-        string? epochProblem = EpochCheck.Load(log);
+        (damage.Listed, ListedEpochs listedEpochs) = names.Contains(SegmentList.Name) ? log.SegmentList.Open() : ([], ListedEpochs.None);
+        DamagedEpochs? damagedEpochs = EpochCheck.Load(log, listedEpochs);
         LeaderEpoch storedEpoch = log.Epochs.Latest;
         names = LeftoverFiles.Clear(log, names, checkpoints, nowMs);
         long storedEnd = checkpoints.ProvenEnd;
@@ -68,7 +67,7 @@ internal static class LogLoader
         bool isRecovered = FindEnd(log, checkpoints, storedEnd, complete, nowMs);
         if (log.End.Offset < log.LogStartOffset)
             StartOver(log, nowMs);
-        EpochCheck.Open(log, epochProblem, hadEpochs: storedEpoch.Value >= 0);
+        EpochCheck.Open(log, damagedEpochs, hadEpochs: storedEpoch.Value >= 0);
         log.Recovery.HasNewEpoch = log.Epochs.Latest.Value > storedEpoch.Value;
         log.TransactionChecksums.Open(names, checkpoints);
         SettleOffsets(log, checkpoints);

@@ -75,7 +75,8 @@ public sealed class SegmentRepair : IDisposable
     /// <summary>Takes the batches of another copy that continue the range. Returns false if the first one is not fit for that.</summary>
     /// <param name="batches">Batches from the one that has <see cref="NextOffset"/> on.</param>
     /// <param name="committedEnd">The offset below which the copy is known to be committed.</param>
-    public bool Add(ReadOnlyMemory<byte> batches, long committedEnd) =>
+    /// <param name="isInSync">Whether the copy is a replica in the ISR, whose committed records are those of the partition's history.</param>
+    public bool Add(ReadOnlyMemory<byte> batches, long committedEnd, bool isInSync = false) =>
         Step(() =>
         {
             ReplacementPart part = Current!;
@@ -83,7 +84,7 @@ public sealed class SegmentRepair : IDisposable
             using var validator = new SegmentValidator(new MemoryFile(batches), new SegmentBounds(0, long.MaxValue, batches.Length));
             while (!part.IsComplete && validator.MoveToIntact(batches.Length))
             {
-                if (!Take(part, batches.Span[validator.Position..validator.EndPosition], committedEnd))
+                if (!Take(part, batches.Span[validator.Position..validator.EndPosition], committedEnd, isInSync))
                     break;
             }
 
@@ -144,12 +145,12 @@ public sealed class SegmentRepair : IDisposable
         });
 
     // Returns false if the batch does not continue the range.
-    private bool Take(ReplacementPart part, ReadOnlySpan<byte> batch, long committedEnd)
+    private bool Take(ReplacementPart part, ReadOnlySpan<byte> batch, long committedEnd, bool isInSync = false)
     {
         var header = new RecordBatchHeader(batch);
         if (header.LastOffset < part.NextOffset)
             return true;
-        if (header.BaseOffset < part.NextOffset || !HasOwnEpoch(part, header, committedEnd))
+        if (header.BaseOffset < part.NextOffset || !HasOwnEpoch(part, header, committedEnd, isInSync))
             return false;
         long start = Math.Min(header.BaseOffset, part.Range.To);
         if (start > part.NextOffset && !PassGap(part, start, header.IsLegacy))
@@ -164,7 +165,7 @@ public sealed class SegmentRepair : IDisposable
     }
 
     // The same epoch at an offset means the same records. Where this log does not know the epoch, only committed records are its own.
-    private bool HasOwnEpoch(ReplacementPart part, in RecordBatchHeader batch, long committedEnd)
+    private bool HasOwnEpoch(ReplacementPart part, in RecordBatchHeader batch, long committedEnd, bool isInSync)
     {
         LeaderEpoch own = log.Epochs.EpochAt(batch.BaseOffset);
         if (batch.IsLegacy || batch.LeaderEpoch == own)
@@ -173,12 +174,13 @@ public sealed class SegmentRepair : IDisposable
         if (batch.BaseOffset >= part.Range.To)
             return batch.BaseOffset < committedEnd;
         bool isCommitted = committedEnd >= 0 && batch.LastOffset < committedEnd;
-        // A table that was rebuilt from the batches lacks the epochs that begin among damaged ones.
+        // No batch confirms the table within the range. A rebuilt table lacks the epochs that begin there, and a damaged one has wrong ones.
         bool fitsBetween =
             batch.LeaderEpoch > own
-            && part.Range.To <= log.HighWatermark
-            && part.Range.To < log.End.Offset
-            && batch.LeaderEpoch <= log.Epochs.EpochAt(part.Range.To);
+                ? part.Range.To <= log.HighWatermark
+                    && part.Range.To < log.End.Offset
+                    && batch.LeaderEpoch <= log.Epochs.EpochAt(part.Range.To)
+                : isInSync && batch.LeaderEpoch >= log.Epochs.EpochAt(part.Range.From - 1);
         // If the batch here is the same, the table is wrong and not the batch.
         if (own.Value >= 0 ? !(isCommitted && fitsBetween) && !Salvaged.Has(batch) : !isCommitted && committedEnd >= 0)
             return false;

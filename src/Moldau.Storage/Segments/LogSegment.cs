@@ -57,7 +57,7 @@ internal sealed class LogSegment
     public int Repairs { get; set; }
 
     /// <summary>Gets the bytes that need no validation before they are sent.</summary>
-    public VerifiedBytes Verified { get; } = new();
+    public VerifiedBytes Verified => Log.Verified;
 
     /// <summary>Gets or sets whether the indexes were made from all batches, and not while some were damaged.</summary>
     public bool HasFullIndexes { get; set; } = true;

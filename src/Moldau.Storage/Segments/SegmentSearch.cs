@@ -1,7 +1,6 @@
 using Moldau.Protocol.Batches;
 using Moldau.Storage.Files;
 using Moldau.Storage.Indexes;
-using Moldau.Storage.Integrity;
 
 namespace Moldau.Storage.Segments;
 
@@ -98,12 +97,6 @@ internal static class SegmentSearch
             if (walk.State != BatchScan.End)
                 throw new IndexException(segment.Offsets.File.Path, $"no batch at byte {walk.Position}");
             return false;
-        }
-        catch (ColdReadException)
-        {
-            // The failed attempt has the system read the pages, so that the next one may find them cached.
-            ReadVerification.Distrust(segment, fromPosition);
-            throw;
         }
         finally
         {

@@ -250,6 +250,24 @@ public sealed class TieredLogTests
         }
     }
 
+    [Theory]
+    [InlineData("0\n2\n0 0\n3 3\n")]
+    [InlineData("0\n2\n1 0\n3 2\n")]
+    [InlineData("0\n2\n1 0\n")]
+    [InlineData("")]
+    public async Task Damaged_epochs_of_tiered_records_are_restored(string damaged)
+    {
+        TestStore written = await TestStore.Open(disk, "/data", Tiered);
+        Offload(Fill(written));
+        await written.Close();
+        AtomicFile.Write(disk, "/data/t-0", LeaderEpochCheckpointFile.Name, damaged);
+
+        await using TestStore store = await TestStore.Open(disk, "/data", Tiered);
+
+        Assert.Equal(Epochs, store["t", 0].Epochs);
+        Assert.Equal(Epochs, LeaderEpochCheckpointFile.Read(disk, "/data/t-0"));
+    }
+
     private static PartitionLog Offload(PartitionLog log)
     {
         new LocalPart(log).ConfirmTiered(4, log.Epochs);
