@@ -68,7 +68,7 @@ public sealed record NodeConfiguration(NodeOptions Options, IReadOnlyList<string
             ? [.. named.Where(name => StoreOptions.IsPluginKey(name, given))]
             : [];
         warnings.AddRange(
-            forInheritedStore.Select(static name => $"{name} has no effect unless this broker inherits the store of its cluster")
+            forInheritedStore.Select(static name => $"{name} has no effect unless this broker inherits the object store of its cluster")
         );
         warnings.AddRange(
             EffectNotes.Each(named.Except(forInheritedStore).Select(name => (name, IsRead(name) ? KeyEffect.InForce : EffectOf(name))))

@@ -206,7 +206,7 @@ public abstract class BoundedObjectStore(string address, string prefix, TimeSpan
             {
                 OperationCanceledException or TimeoutException => new(
                     ObjectStoreFailure.Unavailable,
-                    "no answer in time. Check the store and the network to it"
+                    "no answer in time. Check the object store and the network to it"
                 ),
                 ObjectDisposedException => new(ObjectStoreFailure.Unavailable, "it has been closed"),
                 _ => failure as StoreRefusal ?? Explain(failure),
@@ -214,7 +214,7 @@ public abstract class BoundedObjectStore(string address, string prefix, TimeSpan
             if (refusal is null)
                 throw;
             // Without the inner exception: those of SDKs quote responses, which can echo signatures and tokens.
-            throw new ObjectStoreException(refusal.Failure, $"cannot {action} {subject} in the store {address}: {refusal.Message}");
+            throw new ObjectStoreException(refusal.Failure, $"cannot {action} {subject} in the object store {address}: {refusal.Message}");
         }
     }
 

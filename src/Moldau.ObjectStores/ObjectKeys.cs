@@ -17,7 +17,10 @@ public static class ObjectKeys
         if (FindProblem(key) is { } problem)
         {
             string shown = string.Concat(key.Take(BytesMax).Select(static letter => char.IsControl(letter) ? '?' : letter));
-            throw new ObjectStoreException(ObjectStoreFailure.Invalid, $"'{shown}' cannot be a key in the store {address}: {problem}");
+            throw new ObjectStoreException(
+                ObjectStoreFailure.Invalid,
+                $"'{shown}' cannot be a key in the object store {address}: {problem}"
+            );
         }
     }
 

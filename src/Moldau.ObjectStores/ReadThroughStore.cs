@@ -20,7 +20,7 @@ public sealed class ReadThroughStore(IObjectStore? own, IReadOnlyList<IObjectSto
         own
         ?? throw new ObjectStoreException(
             ObjectStoreFailure.Denied,
-            $"a restored cluster does not write to {origins[0].Address}; give it a store of its own"
+            $"a restored cluster does not write to {origins[0].Address}; give it an object store of its own"
         );
 
     /// <inheritdoc/>

@@ -126,7 +126,7 @@ public static class StoreCheck
         private void Expect(bool isMet, string otherwise)
         {
             if (!isMet)
-                throw new ObjectStoreException(ObjectStoreFailure.Invalid, $"the store {store.Address} {otherwise}");
+                throw new ObjectStoreException(ObjectStoreFailure.Invalid, $"the object store {store.Address} {otherwise}");
         }
     }
 }

@@ -30,6 +30,15 @@ public sealed partial class TerminologyTests
         ("anew", "again"),
     ];
 
+    // Streams has state stores, and TLS has key stores. Other releases compare the values of TierWork.
+    private const string OtherStores = @"Streams|streams/|0031-|0032-|internals/(libraries|performance)|KafkaProperties|TierWork|examples/";
+
+    private static readonly (string Paraphrase, string Term)[] StorageParaphrases =
+    [
+        ("(the|its|a|no) store(?![-_])", "object store"),
+        ("the tier(?![-_])", "tiered storage"),
+    ];
+
     // CONTRIBUTING.md is not for users.
     [Fact]
     public void The_manual_has_no_paraphrases() =>
@@ -79,9 +88,10 @@ public sealed partial class TerminologyTests
         (string File, string Text)[] all = [.. texts];
         string[] found =
         [
-            .. from entry in Paraphrases
+            .. from entry in Paraphrases.Concat(StorageParaphrases)
             let pattern = new Regex($@"\b({entry.Paraphrase})(?!\w)", RegexOptions.IgnoreCase | RegexOptions.CultureInvariant)
             from text in all
+            where !StorageParaphrases.Contains(entry) || !Regex.IsMatch(text.File, OtherStores)
             from Match match in pattern.Matches(text.Text)
             select $"{text.File}: instead of \"{match.Value}\", write {entry.Term}",
         ];

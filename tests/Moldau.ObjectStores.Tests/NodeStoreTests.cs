@@ -27,7 +27,7 @@ public sealed class NodeStoreTests : IDisposable
     [InlineData("did you mean rsm.config.storage.s3.region?", Url, "rsm.config.storage.s3.regoin=x")]
     [InlineData("rsm.config.storage.root: it is missing", On, $"rsm.config.{Backend}filesystem.FileSystemStorage")]
     [InlineData("rsm.config.storage.backend.class: Google", On, $"rsm.config.{Backend}gcs.GcsStorage")]
-    [InlineData("another kind of store", Url, $"rsm.config.{Backend}azure.AzureBlobStorage")]
+    [InlineData("another kind of object store", Url, $"rsm.config.{Backend}azure.AzureBlobStorage")]
     public void A_wrong_configuration_is_refused(string expected, params string[] sets)
     {
         string message = Assert.Throws<ConfigException>(() => Load(sets)).Message;
@@ -40,7 +40,10 @@ public sealed class NodeStoreTests : IDisposable
     {
         string[] keys = ["rsm.config.storage.colour=red", "rsm.config.storage.root=x", "rsm.config.storage.s3.region=auto"];
         Assert.Equal(
-            ["rsm.config.storage.colour: no key of a store, and ignored", "rsm.config.storage.root is accepted and has no effect here"],
+            [
+                "rsm.config.storage.colour: not an object store setting, and ignored",
+                "rsm.config.storage.root is accepted and has no effect here",
+            ],
             Load([Url, .. keys]).Warnings
         );
         // Without tiered storage none is read.
@@ -89,7 +92,7 @@ public sealed class NodeStoreTests : IDisposable
         {
             store.BeforeRequest = _ => throw new ObjectStoreException(failure, "the cause");
             Assert.Equal("the cause", (await Assert.ThrowsAsync<NodeStartException>(() => node.StartAsync())).Message);
-            Assert.Contains("Error Node 1 does not start with this store: the cause", log.Lines);
+            Assert.Contains("Error Node 1 does not start with this object store: the cause", log.Lines);
         });
 
     [Fact]
@@ -149,7 +152,10 @@ public sealed class NodeStoreTests : IDisposable
         using var folder = new Scratch();
         var options = new TestKafkaOptions { Store = isInMemory ? TestKafkaOptions.MemoryStore : folder.Root, LoggerFactory = log };
         await using TestKafka kafka = await TestKafka.StartAsync(options);
-        Assert.Contains($"Information Node 1 uses the store {(isInMemory ? options.Store : new Uri(folder.Root).AbsoluteUri)}", log.Lines);
+        Assert.Contains(
+            $"Information Node 1 uses the object store {(isInMemory ? options.Store : new Uri(folder.Root).AbsoluteUri)}",
+            log.Lines
+        );
     }
 
     [Fact]
@@ -162,7 +168,7 @@ public sealed class NodeStoreTests : IDisposable
             Trace = log.Lines.Enqueue,
         };
         await SimulatedKafka.RunAsync(1, static _ => Task.CompletedTask, options);
-        Assert.Contains(log.Lines, static line => line.Contains("uses the store memory://store", StringComparison.Ordinal));
+        Assert.Contains(log.Lines, static line => line.Contains("uses the object store memory://store", StringComparison.Ordinal));
     }
 
     public void Dispose() => log.Dispose();

@@ -20,7 +20,7 @@ internal static partial class BackupLogMessages
     )]
     public static partial void BackupCarriesSecrets(this ILogger logger, string key);
 
-    [LoggerMessage(9202, LogLevel.Error, "This cluster has lost its store, and has neither a backup nor a working tier: {Reason}")]
+    [LoggerMessage(9202, LogLevel.Error, "This cluster has lost its object store, and has neither a backup nor tiered storage: {Reason}")]
     public static partial void StoreLost(this ILogger logger, string reason);
 
     [LoggerMessage(

@@ -74,7 +74,7 @@ internal sealed class MetadataSaver(BackupServices services, TopicSettings setti
         {
             throw new BackupException(
                 $"{services.Store.Address} has the backup of the cluster {saved.ClusterId}, and this is the cluster {clusterId}. "
-                    + "'moldau restore' brings that cluster back. Give this one another store or prefix"
+                    + "'moldau restore' brings that cluster back. Give this one another object store or prefix"
             );
         }
 

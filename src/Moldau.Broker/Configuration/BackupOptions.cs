@@ -29,14 +29,18 @@ internal sealed record BackupOptions(int AgeMs, int SegmentBytes, long DeleteDel
         if (!values.Get(BackupConfigKeys.Enable))
             return null;
         if (!values.Get(RemoteStorageKeys.RemoteLogStorageSystemEnable) || StoreOptions.IsReadOnly(values))
-            throw new ConfigException(BackupConfigKeys.Enable.Name, "true", $"it needs a store: set {MoldauKeys.Store.Name}, or --store");
+            throw new ConfigException(
+                BackupConfigKeys.Enable.Name,
+                "true",
+                $"it needs an object store: set {MoldauKeys.Store.Name}, or --store"
+            );
         // Below a shorter prefix, the sweeps of another cluster would take these segments for their own.
         if (StoreOptions.Find(values)?.Prefix is [.., not '/'] prefix)
         {
             throw new ConfigException(
                 BackupConfigKeys.Enable.Name,
                 "true",
-                $"'moldau restore' cannot name the key.prefix '{prefix}' of the store. A backup needs one that ends with '/'"
+                $"'moldau restore' cannot name the key.prefix '{prefix}' of the object store. A backup needs one that ends with '/'"
             );
         }
 

@@ -128,11 +128,14 @@ internal static class StoreOptions
         {
             if (NearestName.Among(StoreSettings.KnownKeys, unknown.Replace('_', '.').Replace('-', '.').ToLowerInvariant(), 2) is { } meant)
                 throw ConfigException.Unknown(prefix + unknown, prefix + meant);
-            warnings.Add($"{prefix}{unknown}: no key of a store, and ignored");
+            warnings.Add($"{prefix}{unknown}: not an object store setting, and ignored");
         }
 
         if (ineffective.FirstOrDefault(StoreSettings.IsEncryptionKey) is { } encryption)
-            throw ConfigException.Secret(prefix + encryption, "it is for another kind of store, so the objects would not be encrypted");
+            throw ConfigException.Secret(
+                prefix + encryption,
+                "it is for another kind of object store, so the objects would not be encrypted"
+            );
         foreach (string note in EffectNotes.Each(ineffective.Select(key => (prefix + key, KeyEffect.None))))
             warnings.Add(note);
     }

@@ -39,8 +39,8 @@ internal static partial class PartitionLogMessages
     [LoggerMessage(
         38,
         LogLevel.Error,
-        "Topic {Topic} has remote.storage.enable=true. This node has no store, so it serves no partition of the topic, and leaves its logs as they are. "
-            + "Start it with the store of the cluster (--store, or remote.log.storage.system.enable and the keys of the store)"
+        "Topic {Topic} has remote.storage.enable=true. This node has no object store, so it serves no partition of the topic, and leaves its logs as they are. "
+            + "Start it with the object store of the cluster (--store, or remote.log.storage.system.enable and the object store settings)"
     )]
     public static partial void TieredTopic(this ILogger logger, string topic);
 

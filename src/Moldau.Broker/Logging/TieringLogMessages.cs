@@ -9,7 +9,7 @@ internal static partial class TieringLogMessages
     [LoggerMessage(
         840,
         LogLevel.Error,
-        "The copy of {Partition} with the offsets {From} to {To} is damaged in the tier. This node keeps the records until they have been copied again: {Reason}"
+        "The copy of {Partition} with the offsets {From} to {To} is damaged in tiered storage. This node keeps the records until they have been copied again: {Reason}"
     )]
     public static partial void CopyDamaged(this ILogger logger, RemotePartition partition, long from, long to, string reason);
 
@@ -78,16 +78,20 @@ internal static partial class TieringLogMessages
     )]
     public static partial void RemoteMetadataTopicReplaced(this ILogger logger);
 
-    [LoggerMessage(4580, LogLevel.Information, "Node {NodeId} uses the store {Address}")]
+    [LoggerMessage(4580, LogLevel.Information, "Node {NodeId} uses the object store {Address}")]
     public static partial void UsingStore(this ILogger logger, int nodeId, string address);
 
-    [LoggerMessage(4581, LogLevel.Warning, "The node starts although its store cannot be reached, and uses it when it answers: {Reason}")]
+    [LoggerMessage(
+        4581,
+        LogLevel.Warning,
+        "The node starts although its object store cannot be reached, and uses it when it answers: {Reason}"
+    )]
     public static partial void StoreUnreachable(this ILogger logger, string reason);
 
-    [LoggerMessage(4582, LogLevel.Error, "Node {NodeId} does not start with this store: {Reason}")]
+    [LoggerMessage(4582, LogLevel.Error, "Node {NodeId} does not start with this object store: {Reason}")]
     public static partial void StoreRefused(this ILogger logger, int nodeId, string reason);
 
-    [LoggerMessage(4601, LogLevel.Debug, "Copied the offsets {First} to {Last} of {Partition} to the tier, {Bytes} bytes")]
+    [LoggerMessage(4601, LogLevel.Debug, "Copied the offsets {First} to {Last} of {Partition} to tiered storage, {Bytes} bytes")]
     public static partial void SegmentCopied(this ILogger logger, RemotePartition partition, long first, long last, int bytes);
 
     [LoggerMessage(4602, LogLevel.Information, "Retention has moved the start of the tiered partition {Partition} to offset {Start}")]
@@ -96,7 +100,7 @@ internal static partial class TieringLogMessages
     [LoggerMessage(
         4603,
         LogLevel.Warning,
-        "{Partition} now starts at offset {Available}, not at {Start}: neither the disk nor the tier has the records in between. "
+        "{Partition} now starts at offset {Available}, not at {Start}: neither the disk nor tiered storage has the records in between. "
             + "That is expected if an earlier leader has just deleted them"
     )]
     public static partial void TierLacksStart(this ILogger logger, RemotePartition partition, long start, long available);
@@ -104,24 +108,24 @@ internal static partial class TieringLogMessages
     [LoggerMessage(
         4604,
         LogLevel.Information,
-        "Deleted {Segments} segments of {Partition} from the tier: its topic is deleted, or no longer tiered"
+        "Deleted {Segments} segments of {Partition} from tiered storage: its topic is deleted, or no longer tiered"
     )]
     public static partial void OrphanedSegmentsDeleted(this ILogger logger, RemotePartition partition, int segments);
 
     [LoggerMessage(
         4605,
         LogLevel.Information,
-        "The replica of {Partition} has taken epochs and producers from the tier, and copies the log of broker {Leader} from offset {Offset} on"
+        "The replica of {Partition} has taken epochs and producers from tiered storage, and copies the log of broker {Leader} from offset {Offset} on"
     )]
     public static partial void StartedFromTier(this ILogger logger, RemotePartition partition, int leader, long offset);
 
     [LoggerMessage(
         4606,
         LogLevel.Warning,
-        "It is not known yet whether the store belongs to this cluster: {Reason}. Nothing is written to it until then"
+        "It is not known yet whether the object store belongs to this cluster: {Reason}. Nothing is written to it until then"
     )]
     public static partial void StoreOwnerUnknown(this ILogger logger, string reason);
 
-    [LoggerMessage(4740, LogLevel.Warning, "The next start will not notice a store whose volume is not mounted: {Reason}")]
+    [LoggerMessage(4740, LogLevel.Warning, "The next start will not notice an object store whose volume is not mounted: {Reason}")]
     public static partial void StoreClaimNotRemembered(this ILogger logger, string reason);
 }

@@ -60,7 +60,7 @@ internal sealed class ReplicaRepairSource(LeaderConnection connection, Func<Host
             },
             ErrorCode.None => RepairRead.Absent($"its log ends at offset {offset}") with { IsAtEnd = true, ResumesAt = long.MaxValue },
             ErrorCode.OffsetOutOfRange => RepairRead.Absent($"its log does not have offset {offset}"),
-            ErrorCode.OffsetMovedToTieredStorage => RepairRead.Absent($"it has offset {offset} only in the tier"),
+            ErrorCode.OffsetMovedToTieredStorage => RepairRead.Absent($"it has offset {offset} only in tiered storage"),
             ErrorCode.CorruptMessage => RepairRead.Absent("its copy is damaged too") with { ResumesAt = found.DamageEnd },
             // Also a broker without the log: it may be starting or stopping.
             _ => RepairRead.Unreachable($"it has answered {found.Error.KafkaName()}"),

@@ -32,7 +32,7 @@ internal sealed class CopyProbe(SegmentObjects objects, TimeProvider time)
         {
             throw new TierException(
                 $"this node does not find what broker {segment.BrokerId} has copied, and keeps it on the disk. "
-                    + $"All brokers need the same store. {failure.Message}",
+                    + $"All brokers need the same object store. {failure.Message}",
                 failure
             );
         }

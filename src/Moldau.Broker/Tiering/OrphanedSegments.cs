@@ -59,7 +59,7 @@ internal sealed class OrphanedSegments(TierServices services, MetadataCache meta
             }
             catch (TierException failure)
             {
-                services.Failed("Deleting the tier of a deleted topic", partition, failure);
+                services.Failed("Deleting the remote segments of a deleted topic", partition, failure);
             }
             catch (OperationCanceledException) when (cancellation.IsCancellationRequested)
             {

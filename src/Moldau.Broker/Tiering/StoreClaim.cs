@@ -35,7 +35,7 @@ internal sealed class StoreClaim(IObjectStore store, Func<string> clusterId, Tim
 
     /// <summary>Describes a store that has lost the marker of this cluster.</summary>
     public static string MissingMarker(IObjectStore store) =>
-        $"the store {store.Address} has no object {Key}, although this cluster has written one to its store. Mount its volume, or correct its address";
+        $"the object store {store.Address} has no object {Key}, although this cluster has written one to its object store. Mount its volume, or correct its address";
 
     /// <summary>Returns when the node may write and delete.</summary>
     /// <exception cref="TierException">Another cluster owns the store, or the store has failed.</exception>
@@ -59,7 +59,7 @@ internal sealed class StoreClaim(IObjectStore store, Func<string> clusterId, Tim
         if (owner != own)
         {
             return objection =
-                $"the store {store.Address} belongs to the cluster {owner}, and this is the cluster {own}. Give each cluster a prefix "
+                $"the object store {store.Address} belongs to the cluster {owner}, and this is the cluster {own}. Give each cluster a prefix "
                 + $"of its own. If the other cluster is gone, 'moldau restore --take-over' brings it back from its backup. Only if its data is not needed, delete the object {Key}";
         }
 

@@ -40,7 +40,7 @@ internal abstract class StoreRepairSource(ColdReads reads, IScheduler scheduler)
         }
         catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
         {
-            return RepairRead.Unreachable("the store has not answered in time");
+            return RepairRead.Unreachable("the object store has not answered in time");
         }
     }
 

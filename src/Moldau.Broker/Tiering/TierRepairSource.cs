@@ -7,7 +7,7 @@ namespace Moldau.Broker.Tiering;
 internal sealed class TierRepairSource(Tier tier, TierServices services) : StoreRepairSource(services.Reads, services.Scheduler)
 {
     /// <inheritdoc/>
-    public override string Name => "the tier";
+    public override string Name => "tiered storage";
 
     /// <inheritdoc/>
     protected override async Task<IReadOnlyList<StoredCopy>> FindCopiesAsync(

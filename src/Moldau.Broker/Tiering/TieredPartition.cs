@@ -162,13 +162,17 @@ internal sealed class TieredPartition
             return true;
         (BrokerId leader, LeaderEpoch epoch) = Hosted.Leadership;
         bool leads = leader == Services.NodeId;
-        if (leads && readInEpoch != epoch && !await TryAsync("Reading the tier's metadata", null, () => CatchUpAsync(epoch, cancellation)))
+        if (
+            leads
+            && readInEpoch != epoch
+            && !await TryAsync("Reading the remote log metadata", null, () => CatchUpAsync(epoch, cancellation))
+        )
             return false;
         bool isConfirmed = await TryAsync("Releasing copied segments", null, () => ConfirmAsync(cancellation));
         isConfirmed &= await TryAsync("Deleting a copy that was given up", null, () => copier.SettleAsync(cancellation));
         if (!leads)
             return await TryAsync(TierWork.Copying, Counts.Copies, () => ReplaceDamagedAsync(epoch, cancellation)) && isConfirmed;
-        bool isExpired = await TryAsync("Deleting from the tier", Counts.Deletions, () => expiry.RunAsync(epoch, cancellation));
+        bool isExpired = await TryAsync("Deleting from tiered storage", Counts.Deletions, () => expiry.RunAsync(epoch, cancellation));
         bool isCopied = await TryAsync(TierWork.Copying, Counts.Copies, () => copier.RunAsync(epoch, leads: true, cancellation));
         if (Origin is { IsDone: false })
             isCopied &= await TryAsync("Copying from the origin's store", null, () => Origin.RunAsync(cancellation));

@@ -264,7 +264,7 @@ public static class EventCatalog
         "store-missing",
         SubjectTypes.Topic,
         "Topic {subject} is tiered, and is not served by this broker, which has no object store",
-        "A broker without a store has replicas of a tiered topic. It leaves their logs as they are."
+        "A broker without an object store has replicas of a tiered topic. It leaves their logs as they are."
     )
     {
         IsWarning = true,
@@ -301,7 +301,7 @@ public static class EventCatalog
         1073,
         "records-lost",
         $"No intact copy of {{subject}}-{{partition}} exists for {WhichRange}: {{reason}}",
-        "No replica and no store has the records. Consumers get an error there until `moldau topic accept-gap` gives them up."
+        "No replica and no object store has the records. Consumers get an error there until `moldau topic accept-gap` gives them up."
     ) with
     {
         IsWarning = true,

@@ -86,13 +86,16 @@ public sealed class StoreSettings
         if ((parsed?.Kind ?? named) is not { } kind)
             return null;
         if (named is not null && named != kind)
-            throw new StoreSettingException(StoreKeys.Backend, "the URL of the store names another kind of store; remove one of them");
+            throw new StoreSettingException(
+                StoreKeys.Backend,
+                "the URL of the object store names another kind of object store; remove one of them"
+            );
         foreach ((string key, string value) in parsed?.Keys ?? [])
         {
             if (FindProblem(key, value) is { } problem)
                 throw new StoreSettingException(null, $"for {key}, {problem}");
             if (!values.TryAdd(key, value) && values[key] != value)
-                throw new StoreSettingException(key, "the URL of the store gives it another value; remove one of them");
+                throw new StoreSettingException(key, "the URL of the object store gives it another value; remove one of them");
         }
         var settings = new StoreSettings(kind, parsed?.KeyPrefix + values.GetValueOrDefault(StoreKeys.Prefix), values);
         settings.Check();

@@ -71,7 +71,7 @@ internal sealed record TopicTier(string? Store, Listing Partitions, IReadOnlyLis
 
     private static string[] GapsOf(ClusterInsight insight) =>
         [
-            "Sizes and backlog are known only for partitions with a leader that runs Moldau with a store, and to users who may describe the cluster.",
+            "Sizes and backlog are known only for partitions with a leader that runs Moldau with an object store, and to users who may describe the cluster.",
             .. new ClusterInsight([], [.. insight.Silent.Where(static each => each.Cause == SilenceCause.NoAnswer)]).Gaps,
         ];
 

@@ -129,7 +129,7 @@ public sealed class MemoryObjectStore(TimeProvider time, string address = "memor
     }
 
     private ObjectStoreException Failure(ObjectStoreFailure failure, string action, string key, string reason) =>
-        new(failure, $"cannot {action} {key} in the store {address}: {reason}");
+        new(failure, $"cannot {action} {key} in the object store {address}: {reason}");
 
     private sealed class Upload(MemoryObjectStore store, string key) : IObjectUpload
     {

@@ -194,9 +194,9 @@ public sealed class SimulatedObjectStore(IScheduler scheduler, ulong seed = 0, I
         await PassAsync(isRead ? latency : latency / 2 + TimeOf(request.Bytes), cancellation);
         await AwaitHookAsync(BeforeRequest?.Invoke(request), cancellation);
         if (IsDown || Chance(FailurePermille))
-            throw Failure(ObjectStoreFailure.Unavailable, request, IsDown ? "the store is down" : "the store failed");
+            throw Failure(ObjectStoreFailure.Unavailable, request, IsDown ? "the object store is down" : "the object store failed");
         if (Chance(ThrottlePermille))
-            throw Failure(ObjectStoreFailure.Throttled, request, "the store asks for fewer requests");
+            throw Failure(ObjectStoreFailure.Throttled, request, "the object store asks for fewer requests");
         T result = await effect();
         long size = sizeOf(result);
         Interlocked.Add(ref bytes[(int)request.Kind], size);
@@ -230,7 +230,7 @@ public sealed class SimulatedObjectStore(IScheduler scheduler, ulong seed = 0, I
     }
 
     private ObjectStoreException Failure(ObjectStoreFailure failure, StoreRequest request, string reason) =>
-        new(failure, $"{request.Kind} of {request.Key} in the store {Address}: {reason}");
+        new(failure, $"{request.Kind} of {request.Key} in the object store {Address}: {reason}");
 
     private sealed class Upload(SimulatedObjectStore store, string key, IObjectUpload inner) : IObjectUpload
     {

@@ -17,7 +17,7 @@ namespace Moldau.Storage.Verification;
 /// </summary>
 internal sealed class StartForecast
 {
-    private const string UnlessTiered = "unless its topic has tiered storage and the node has no store",
+    private const string UnlessTiered = "unless its topic has tiered storage and the node has no object store",
         AbandonedCopy = "becomes the log if the cluster's metadata has this directory for it, and is otherwise renamed to -stray";
 
     private readonly DryRunFileSystem files;

@@ -101,7 +101,7 @@ internal sealed class RestClient : IDisposable
             { AccessKeyId: not null, SecretAccessKey: null } => "the id of a key needs its secret",
             { Token: { } text } when text.Trim().Any(static letter => letter is < '!' or > '~') =>
                 "the token has characters that no token has",
-            { Location: { } folder } when Places.Location.Find(folder) is null => "its location is no folder or URL of a store",
+            { Location: { } folder } when Places.Location.Find(folder) is null => "its location is no folder or URL of an object store",
             _ => null,
         };
 

@@ -99,7 +99,7 @@ internal sealed class TableJob(WorkerContext context, StoredTable table, TableSt
         if (context.Places.FindSilent(Status.Location ?? table.Definition.Destination, StorePatience) is not { } place)
             return;
         string message =
-            $"a request to {place} has had no answer for over {StorePatience.TotalSeconds} s. Check the store and the network to it";
+            $"a request to {place} has had no answer for over {StorePatience.TotalSeconds} s. Check the object store and the network to it";
         // Lasts until the repetition of a request that has timed out is overdue too.
         progress.Warn("store", new TableException(TableFailure.Store, message), StorePatience + ReportInterval);
     }

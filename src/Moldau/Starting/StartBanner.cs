@@ -62,7 +62,7 @@ internal static class StartBanner
 
     // A store looks like a backup, and the loss of the disks is too late to learn that it is none.
     private static string BackupOf(NodeOptions options) =>
-        StoreOptions.IsReadOnly(options.Values) ? $"off: it needs a store of its own, and --set {BackupConfigKeys.Enable.Name}=true"
+        StoreOptions.IsReadOnly(options.Values) ? $"off: it needs an object store of its own, and --set {BackupConfigKeys.Enable.Name}=true"
         : BackupOptions.From(options.Values) is not { } backup
             ? $"off: 'moldau restore' needs a start with --set {BackupConfigKeys.Enable.Name}=true"
         : $"at most {backup.AgeMs / 1000.0:0.#} s behind{(backup.Secret is null ? $"; SCRAM users and other secrets need {BackupConfigKeys.Secret.Name}" : "")}";

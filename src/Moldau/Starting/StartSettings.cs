@@ -116,7 +116,10 @@ internal sealed record StartSettings(string? ConfigFile, string? DataDirectory, 
         // An empty shell variable must not start a node without its store.
         if (Store is not null)
             sets.Add(
-                new("moldau.store", Store.Trim().Length > 0 ? Store : throw new UsageException("the folder or URL of the store is empty"))
+                new(
+                    "moldau.store",
+                    Store.Trim().Length > 0 ? Store : throw new UsageException("the folder or URL of the object store is empty")
+                )
             );
         if (Tables.Count > 0)
             sets.Add(TablePlaces.SettingOf(Tables));

@@ -12,7 +12,7 @@ namespace Moldau.Broker.Tests.Tiering;
 /// <summary>Tests the tier and the backup as sources of repairs. The log has five segments of one record each.</summary>
 public sealed class RepairSourceTests
 {
-    private const string Tier = "the tier",
+    private const string Tier = "tiered storage",
         Backup = "the backup";
 
     private static readonly byte[] Value = new byte[2000];

@@ -69,7 +69,7 @@ public sealed class TableKillRoundsTests(Lake lake) : IAsyncDisposable
 
         await writing;
         await AssertExactAsync(await ReadCommittedAsync());
-        Assert.True(_nodeStore.Refused > 0 && _nodeStore.UnansweredCommits > 0, "the store has not failed");
+        Assert.True(_nodeStore.Refused > 0 && _nodeStore.UnansweredCommits > 0, "the object store has not failed");
     }
 
     public async ValueTask DisposeAsync()

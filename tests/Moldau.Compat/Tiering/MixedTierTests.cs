@@ -108,7 +108,7 @@ public sealed class MixedTierTests : IDisposable
 
     // Kafka answers with errors that clients do not retry until it has read the metadata of a partition.
     private static Task AwaitTierAsync(TieredTopic topic) =>
-        topic.UntilAsync("the leader reads the store", async () => await topic.OffsetAsync(new OffsetSpec(0)) == 0);
+        topic.UntilAsync("the leader reads the object store", async () => await topic.OffsetAsync(new OffsetSpec(0)) == 0);
 
     private async Task<NodeProcess> StartAsync(CommonStore store, NodeProgram program, NodeSetup setup, bool compresses)
     {

@@ -13,7 +13,7 @@ namespace Moldau.Operations.Tests.Diagnosing;
 [Trait("category", "full")]
 public sealed class TierDiagnosisTests
 {
-    private const string Down = "the store is down";
+    private const string Down = "the object store is down";
 
     [Fact]
     public async Task Failing_copies_are_found_with_their_cause_and_a_healthy_tier_has_no_finding()
@@ -95,7 +95,7 @@ public sealed class TierDiagnosisTests
         await OffloadAsync(ward, 3);
         ward.Store.IsDown = true;
         await SetAsync(ward, "events", "retention.bytes", "1");
-        await ExpectAsync(ward.Bootstrap, RuleNames.TierFailing, ["Deleting from the tier failed for events-0", Down]);
+        await ExpectAsync(ward.Bootstrap, RuleNames.TierFailing, ["Deleting from tiered storage failed for events-0", Down]);
     }
 
     [Fact]

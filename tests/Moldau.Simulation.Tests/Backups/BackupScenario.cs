@@ -96,7 +96,7 @@ internal sealed class BackupScenario
         await CheckAsync(restored);
         await GoOnAsync(restored, takesOver);
         if (!takesOver && !before.SequenceEqual(store.Memory.Keys))
-            throw new BrokenPromiseException("a drill has changed the store of its origin");
+            throw new BrokenPromiseException("a drill has changed the object store of its origin");
     }
 
     private Task PauseAsync(double secondsMax) => old.PauseAsync(random.Between(TimeSpan.Zero, TimeSpan.FromSeconds(secondsMax)));

@@ -13,7 +13,7 @@ internal static class TierLies
 {
     public static IReadOnlyList<Lie> All { get; } =
     [
-        AfterUpload("dropped-puts", "the store lacks", static (store, path) => DeleteAsync(store, path + SegmentKey.LogSuffix)),
+        AfterUpload("dropped-puts", "the object store lacks", static (store, path) => DeleteAsync(store, path + SegmentKey.LogSuffix)),
         // The replicas refuse such copies, and keep their segments.
         AfterUpload("other-segments", "is copied", SwapAsync),
         AfterUpload("forged-records", "was before", ForgeAsync),
@@ -24,7 +24,7 @@ internal static class TierLies
         AfterUpload("unfinished-uploads", "an unfinished upload", static (store, path) =>
             store.BeginUpload(path + SegmentKey.LogSuffix).WriteAsync(new byte[1], default).AsTask()
         ),
-        AfterDeletion("deleted-neighbours", "the store lacks", static (store, key) =>
+        AfterDeletion("deleted-neighbours", "the object store lacks", static (store, key) =>
             DeleteAsync(store, LogsBeside(store, key).LastOrDefault() ?? key)
         ),
         AfterDeletion("kept-objects", "the orphan", static (store, key) => store.PutAsync(key, new byte[1], default)),

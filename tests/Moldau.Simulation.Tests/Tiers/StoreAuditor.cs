@@ -68,9 +68,9 @@ internal sealed class StoreAuditor(MemoryObjectStore store, SimulatedCluster clu
         }
 
         if (store.Keys.FirstOrDefault(key => !listed.Contains(key) && isWriterGone.GetValueOrDefault(key)?.Invoke() != true) is { } orphan)
-            return $"the store has the orphan {orphan}";
+            return $"the object store has the orphan {orphan}";
         return store.UnfinishedUploads.FirstOrDefault(key => !unfinished.Contains(key) && !aborted.Contains(key)) is { } upload
-            ? $"the store has an unfinished upload of {upload}"
+            ? $"the object store has an unfinished upload of {upload}"
             : null;
     }
 
@@ -89,7 +89,7 @@ internal sealed class StoreAuditor(MemoryObjectStore store, SimulatedCluster clu
             return $"{SegmentKey.Of(segment).Path} is {segment.State} and not deleted; the log begins at {leader.LogStartOffset}";
         return
             segment.State == RemoteSegmentState.CopyFinished && KeysOf(segment).FirstOrDefault(key => store.Find(key) is null) is { } lost
-            ? $"the store lacks {lost}"
+            ? $"the object store lacks {lost}"
             : null;
     }
 

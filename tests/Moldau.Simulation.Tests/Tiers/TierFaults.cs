@@ -53,7 +53,7 @@ internal sealed class TierFaults(SimulatedWorld world, SimulatedCluster cluster,
 
     private void Note() =>
         world.Driver.Note(
-            $"sets the store: down {store.IsDown}, jitter {store.Jitter.Ticks / TimeSpan.TicksPerMillisecond} ms, "
+            $"sets the object store: down {store.IsDown}, jitter {store.Jitter.Ticks / TimeSpan.TicksPerMillisecond} ms, "
                 + $"of 1000 {store.FailurePermille} fail, {store.ThrottlePermille} are throttled, {store.LostAnswerPermille} lose the answer"
         );
 

@@ -73,7 +73,7 @@ internal sealed class TierScenario
         auditor = new StoreAuditor(store.Memory, cluster, plan, watch);
         store.AfterRequest = request =>
         {
-            world.Driver.Note($"has the store do {request.Kind} of {request.Key}");
+            world.Driver.Note($"has the object store do {request.Kind} of {request.Key}");
             auditor.Note(request);
             return lie.Store?.Invoke(store.Memory, request) ?? Task.CompletedTask;
         };

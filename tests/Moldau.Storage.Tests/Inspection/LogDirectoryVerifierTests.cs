@@ -62,7 +62,11 @@ public sealed class LogDirectoryVerifierTests
         VerifyReport report = await store.Verify();
         Finding finding = Assert.Single(report.Findings, each => each.Damage.Path == path);
         Assert.Equal(StartOutcome.Cut, finding.Outcome);
-        Assert.EndsWith("(unless its topic has tiered storage and the node has no store)", finding.Recovery, StringComparison.Ordinal);
+        Assert.EndsWith(
+            "(unless its topic has tiered storage and the node has no object store)",
+            finding.Recovery,
+            StringComparison.Ordinal
+        );
         Assert.Contains(report.StartMessages, static message => message.StartsWith("t-0 stays closed", StringComparison.Ordinal));
     }
 

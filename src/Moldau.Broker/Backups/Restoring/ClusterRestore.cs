@@ -85,7 +85,7 @@ internal sealed class ClusterRestore
         {
             throw new BackupException(
                 skipped.Values.FirstOrDefault()
-                    ?? $"{options.Store.Address} has no backup. Name the store of a cluster that has run with {BackupConfigKeys.Enable.Name}=true, with its prefix. Tiered segments alone cannot be restored"
+                    ?? $"{options.Store.Address} has no backup. Name the object store of a cluster that has run with {BackupConfigKeys.Enable.Name}=true, with its prefix. Tiered segments alone cannot be restored"
             );
         }
 

@@ -110,7 +110,7 @@ internal sealed class CopyDetachment(IFileSystem files, IReadOnlyList<IReadOnlyL
         return origins.Length > 0
             ? [new(key, string.Join(',', origins))]
             : throw new BackupException(
-                $"the topic {tiered.Name} is tiered: name the store of the original with --from. The copy only reads from it"
+                $"the topic {tiered.Name} is tiered: name the object store of the original with --from. The copy only reads from it"
             );
     }
 

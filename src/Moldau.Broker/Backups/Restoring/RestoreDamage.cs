@@ -14,7 +14,7 @@ internal sealed record RestoreDamage(RemotePartition Partition, string Reason, l
 
     /// <summary>Returns the warning of a salvage.</summary>
     public override string ToString() =>
-        From >= To ? $"{Partition} has the segments that a listing of the store has shown, because {Reason}."
+        From >= To ? $"{Partition} has the segments that a listing of the object store has shown, because {Reason}."
         : StaysInTier
             ? $"{Partition} may lack the offsets {From} to {To - 1}, because {Reason}. Consumers stop at damage there until the object is put back, or 'moldau topic accept-gap' gives it up."
         : $"{Partition} lacks the offsets {From} to {To - 1}, because {Reason}.";

@@ -39,9 +39,9 @@ internal static class RestoreWarnings
         if (List(unsaved) is { } partitions)
             yield return $"The backup had not caught up with these partitions, which lack some or all of their records: {partitions}.";
         if (List(Shortened(state, topics)) is { } shortened)
-            yield return $"The store no longer has the oldest records of these partitions. Unless their retention has just removed them, they are lost: {shortened}.";
+            yield return $"The object store no longer has the oldest records of these partitions. Unless their retention has just removed them, they are lost: {shortened}.";
         if (List(topics.Where(static topic => topic.IsTiered && !topic.WasTiered).Select(static topic => topic.Topic.Name)) is { } tiered)
-            yield return $"These topics are tiered now, because their old records stay in the store; '--download all' avoids that: {tiered}.";
+            yield return $"These topics are tiered now, because their old records stay in the object store; '--download all' avoids that: {tiered}.";
         IEnumerable<string> defaults = image
             .Configs.Of(ConfigResource.ClusterDefault)
             .Where(static config => DeletionKeys.Contains(config.Key))

@@ -51,8 +51,8 @@ internal sealed class StoreTakeOver(IObjectStore store, BackupState state, IRead
         if (rounds.Exists(key => !state.Rounds.ContainsKey(key) && !damagedKeys.Contains(key)))
         {
             throw new BackupException(
-                $"the cluster {state.Metadata!.ClusterId} still writes to {store.Address}, so the store was not taken over. Stop that cluster, or "
-                    + "leave out --take-over for a drill. With --force it loses its backup and its tier, and its newer records are not restored"
+                $"the cluster {state.Metadata!.ClusterId} still writes to {store.Address}, so the object store was not taken over. Stop that cluster, or "
+                    + "leave out --take-over for a drill. With --force it loses its backup and its tiered storage, and its newer records are not restored"
             );
         }
     }

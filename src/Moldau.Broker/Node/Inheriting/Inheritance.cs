@@ -134,7 +134,7 @@ internal sealed class Inheritance(NodeOptions own, IFileSystem files, IScheduler
         {
             throw new ObjectStoreException(
                 ObjectStoreFailure.Unavailable,
-                $"the store {store.Address} has not answered within {StorePart.ProbeTime.TotalSeconds} s"
+                $"the object store {store.Address} has not answered within {StorePart.ProbeTime.TotalSeconds} s"
             );
         }
     }

@@ -23,7 +23,7 @@ internal sealed class StoreMetrics(TimeProvider time)
                 "Requests to the object store. An upload, a listing or a deletion is one, whatever its size.",
                 requests
             ),
-            ByKind("Bytes", "By", "Bytes of objects that were written to the store or read from it.", bytes),
+            ByKind("Bytes", "By", "Bytes of objects that were written to the object store or read from it.", bytes),
             ByKind("Seconds", "s", "Time that requests to the object store have taken, with retries.", ticks, TimeSpan.TicksPerSecond),
             new("moldau.store.Errors", MetricKind.Counter, "{error}", "Requests to the object store that failed after retries.", AddErrors),
         ];

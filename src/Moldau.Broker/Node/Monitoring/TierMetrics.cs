@@ -39,17 +39,21 @@ internal sealed class TierMetrics(TierMonitor monitor, TierServices services, Tr
 
     private MetricFamily[] Counters() =>
         [
-            Counter("RemoteCopyRequests", Request, "Attempts to copy a segment to the store.", static sum => sum.Copies.Requests),
-            Counter("RemoteCopyBytes", "By", "Bytes of segments that were copied to the store.", static sum => sum.Copies.Bytes),
+            Counter("RemoteCopyRequests", Request, "Attempts to copy a segment to the object store.", static sum => sum.Copies.Requests),
+            Counter("RemoteCopyBytes", "By", "Bytes of segments that were copied to the object store.", static sum => sum.Copies.Bytes),
             Counter("RemoteCopyErrors", Request, "Attempts to copy a segment that have failed.", static sum => sum.Copies.Errors),
-            Counter("RemoteFetchRequests", Request, "Reads of records that only the store has.", static sum => sum.Fetches.Requests),
+            Counter("RemoteFetchRequests", Request, "Reads of records that only the object store has.", static sum => sum.Fetches.Requests),
             Counter("RemoteFetchBytes", "By", "Bytes that those reads have returned, also from the cache.", static sum =>
                 sum.Fetches.Bytes
             ),
-            Counter("RemoteFetchErrors", Request, "Reads and searches of the store that have failed.", static sum => sum.Fetches.Errors),
-            Counter("RemoteDeleteRequests", Request, "Attempts to delete a segment from the store.", static sum => sum.Deletions.Requests),
+            Counter("RemoteFetchErrors", Request, "Reads and searches of the object store that have failed.", static sum =>
+                sum.Fetches.Errors
+            ),
+            Counter("RemoteDeleteRequests", Request, "Attempts to delete a segment from the object store.", static sum =>
+                sum.Deletions.Requests
+            ),
             Counter("RemoteDeleteErrors", Request, "Attempts to delete a segment that have failed.", static sum => sum.Deletions.Errors),
-            Counter("BuildRemoteLogAuxStateRequests", Request, "Attempts to start a replica from the store.", static sum =>
+            Counter("BuildRemoteLogAuxStateRequests", Request, "Attempts to start a replica from the object store.", static sum =>
                 sum.Starts.Requests
             ),
             Counter("BuildRemoteLogAuxStateErrors", Request, "Attempts to start a replica that have failed.", static sum =>
@@ -69,10 +73,10 @@ internal sealed class TierMetrics(TierMonitor monitor, TierServices services, Tr
                 each.Remote.GarbageBytes
             ),
             Gauge("RemoteDeleteLagSegments", Segment, "Segments that wait for their deletion.", static each => each.Remote.GarbageSegments),
-            Gauge("RemoteLogSizeBytes", "By", "Size of the logs' segments in the store, before compression.", static each =>
+            Gauge("RemoteLogSizeBytes", "By", "Size of the logs' segments in the object store, before compression.", static each =>
                 each.Remote.Bytes
             ),
-            Gauge("RemoteLogMetadataCount", Segment, "Segments in the store, unfinished ones included.", static each =>
+            Gauge("RemoteLogMetadataCount", Segment, "Segments in the object store, unfinished ones included.", static each =>
                 each.Remote.Segments
             ),
             new(

@@ -23,7 +23,7 @@ internal sealed class StoreClaimPart(NodeContext node, StoragePart storage, Tier
         }
         catch (Exception failure) when (failure is TierException or OperationCanceledException)
         {
-            node.Logger.StoreOwnerUnknown(failure is TierException ? failure.Message : "the store has not answered");
+            node.Logger.StoreOwnerUnknown(failure is TierException ? failure.Message : "the object store has not answered");
         }
     }
 

@@ -76,7 +76,7 @@ internal sealed class StorePart : NodePart
         }
         catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
         {
-            node.Logger.StoreUnreachable($"the store {store.Address} has not answered within {ProbeTime.TotalSeconds} s");
+            node.Logger.StoreUnreachable($"the object store {store.Address} has not answered within {ProbeTime.TotalSeconds} s");
         }
         catch (ObjectStoreException e) when (e.Failure is ObjectStoreFailure.Unavailable or ObjectStoreFailure.Throttled)
         {

@@ -81,7 +81,7 @@ internal sealed class DownloadBackoff(IScheduler scheduler)
         {
             if (nowMs < UntilMs)
                 throw new TierException(
-                    $"The store is asked again in {UntilMs - nowMs} ms. Last failure: {Last.Message}",
+                    $"The object store is asked again in {UntilMs - nowMs} ms. Last failure: {Last.Message}",
                     Last.InnerException
                 );
         }

@@ -47,7 +47,9 @@ internal sealed class Downloader(ColdReadOptions options, IScheduler scheduler, 
             {
                 IsCacheFull = true,
             }
-            : new($"{options.MaxPendingReads} cold reads wait for the store already: it is too slow for them, or their quota is too small");
+            : new(
+                $"{options.MaxPendingReads} cold reads wait for the object store already: it is too slow for them, or their quota is too small"
+            );
 
     /// <summary>Starts work on the scheduler, and passes its failure, or null, to <paramref name="ended"/>.</summary>
     public void Start(Func<Task> work, Action<TierException?> ended)

@@ -22,7 +22,7 @@ internal static class EncryptedSegments
             string[] sample = await SampleAsync(store, cancellation);
             byte[]?[] manifests = await Task.WhenAll(sample.Select(key => store.GetAsync(key, SegmentManifest.BytesMax, cancellation)));
             return Array.FindIndex(manifests, static json => json is not null && SegmentManifest.IsEncrypted(json)) is >= 0 and var found
-                ? $"the store {store.Address} has encrypted segments (rsm.config.encryption.enabled), such as {sample[found]}, and Moldau "
+                ? $"the object store {store.Address} has encrypted segments (rsm.config.encryption.enabled), such as {sample[found]}, and Moldau "
                     + "cannot decrypt them. Keep this cluster on Apache Kafka, with its keys, until they are deleted"
                 : null;
         }

@@ -63,7 +63,7 @@ internal sealed class PluginKeys(IReadOnlyDictionary<string, string> keys)
             throw Invalid(
                 "encryption.enabled",
                 "Moldau can neither read nor write segments that the plugin encrypts. Keep a cluster that has such segments on Apache "
-                    + "Kafka; for a new one, use the encryption of the store"
+                    + "Kafka; for a new one, use the encryption of the object store"
             );
         }
 

@@ -239,7 +239,7 @@ internal sealed class SegmentObjects(IObjectStore store, SegmentObjectOptions op
         var noted = CustomMetadata.Parse(segment.CustomMetadata);
         string path = BelowStore(noted.ObjectPrefix) + (noted.ObjectKey ?? SegmentKey.Of(segment).Path);
         return path.Split('/', '\\').Any(static part => part is "" or "." or "..")
-            ? throw new InvalidDataException("the custom metadata names a key that leaves the store")
+            ? throw new InvalidDataException("the custom metadata names a key that leaves the object store")
             : path;
     }
 
@@ -252,7 +252,7 @@ internal sealed class SegmentObjects(IObjectStore store, SegmentObjectOptions op
         string advice =
             prefix is not null && BelowStore(prefix) is null
                 ? $"The segment was written with key.prefix={prefix}: copy its objects here, or set that prefix"
-                : "Check the bucket and key.prefix, and that no rule of the store deletes objects";
+                : "Check the bucket and key.prefix, and that no rule of the object store deletes objects";
         return new ObjectStoreException(ObjectStoreFailure.NoSuchObject, $"{store.Address} has no object {key}. {advice}");
     }
 }

@@ -16,7 +16,7 @@ internal sealed class OwnDiskSource(TieredPartition tiered) : IRepairSource
     {
         PartitionLog log = partition.Log;
         if (log.LocalStartOffset.Value is var start && offset < start)
-            return RepairRead.Absent($"it has offset {offset} only in the tier") with { ResumesAt = start };
+            return RepairRead.Absent($"it has offset {offset} only in tiered storage") with { ResumesAt = start };
         if (log.Directory.IsOffline || log.IsBlocked)
             return RepairRead.Unreachable("its disk does not answer");
         return await tiered.OnDiskAsync(() => Read(log, offset, maxBytes));

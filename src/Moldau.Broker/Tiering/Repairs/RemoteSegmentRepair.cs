@@ -63,7 +63,7 @@ internal sealed class RemoteSegmentRepair(TieredPartition partition, RemoteSegme
             consents.Add(gap);
         if (!damage.Open.All(each => Covers(consents, each.Range.From, each.Range.To, needsForce: false)))
         {
-            const string Reason = "an object in the tier is replaced as a whole, so all its lost offsets have to be accepted";
+            const string Reason = "an object in tiered storage is replaced as a whole, so all its lost offsets have to be accepted";
             damage.List(damage.Open.Select(static each => each with { Reason = Reason }));
             return [];
         }
@@ -127,7 +127,7 @@ internal sealed class RemoteSegmentRepair(TieredPartition partition, RemoteSegme
             if (damage.Open.Count == 0)
                 services.Failed(TierWork.Reading, partition.Name, cause);
             // Reads that fail all the same must not cause one download after the other.
-            End(DamageState.Repaired, "from the tier", IntactPauseMs);
+            End(DamageState.Repaired, "from tiered storage", IntactPauseMs);
             return;
         }
 

@@ -42,7 +42,7 @@ public static class BackupConfigKeys
         ConfigRule.AtLeast(0),
         Low(
             ReadOnly,
-            "For how long objects stay in the store when the backup no longer needs them, so that a restore or a drill can go on reading them. It is at least four times `moldau.backup.age.ms`."
+            "For how long objects stay in the object store when the backup no longer needs them, so that a restore or a drill can go on reading them. It is at least four times `moldau.backup.age.ms`."
         )
     );
 
@@ -59,7 +59,7 @@ public static class BackupConfigKeys
         null,
         Low(
             ReadOnly,
-            "The stores of other clusters from which this one reads old segments, and to which it never writes. `moldau restore` sets it."
+            "The object stores of other clusters from which this one reads old segments, and to which it never writes. `moldau restore` sets it."
         )
     );
 }

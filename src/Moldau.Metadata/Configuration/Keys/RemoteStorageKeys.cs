@@ -153,7 +153,7 @@ public static class RemoteStorageKeys
         ConfigRule.NonEmpty,
         Medium(
             ReadOnly,
-            "Java class that keeps the metadata of tiered segments in Kafka. A node with a store accepts only the default, whose topic `__remote_log_metadata` it uses."
+            "Java class that keeps the metadata of tiered segments in Kafka. A node with an object store accepts only the default, whose topic `__remote_log_metadata` it uses."
         )
     );
 
@@ -197,7 +197,7 @@ public static class RemoteStorageKeys
         "remote.log.storage.manager.class.name",
         null,
         ConfigRule.NonEmpty,
-        Medium(ReadOnly, "Java class that stores segments. Only Aiven's is accepted: its layout is built in.")
+        Medium(ReadOnly, "Java class that object stores segments. Only Aiven's is accepted: its layout is built in.")
     );
 
     public static readonly ConfigKey<string?> RemoteLogStorageManagerClassPath = Section.String(

@@ -261,7 +261,7 @@ public static class TopicKeys
         "remote.storage.enable",
         false,
         Topic(
-            "Whether closed segments are copied to tiered storage, and read from there after the local retention. The nodes need a store, and the topic must not be compacted."
+            "Whether closed segments are copied to tiered storage, and read from there after the local retention. The nodes need an object store, and the topic must not be compacted."
         )
     );
 

@@ -31,11 +31,11 @@ internal static class BackupRules
                 RuleNames.StoreLost,
                 Severity.Critical,
                 Subject.Cluster,
-                $"This cluster has lost its store, so nothing is saved or tiered: {TierRules.Sentence(lost.LostStore!)}",
+                $"This cluster has lost its object store, so nothing is saved or tiered: {TierRules.Sentence(lost.LostStore!)}",
                 [
                     new Remedy(
-                        "If a restored cluster has taken the store over, move the clients there and stop this cluster. Its records since the "
-                            + "restore exist only on its disks, and 'moldau topic copy' copies them. Otherwise mount the volume of the store."
+                        "If a restored cluster has taken the object store over, move the clients there and stop this cluster. Its records since the "
+                            + "restore exist only on its disks, and 'moldau topic copy' copies them. Otherwise mount the volume of the object store."
                     ),
                 ]
             )
@@ -57,7 +57,7 @@ internal static class BackupRules
                 + TierRules.Sentence(worst.Failure ?? "The cause is in the log"),
             [
                 new Remedy(
-                    "Remove that cause. 'moldau store check' with the configuration of a broker tries its store. The backup goes on by itself."
+                    "Remove that cause. 'moldau store check' with the configuration of a broker tries its object store. The backup goes on by itself."
                 ),
             ]
         );
@@ -100,11 +100,11 @@ internal static class BackupRules
                 RuleNames.BackupDependent,
                 Severity.Warning,
                 Subject.Cluster,
-                $"The backup is not complete: the segments of {Numbers.Of(count, "partition")} are still being copied from the store of the "
+                $"The backup is not complete: the segments of {Numbers.Of(count, "partition")} are still being copied from the object store of the "
                     + "cluster from which this one was restored.",
                 [
                     new Remedy(
-                        "Keep that store until this finding is gone. If it stays, look for failed copies.",
+                        "Keep that object store until this finding is gone. If it stays, look for failed copies.",
                         ShellCommand.Of("event list").With("--kind", EventCatalog.TierFailed.Name)
                     ),
                 ]

@@ -108,7 +108,7 @@ internal static class DamageRules
             Subject.Broker(first.Broker),
             (
                 first.Entry.IsInTier
-                    ? $"Broker {first.Broker} has found {first.Partition} damaged in the tier"
+                    ? $"Broker {first.Broker} has found {first.Partition} damaged in tiered storage"
                     : $"The replica of {first.Partition} on broker {first.Broker} is damaged"
             )
                 + $": {Places(damage, namesBroker: false)}. "
@@ -177,7 +177,7 @@ internal static class DamageRules
             [
                 new Remedy(
                     last.Entry.IsInTier
-                        ? "Find out what has changed the object, such as a rule of the store, another program or a failing disk."
+                        ? "Find out what has changed the object, such as a rule of the object store, another program or a failing disk."
                         : "Its disk may be failing. Read the kernel's log and the SMART values, and look for more damage.",
                     last.Entry.IsInTier ? null : ScrubOf(last.Broker)
                 ),

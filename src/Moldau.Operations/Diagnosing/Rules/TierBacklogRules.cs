@@ -38,7 +38,7 @@ internal static class TierBacklogRules
             lasting < CriticalSeconds ? Severity.Critical : Severity.Warning,
             Subject.Broker(report.Node),
             $"{ByteSize.Text(due.Sum(static log => log.BacklogBytes))} of {Phrases.Topics(due.Select(IdOf))} wait on broker {report.Node} "
-                + $"for the store {tier.Store}, the oldest for {Numbers.Duration(seconds)}. {cause}{outlook}",
+                + $"for the object store {tier.Store}, the oldest for {Numbers.Duration(seconds)}. {cause}{outlook}",
             [
                 .. remedies,
                 new Remedy("No record is lost: segments stay on the disks until they are copied. Enlarge those if they do not last."),
@@ -67,10 +67,10 @@ internal static class TierBacklogRules
         if (evidence.RecentEvents.LastOrDefault(each => each.Is(EventCatalog.TierFailed) && each.Node == broker) is { } last)
             return (TierRules.Sentence(last.Message), [TierRules.RepairStore]);
         return (
-            "No copy has failed: the store or the way to it is too slow, or hangs.",
+            "No copy has failed: the object store or the way to it is too slow, or hangs.",
             [
                 new Remedy(
-                    "If a large topic has just become tiered, wait. Otherwise measure the store from that machine with 'moldau store check'."
+                    "If a large topic has just become tiered, wait. Otherwise measure the object store from that machine with 'moldau store check'."
                 ),
                 new Remedy(
                     "Partitions are copied in parallel up to remote.log.manager.copier.thread.pool.size. Raise that, and "

@@ -9,7 +9,7 @@ namespace Moldau.Operations.Diagnosing.Rules;
 internal static class TierRules
 {
     public static readonly Remedy RepairStore = new(
-        "Remove that cause. 'moldau store check' with the configuration of the broker tries its store. The broker goes on by itself.",
+        "Remove that cause. 'moldau store check' with the configuration of the broker tries its object store. The broker goes on by itself.",
         ShellCommand.Of("event list").With("--kind", EventCatalog.TierFailed.Name)
     );
 
@@ -86,7 +86,7 @@ internal static class TierRules
                 + $"{Phrases.Topics(unserved)}.{Harm.Describe(harmed)}",
             [
                 new Remedy(
-                    $"Restart it with the store of the cluster{(store is null ? "" : $", {store}")}: --store, or moldau.store in its file. "
+                    $"Restart it with the object store of the cluster{(store is null ? "" : $", {store}")}: --store, or moldau.store in its file. "
                         + "It has left the logs as they were."
                 ),
             ]
@@ -125,7 +125,7 @@ internal static class TierRules
                 RuleNames.TierReadsFail,
                 evidence.SeverityAt(last.LastMs) ?? Severity.Notice,
                 Subject.Broker(broker),
-                $"Cold reads on broker {broker} wait for room in its cache, which responses to other consumers fill. The store is not "
+                $"Cold reads on broker {broker} wait for room in its cache, which responses to other consumers fill. The object store is not "
                     + $"the cause. {CauseOf(evidence, last)}",
                 [
                     new Remedy(

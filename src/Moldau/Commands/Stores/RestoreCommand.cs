@@ -120,7 +120,7 @@ internal static class RestoreCommand
     public static string Portable(string url)
     {
         if (string.IsNullOrWhiteSpace(url))
-            throw new UsageException("--from: the folder or URL of the store is empty");
+            throw new UsageException("--from: the folder or URL of the object store is empty");
         string whole = url.Contains("://", StringComparison.Ordinal) ? url.Trim() : Path.GetFullPath(url.Trim());
         return whole.Contains(',') ? new Uri(whole).AbsoluteUri.Replace(",", "%2C", StringComparison.Ordinal) : whole;
     }

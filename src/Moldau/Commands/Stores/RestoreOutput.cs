@@ -64,7 +64,7 @@ internal static class RestoreOutput
             new("Replicas", "replicas", true),
             new("Offsets", "offsets", true),
             new("On the disk", "diskBytes", true),
-            new("In the store", "storeBytes", true),
+            new("In the object store", "storeBytes", true),
             new("Up to", "upTo")
         );
         JsonNode Size(long bytes) => json ? (JsonNode)bytes : (JsonNode)ByteSize.Text(bytes);
@@ -95,7 +95,7 @@ internal static class RestoreOutput
             ? $"The new cluster owns {options.Store.Address} now, and continues the backup. The old one can no longer write there."
         : report.Settings.Count > 0
             ? $"The new cluster reads old records from {options.Store.Address}, and never writes there. It has no backup."
-        : "The new cluster needs nothing more from the store. It has no backup.";
+        : "The new cluster needs nothing more from the object store. It has no backup.";
     }
 
     private static IEnumerable<string> StartLines(RestoreReport report, RestoreOptions options, RestoreNodes nodes)

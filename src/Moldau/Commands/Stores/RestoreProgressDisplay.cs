@@ -58,9 +58,9 @@ internal sealed class RestoreProgressDisplay(TextWriter target, bool isTerminal,
     private static (string Title, string Details) Describe(RestoreProgress progress) =>
         progress.Step switch
         {
-            RestoreStep.Watching => ("Watching the store", $"{progress.Done} of {progress.Total} s"),
+            RestoreStep.Watching => ("Watching the object store", $"{progress.Done} of {progress.Total} s"),
             RestoreStep.Planning => ("Reading catalogs", $"{progress.Done} of {progress.Total} partitions"),
-            RestoreStep.Checking => ("Checking the store", $"{progress.Done} of {progress.Total} segments"),
+            RestoreStep.Checking => ("Checking the object store", $"{progress.Done} of {progress.Total} segments"),
             _ => ("Downloading", $"{ByteSize.Text(progress.Done)} of {ByteSize.Text(progress.Total)}"),
         };
 
@@ -70,7 +70,7 @@ internal sealed class RestoreProgressDisplay(TextWriter target, bool isTerminal,
         (step, bar) = (progress.Step, isTerminal ? new ProgressLine(title, target, time) : null);
         if (step == RestoreStep.Watching)
             target.WriteLine(
-                $"The old cluster has written to the store a moment ago. Waiting up to {progress.Total} s to see whether it still does; --force skips that."
+                $"The old cluster has written to the object store a moment ago. Waiting up to {progress.Total} s to see whether it still does; --force skips that."
             );
     }
 }

@@ -17,6 +17,6 @@ internal static class StoreArguments
         foreach (string warning in configuration.Warnings)
             Terminal.Warning(warning);
         return StoreOptions.Open(configuration.Options.Values, OfflineNode.Scheduler, ProgramStores.Providers)
-            ?? throw new UsageException("give the folder or URL of a store, or --config with the file of a node that has one");
+            ?? throw new UsageException("give the folder or URL of an object store, or --config with the file of a node that has one");
     }
 }

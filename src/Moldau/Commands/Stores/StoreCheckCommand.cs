@@ -69,7 +69,7 @@ internal static class StoreCheckCommand
             Terminal.Error($"{step.Name}: {step.Failure!.Message}");
         if (failed.Count > 0)
             return Failures.CodeOf(failed[0].Failure!);
-        Console.Error.WriteLine(Terminal.Printable($"The store {store.Address} does all that a node needs."));
+        Console.Error.WriteLine(Terminal.Printable($"The object store {store.Address} does all that a node needs."));
         return ExitCode.Success;
     }
 }

@@ -187,7 +187,7 @@ internal static class TableCreateCommand
             if (waited >= wait)
                 return (
                     table,
-                    $"the table '{name}' is defined, but no worker has begun with it within {wait.TotalSeconds:0.#} s. Its store may not answer: see 'moldau table describe {name}' and the logs of the workers."
+                    $"the table '{name}' is defined, but no worker has begun with it within {wait.TotalSeconds:0.#} s. Its object store may not answer: see 'moldau table describe {name}' and the logs of the workers."
                 );
         }
     }

@@ -45,7 +45,7 @@ public sealed class ColdReadFailureTests
             cold.Store.IsDown = true;
             for (int i = 0; i < 200; i++)
             {
-                Assert.Contains("the store is down", await FailureAsync(cold, samples[i % 40], 1000));
+                Assert.Contains("the object store is down", await FailureAsync(cold, samples[i % 40], 1000));
                 await cold.PassAsync(100);
             }
 

@@ -101,7 +101,7 @@ public sealed class SegmentObjectsTests
 
             await cold.ConsumeAsync([new SampleSegment(Noted("prod/old/", "moved"), sample.Log)]);
             Assert.Contains("key.prefix=test/", await FailureAsync(Noted("test/", "moved")));
-            Assert.Contains("leaves the store", await FailureAsync(Noted("prod/../", "moved")));
+            Assert.Contains("leaves the object store", await FailureAsync(Noted("prod/../", "moved")));
             await cold.Objects.DeleteAsync(Noted("prod/old/", "moved"), default);
             Assert.Empty(cold.Store.Memory.Keys);
 
