@@ -121,7 +121,7 @@ internal static class Limits
 
     /// <summary>
     /// Bytes of log that are searched for earlier batches of a producer that its snapshot does not contain: what arrives during the life of
-    /// a request. Only headers are read, which takes some milliseconds.
+    /// a request. Validating them takes some milliseconds.
     /// </summary>
     public const int RecallBytesMax = 16 * 1024 * 1024;
 

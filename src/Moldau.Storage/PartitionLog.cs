@@ -543,6 +543,10 @@ public sealed class PartitionLog
         return known.Options;
     }
 
+    // Without the folder, the volume may be gone.
+    private static bool IsLostFile(LogState log, IOException broken) =>
+        broken is FileNotFoundException { FileName: var path } && path == log.Active.Log.Path && log.Files.DirectoryExists(log.Folder);
+
     // The only place that handles a failed change: the directory goes offline, unless the log is consistent, and only resources were
     // missing or the change has read damaged batches. The quorum cannot put a change off: it repeats it at once, after the indexes
     // were rebuilt.
@@ -553,7 +557,7 @@ public sealed class PartitionLog
             isMetadata = Partition == WellKnown.ClusterMetadata;
         lock (now.Gate)
             isConsistent = now.IsConsistent;
-        if (isConsistent && Recovery.IndexRebuild.MayHelp(broken))
+        if (isConsistent && (Recovery.IndexRebuild.MayHelp(broken) || (!isMetadata && IsLostFile(now, broken))))
         {
             if (isMetadata)
                 Recovery.IndexRebuild.TryRebuild(now, now.Active);

@@ -317,6 +317,8 @@ internal sealed class HostedPartition : IPartition
 
     public Task RunBlockingAsync(DirectoryThreads threads, Action work) => threads.RunAsync(Log.Directory.Path, work);
 
+    public bool AwaitsEpochAt(long offset) => Damage.AwaitsEpochAt(offset);
+
     public EpochStart? EndOffsetForEpoch(LeaderEpoch epoch) => Log.EndOffsetForEpoch(epoch);
 
     public ValueTask<FoundOffset> FindOffsetAsync(long timestamp, DirectoryThreads threads, CancellationToken cancellation) =>
@@ -407,7 +409,7 @@ internal sealed class HostedPartition : IPartition
             if (isGone || !state.IsLeader || epoch < state.LeadingSince)
                 return ErrorCode.NotLeaderOrFollower;
             if (state.HighWatermark >= offset)
-                return ErrorCode.None;
+                return Damage.WasGivenUp(offset - 1, epoch) ? ErrorCode.KafkaStorageError : ErrorCode.None;
             return Log.Directory.IsOffline ? ErrorCode.KafkaStorageError : null;
         }
     }

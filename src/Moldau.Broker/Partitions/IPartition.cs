@@ -141,6 +141,9 @@ internal interface IPartition
     /// <inheritdoc cref="PartitionState.HasCommittedEpochStart"/>
     bool HasCommittedEpochStart { get; }
 
+    /// <summary>Returns whether the epoch of the record at an offset is not known until the record is repaired.</summary>
+    bool AwaitsEpochAt(long offset);
+
     /// <inheritdoc cref="PartitionLog.EndOffsetForEpoch"/>
     EpochStart? EndOffsetForEpoch(LeaderEpoch epoch);
 

@@ -2,6 +2,7 @@ using Moldau.Protocol;
 using Moldau.Protocol.Batches;
 using Moldau.Storage;
 using Moldau.Storage.Integrity;
+using Moldau.Storage.Repairs;
 
 namespace Moldau.Broker.Partitions;
 
@@ -11,6 +12,7 @@ internal sealed class ReplicaDamage(PartitionLog log)
     private volatile DamagedRange[] lost = [];
     private volatile SentRecords[] sent = [];
     private volatile bool wantsOtherLeader;
+    private volatile (long From, long To, LeaderEpoch Epoch)[] givenUp = [];
 
     /// <summary>Gets or sets the ranges of which no copy is left.</summary>
     public DamagedRange[] Lost
@@ -49,6 +51,24 @@ internal sealed class ReplicaDamage(PartitionLog log)
             return false;
         var batches = new RecordBatchEnumerator(records);
         return batches.MoveNext() && batches.Current.HasProducerId;
+    }
+
+    /// <inheritdoc cref="IPartition.AwaitsEpochAt"/>
+    public bool AwaitsEpochAt(long offset) => log.MayLackEpochAt(offset) && ErrorAt(offset) == ErrorCode.KafkaStorageError;
+
+    /// <summary>Called before a leader replaces records that are not committed by a gap. Their producers may still be waiting.</summary>
+    public void GiveUp(long from, long to, LeaderEpoch epoch) => givenUp = [.. givenUp, (from, to, epoch)];
+
+    /// <summary>Returns whether the record that was appended at an offset in an epoch has been given up.</summary>
+    public bool WasGivenUp(long offset, LeaderEpoch epoch)
+    {
+        foreach ((long from, long to, LeaderEpoch latest) in givenUp)
+        {
+            if (from <= offset && offset < to && epoch <= latest)
+                return true;
+        }
+
+        return false;
     }
 
     /// <summary>Called when a follower is sent records from an offset on.</summary>

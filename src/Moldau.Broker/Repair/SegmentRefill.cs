@@ -122,20 +122,42 @@ internal sealed class SegmentRefill(HostedPartition partition, IEnumerable<IRepa
         {
             cancellation.ThrowIfCancellationRequested();
             RepairRead read = await source.ReadAsync(partition, offset, ReadBytes, cancellation);
-            if (read.Outcome == RepairOutcome.Read && !await OnDiskAsync(() => repair.Add(read.Batches, read.CommittedEnd, read.IsInSync)))
-                read = RepairRead.Absent($"its batch at offset {offset} is damaged, or is not the one that this replica had");
+            CopyStanding standing = read.IsInSync ? CopyStanding.InSync : CopyStanding.Unknown;
+            if (read.Outcome == RepairOutcome.Read && !await OnDiskAsync(() => repair.Add(read.Batches, read.CommittedEnd, standing)))
+                read = RepairRead.Absent($"its batch at offset {offset} is damaged, or is not the one that this replica had") with
+                {
+                    Batches = read.Batches,
+                };
             Answered?.Invoke(offset, read);
             if (read.Outcome == RepairOutcome.Read)
-            {
-                Used.Remove(source);
-                Used.Insert(0, source);
-                return null;
-            }
-
+                return Use(source);
             refusals.Add(new Refusal(source, read));
         }
 
-        return refusals;
+        return FindLatest(refusals) is { } latest && await OnDiskAsync(() => repair.Add(FirstBatchOf(latest.Read), -1, CopyStanding.Latest))
+            ? Use(latest.Source)
+            : refusals;
+    }
+
+    private List<Refusal>? Use(IRepairSource source)
+    {
+        Used.Remove(source);
+        Used.Insert(0, source);
+        return null;
+    }
+
+    // No high watermark need show that a record was committed. A leader that has lost its epoch asks all replicas for theirs.
+    private Refusal? FindLatest(List<Refusal> refusals) =>
+        partition.CheckLeader(-1) == ErrorCode.None && HaveAllAnswered(refusals)
+            ? refusals
+                .Where(static each => !FirstBatchOf(each.Read).IsEmpty)
+                .MaxBy(static each => new RecordBatchHeader(each.Read.Batches.Span).LeaderEpoch.Value)
+            : null;
+
+    private static ReadOnlyMemory<byte> FirstBatchOf(in RepairRead read)
+    {
+        var walk = new RecordBatchEnumerator(read.Batches.Span);
+        return walk.MoveNext() ? read.Batches[..walk.CurrentBytes.Length] : default;
     }
 
     private async Task PassAsync(
@@ -156,7 +178,10 @@ internal sealed class SegmentRefill(HostedPartition partition, IEnumerable<IRepa
         AcceptedGap? gap = Accepted is { } accepted && (isCertain || accepted.IsForced) && offset < accepted.To ? accepted : null;
         if (gap?.From <= offset)
         {
-            await scheduler.RunBlockingOn(Log.Directory.Path, () => repair.GiveUp(Math.Min(resume, gap.To)));
+            long end = Math.Min(resume, gap.To);
+            if (end > partition.HighWatermark)
+                partition.Damage.GiveUp(offset, end, partition.Leadership.Epoch);
+            await scheduler.RunBlockingOn(Log.Directory.Path, () => repair.GiveUp(end));
             HasGivenUp = true;
             return;
         }

@@ -6,6 +6,7 @@ using Moldau.Protocol.Batches;
 using Moldau.Protocol.Messages;
 using Moldau.Protocol.Transport;
 using Moldau.Storage;
+using Moldau.Storage.Repairs;
 
 namespace Moldau.Broker.Replication;
 
@@ -56,6 +57,8 @@ internal sealed class FetchedDataApplier(IScheduler scheduler, ILogger logger)
         {
             if (data.DivergingEpoch.EndOffset < 0 && FetchedRecords.BeginAfter(data.Records.Memory, followed.Epoch))
                 return FetchOutcome.OutOfRange;
+            if (AwaitsRepair(followed, data.DivergingEpoch.EndOffset))
+                return FetchOutcome.RetrySoon;
             ErrorCode error =
                 data.DivergingEpoch.EndOffset >= 0
                     ? await TruncateAsync(followed, data)
@@ -127,6 +130,13 @@ internal sealed class FetchedDataApplier(IScheduler scheduler, ILogger logger)
             _ => FetchOutcome.BackOff,
         };
 
+    // The epoch of committed records may be lost with them, and their repair brings it back. A replica that dropped their offsets instead
+    // could be elected without knowing that it lacks them.
+    private static bool AwaitsRepair(FollowedPartition followed, long divergence) =>
+        divergence < followed.Partition.HighWatermark
+        && followed.Errors < ErrorsOfOutdatedLeader
+        && followed.Partition.Log.MayLackEpochAt(divergence);
+
     // A leader validates the batches that a follower fetches again. If the same ones come a second time, they are what its log has.
     private static ReadOnlyMemory<byte> Plausible(FollowedPartition followed, ReadOnlyMemory<byte> records)
     {
@@ -146,6 +156,8 @@ internal sealed class FetchedDataApplier(IScheduler scheduler, ILogger logger)
     )
     {
         HostedPartition partition = followed.Partition;
+        if (FetchedRecords.StartInDamagedEnd(records, partition.Log) is { } overlap)
+            return await TruncateAsync(followed, overlap);
         if (partition.Log.LogEndOffset == Offset.Zero)
             partition.CopyBegins(followed.Epoch);
         if (

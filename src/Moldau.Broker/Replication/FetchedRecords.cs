@@ -111,4 +111,17 @@ internal static class FetchedRecords
 
         return plausible;
     }
+
+    /// <summary>
+    /// Returns the base offset of the first batch if it begins among damaged records at the end of a log. Those were other records than the
+    /// leader's, and their epoch was lost with them.
+    /// </summary>
+    public static Offset? StartInDamagedEnd(ReadOnlyMemory<byte> records, PartitionLog log)
+    {
+        var batches = new RecordBatchEnumerator(records.Span);
+        if (!batches.MoveNext() || batches.Current.BaseOffset >= log.LogEndOffset || !RecordBatch.IsValid(batches.CurrentBytes))
+            return null;
+        Offset start = batches.Current.BaseOffset;
+        return log.Damage is [.., var last] && last.To >= log.LogEndOffset && last.From <= start ? start : null;
+    }
 }

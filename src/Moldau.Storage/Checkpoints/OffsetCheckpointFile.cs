@@ -53,7 +53,7 @@ internal static class OffsetCheckpointFile
     public static Dictionary<TopicPartition, long> Read(IFileSystem files, string directory, string name) =>
         Parse(Path.Join(directory, name), AtomicFile.Read(files, directory, name, Limits.CheckpointBytesMax));
 
-    /// <summary>Returns whether the file exists without a checksum, as other programs write it.</summary>
+    /// <summary>Returns whether the file is whole and has no checksum, as other programs write it.</summary>
     public static bool IsForeign(IFileSystem files, string directory, string name)
     {
         string path = Path.Join(directory, name);
@@ -61,7 +61,17 @@ internal static class OffsetCheckpointFile
             return false;
         using IFile file = files.Open(path, FileOpen.Read);
         Span<byte> head = stackalloc byte[HeadBytes];
-        return !head[..file.Read(0, head)].Contains((byte)':');
+        if (file.Read(0, head) is var count && (count == 0 || head[..count].Contains((byte)':')))
+            return false;
+        try
+        {
+            Read(files, directory, name);
+            return true;
+        }
+        catch (CheckpointException)
+        {
+            return false;
+        }
     }
 
     /// <summary>Parses the content of a file.</summary>

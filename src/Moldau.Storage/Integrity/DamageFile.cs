@@ -7,9 +7,9 @@ namespace Moldau.Storage.Integrity;
 
 /// <summary>
 /// Represents <c>moldau.damage</c> in the folder of a damaged log, which Apache Kafka ignores. Its first line is the CRC-32C of the others,
-/// which are <c>damaged FROM TO</c>, <c>missing FROM TO</c> for a range without bytes, or <c>unapplied FROM TO</c>. It has no positions: the
-/// next start inspects the segments again. It has a copy, because the disk that has damaged the log is likely to damage more, and a lost
-/// range may have no other evidence.
+/// which are <c>damaged FROM TO</c>, <c>missing FROM TO</c> for a range without bytes, <c>unapplied FROM TO</c>, or <c>epochs FROM TO</c>
+/// for <see cref="LogDamage.RebuiltEpochs"/>. It has no positions: the next start inspects the segments again. It has a copy, because the disk
+/// that has damaged the log is likely to damage more, and a lost range may have no other evidence.
 /// </summary>
 internal static class DamageFile
 {
@@ -18,10 +18,15 @@ internal static class DamageFile
 
     private const string Damaged = "damaged",
         Missing = "missing",
-        Unapplied = "unapplied";
+        Unapplied = "unapplied",
+        Epochs = "epochs";
 
     /// <summary>Reads the file. If it is damaged together with its copy, it stands for all offsets. Blocking.</summary>
-    public static (OpeningDamage Ranges, OffsetRange? Unapplied) Read(LogState log, IReadOnlyList<string> names, out bool exists)
+    public static (OpeningDamage Ranges, OffsetRange? Unapplied, OffsetRange? Epochs) Read(
+        LogState log,
+        IReadOnlyList<string> names,
+        out bool exists
+    )
     {
         string path = Path.Join(log.Folder, Name);
         string? text = names.Contains(Name) ? FileHealing.ReadStoredText(log.Files, path) : null;
@@ -37,13 +42,13 @@ internal static class DamageFile
         }
 
         if (lines is null)
-            return (new OpeningDamage([], []), exists ? new OffsetRange(0, long.MaxValue) : null);
+            return (new OpeningDamage([], []), exists ? new OffsetRange(0, long.MaxValue) : null, null);
         ILookup<string, OffsetRange> ranges = lines
             .Split('\n', StringSplitOptions.RemoveEmptyEntries)
             .Select(static line => line.Split(' '))
             .ToLookup(static words => words[0], static words => new OffsetRange(Number(words[1]), Number(words[2])));
         var remembered = new OpeningDamage([.. ranges[Damaged], .. ranges[Missing]], [.. ranges[Missing].Select(static range => range.To)]);
-        return (remembered, ranges[Unapplied].FirstOrDefault());
+        return (remembered, ranges[Unapplied].FirstOrDefault(), ranges[Epochs].FirstOrDefault());
     }
 
     /// <summary>Rewrites the file of a damaged log if it is lost or damaged itself. Blocking.</summary>
@@ -65,9 +70,10 @@ internal static class DamageFile
     }
 
     /// <summary>Returns the lines of the file, without its checksum.</summary>
-    public static string Format(IReadOnlyList<DamagedRange> damaged, OffsetRange? unapplied) =>
+    public static string Format(IReadOnlyList<DamagedRange> damaged, OffsetRange? unapplied, OffsetRange? epochs) =>
         string.Concat(damaged.Select(static range => Line(range.EndPosition > range.Position ? Damaged : Missing, range.From, range.To)))
-        + (unapplied is null ? "" : Line(Unapplied, unapplied.From, unapplied.To));
+        + (unapplied is null ? "" : Line(Unapplied, unapplied.From, unapplied.To))
+        + (epochs is null || damaged.Count == 0 ? "" : Line(Epochs, epochs.From, epochs.To));
 
     /// <summary>Replaces the file, or deletes it if there is nothing to tell. Returns false if resources are missing. Blocking.</summary>
     public static bool TryWrite(LogState log, string lines)

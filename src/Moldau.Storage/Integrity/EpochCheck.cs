@@ -44,6 +44,8 @@ internal static class EpochCheck
     public static void Open(LogState log, DamagedEpochs? damaged, bool hadEpochs)
     {
         string? problem = damaged?.Problem;
+        if (!hadEpochs && log.End.Offset > log.LogStartOffset)
+            NoteRebuilt(log);
         // The quorum judges its own log.
         if (problem is null && (log.Partition == Directories.WellKnown.ClusterMetadata || AgreesAtBoundaries(log)))
             return;
@@ -59,6 +61,7 @@ internal static class EpochCheck
             // A crash may bring back records whose epochs were removed with them.
             bool isLate =
                 hadEpochs && log.Epochs.Entries is [var first, ..] && contradictions is [var offset, ..] && offset < first.StartOffset;
+            NoteRebuilt(log);
             built.MarkDirty();
             (log.Epochs, log.Touched) = (built, true);
             if (!isLate || log.Directory.WasClean)
@@ -103,6 +106,8 @@ internal static class EpochCheck
                 Heal(log, problem, "rewritten", epochs);
         }
     }
+
+    private static void NoteRebuilt(LogState log) => log.Damage.RebuiltEpochs = new OffsetRange(0, log.End.Offset);
 
     private static string PathOf(LogState log) => Path.Join(log.Folder, LeaderEpochCheckpointFile.Name);
 

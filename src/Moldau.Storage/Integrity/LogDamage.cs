@@ -57,10 +57,23 @@ internal sealed class LogDamage(LogState log)
     /// <summary>Gets the end of the intact batches by which <see cref="Undecided"/> was narrowed; -1 if it has not been.</summary>
     public long DecidedWith { get; private set; } = -1;
 
+    /// <summary>
+    /// Gets or sets the offsets whose leader epochs were rebuilt from the batches; null if there are none. Epochs that began among damaged
+    /// ones are missing.
+    /// </summary>
+    public OffsetRange? RebuiltEpochs { get; set; }
+
+    /// <summary>Returns whether the record at an offset is damaged, and may have a later epoch than the table says.</summary>
+    public bool MayLackEpochAt(long offset) =>
+        RebuiltEpochs is { } rebuilt
+        && rebuilt.From <= offset
+        && offset < rebuilt.To
+        && Ranges.Any(range => range.Overlaps(offset, offset + 1));
+
     /// <summary>Reads what the last run knew, before the segments are opened.</summary>
     public OpeningDamage BeginOpening(IReadOnlyList<string> names)
     {
-        (OpeningDamage remembered, OffsetRange? missed) = DamageFile.Read(log, names, out bool hasFile);
+        (OpeningDamage remembered, OffsetRange? missed, RebuiltEpochs) = DamageFile.Read(log, names, out bool hasFile);
         saved = hasFile ? null : "";
         if (missed is not null)
             Miss(missed);
@@ -105,6 +118,8 @@ internal sealed class LogDamage(LogState log)
         long end = log.End.Offset;
         if (unapplied is { } missed && (missed.From >= end || missed.To <= log.Segments[0].BaseOffset))
             unapplied = undecided = null;
+        if (RebuiltEpochs?.To > end)
+            RebuiltEpochs = RebuiltEpochs with { To = end };
         Save();
         return Exists;
     }
@@ -148,10 +163,16 @@ internal sealed class LogDamage(LogState log)
     }
 
     /// <summary>Writes or deletes the file if the damage has changed. Blocking. Called with the lock held.</summary>
-    public void Save()
+    public void Save() => SaveBelow(long.MaxValue);
+
+    /// <summary>
+    /// Saves only the damage below an offset, before a truncation: the next start would take later offsets for lost. Called with the lock held.
+    /// </summary>
+    public void SaveBelow(long end)
     {
         log.AssertHeld();
-        string lines = DamageFile.Format(Ranges, unapplied);
+        DamagedRange[] kept = [.. from range in Ranges where range.From < end select range with { To = Math.Min(range.To, end) }];
+        string lines = DamageFile.Format(kept, unapplied, RebuiltEpochs);
         if (log.Closed || lines == saved)
             return;
         // A file that could not be written or deleted is tried again with the next call.

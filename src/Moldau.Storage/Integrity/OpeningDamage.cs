@@ -10,6 +10,9 @@ internal sealed class OpeningDamage(IReadOnlyList<OffsetRange> remembered, IRead
     /// <summary>Gets the offsets that were damaged in the last run. A gap there is no compaction.</summary>
     public IReadOnlyList<OffsetRange> Remembered => remembered;
 
+    /// <summary>Gets the end of these offsets. The proof that they had been flushed may be gone, such as an entry of the journal.</summary>
+    public long RememberedEnd => remembered.Select(static range => range.To).DefaultIfEmpty().Max();
+
     /// <summary>Gets the ends of those ranges that had no bytes.</summary>
     public IReadOnlyList<long> MissingEnds => missingEnds;
 

@@ -147,7 +147,7 @@ public sealed class SegmentValidator : IDisposable
     private bool HasRightEpoch(in PlacedBatch batch)
     {
         int expected = EpochAt(batch.BaseOffset);
-        if (expected < 0 && PrecedesItsEpoch(batch))
+        if (expected < 0 && ContradictsItsSuccessor(batch))
             return false;
         if (batch.Epoch == expected || (expected < 0 && batch.Epoch == previous?.Epoch))
             return true;
@@ -164,10 +164,10 @@ public sealed class SegmentValidator : IDisposable
     }
 
     // A table that may be outdated is right about the start of an epoch that the next batch has: each epoch has one start.
-    private bool PrecedesItsEpoch(in PlacedBatch batch) =>
+    private bool ContradictsItsSuccessor(in PlacedBatch batch) =>
         bounds.Epochs is { Count: > 0 } all
-        && EpochTable.EpochAt(all, batch.BaseOffset).Value is var stored
-        && stored > batch.Epoch
+        && EpochTable.EpochAt(all, batch.BaseOffset).Value is >= 0 and var stored
+        && stored != batch.Epoch
         && reader.ReadHeader(batch.End, out PlacedBatch next) is null
         && !next.IsLegacy
         && next.Epoch == stored;
@@ -237,9 +237,9 @@ public sealed class SegmentValidator : IDisposable
             ? second
             : first;
 
-    // A zeroed sector may end within the base offset of a batch whose checksum it leaves intact.
+    // A zeroed sector may end within the base offset of a batch whose checksum it leaves intact, or within the leading zeros of its length.
     private bool MayHaveZeroedOffset(in PlacedBatch batch) =>
-        batch.Position % SectorBytes >= SectorBytes - sizeof(long)
+        batch.Position % SectorBytes > SectorBytes - RecordBatchLayout.LogOverhead
         && reader.Window(batch.Position - ZerosMin, ZerosMin) is { Length: >= ZerosMin } before
         && !before[..ZerosMin].ContainsAnyExcept((byte)0)
         && (reader.ReadHeader(batch.End, out PlacedBatch next) is not null || next.BaseOffset != batch.LastOffset + 1);

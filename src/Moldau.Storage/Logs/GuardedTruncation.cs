@@ -65,6 +65,7 @@ internal static class GuardedTruncation
                 if (leaderEpoch < state.Fence)
                     return ErrorCode.FencedLeaderEpoch;
                 long start = state.LogStartOffset;
+                state.Damage.SaveBelow(offset);
                 cut(state, argument, now);
                 // The log was replaced by an empty one below its first segment, or it is tiered, and its segments do not tell its start.
                 isStartToSave = state.LogStartOffset < start || (state.Config.IsTiered && state.LogStartOffset != start);

@@ -15,7 +15,7 @@ internal static class LeaderAppend
     {
         AppendResult result = Append(log, batch, context, out rolled, out LogSegment? unindexed);
         if (unindexed is not null)
-            IndexRebuild.Begin(log, unindexed);
+            IndexRebuild.Begin(log, unindexed, isForced: unindexed.Damage.Length == 0);
         return result;
     }
 
@@ -61,7 +61,7 @@ internal static class LeaderAppend
                 if (unindexed is not null)
                     return AppendResult.Fail(
                         ErrorCode.KafkaStorageError,
-                        $"the indexes of segment {unindexed.BaseOffset} are being rebuilt; they are needed to check the sequence",
+                        $"segment {unindexed.BaseOffset} or its indexes are being repaired; they are needed to check the sequence",
                         start
                     );
                 if (verdict.Error != ErrorCode.None)

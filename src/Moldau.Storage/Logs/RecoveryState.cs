@@ -59,4 +59,7 @@ internal sealed class RecoveryState(LogState log)
         unflushed.Clear();
         return taken;
     }
+
+    /// <summary>Gets or sets the bytes from the first intact batch on that recovery has cut off behind a hole; empty if there are none.</summary>
+    public ReadOnlyMemory<byte> BehindHole { get; set; }
 }

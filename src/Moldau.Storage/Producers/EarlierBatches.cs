@@ -2,6 +2,7 @@ using Moldau.Protocol;
 using Moldau.Protocol.Batches;
 using Moldau.Storage.Files;
 using Moldau.Storage.Indexes;
+using Moldau.Storage.Integrity;
 using Moldau.Storage.Logs;
 using Moldau.Storage.Recovery;
 using Moldau.Storage.Segments;
@@ -18,7 +19,7 @@ internal static class EarlierBatches
     /// <summary>Searches the log for earlier batches of a producer. Called with the lock held. Returns whether any were found.</summary>
     /// <param name="log">The log.</param>
     /// <param name="id">The producer.</param>
-    /// <param name="unindexed">A segment that cannot be searched before its indexes are rebuilt; null when the search is complete.</param>
+    /// <param name="unindexed">A segment that cannot be searched before it or its indexes are repaired; null when the search is complete.</param>
     public static bool Recall(LogState log, ProducerId id, out LogSegment? unindexed)
     {
         unindexed = null;
@@ -41,7 +42,7 @@ internal static class EarlierBatches
     /// <param name="log">The log.</param>
     /// <param name="current">The epoch of the leader.</param>
     /// <param name="batch">The batch that does not follow the last one.</param>
-    /// <param name="unindexed">A segment that cannot be searched before its indexes are rebuilt; null when the search is complete.</param>
+    /// <param name="unindexed">A segment that cannot be searched before it or its indexes are repaired; null when the search is complete.</param>
     public static ProducedBatch? Find(LogState log, LeaderEpoch current, in RecordBatchHeader batch, out LogSegment? unindexed)
     {
         unindexed = null;
@@ -65,8 +66,8 @@ internal static class EarlierBatches
         bool IsSame(ProducedBatch each) => each.FirstSequence == first && each.LastSequence == last && each.LastOffset < epochStart;
     }
 
-    // Returns the batches of the producer's epoch before an offset, oldest first, as far back as needed and allowed; null if indexes are
-    // missing.
+    // Returns the batches of the producer's epoch before an offset, oldest first, as far back as needed and allowed; null if a segment
+    // cannot be searched.
     private static List<ProducedBatch>? Search(
         LogState log,
         ProducerState producer,
@@ -83,15 +84,18 @@ internal static class EarlierBatches
         int end = -1;
         while (budget > 0 && !isEnough(earlier))
         {
-            if (!IndexRebuild.Fits(segments[at]))
+            LogSegment segment = segments[at];
+            bool isWhole = IndexRebuild.Fits(segment);
+            if (isWhole && end < 0)
+                end = segment.Offsets.Lookup(before).Position;
+            if (isWhole)
+                earlier.InsertRange(0, BatchesIn(log, segment, producer, before, Start(segment, end - budget), out isWhole));
+            if (!isWhole && !isEnough(earlier))
             {
-                unindexed = segments[at];
+                unindexed = segment;
                 return null;
             }
 
-            if (end < 0)
-                end = segments[at].Offsets.Lookup(before).Position;
-            earlier.InsertRange(0, BatchesIn(segments[at], producer, before, Start(segments[at], end - budget)));
             if (at == 0)
                 break;
             budget -= end;
@@ -104,19 +108,36 @@ internal static class EarlierBatches
     private static int Start(LogSegment segment, int position) =>
         position <= 0 ? 0 : Math.Clamp(segment.Offsets.AtOrAfter(position)?.Position ?? segment.Size, 0, segment.Size);
 
-    private static List<ProducedBatch> BatchesIn(LogSegment segment, ProducerState producer, long before, int position)
+    // Returns only those after the last damage, which may hide others.
+    private static List<ProducedBatch> BatchesIn(
+        LogState log,
+        LogSegment segment,
+        ProducerState producer,
+        long before,
+        int position,
+        out bool isWhole
+    )
     {
         List<ProducedBatch> found = [];
+        isWhole = true;
         OpenFile file = segment.Log.Acquire();
         try
         {
-            var walk = new BatchWalker(file, position, segment.Size, stackalloc byte[Limits.WalkWindowBytes]);
-            while (walk.MoveNext() && walk.Header.BaseOffset < before)
+            using var walk = new SegmentValidator(file, SegmentInspection.BoundsOf(log, segment), position, segment.BaseOffset);
+            while (walk.NextOffset < before && walk.MoveNext())
             {
+                if (walk.Damage is not null)
+                {
+                    found.Clear();
+                    isWhole = false;
+                    continue;
+                }
+
                 RecordBatchHeader header = walk.Header;
                 if (header.IsLegacy || header.IsControl || header.ProducerId != producer.Id || header.ProducerEpoch != producer.Epoch)
                     continue;
-                found.Add(new ProducedBatch(header.LastSequence, header.LastOffset, header.LastOffsetDelta, header.MaxTimestamp));
+                if (header.BaseOffset < before)
+                    found.Add(new ProducedBatch(header.LastSequence, header.LastOffset, header.LastOffsetDelta, header.MaxTimestamp));
             }
         }
         finally
@@ -124,6 +145,9 @@ internal static class EarlierBatches
             file.Release();
         }
 
-        return found;
+        // Lost records need not have left any bytes.
+        long last = segment.Damage.LastOrDefault(range => range.From < before && range.To > range.From)?.To ?? -1;
+        isWhole &= last < 0;
+        return found.FindAll(batch => batch.LastOffset >= last);
     }
 }

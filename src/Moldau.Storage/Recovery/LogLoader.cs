@@ -57,7 +57,8 @@ internal static class LogLoader
         LeaderEpoch storedEpoch = log.Epochs.Latest;
         names = LeftoverFiles.Clear(log, names, checkpoints, nowMs);
         long storedEnd = checkpoints.ProvenEnd;
-        checkpoints = checkpoints with { ProvenEnd = Math.Max(checkpoints.ProvenEnd, LostSegments.ListedEnd(log, names)) };
+        long provenByFolder = Math.Max(LostSegments.ListedEnd(log, names), checkpoints.IsForeign ? 0 : damage.RememberedEnd);
+        checkpoints = checkpoints with { ProvenEnd = Math.Max(checkpoints.ProvenEnd, provenByFolder) };
         bool complete = OpenSegments(log, names, checkpoints, nowMs);
         TopicIdCheck.Open(log, names);
         if (log.Segments.Length == 0)

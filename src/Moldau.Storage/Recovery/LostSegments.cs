@@ -9,7 +9,7 @@ namespace Moldau.Storage.Recovery;
 /// <summary>
 /// Finds log files that are gone although nothing has removed them, and creates empty ones in their place, which then count as damaged.
 /// Otherwise the loss of the first segment would pass for retention, and the other replicas would follow the new log start. The evidence is
-/// a time index without its log file, the <see cref="SegmentList"/>, and the leader epochs.
+/// a time index without its log file, the <see cref="SegmentList"/>, the damage that the last run knew, and the leader epochs.
 /// </summary>
 internal static class LostSegments
 {
@@ -38,7 +38,7 @@ internal static class LostSegments
         // Retention renames the files of a segment one by one, and a crash may keep any of these renames.
         if (lost is [var orphan, ..] && orphan < first && !checkpoints.Clean && !listed.Contains(orphan))
             log.Damage.Opening!.DoubtfulStart = orphan;
-        else if (lost.Count == 0 && EpochsBegin(log, checkpoints) is { } begin && begin < first)
+        else if (lost.Count == 0 && (DamageBegin(log, names, first, start) ?? EpochsBegin(log, checkpoints)) is { } begin && begin < first)
             lost.Add(log.Damage.Opening!.DoubtfulStart = begin);
         foreach (long offset in lost)
         {
@@ -80,6 +80,13 @@ internal static class LostSegments
             && log.Files.FileLength(Path.Join(log.Folder, SegmentNames.File(offset, Renamed))) != sizes.GetValueOrDefault(offset);
     }
 
+    // The empty file that stands for a lost first segment has no other evidence if it is lost in turn.
+    private static long? DamageBegin(LogState log, IReadOnlyList<string> names, long first, long start) =>
+        log.Damage.Opening!.Remembered.FirstOrDefault(range => range.From < first && range.To > start) is { } known
+        && !OffsetsOf(names, SegmentNames.Log + SegmentNames.Deleted).Exists(removed => removed == known.From)
+            ? Math.Max(known.From, start)
+            : null;
+
     // After a clean stop the epochs begin with the log. After a crash they may be older than the last retention.
     private static long? EpochsBegin(LogState log, in LogCheckpoints checkpoints) =>
         checkpoints.Clean && !log.Config.IsTiered && log.Epochs.Entries is [var first, ..]
@@ -97,8 +104,10 @@ internal static class LostSegments
         int after = ~logs.BinarySearch(offset);
         long next = after < logs.Count ? logs[after] : long.MaxValue;
         var segment = new LogSegment(log.Directory.Handles, log.Folder, offset, 0);
-        return (isListed ? next > start : OffsetGaps.IsIndexed(segment, Math.Max(offset, start), next))
-            && (after == 0 || NextOffset(log, SegmentNames.File(logs[after - 1], SegmentNames.Log), logs[after - 1]) <= offset);
+        // The entry may be damaged too. Before the first log file, no other segment can have the records.
+        bool hadRecords = isListed || (after == 0 && logs.Count > 0 && log.Files.FileLength(segment.Times.File.Path) > 0);
+        return (hadRecords ? next > start : OffsetGaps.IsIndexed(segment, Math.Max(offset, start), next))
+            && (after == 0 || isListed || NextOffset(log, SegmentNames.File(logs[after - 1], SegmentNames.Log), logs[after - 1]) <= offset);
     }
 
     private static List<long> OffsetsOf(IReadOnlyList<string> names, string kind)

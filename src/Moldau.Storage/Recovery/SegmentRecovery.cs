@@ -20,6 +20,9 @@ internal sealed class SegmentRecovery(LogState log, LogCheckpoints checkpoints, 
     // The unit in which a disk writes, or fails to.
     private const int SectorBytes = 512;
 
+    // Few logs have such bytes, and they stay in memory until the replicas are compared.
+    private const int BehindHoleBytesMax = 1024 * 1024;
+
     // The table itself loses its later entries when a batch precedes its first one, and gets them back batch by batch.
     private readonly EpochStart[] storedEpochs = log.Epochs.Entries;
 
@@ -74,7 +77,11 @@ internal sealed class SegmentRecovery(LogState log, LogCheckpoints checkpoints, 
                 continue;
             }
 
-            if (damage is null && SegmentSplit.TryMoveRest(log, segment, validator.Position, NextOffset, validator.Header.BaseOffset))
+            if (
+                damage is null
+                && MayOverflow(validator)
+                && SegmentSplit.TryMoveRest(log, segment, validator.Position, NextOffset, validator.Header.BaseOffset)
+            )
             {
                 NextOffset = validator.Header.BaseOffset;
                 return (validator.Position, true);
@@ -82,7 +89,12 @@ internal sealed class SegmentRecovery(LogState log, LogCheckpoints checkpoints, 
 
             damage ??= new DamagedRange(NextOffset, long.MaxValue, DamageKind.Offsets, segment.BaseOffset, validator.Position, bounds.Size);
             if (!IsCorruption(file, damage))
+            {
+                int behind = log.Directory.HasDurableWatermarks ? Math.Min(bounds.Size - damage.EndPosition, BehindHoleBytesMax) : 0;
+                log.Recovery.BehindHole = behind > 0 ? new FileRegion(file, damage.EndPosition, behind).ReadAll() : default;
                 return (Cut(file, damage with { EndPosition = bounds.Size }), false);
+            }
+
             Keep(segment, damage.To == long.MaxValue ? damage with { To = Math.Max(damage.From, checkpoints.ProvenEnd) } : damage);
             if (damage.EndPosition == bounds.Size)
                 break;
@@ -90,6 +102,10 @@ internal sealed class SegmentRecovery(LogState log, LogCheckpoints checkpoints, 
 
         return (bounds.Size, false);
     }
+
+    // Only Apache Kafka has written batches beyond the reach of their segment. One that a later run has appended has a wrong base offset.
+    private bool MayOverflow(SegmentValidator batch) =>
+        checkpoints.IsForeign || !log.Directory.HasDurableWatermarks || batch.Header.BaseOffset < checkpoints.ProvenEnd;
 
     private SegmentBounds BoundsOf(LogSegment segment)
     {

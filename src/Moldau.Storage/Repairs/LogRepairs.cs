@@ -1,4 +1,5 @@
 using Moldau.Protocol;
+using Moldau.Storage.Files;
 using Moldau.Storage.Integrity;
 using Moldau.Storage.Logs;
 
@@ -9,6 +10,32 @@ public static class LogRepairs
 {
     /// <summary>Returns whether a log has damage, or a repair is not finished.</summary>
     public static bool NeedsRepair(this PartitionLog log) => log.State.Damage.StopsCleaning;
+
+    /// <inheritdoc cref="LogDamage.MayLackEpochAt"/>
+    public static bool MayLackEpochAt(this PartitionLog log, long offset) => log.State.Damage.MayLackEpochAt(offset);
+
+    /// <summary>
+    /// Returns the intact batches that continue a log in its last epoch, of those that recovery has cut off behind a hole. The hole may have
+    /// been damage, which another replica has filled since. The leader of an epoch writes each offset once.
+    /// </summary>
+    public static ReadOnlyMemory<byte> FindBehindHole(this PartitionLog log)
+    {
+        ReadOnlyMemory<byte> bytes = log.State.Recovery.BehindHole;
+        using var batches = new SegmentValidator(new MemoryFile(bytes), new SegmentBounds(0, long.MaxValue, bytes.Length));
+        (int from, int to, long next) = (0, 0, log.LogEndOffset);
+        while (batches.MoveToIntact(bytes.Length) && batches.Header.BaseOffset <= next)
+        {
+            if (batches.Header.BaseOffset < next)
+                from = to = batches.EndPosition;
+            else if (batches.Header.LeaderEpoch == log.LatestEpoch)
+                (to, next) = (batches.EndPosition, batches.NextOffset);
+        }
+
+        return bytes[from..to];
+    }
+
+    /// <summary>Frees what <see cref="FindBehindHole"/> searches.</summary>
+    public static void ForgetBehindHole(this PartitionLog log) => log.State.Recovery.BehindHole = default;
 
     /// <summary>Marks the last batch as damaged if it has an epoch that the partition has not reached. Called once, after a start.</summary>
     public static void CheckLatestEpoch(this PartitionLog log, LeaderEpoch current) =>

@@ -126,6 +126,9 @@ internal sealed class ReplacementPart(DamagedRange range)
     /// <summary>Gets or sets whether any of the batches only stands for records that are gone.</summary>
     public bool HasFillers { get; set; }
 
+    /// <summary>Gets or sets whether any of the batches ends a transaction.</summary>
+    public bool HasMarkers { get; set; }
+
     public bool IsComplete => NextOffset >= range.To;
 
     public bool HasProgress => Bytes > 0 || hasPassed || range.From == range.To;

@@ -8,6 +8,19 @@ using Moldau.Storage.Segments;
 
 namespace Moldau.Storage.Repairs;
 
+/// <summary>Specifies how far the epochs of another copy are believed where the table of the damaged log has others.</summary>
+public enum CopyStanding
+{
+    /// <summary>The copy may be of a history that was replaced.</summary>
+    Unknown,
+
+    /// <summary>The copy is a replica in the ISR, whose committed records are those of the partition.</summary>
+    InSync,
+
+    /// <summary>The damaged log leads, and no replica has a later epoch at the offset. If a record was committed there, it is this one.</summary>
+    Latest,
+}
+
 /// <summary>
 /// Collects the batches that replace the damaged ranges of one segment, in the order of their offsets, and then puts them in place. The
 /// caller offers what it finds for <see cref="NextOffset"/> until <see cref="Range"/> is null. The log is unchanged until
@@ -75,8 +88,8 @@ public sealed class SegmentRepair : IDisposable
     /// <summary>Takes the batches of another copy that continue the range. Returns false if the first one is not fit for that.</summary>
     /// <param name="batches">Batches from the one that has <see cref="NextOffset"/> on.</param>
     /// <param name="committedEnd">The offset below which the copy is known to be committed.</param>
-    /// <param name="isInSync">Whether the copy is a replica in the ISR, whose committed records are those of the partition's history.</param>
-    public bool Add(ReadOnlyMemory<byte> batches, long committedEnd, bool isInSync = false) =>
+    /// <param name="standing">What else is known of the copy.</param>
+    public bool Add(ReadOnlyMemory<byte> batches, long committedEnd, CopyStanding standing = CopyStanding.Unknown) =>
         Step(() =>
         {
             ReplacementPart part = Current!;
@@ -84,7 +97,7 @@ public sealed class SegmentRepair : IDisposable
             using var validator = new SegmentValidator(new MemoryFile(batches), new SegmentBounds(0, long.MaxValue, batches.Length));
             while (!part.IsComplete && validator.MoveToIntact(batches.Length))
             {
-                if (!Take(part, batches.Span[validator.Position..validator.EndPosition], committedEnd, isInSync))
+                if (!Take(part, batches.Span[validator.Position..validator.EndPosition], committedEnd, standing))
                     break;
             }
 
@@ -145,12 +158,12 @@ public sealed class SegmentRepair : IDisposable
         });
 
     // Returns false if the batch does not continue the range.
-    private bool Take(ReplacementPart part, ReadOnlySpan<byte> batch, long committedEnd, bool isInSync = false)
+    private bool Take(ReplacementPart part, ReadOnlySpan<byte> batch, long committedEnd, CopyStanding standing = CopyStanding.Unknown)
     {
         var header = new RecordBatchHeader(batch);
         if (header.LastOffset < part.NextOffset)
             return true;
-        if (header.BaseOffset < part.NextOffset || !HasOwnEpoch(part, header, committedEnd, isInSync))
+        if (header.BaseOffset < part.NextOffset || !HasOwnEpoch(part, header, committedEnd, standing))
             return false;
         long start = Math.Min(header.BaseOffset, part.Range.To);
         if (start > part.NextOffset && !PassGap(part, start, header.IsLegacy))
@@ -160,12 +173,13 @@ public sealed class SegmentRepair : IDisposable
         if (header.LastOffset >= part.Range.To)
             return false;
         part.IsCompacted |= header.Count <= header.LastOffsetDelta || header.DeleteHorizonMs is not null;
+        part.HasMarkers |= header.IsControl;
         replacement.Write(part, batch);
         return true;
     }
 
     // The same epoch at an offset means the same records. Where this log does not know the epoch, only committed records are its own.
-    private bool HasOwnEpoch(ReplacementPart part, in RecordBatchHeader batch, long committedEnd, bool isInSync)
+    private bool HasOwnEpoch(ReplacementPart part, in RecordBatchHeader batch, long committedEnd, CopyStanding standing)
     {
         LeaderEpoch own = log.Epochs.EpochAt(batch.BaseOffset);
         if (batch.IsLegacy || batch.LeaderEpoch == own)
@@ -174,19 +188,25 @@ public sealed class SegmentRepair : IDisposable
         if (batch.BaseOffset >= part.Range.To)
             return batch.BaseOffset < committedEnd;
         bool isCommitted = committedEnd >= 0 && batch.LastOffset < committedEnd;
-        // No batch confirms the table within the range. A rebuilt table lacks the epochs that begin there, and a damaged one has wrong ones.
-        bool fitsBetween =
-            batch.LeaderEpoch > own
-                ? part.Range.To <= log.HighWatermark
-                    && part.Range.To < log.End.Offset
+        bool isBelieved =
+            standing == CopyStanding.Latest
+                ? batch.LeaderEpoch > own
                     && batch.LeaderEpoch <= log.Epochs.EpochAt(part.Range.To)
-                : isInSync && batch.LeaderEpoch >= log.Epochs.EpochAt(part.Range.From - 1);
+                    && log.Damage.MayLackEpochAt(batch.BaseOffset)
+            : own.Value < 0 ? isCommitted || committedEnd < 0
+            : isCommitted && FitsBetween(part.Range, batch.LeaderEpoch, own, standing == CopyStanding.InSync);
         // If the batch here is the same, the table is wrong and not the batch.
-        if (own.Value >= 0 ? !(isCommitted && fitsBetween) && !Salvaged.Has(batch) : !isCommitted && committedEnd >= 0)
+        if (!isBelieved && !Salvaged.Has(batch))
             return false;
         replacement.CorrectEpoch(batch.LeaderEpoch, batch.BaseOffset, batch.LastOffset + 1);
         return true;
     }
+
+    // No batch confirms the table within the range. A rebuilt table lacks the epochs that begin there, and a damaged one has wrong ones.
+    private bool FitsBetween(DamagedRange range, LeaderEpoch epoch, LeaderEpoch own, bool isInSync) =>
+        epoch < own
+            ? isInSync && epoch >= log.Epochs.EpochAt(range.From - 1)
+            : range.To <= log.HighWatermark && (range.To < log.End.Offset ? epoch <= log.Epochs.EpochAt(range.To) : isInSync);
 
     // A source that has lost records without knowing it shows a gap too. It is believed if this log may be compacted, or has the same gap.
     private bool PassGap(ReplacementPart part, long to, bool isLegacy)

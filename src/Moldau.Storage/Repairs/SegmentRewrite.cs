@@ -142,9 +142,13 @@ internal sealed class SegmentRewrite
             segment.HasFullIndexes = segment.Damage.Length == 0;
         }
 
-        // A producer may still repeat a batch that was given up before it was committed, and must not be told that the log has it.
-        foreach (ReplacementPart part in replacement.Parts.Where(part => part.HasFillers && part.Range.To > log.HighWatermark))
-            log.Damage.Miss(new OffsetRange(part.Range.From, part.Range.To));
+        // A producer may still repeat a batch that was given up before it was committed, and must not be told that the log has it. Markers
+        // that were not in this file may have been in one that is lost with its transaction index.
+        foreach (ReplacementPart part in replacement.Parts)
+        {
+            if (part.HasFillers ? part.Range.To > log.HighWatermark : part is { HasMarkers: true, Fits: false })
+                log.Damage.Miss(new OffsetRange(part.Range.From, part.Range.To));
+        }
 
         // The other copy may have transactions that this one had forgotten, and the reverse.
         if (replacement.IsWhole)

@@ -139,6 +139,49 @@ public sealed class TailRecoveryTests
         );
 
     [Fact]
+    public void A_log_that_has_lost_its_records_and_its_epochs_is_completed_before_the_broker_registers() =>
+        Run(
+            async () =>
+            {
+                await CreateAndWriteAsync(1, records: 2, 1, 2, 3);
+                await PassAsync(TimeSpan.FromSeconds(10));
+                await WriteAsync(records: 3);
+                CutPower();
+                Shorten(records: 0);
+                Disk.DeleteFile("/data/t-0/leader-epoch-checkpoint");
+
+                await RestartAsync(othersAfter: TimeSpan.FromSeconds(2));
+
+                await AssertNothingLostAsync(1, 2, 3);
+                Assert.Contains(
+                    $"1 of them lacked records at their ends, and {3 * BatchBytes}",
+                    lines.Of(Compared).First(),
+                    StringComparison.Ordinal
+                );
+            },
+            ("moldau.journal.bytes", "0")
+        );
+
+    [Fact]
+    public void Records_behind_a_hole_are_kept_if_the_other_replica_has_lost_them() =>
+        Run(
+            async () =>
+            {
+                await CreateAndWriteAsync(1, records: 12, 1, 2);
+                CutPower();
+                Change(SegmentOf(0), static file => file.Write(0, new byte[512]));
+                cluster.Machines[1].Start();
+                cluster.Machines[1].Disk.Damage.FlipBit(SegmentOf(0), (11 * BatchBytes) - 2, 0);
+
+                await RestartAsync(othersAfter: TimeSpan.FromSeconds(1));
+
+                await AssertNothingLostAsync(1, 2);
+                Assert.Empty(lines.Of(Incomplete));
+            },
+            ("moldau.journal.bytes", "0")
+        );
+
+    [Fact]
     public void A_broker_that_cannot_copy_what_it_lacks_registers_as_one_that_may_have_lost_records() =>
         Run(
             async () =>

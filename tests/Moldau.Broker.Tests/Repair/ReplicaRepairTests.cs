@@ -323,6 +323,23 @@ public sealed class ReplicaRepairTests
         });
 
     [Fact]
+    public void A_record_that_is_given_up_while_its_producer_waits_is_not_acknowledged() =>
+        DamagedCluster.Run(async cluster =>
+        {
+            await cluster.CreateAsync(1, 2);
+            cluster.World.Kill(2);
+            Task<ProduceResponse> waiting = cluster.World.AskAsync(1, Batches.Produce("t", 0, Batches.Of(cluster.NowMs, "040")), 9);
+            await cluster.World.UntilAsync(() => cluster.Log(1).LogEndOffset == 41);
+            cluster.Flip(1, 40);
+            await cluster.InspectAsync(1, 40);
+
+            Assert.Empty(await cluster.AcceptAsync(1, new AcceptedGap(40, 41, IsForced: true)));
+            await cluster.World.StartAsync(2);
+
+            Assert.Equal(ErrorCode.KafkaStorageError, (ErrorCode)(await waiting).Responses[0].PartitionResponses[0].ErrorCode);
+        });
+
+    [Fact]
     public void A_gap_is_not_accepted_while_the_replica_with_the_copy_is_down() =>
         DamagedCluster.Run(async cluster =>
         {

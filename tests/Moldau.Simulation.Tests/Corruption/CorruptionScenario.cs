@@ -56,7 +56,7 @@ internal sealed class CorruptionScenario
         {
             world.Run(scenario.RunAsync, TimeSpan.FromMinutes(20));
         }
-        catch (SimulationException failure) when (scenario.damager.Tails.Explain(failure))
+        catch (SimulationException failure) when (scenario.damager.Tails.Explain(failure) || scenario.IsRetryIntoGap(failure))
         {
             isVoid = true;
         }
@@ -64,6 +64,12 @@ internal sealed class CorruptionScenario
         int reports = scenario.cluster.Nodes.Sum(static node => node.Reports.Count);
         return new(world.Trace.Hash, scenario.damager.Struck, reports) { IsVoid = isVoid };
     }
+
+    // A batch that was given up before it was acknowledged cannot be sent again once its successors are in the log.
+    private bool IsRetryIntoGap(Exception failure) =>
+        failure.GetBaseException() is BrokenPromiseException { Message: var message }
+        && message.Contains("OUT_OF_ORDER_SEQUENCE_NUMBER", StringComparison.Ordinal)
+        && workload.Checks.Accepted.Any(gap => message.StartsWith($"{gap.Topic}-0 refuses", StringComparison.Ordinal));
 
     private async Task RunAsync()
     {

@@ -17,7 +17,7 @@ public sealed class CorruptionTests
         (int count, SortedDictionary<ulong, Exception> failures) = NodeTests.Setting("MOLDAU_MINUTES", 0) is > 0 and var minutes
             ? Seeds.PlayFor(NodeTests.FirstSeed, TimeSpan.FromMinutes(minutes), Play)
             : (NodeTests.SeedCount / 10, Seeds.PlayAll(NodeTests.FirstSeed, NodeTests.SeedCount / 10, Play));
-        string summary = $"{failures.Count} of {count} seeds from {NodeTests.FirstSeed} fail; {voided.Count} end with an ambiguous tail";
+        string summary = $"{failures.Count} of {count} seeds from {NodeTests.FirstSeed} fail; {voided.Count} end early";
         IEnumerable<string> blows = FileKind.All.Select(kind => $"{kind.Name} {struck.Count(name => name == kind.Name)}");
         TestContext.Current.TestOutputHelper?.WriteLine($"{summary}. Damaged files: {string.Join(", ", blows)}");
         IEnumerable<string> lines = failures

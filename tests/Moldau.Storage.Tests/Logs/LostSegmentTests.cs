@@ -43,6 +43,31 @@ public sealed class LostSegmentTests
     }
 
     [Fact]
+    public async Task An_emptied_checkpoint_is_not_taken_for_that_of_another_program()
+    {
+        CompactedLog log = await WriteCleanedAsync();
+        await log.Store.Close(clean: false);
+        Lose(2, "");
+        disk.Damage.Shorten("/data/" + OffsetCheckpointFile.RecoveryPoint, 0);
+
+        Assert.Equal([(2, 4, DamageKind.Missing)], await DamageAsync(Compacted));
+    }
+
+    [Fact]
+    public async Task A_first_segment_that_is_lost_twice_stays_damage()
+    {
+        CompactedLog log = await WriteCleanedAsync();
+        await log.Store.Close(clean: false);
+        Lose(0, "");
+        await DamageAsync(Compacted);
+        Lose(0, "");
+        disk.DeleteFile("/data/t-0/" + SegmentList.Name);
+        disk.DeleteFile("/data/" + CleanShutdownFile.Name);
+
+        Assert.Equal([(0, 2)], (await DamageAsync(Compacted)).Select(static range => (range.Item1, range.Item2)));
+    }
+
+    [Fact]
     public async Task The_log_start_stays_if_a_first_segment_that_the_cleaner_has_emptied_is_lost()
     {
         CompactedLog log = await WriteAsync(Compacted);

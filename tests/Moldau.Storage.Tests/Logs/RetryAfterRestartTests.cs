@@ -69,6 +69,23 @@ public sealed class RetryAfterRestartTests
     }
 
     [Fact]
+    public async Task A_retry_whose_batch_may_be_damaged_gets_a_retriable_error()
+    {
+        var disk = new SimulatedDisk(1);
+        TestStore first = await TestStore.Open(disk, "/data");
+        PartitionLog log = first.Create("t");
+        for (int sequence = 0; sequence < 5; sequence++)
+            Append(log, sequence, epoch: 0);
+        int batchBytes = log.State.Active.Size / 5;
+        await first.Close(clean: true);
+        disk.Damage.FlipBit($"/data/t-0/{SegmentNames.File(0, SegmentNames.Log)}", (2 * batchBytes) + 45, 0);
+
+        await using TestStore second = await TestStore.Open(disk, "/data");
+
+        Assert.Equal(ErrorCode.KafkaStorageError, Append(second["t", 0], 2, epoch: 0).Error);
+    }
+
+    [Fact]
     public async Task A_producer_retry_is_recognised_after_its_index_is_rebuilt_in_the_background()
     {
         var disk = new SimulatedDisk(1);

@@ -260,6 +260,13 @@ internal sealed class FetchReader(PartitionFinder partitions, ReplicationThrottl
             return true;
         }
 
+        // The client's epoch may have begun among damaged records, and a follower would truncate their last intact copy.
+        if (partition.AwaitsEpochAt(Math.Min(end.StartOffset, target.FetchOffset) - 1))
+        {
+            target.Result = FetchResult.Failed(ErrorCode.KafkaStorageError);
+            return true;
+        }
+
         if (end.Epoch >= target.LastFetchedEpoch && end.StartOffset >= target.FetchOffset)
             return false;
         target.Result = Succeeded(partition, readableEnd);

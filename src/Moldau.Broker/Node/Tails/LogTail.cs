@@ -4,6 +4,7 @@ using Moldau.Metadata.Image;
 using Moldau.Protocol;
 using Moldau.Protocol.Batches;
 using Moldau.Storage;
+using Moldau.Storage.Repairs;
 
 namespace Moldau.Broker.Node.Tails;
 
@@ -41,6 +42,9 @@ internal sealed class LogTail
     private readonly List<int> damaged = [];
     private readonly int[] eligible;
 
+    // The log end at which a broker is asked without the last epoch.
+    private long epochUnknownAt = -1;
+
     /// <summary>Initializes the comparison of a log with the replicas on some brokers.</summary>
     public LogTail(PartitionLog log, PartitionRegistration registration, IEnumerable<int> brokers)
     {
@@ -70,15 +74,17 @@ internal sealed class LogTail
 
     // Not the latest epoch of the log, which may have no record.
     private LeaderEpoch LastEpoch =>
-        Log.LogEndOffset > Log.LogStartOffset ? Log.EpochForOffset((Offset)(Log.LogEndOffset.Value - 1)) : LeaderEpoch.None;
+        Log.LogEndOffset > Log.LogStartOffset && Log.LogEndOffset != epochUnknownAt
+            ? Log.EpochForOffset((Offset)(Log.LogEndOffset.Value - 1))
+            : LeaderEpoch.None;
 
     /// <summary>Returns whether a broker may become the leader without an unclean election.</summary>
     public static bool IsElectable(PartitionRegistration partition, int broker) =>
         partition.Isr.Contains(broker) || partition.Elr.Contains(broker) || partition.LastKnownElr.Contains(broker);
 
-    /// <summary>Returns whether a log is empty, or has the epoch of its last record, without which its lineage is unknown.</summary>
+    /// <summary>Returns whether a log has no intact record, or the epoch of its last one, without which its lineage is unknown.</summary>
     public static bool IsComparable(PartitionLog log) =>
-        log.LogEndOffset == log.LogStartOffset || log.EpochForOffset((Offset)(log.LogEndOffset.Value - 1)) != LeaderEpoch.None;
+        IntactEnd(log) <= log.LocalStartOffset || log.EpochForOffset((Offset)(log.LogEndOffset.Value - 1)) != LeaderEpoch.None;
 
     /// <summary>Returns whether it is the turn of a broker.</summary>
     public bool IsDue(int broker) => open.Contains(broker) && RankOf(broker) == RankOf(open[0]);
@@ -91,7 +97,11 @@ internal sealed class LogTail
         && (eligible.Length == 0 || eligible.Any(hasAnswered));
 
     /// <summary>Records that a broker is not asked again.</summary>
-    public void Close(int broker) => open.Remove(broker);
+    public void Close(int broker)
+    {
+        open.Remove(broker);
+        epochUnknownAt = -1;
+    }
 
     /// <summary>Records that the replica of a broker is damaged at the end of the log. It may have the records after that.</summary>
     public void Postpone(int broker) => damaged.Add(broker);
@@ -115,6 +125,18 @@ internal sealed class LogTail
     {
         if (answer.Error != ErrorCode.None)
             return JudgeError(answer);
+        // The epochs that began among damaged records may be lost with them. All intact records are then those of the other replica.
+        if (
+            answer.Divergence is { } end
+            && end.Epoch == LastEpoch
+            && end.StartOffset >= IntactEnd(Log)
+            && Log.MayLackEpochAt(end.StartOffset)
+        )
+        {
+            epochUnknownAt = Log.LogEndOffset;
+            return TailVerdict.Open;
+        }
+
         var batches = new RecordBatchEnumerator(answer.Records.Span);
         bool hasRecords = batches.MoveNext();
         // What a leader has appended in its own epoch is committed only below its high watermark.
@@ -131,6 +153,10 @@ internal sealed class LogTail
             ? TailVerdict.Append
             : TailVerdict.Lacking;
     }
+
+    // Returns the offset from which all records are damaged.
+    private static long IntactEnd(PartitionLog log) =>
+        log.Damage.Reverse().Aggregate(log.LogEndOffset.Value, static (end, range) => range.To >= end ? Math.Min(end, range.From) : end);
 
     private TailVerdict JudgeError(in ReplicaRecords answer) =>
         answer.Error switch

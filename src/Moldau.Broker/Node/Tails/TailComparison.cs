@@ -5,6 +5,7 @@ using Moldau.Protocol;
 using Moldau.Protocol.Batches;
 using Moldau.Protocol.Transport;
 using Moldau.Storage;
+using Moldau.Storage.Repairs;
 
 namespace Moldau.Broker.Node.Tails;
 
@@ -102,6 +103,9 @@ internal sealed class TailComparison(NodeContext node, IReadOnlyList<LogTail> ta
                 continue;
             // Apache Kafka does not name the leader, and answers only when it is registered.
             ReplicaRecords read = isKafka && tail.Leader == source.Broker ? result with { LeadsIn = tail.Epoch } : result;
+            // Each of the two may have what the other has lost.
+            if (read.Error == ErrorCode.CorruptMessage && tail.Log.FindBehindHole() is { IsEmpty: false } own)
+                read = read with { Error = ErrorCode.None, Records = own };
             if (Settle(source, tail, read, tail.Judge(read, hadRoom)))
                 appends.Add((tail, AppendAsync(tail, read.Records)));
         }

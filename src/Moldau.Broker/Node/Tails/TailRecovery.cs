@@ -4,6 +4,7 @@ using Moldau.Metadata;
 using Moldau.Metadata.Image;
 using Moldau.Protocol;
 using Moldau.Storage;
+using Moldau.Storage.Repairs;
 
 namespace Moldau.Broker.Node.Tails;
 
@@ -40,6 +41,13 @@ internal sealed class TailRecovery(
 
     /// <summary>Compares the logs. If one lacks records afterwards, the broker will register as one that may have lost some.</summary>
     public async Task RunAsync(CancellationToken cancellation)
+    {
+        await CompareAsync(cancellation);
+        foreach (PartitionLog log in store.Logs)
+            log.ForgetBehindHole();
+    }
+
+    private async Task CompareAsync(CancellationToken cancellation)
     {
         MetadataImage image = node.Metadata.Image;
         if (store.Logs.Any(log => RegistrationOf(image, log) is { Replicas.Length: > 1 }))

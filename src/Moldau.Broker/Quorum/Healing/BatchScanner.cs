@@ -33,6 +33,9 @@ internal sealed class BatchScanner(IFile file, long next, long due, long end) : 
     private int windowLength;
     private (uint Crc, long TimestampMs) previous = (0, long.MinValue);
 
+    /// <summary>Gets the offsets at which the file may end; null if they are not known. No successor confirms the offset of its last batch.</summary>
+    public IReadOnlyList<long>? Ends { get; init; }
+
     /// <summary>Gets the current batch, with a correct header apart from its epoch. Valid until the next call.</summary>
     public Memory<byte> Current { get; private set; }
 
@@ -116,7 +119,9 @@ internal sealed class BatchScanner(IFile file, long next, long due, long end) : 
     {
         long baseOffset = BaseOffset(position);
         bool isConfirmed =
-            position + size == end ? position > next && baseOffset > due : Begins(position + size, baseOffset + Count(position));
+            position + size == end
+                ? position > next && baseOffset > due && Ends?.Contains(baseOffset + Count(position)) != false
+                : Begins(position + size, baseOffset + Count(position));
         if (baseOffset < 0 || !isConfirmed)
             return false;
         try

@@ -33,23 +33,32 @@ internal sealed class LogSurvey(IFileSystem files)
             .Where(static name => DataFileNames.KindOf(name) == DataFileKind.Segment && DataFileNames.LeftoverSuffix(name) is null);
 
     /// <summary>Reads the segments in a folder.</summary>
-    public static LogSurvey OfSegments(IFileSystem files, string folder, EpochWitnesses witnesses)
+    /// <param name="files">The file system.</param>
+    /// <param name="folder">The folder.</param>
+    /// <param name="witnesses">What is known of the epochs.</param>
+    /// <param name="end">The offset up to which records may have been acknowledged; null if it is not known.</param>
+    public static LogSurvey OfSegments(IFileSystem files, string folder, EpochWitnesses witnesses, long? end = null)
     {
         var survey = new LogSurvey(files);
-        foreach (string name in SegmentsIn(files, folder))
-            survey.Add(Path.Join(folder, name), DataFileNames.BaseOffset(name)!.Value);
+        (string Name, long Offset)[] segments =
+        [
+            .. SegmentsIn(files, folder).Select(static name => (name, DataFileNames.BaseOffset(name)!.Value)),
+        ];
+        long[]? ends = end is { } known ? [known, .. segments.Select(static segment => segment.Offset)] : null;
+        foreach ((string name, long offset) in segments)
+            survey.Add(Path.Join(folder, name), offset, ends);
         survey.Settle(witnesses);
         return survey;
     }
 
-    /// <summary>Reads the next file.</summary>
-    public void Add(string path, long baseOffset)
+    /// <summary>Reads the next file, which has one of the <see cref="BatchScanner.Ends"/>.</summary>
+    public void Add(string path, long baseOffset, long[]? ends = null)
     {
         StartOffset ??= baseOffset;
         Join(path, baseOffset);
         using IFile file = files.Open(path, FileOpen.Read);
         (long position, long due, long length) = (0, baseOffset, file.Length);
-        using var scanner = new BatchScanner(file, 0, due, length);
+        using var scanner = new BatchScanner(file, 0, due, length) { Ends = ends };
         while (scanner.MoveNext())
         {
             var header = new RecordBatchHeader(scanner.Current.Span);

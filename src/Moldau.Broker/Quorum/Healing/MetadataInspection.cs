@@ -35,7 +35,8 @@ internal sealed class MetadataInspection
         OffsetAndEpoch[] ids = [.. SnapshotNames.In(files, Folder)];
         snapshots = new SnapshotSurvey(files, Folder, ids);
         epochs = ReadEpochs();
-        log = LogSurvey.OfSegments(files, Folder, new EpochWitnesses(epochs ?? [], [.. ids, promises.Current.Acknowledged]));
+        var witnesses = new EpochWitnesses(epochs ?? [], [.. ids, promises.Current.Acknowledged]);
+        log = LogSurvey.OfSegments(files, Folder, witnesses, promises.IsComplete ? promises.Current.Acknowledged.Offset : null);
         // Nothing is mended in a torn tail: no record in it was acknowledged.
         long tornAt = log.Flaws.FirstOrDefault(flaw => promises.IsComplete && !IsProven(flaw))?.From ?? long.MaxValue;
         chain = LogPiece.Chain(snapshots.End, log.Pieces.Where(piece => piece.From < tornAt));

@@ -90,7 +90,12 @@ internal sealed class MetadataRepair(
             replica.Snapshots.All.Select(static snapshot => snapshot.Id),
             isUncached: true
         );
-        LogSurvey log = LogSurvey.OfSegments(replica.Files, folder, new EpochWitnesses(replica.Log.Epochs, [core.Log.End]));
+        LogSurvey log = LogSurvey.OfSegments(
+            replica.Files,
+            folder,
+            new EpochWitnesses(replica.Log.Epochs, [core.Log.End]),
+            core.Log.End.Offset
+        );
         List<Flaw> flaws = [.. log.Flaws];
         if (log.StartOffset > core.Log.StartOffset)
             flaws.Add(new Flaw(folder, FlawKind.Missing, 0, 0) { From = core.Log.StartOffset, To = log.StartOffset });
