@@ -25,7 +25,7 @@ start_workload() {
   exec java "$@"
 }
 
-# A run in which no segment has left a disk would pass without the tier.
+# A run in which no segment has left a disk would pass without tiered storage.
 report() {
   local store copied removed status=0
   while read -r store; do

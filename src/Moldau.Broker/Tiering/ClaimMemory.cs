@@ -39,5 +39,5 @@ internal sealed class ClaimMemory(IFileSystem files, string directory)
 
     /// <summary>Returns why the node does not start with a store that has no marker.</summary>
     public string Objection(IObjectStore store) =>
-        $"{StoreClaim.MissingMarker(store)}. To begin with an empty store, without the records of the old one, delete {Path.Join(directory, FileName)}";
+        $"{StoreClaim.MissingMarker(store)}. To begin with an empty object store, without the records of the old one, delete {Path.Join(directory, FileName)}";
 }

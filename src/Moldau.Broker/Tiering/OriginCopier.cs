@@ -98,7 +98,7 @@ internal sealed class OriginCopier(TieredPartition partition, IObjectStore store
             Memory<byte> piece = window.AsMemory(0, (int)Math.Min(window.Length, sizeBytes - position));
             await services.CopyQuota.TakeAsync(piece.Length, cancellation);
             if (await store.ReadAsync(key, position, piece, cancellation) < piece.Length)
-                throw new TierException($"the object {key} in the origin's store is shorter than its manifest says");
+                throw new TierException($"the object {key} in the origin's object store is shorter than its manifest says");
             await upload.WriteAsync(piece, cancellation);
         }
 

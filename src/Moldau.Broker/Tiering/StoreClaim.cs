@@ -35,7 +35,7 @@ internal sealed class StoreClaim(IObjectStore store, Func<string> clusterId, Tim
 
     /// <summary>Describes a store that has lost the marker of this cluster.</summary>
     public static string MissingMarker(IObjectStore store) =>
-        $"the object store {store.Address} has no object {Key}, although this cluster has written one to its object store. Mount its volume, or correct its address";
+        $"the object store {store.Address} has no object {Key}, although this cluster has written one. Mount its volume, or correct its address";
 
     /// <summary>Returns when the node may write and delete.</summary>
     /// <exception cref="TierException">Another cluster owns the store, or the store has failed.</exception>

@@ -175,7 +175,7 @@ internal sealed class TieredPartition
         bool isExpired = await TryAsync("Deleting from tiered storage", Counts.Deletions, () => expiry.RunAsync(epoch, cancellation));
         bool isCopied = await TryAsync(TierWork.Copying, Counts.Copies, () => copier.RunAsync(epoch, leads: true, cancellation));
         if (Origin is { IsDone: false })
-            isCopied &= await TryAsync("Copying from the origin's store", null, () => Origin.RunAsync(cancellation));
+            isCopied &= await TryAsync("Copying from the origin's object store", null, () => Origin.RunAsync(cancellation));
         return isConfirmed && isExpired && isCopied;
     }
 

@@ -58,6 +58,8 @@ public sealed class Occurrence
                 string name = template[position..template.IndexOf('}', position)];
                 position += name.Length + 1;
                 string? value = name == "subject" ? Subject : fields.GetValueOrDefault(name);
+                if (name == EventField.Work && value is not null)
+                    value = TierWork.Describe(value);
                 isComplete &= value is not null;
                 foreach (char character in value ?? "?")
                     text.Append(char.IsControl(character) || character is '\u2028' or '\u2029' ? '?' : character);

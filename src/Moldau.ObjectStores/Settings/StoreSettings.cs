@@ -86,10 +86,7 @@ public sealed class StoreSettings
         if ((parsed?.Kind ?? named) is not { } kind)
             return null;
         if (named is not null && named != kind)
-            throw new StoreSettingException(
-                StoreKeys.Backend,
-                "the URL of the object store names another kind of object store; remove one of them"
-            );
+            throw new StoreSettingException(StoreKeys.Backend, "the URL names another kind of object store; remove one of them");
         foreach ((string key, string value) in parsed?.Keys ?? [])
         {
             if (FindProblem(key, value) is { } problem)

@@ -36,7 +36,7 @@ internal sealed class DirectoryCheck(IFileSystem files, string directory, List<R
             else if (FolderNames.TryParseFuture(name, out _))
                 Note(name, "the copy of an interrupted move", Response.Kept("until the node starts with all its log directories"));
             else if (name == LogDirectory.TierCacheFolder)
-                Note(name, "copies of what tiered storage has", Response.Kept("the node fetches them again"));
+                Note(name, "copies of remote segments", Response.Kept("the node fetches them again"));
             else if (!FolderNames.TryParse(name, out TopicPartition partition))
                 Note(name, "not the folder of a log", Response.Kept("the node ignores it"));
             else

@@ -58,7 +58,7 @@ internal static class TierFigures
     {
         html.Write($"<h2>Tiered storage</h2>");
         if (stores.Length > 0)
-            html.Write($"<dl><dt>Store</dt><dd>{string.Join(", ", stores)}</dd></dl>");
+            html.Write($"<dl><dt>Object store</dt><dd>{string.Join(", ", stores)}</dd></dl>");
         if (logs is null)
             return;
         long? remote = logs.Aggregate((long?)0, static (sum, log) => sum + log.RemoteBytes),

@@ -75,8 +75,8 @@ internal sealed class RestoredStart(RestoredSettings restored, NodeOptions given
         if (named.Count > 0)
         {
             warnings.Add(
-                $"a drill writes nothing outside its cluster, and ignores {string.Join(", ", named)}. To keep the cluster for good, give it a "
-                    + $"store of its own and remove the line '{RestoredSettings.DrillKey}' from {Path.Join(given.MetadataLogDir, RestoredSettings.FileName)}"
+                $"a drill writes nothing outside its cluster, and ignores {string.Join(", ", named)}. To keep the cluster for good, give it "
+                    + $"an object store of its own and remove the line '{RestoredSettings.DrillKey}' from {Path.Join(given.MetadataLogDir, RestoredSettings.FileName)}"
             );
         }
 

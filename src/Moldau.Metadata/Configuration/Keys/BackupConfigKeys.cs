@@ -11,7 +11,7 @@ public static class BackupConfigKeys
     public static readonly ConfigKey<bool> Enable = Section.Bool(
         "moldau.backup.enable",
         false,
-        Medium(ReadOnly, "Whether the brokers keep in their store all that `moldau restore` needs to make the cluster again.")
+        Medium(ReadOnly, "Whether the brokers keep in their object store all that `moldau restore` needs to make the cluster again.")
     );
 
     public static readonly ConfigKey<int> AgeMs = Section.Int(

@@ -197,7 +197,7 @@ public static class RemoteStorageKeys
         "remote.log.storage.manager.class.name",
         null,
         ConfigRule.NonEmpty,
-        Medium(ReadOnly, "Java class that object stores segments. Only Aiven's is accepted: its layout is built in.")
+        Medium(ReadOnly, "Java class that stores segments. Only Aiven's is accepted: its layout is built in.")
     );
 
     public static readonly ConfigKey<string?> RemoteLogStorageManagerClassPath = Section.String(

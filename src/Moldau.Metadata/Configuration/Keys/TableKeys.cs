@@ -17,7 +17,7 @@ public static class TableKeys
         null,
         Medium(
             ReadOnly,
-            "The warehouse locations: directories and object storage URLs under which tables may be written, the same on all workers. With one, a broker of `moldau start` or `moldau dev` runs a worker. Their credentials are the object store settings after `moldau.tables.`, such as `moldau.tables.storage.aws.access.key.id`."
+            "The warehouse locations: directories and object storage URLs under which tables may be written, the same on all workers. With one, a broker of `moldau start` or `moldau dev` runs a worker. Their credentials are the object store settings with the prefix `moldau.tables.`, such as `moldau.tables.storage.aws.access.key.id`."
         )
     );
 

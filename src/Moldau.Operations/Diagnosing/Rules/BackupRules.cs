@@ -34,8 +34,8 @@ internal static class BackupRules
                 $"This cluster has lost its object store, so nothing is saved or tiered: {TierRules.Sentence(lost.LostStore!)}",
                 [
                     new Remedy(
-                        "If a restored cluster has taken the object store over, move the clients there and stop this cluster. Its records since the "
-                            + "restore exist only on its disks, and 'moldau topic copy' copies them. Otherwise mount the volume of the object store."
+                        "If a restored cluster has taken over the object store, move the clients there and stop this cluster. Its records "
+                            + "since the restore exist only on its disks, and 'moldau topic copy' copies them. Otherwise mount the volume of the object store."
                     ),
                 ]
             )
