@@ -1,7 +1,7 @@
 using System.CommandLine;
 using Moldau.Commands;
 
-namespace Moldau.Cli.Tests;
+namespace Moldau.Cli.Fixtures;
 
 /// <summary>
 /// Holds the command tree for tests that inspect it in this process. It is created once, because options are shared and creating commands

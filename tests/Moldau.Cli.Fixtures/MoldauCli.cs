@@ -2,7 +2,7 @@ using System.Diagnostics;
 using System.Text.Json;
 using Moldau.Processes;
 
-namespace Moldau.Cli.Tests;
+namespace Moldau.Cli.Fixtures;
 
 /// <summary>
 /// Runs the built <c>moldau</c> executable, and a node that all tests share. Classes run in parallel: one that changes more than its own

@@ -1,3 +1,1 @@
-using Moldau.Cli.Tests;
-
 [assembly: AssemblyFixture(typeof(MoldauCli))]

@@ -8,7 +8,7 @@ using Confluent.Kafka;
 using Confluent.SchemaRegistry;
 using Confluent.SchemaRegistry.Serdes;
 using Microsoft.Extensions.Logging.Abstractions;
-using Moldau.Cli.Tests.Consoles;
+using Moldau.Cli.Fixtures.Consoles;
 using Moldau.Client;
 using Moldau.Processes;
 using Moldau.Protocol.Transport;

@@ -1,5 +1,5 @@
 using System.Text.Json;
-using Moldau.Cli.Tests.Consoles;
+using Moldau.Cli.Fixtures.Consoles;
 using Moldau.Operations;
 using Moldau.Processes;
 using Moldau.Starting;

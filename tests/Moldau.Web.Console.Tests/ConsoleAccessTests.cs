@@ -1,6 +1,6 @@
 using System.Net;
 using System.Text;
-using Moldau.Cli.Tests.Http;
+using Moldau.Cli.Fixtures.Http;
 using Moldau.Web.Pages;
 
 namespace Moldau.Web.Tests;

@@ -42,15 +42,18 @@ public sealed partial class RecordScanTests
         await using WebConsole console = Serve(kafka, TimeSpan.FromSeconds(5));
         using var browser = new Browser(console.Url);
 
-        string page = await browser.PageAsync($"{Records}&q=order");
+        // All three wait for the timeout at the same time. It is real, because broker 1 has to answer within it.
+        Task<string> search = browser.PageAsync($"{Records}&q=order"),
+            positioned = browser.PageAsync($"{Records}&at=1-1");
+        (HttpStatusCode status, string refusal) = await browser.OpenAsync(Export);
+        string page = await search;
         Assert.Contains("Partition 1 does not answer (broker 2)", page, StringComparison.Ordinal);
         Assert.Equal([(0, 1L), (0, 0L)], ListedIn(page));
-        (HttpStatusCode status, string refusal) = await browser.OpenAsync(Export);
         Assert.Equal(HttpStatusCode.ServiceUnavailable, status);
         Assert.Contains("Partition 1 does not answer", refusal, StringComparison.Ordinal);
         Assert.Contains(">Broker 2</a> does not answer", refusal, StringComparison.Ordinal);
         // A position survives a page on which its partition is missing.
-        Assert.EndsWith("&at=1-1", LinkIn(await browser.PageAsync($"{Records}&at=1-1")), StringComparison.Ordinal);
+        Assert.EndsWith("&at=1-1", LinkIn(await positioned), StringComparison.Ordinal);
 
         await kafka.StartNodeAsync(2);
         await kafka.ReadAllAsync(Topic);

@@ -96,8 +96,10 @@ public sealed class SilentBrokerTests
         await cluster.CreateAsync("lost", [silent]);
         cluster.Kafka.Pause(silent);
 
-        await cluster.Browser.UntilAsync("topic?name=orders", static page =>
-            PageText.Of(page).Contains("Records written per second 0", StringComparison.Ordinal)
+        // Two samples, of which the first waits for the silent broker.
+        await cluster.Clock.HurryAsync(
+            cluster.Browser.UntilAsync("topic?name=orders", "Records written per second 0"),
+            most: TimeSpan.FromSeconds(30)
         );
         cluster.Kafka.Resume(silent);
     }

@@ -1,7 +1,7 @@
 using Microsoft.Extensions.Logging.Abstractions;
-using Moldau.Cli.Tests.Diagnosing;
+using Moldau.Cli.Fixtures.Diagnosing;
 using Moldau.Protocol.Transport;
-using static Moldau.Cli.Tests.Tiering.TieredWard;
+using static Moldau.Cli.Fixtures.Tiering.TieredWard;
 
 namespace Moldau.Web.Tests;
 
@@ -9,6 +9,10 @@ namespace Moldau.Web.Tests;
 [Trait("category", "full")]
 public sealed class TierPageTests
 {
+    private static readonly TimeSpan Wait = TimeSpan.FromSeconds(2);
+
+    private readonly HurriedClock clock = new();
+
     [Fact]
     public async Task Pages_show_the_store_its_records_and_the_backlog()
     {
@@ -65,9 +69,10 @@ public sealed class TierPageTests
         ];
         foreach ((string address, string shown) in pages)
         {
-            await browser.UntilAsync(address, page =>
+            Task<string> opening = browser.UntilAsync(address, page =>
                 page.Contains(Cause, StringComparison.Ordinal) && page.Contains(shown, StringComparison.Ordinal)
             );
+            await clock.HurryAsync(opening, most: 2 * Wait);
         }
 
         never.SetResult();
@@ -75,12 +80,12 @@ public sealed class TierPageTests
 
     private static string[] TierRowOf(string page) => PageText.Rows(page.Split("<h2>Tiered storage</h2>")[^1]).FirstOrDefault([]);
 
-    private static WebConsole ConsoleOf(Ward ward) =>
+    private WebConsole ConsoleOf(Ward ward) =>
         new(
             new WebAddress(new SocketTransport().Listen("127.0.0.1", 0)),
             ConsoleCluster.WithoutTimeouts(ward.Bootstrap),
-            TimeProvider.System,
+            clock,
             NullLogger.Instance,
-            new ConsoleOptions { Wait = TimeSpan.FromSeconds(2) }
+            new ConsoleOptions { Wait = Wait }
         );
 }

@@ -1,7 +1,7 @@
 using System.Net;
 using System.Text.RegularExpressions;
 
-namespace Moldau.Cli.Tests.Consoles;
+namespace Moldau.Cli.Fixtures.Consoles;
 
 /// <summary>Opens pages of a web console and sends their forms, as a browser does for one person.</summary>
 internal sealed partial class Browser : IDisposable

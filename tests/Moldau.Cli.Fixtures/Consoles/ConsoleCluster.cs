@@ -9,7 +9,7 @@ using Moldau.Testing;
 using Moldau.Web;
 using Moldau.Web.Schemas;
 
-namespace Moldau.Cli.Tests.Consoles;
+namespace Moldau.Cli.Fixtures.Consoles;
 
 /// <summary>Runs a cluster for one test, with a console and a browser.</summary>
 internal sealed class ConsoleCluster : IAsyncDisposable
@@ -22,13 +22,16 @@ internal sealed class ConsoleCluster : IAsyncDisposable
         Kafka = kafka;
         var address = new WebAddress(new SocketTransport().Listen("127.0.0.1", 0));
         client ??= ClientOptions.For(kafka.BootstrapServers);
-        console = new WebConsole(address, client, TimeProvider.System, NullLogger.Instance, options);
+        console = new WebConsole(address, client, Clock, NullLogger.Instance, options);
         Browser = new Browser(console.Url);
     }
 
     public TestKafka Kafka { get; }
 
     public Browser Browser { get; }
+
+    /// <summary>Gets the clock of the console.</summary>
+    public HurriedClock Clock { get; } = new();
 
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 

@@ -7,7 +7,7 @@ using System.Web;
 using Moldau.Processes;
 using Moldau.Security.Sasl.OAuth;
 
-namespace Moldau.Cli.Tests.Consoles;
+namespace Moldau.Cli.Fixtures.Consoles;
 
 /// <summary>An identity provider (OpenID Connect) that knows everybody who asks as one user. Its tokens have no signature.</summary>
 internal sealed class IdentityProvider : IDisposable

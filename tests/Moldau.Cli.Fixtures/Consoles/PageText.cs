@@ -1,7 +1,7 @@
 using System.Net;
 using System.Text.RegularExpressions;
 
-namespace Moldau.Cli.Tests.Consoles;
+namespace Moldau.Cli.Fixtures.Consoles;
 
 /// <summary>Reads a page as a person does: its text, and the cells of its tables.</summary>
 internal static partial class PageText

@@ -1,7 +1,7 @@
 using Microsoft.Win32.SafeHandles;
 using Moldau.Storage.Files;
 
-namespace Moldau.Cli.Tests.Diagnosing;
+namespace Moldau.Cli.Fixtures.Diagnosing;
 
 /// <summary>Represents real files on a volume whose free space and speed the test sets. Nothing is really flushed.</summary>
 internal sealed class AilingDisk : IFileSystem

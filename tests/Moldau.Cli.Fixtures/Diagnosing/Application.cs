@@ -3,7 +3,7 @@ using Moldau.Client;
 using Moldau.Client.Consuming;
 using Moldau.Client.Producing;
 
-namespace Moldau.Cli.Tests.Diagnosing;
+namespace Moldau.Cli.Fixtures.Diagnosing;
 
 /// <summary>Runs a client that repeats something until it is disposed.</summary>
 internal sealed class Application : IAsyncDisposable

@@ -3,7 +3,7 @@ using Moldau.Broker.Requests.Pipeline;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
 
-namespace Moldau.Cli.Tests.Diagnosing;
+namespace Moldau.Cli.Fixtures.Diagnosing;
 
 /// <summary>Makes a broker ignore the tagged field that asks for its report, as Apache Kafka does.</summary>
 internal sealed class IgnoringTags : IRequestFilter

@@ -5,7 +5,7 @@ using Moldau.Operations.Diagnosing.Observing;
 using Moldau.Processes;
 using Moldau.Web.Visitors;
 
-namespace Moldau.Cli.Tests.Diagnosing;
+namespace Moldau.Cli.Fixtures.Diagnosing;
 
 /// <summary>Runs the doctor in this process, with short looks and with thresholds that do not depend on the speed of the machine.</summary>
 internal static class Visit

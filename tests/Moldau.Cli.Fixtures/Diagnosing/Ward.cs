@@ -10,7 +10,7 @@ using Moldau.Protocol;
 using Moldau.Protocol.Transport;
 using Moldau.Simulation;
 
-namespace Moldau.Cli.Tests.Diagnosing;
+namespace Moldau.Cli.Fixtures.Diagnosing;
 
 /// <summary>Runs a cluster in this process whose nodes have settings and disks of their own. Only the first node is a voter.</summary>
 internal sealed class Ward : IAsyncDisposable

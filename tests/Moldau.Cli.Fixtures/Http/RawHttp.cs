@@ -3,7 +3,7 @@ using System.Net;
 using System.Net.Sockets;
 using System.Text;
 
-namespace Moldau.Cli.Tests.Http;
+namespace Moldau.Cli.Fixtures.Http;
 
 /// <summary>A connection to a server of a test, on which bytes are sent as they are written.</summary>
 internal sealed class RawHttp : IDisposable

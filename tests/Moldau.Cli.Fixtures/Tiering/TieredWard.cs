@@ -1,11 +1,11 @@
 using System.Text;
-using Moldau.Cli.Tests.Diagnosing;
+using Moldau.Cli.Fixtures.Diagnosing;
 using Moldau.Client.Admin;
 using Moldau.Client.Producing;
 using Moldau.Protocol;
-using static Moldau.Cli.Tests.Diagnosing.Visit;
+using static Moldau.Cli.Fixtures.Diagnosing.Visit;
 
-namespace Moldau.Cli.Tests.Tiering;
+namespace Moldau.Cli.Fixtures.Tiering;
 
 /// <summary>
 /// Runs a <see cref="Ward"/> with the tiered topic <c>events</c>. Each record fills a segment, which leaves the disk at once.

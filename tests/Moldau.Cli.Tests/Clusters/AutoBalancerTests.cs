@@ -1,5 +1,5 @@
 using System.Text.Json;
-using Moldau.Cli.Tests.Diagnosing;
+using Moldau.Cli.Fixtures.Diagnosing;
 using Moldau.Client.Admin;
 using Moldau.Client.Producing;
 using Moldau.Insight;
@@ -8,7 +8,7 @@ using Moldau.Operations.Clusters;
 using Moldau.Processes;
 using Moldau.Protocol;
 using Moldau.Web.Visitors;
-using static Moldau.Cli.Tests.Diagnosing.Visit;
+using static Moldau.Cli.Fixtures.Diagnosing.Visit;
 
 namespace Moldau.Cli.Tests.Clusters;
 

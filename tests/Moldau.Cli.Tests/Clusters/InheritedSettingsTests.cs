@@ -3,9 +3,9 @@ using Moldau.Broker;
 using Moldau.Broker.Configuration;
 using Moldau.Broker.Node;
 using Moldau.Broker.Node.Inheriting;
-using Moldau.Cli.Tests.Consoles;
-using Moldau.Cli.Tests.Diagnosing;
-using Moldau.Cli.Tests.Tiering;
+using Moldau.Cli.Fixtures.Consoles;
+using Moldau.Cli.Fixtures.Diagnosing;
+using Moldau.Cli.Fixtures.Tiering;
 using Moldau.Client;
 using Moldau.Insight;
 using Moldau.Metadata.Configuration;
@@ -17,7 +17,7 @@ using Moldau.Processes;
 using Moldau.Storage.Files;
 using Moldau.Web;
 using Moldau.Web.Visitors;
-using static Moldau.Cli.Tests.Diagnosing.Visit;
+using static Moldau.Cli.Fixtures.Diagnosing.Visit;
 
 namespace Moldau.Cli.Tests.Clusters;
 

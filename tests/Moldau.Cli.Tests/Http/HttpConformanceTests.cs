@@ -1,3 +1,4 @@
+using Moldau.Cli.Fixtures.Http;
 using Moldau.Processes;
 
 namespace Moldau.Cli.Tests.Http;

@@ -55,15 +55,15 @@ public sealed class RegistryOutageTests : IDisposable
 
         await node.KillAsync();
         time.Leap(TimeSpan.FromMinutes(1));
-        Assert.Equal("200", await GetAsync(("alice:a", id)));
+        Assert.Equal("200", await GetInOutageAsync(("alice:a", id)));
         time.Leap(TimeSpan.FromMinutes(10));
         Assert.Equal(
             "200 200 200",
-            await GetAsync(("alice:a", id), ("alice:a", "/subjects/orders-value/versions/1"), ("alice:a", $"{id}/schema"))
+            await GetInOutageAsync(("alice:a", id), ("alice:a", "/subjects/orders-value/versions/1"), ("alice:a", $"{id}/schema"))
         );
         Assert.Equal(
             "500 500 500 500 500 500",
-            await GetAsync(
+            await GetInOutageAsync(
                 ("alice:a", other),
                 ("alice:a", "/subjects"),
                 ("alice:a", $"{id}/subjects"),
@@ -73,7 +73,7 @@ public sealed class RegistryOutageTests : IDisposable
             )
         );
         time.Leap(TimeSpan.FromMinutes(14));
-        Assert.Equal("500", await GetAsync(("alice:a", id)));
+        Assert.Equal("500", await GetInOutageAsync(("alice:a", id)));
     }
 
     public void Dispose()
@@ -116,6 +116,10 @@ public sealed class RegistryOutageTests : IDisposable
     private async Task<string> GetAsync(params (string Login, string Path)[] requests) =>
         string.Join(' ', await Task.WhenAll(requests.Select(async each => (int)(await SendAsync(each.Login, each.Path)).Status)));
 
+    // Time for two operations on the dead node, and less than a request to the cluster with the topic may take.
+    private Task<string> GetInOutageAsync(params (string Login, string Path)[] requests) =>
+        time.HurryAsync(GetAsync(requests), most: TimeSpan.FromSeconds(20));
+
     private async Task<(HttpStatusCode Status, string Answer)> SendAsync(string login, string path, string? body = null)
     {
         using var request = new HttpRequestMessage(body is null ? HttpMethod.Get : HttpMethod.Post, path)
@@ -127,8 +131,8 @@ public sealed class RegistryOutageTests : IDisposable
         return (answer.StatusCode, await answer.Content.ReadAsStringAsync(Cancellation));
     }
 
-    /// <summary>The system's clock, in which ages can grow at once. Timers are not affected.</summary>
-    private sealed class LeapingClock : TimeProvider
+    /// <summary>A clock in which ages can grow at once. Timers are not affected by that.</summary>
+    private sealed class LeapingClock : HurriedClock
     {
         private long ahead;
 

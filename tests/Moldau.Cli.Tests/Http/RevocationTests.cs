@@ -2,8 +2,9 @@ using System.Net;
 using System.Text;
 using Microsoft.Extensions.Logging.Abstractions;
 using Moldau.Broker.Configuration;
-using Moldau.Cli.Tests.Consoles;
-using Moldau.Cli.Tests.Diagnosing;
+using Moldau.Cli.Fixtures.Consoles;
+using Moldau.Cli.Fixtures.Diagnosing;
+using Moldau.Cli.Fixtures.Http;
 using Moldau.Client;
 using Moldau.Client.Producing;
 using Moldau.Client.Security;
@@ -11,7 +12,7 @@ using Moldau.Processes;
 using Moldau.Testing;
 using Moldau.Web;
 using Moldau.Web.Schemas;
-using static Moldau.Cli.Tests.Diagnosing.Visit;
+using static Moldau.Cli.Fixtures.Diagnosing.Visit;
 
 namespace Moldau.Cli.Tests.Http;
 

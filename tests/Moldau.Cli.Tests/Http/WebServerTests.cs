@@ -2,6 +2,7 @@ using System.Net;
 using System.Threading.Channels;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
+using Moldau.Cli.Fixtures.Http;
 using Moldau.Http;
 using Moldau.Protocol.Transport;
 using Moldau.Web;

@@ -1,7 +1,7 @@
 using System.Text.Json;
 using Microsoft.Extensions.Logging.Abstractions;
 using Moldau.Broker;
-using Moldau.Cli.Tests.Diagnosing;
+using Moldau.Cli.Fixtures.Diagnosing;
 using Moldau.Processes;
 using Moldau.Protocol.Transport;
 using Moldau.Storage.Files;

@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.Collections.Concurrent;
+using Moldau.Cli.Fixtures.Diagnosing;
 using Moldau.Client;
 using Moldau.Client.Admin;
 using Moldau.Client.Consuming;
@@ -52,7 +53,7 @@ internal sealed class CheckedLoad(KafkaClient client) : IAsyncDisposable
         NewTopic[] topics = [new(Plain, Partitions, 3) { Configs = configs }, new(Transactional, Partitions, 3) { Configs = configs }];
         Assert.All(await client.Admin.Topics.CreateAsync(topics, cancellation: Token), static created => created.ThrowIfFailed());
         writing = Task.WhenAll(KeepWritingAsync(null), KeepWritingAsync("checkout"));
-        await Diagnosing.Visit.UntilAsync(() => Task.FromResult(writing.IsCompleted || Acknowledged > 2 * RecordsPerSegment));
+        await Visit.UntilAsync(() => Task.FromResult(writing.IsCompleted || Acknowledged > 2 * RecordsPerSegment));
         await CommitOffsetAsync();
     }
 
@@ -117,7 +118,7 @@ internal sealed class CheckedLoad(KafkaClient client) : IAsyncDisposable
     private Task CommitOffsetAsync()
     {
         CommittedOffset[] offsets = [new(new TopicPartition(Plain, 0), ++committedOffset)];
-        return Diagnosing.Visit.UntilAsync(async () =>
+        return Visit.UntilAsync(async () =>
         {
             ErrorCode error = Assert.Single(await client.Admin.Groups.AlterOffsetsAsync(Group, offsets, Token)).Error;
             Assert.True(error is ErrorCode.None or ErrorCode.UnknownTopicOrPartition, $"{error}");

@@ -1,4 +1,4 @@
-using Moldau.Cli.Tests.Diagnosing;
+using Moldau.Cli.Fixtures.Diagnosing;
 using Moldau.Client;
 using Moldau.Client.Admin;
 using Moldau.Insight;

@@ -1,8 +1,8 @@
 using System.Text;
 using System.Text.Json;
-using Moldau.Cli.Tests.Consoles;
-using Moldau.Cli.Tests.Diagnosing;
-using Moldau.Cli.Tests.Tiering;
+using Moldau.Cli.Fixtures.Consoles;
+using Moldau.Cli.Fixtures.Diagnosing;
+using Moldau.Cli.Fixtures.Tiering;
 using Moldau.Client.Admin;
 using Moldau.Client.Producing;
 using Moldau.Insight;

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
+using Moldau.Cli.Fixtures.Diagnosing;
 using Moldau.Client;
 using Moldau.Client.Admin;
 using Moldau.Fixtures.Certificates;
@@ -71,9 +72,7 @@ internal sealed class LimitedCluster : IAsyncDisposable
                 node.Start();
             }
 
-            await Diagnosing.Visit.UntilAsync(async () =>
-                (await cluster.Client.Admin.Cluster.DescribeAsync(cancellation)).Brokers.Count == nodes
-            );
+            await Visit.UntilAsync(async () => (await cluster.Client.Admin.Cluster.DescribeAsync(cancellation)).Brokers.Count == nodes);
             return cluster;
         }
         catch (Exception failure)
@@ -93,7 +92,7 @@ internal sealed class LimitedCluster : IAsyncDisposable
         int[][] assignment = [.. Enumerable.Repeat(replicas, partitions)];
         var created = new NewTopic(topic) { Assignment = assignment, Configs = configs.ToDictionary() };
         (await Client.Admin.Topics.CreateAsync([created], cancellation: cancellation))[0].ThrowIfFailed();
-        await Diagnosing.Visit.UntilAsync(async () =>
+        await Visit.UntilAsync(async () =>
             await OffsetsAsync(topic, partitions, OffsetSpec.Latest, cancellation) is var ends && ends.All(static end => end == 0)
         );
     }

@@ -1,7 +1,7 @@
 using System.Net;
 using System.Net.Http.Headers;
 using System.Text;
-using Moldau.Cli.Tests.Consoles;
+using Moldau.Cli.Fixtures.Consoles;
 using Moldau.Client;
 using Moldau.Client.Admin;
 using Moldau.Client.Consuming;

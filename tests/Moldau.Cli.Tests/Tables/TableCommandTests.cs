@@ -1,7 +1,7 @@
 using System.Net;
 using System.Text;
 using System.Text.Json;
-using Moldau.Cli.Tests.Consoles;
+using Moldau.Cli.Fixtures.Consoles;
 using Moldau.Client;
 using Moldau.Client.Producing;
 using Moldau.Processes;

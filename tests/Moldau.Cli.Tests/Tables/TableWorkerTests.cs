@@ -1,5 +1,5 @@
 using System.Diagnostics;
-using Moldau.Cli.Tests.Consoles;
+using Moldau.Cli.Fixtures.Consoles;
 using Moldau.Processes;
 
 namespace Moldau.Cli.Tests.Tables;

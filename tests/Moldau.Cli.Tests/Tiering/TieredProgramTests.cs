@@ -1,8 +1,9 @@
 using System.Diagnostics;
 using System.Text.Json;
-using Moldau.Cli.Tests.Diagnosing;
+using Moldau.Cli.Fixtures.Diagnosing;
+using Moldau.Cli.Fixtures.Tiering;
 using Moldau.Processes;
-using static Moldau.Cli.Tests.Diagnosing.Visit;
+using static Moldau.Cli.Fixtures.Diagnosing.Visit;
 
 namespace Moldau.Cli.Tests.Tiering;
 

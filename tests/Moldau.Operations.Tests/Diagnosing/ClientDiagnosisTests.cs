@@ -6,8 +6,8 @@ using Moldau.Operations.Diagnosing;
 using Moldau.Protocol;
 using Moldau.Protocol.Compression;
 using Moldau.Testing;
-using static Moldau.Cli.Tests.Diagnosing.Application;
-using static Moldau.Cli.Tests.Diagnosing.Visit;
+using static Moldau.Cli.Fixtures.Diagnosing.Application;
+using static Moldau.Cli.Fixtures.Diagnosing.Visit;
 
 namespace Moldau.Operations.Tests.Diagnosing;
 

@@ -9,8 +9,8 @@ using Moldau.Operations.Diagnosing;
 using Moldau.Processes;
 using Moldau.Protocol;
 using Moldau.Security;
-using static Moldau.Cli.Tests.Diagnosing.Application;
-using static Moldau.Cli.Tests.Diagnosing.Visit;
+using static Moldau.Cli.Fixtures.Diagnosing.Application;
+using static Moldau.Cli.Fixtures.Diagnosing.Visit;
 
 namespace Moldau.Operations.Tests.Diagnosing;
 

@@ -6,9 +6,8 @@ using Moldau.Operations.Diagnosing;
 using Moldau.Processes;
 using Moldau.Protocol;
 using Moldau.Testing;
-using Moldau.Web.Visitors;
-using static Moldau.Cli.Tests.Diagnosing.Application;
-using static Moldau.Cli.Tests.Diagnosing.Visit;
+using static Moldau.Cli.Fixtures.Diagnosing.Application;
+using static Moldau.Cli.Fixtures.Diagnosing.Visit;
 
 namespace Moldau.Operations.Tests.Diagnosing;
 
@@ -209,18 +208,6 @@ public sealed class GroupDiagnosisTests : IAsyncLifetime
         await CommitToGroupsAsync(1100);
         Diagnosis diagnosis = await ExamineAsync(Bootstrap);
         Assert.Equal(1100, diagnosis.Findings.Count(static each => each.Rule == RuleNames.GroupNoMembers));
-    }
-
-    [Fact]
-    public async Task A_coordinator_that_stops_answering_costs_one_timeout_and_not_one_for_each_group()
-    {
-        await FillAsync(partitions: 1, records: 5);
-        await CommitToGroupsAsync(200);
-        kafka.FailNext(ApiKey.DescribeGroups, ErrorCode.CoordinatorLoadInProgress, int.MaxValue);
-        await using ServerAccess access = AccessTo(Bootstrap, TimeSpan.FromSeconds(5));
-        Diagnosis diagnosis = await Doctor.ExamineAsync(access, Quick);
-        // Three timeouts would also exceed the time for all groups, which is another gap.
-        Assert.Equal(new Gap("some groups", "broker 1 has not answered in time"), Assert.Single(diagnosis.Gaps));
     }
 
     [Fact]

@@ -8,8 +8,8 @@ using Moldau.Processes;
 using Moldau.Protocol;
 using Moldau.Testing;
 using Moldau.Web.Visitors;
-using static Moldau.Cli.Tests.Diagnosing.Application;
-using static Moldau.Cli.Tests.Diagnosing.Visit;
+using static Moldau.Cli.Fixtures.Diagnosing.Application;
+using static Moldau.Cli.Fixtures.Diagnosing.Visit;
 
 namespace Moldau.Operations.Tests.Diagnosing;
 

@@ -4,8 +4,8 @@ using Moldau.Operations.Diagnosing;
 using Moldau.Operations.Insight;
 using Moldau.Protocol;
 using Moldau.Web.Visitors;
-using static Moldau.Cli.Tests.Diagnosing.Visit;
-using static Moldau.Cli.Tests.Tiering.TieredWard;
+using static Moldau.Cli.Fixtures.Diagnosing.Visit;
+using static Moldau.Cli.Fixtures.Tiering.TieredWard;
 
 namespace Moldau.Operations.Tests.Diagnosing;
 
@@ -34,7 +34,8 @@ public sealed class TierDiagnosisTests
         await using ServerAccess cluster = AccessTo(ward.Bootstrap);
         ClusterInsight insight = await InsightReader.ReadAsync(cluster, InsightParts.All, cluster.Timeout);
         ClusterEvent failure = Assert.Single(insight.Events, static each => each.Is(EventCatalog.TierFailed));
-        Assert.Matches($"^Copying to the tier failed for events-0, .*{Down}", failure.Message);
+        Assert.Matches($"^Copying to tiered storage failed for events-0, .*{Down}", failure.Message);
+        Assert.Equal("Copying to the tier", failure.Text(EventField.Work));
         Assert.Matches("remotecopyerrors_total{topic=\"events\"} [1-9]", insight.Reports[0].Metrics);
 
         ward.Store.IsDown = false;
