@@ -28,15 +28,16 @@ public sealed class ProducerTests(Peers peers)
         Assert.Equal(ErrorCode.MessageTooLarge, refused.Code);
     }
 
-    [Theory, MemberData(nameof(Clusters))]
-    public async Task Refuses_a_partition_that_does_not_exist(string cluster)
-    {
-        await using KafkaClient client = await peers.ClientAsync(cluster);
-        await using var producer = new Producer(client);
-        var record = new ProducerRecord(Names.New("partition"), "x"u8.ToArray()) { Partition = 99 };
-        KafkaException refused = await Assert.ThrowsAsync<KafkaException>(async () => await producer.EnqueueAsync(record, Cancellation));
-        Assert.Equal(ErrorCode.UnknownTopicOrPartition, refused.Code);
-    }
+    [Theory, MemberData(nameof(Peers.Timed), MemberType = typeof(Peers))]
+    public Task Refuses_a_partition_that_does_not_exist(string cluster) => peers.RunAsync(cluster, async client =>
+        {
+            await using var producer = new Producer(client);
+            var record = new ProducerRecord(Names.New("partition"), "x"u8.ToArray()) { Partition = 99 };
+            KafkaException refused = await Assert.ThrowsAsync<KafkaException>(async () =>
+                await producer.EnqueueAsync(record, Cancellation)
+            );
+            Assert.Equal(ErrorCode.UnknownTopicOrPartition, refused.Code);
+        });
 
     [Theory, MemberData(nameof(Clusters))]
     public async Task Fails_a_record_that_the_broker_refuses(string cluster)

@@ -1,3 +1,4 @@
+using Moldau.Client.Tests.Simulated;
 using Moldau.Processes;
 using Moldau.Testing;
 
@@ -31,6 +32,9 @@ public sealed class Peers : IAsyncLifetime
             kafka.LaunchAsync(new Dictionary<string, string>(Settings) { ["group.initial.rebalance.delay.ms"] = "0" }, KafkaPeer.Require())
         );
 
+    /// <summary>Gets the clusters for a test that waits for a timeout. Only Apache Kafka needs real time.</summary>
+    public static TheoryData<string> Timed => ["simulated", new TheoryDataRow<string>("kafka").WithTrait("category", "full")];
+
     public ValueTask InitializeAsync() => ValueTask.CompletedTask;
 
     /// <summary>Returns a client of a cluster. Skips the test if the cluster is Apache Kafka, and that is missing.</summary>
@@ -38,6 +42,23 @@ public sealed class Peers : IAsyncLifetime
     {
         ClientOptions options = ClientOptions.For(await BootstrapAsync(name));
         return KafkaClient.Create(change is null ? options : change(options), TimeProvider.System);
+    }
+
+    /// <summary>Runs a scenario with a client of one of <see cref="Timed"/>.</summary>
+    internal async Task RunAsync(string name, Func<KafkaClient, Task> scenario)
+    {
+        if (name == "simulated")
+        {
+            SimulatedCluster.Run(async cluster =>
+            {
+                await using KafkaClient simulated = cluster.Client();
+                await scenario(simulated);
+            });
+            return;
+        }
+
+        await using KafkaClient client = await ClientAsync(name);
+        await scenario(client);
     }
 
     public async ValueTask DisposeAsync()

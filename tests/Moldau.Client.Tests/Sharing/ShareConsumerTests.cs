@@ -16,23 +16,22 @@ public sealed class ShareConsumerTests(Peers peers)
 
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
-    [Theory, MemberData(nameof(Clusters))]
-    public async Task Accepted_records_are_not_delivered_again(string cluster)
-    {
-        await using KafkaClient client = await peers.ClientAsync(cluster);
-        (string topic, string group) = await PrepareAsync(client, 30);
-        await using (ShareConsumer first = Member(client, Options(group), topic))
+    [Theory, MemberData(nameof(Peers.Timed), MemberType = typeof(Peers))]
+    public Task Accepted_records_are_not_delivered_again(string cluster) => peers.RunAsync(cluster, async client =>
         {
-            List<SharedRecord> read = await ReadAsync(first, 30);
-            Assert.Equal(Enumerable.Range(0, 30), read.Select(Number).Order());
-            Assert.All(read, static record => Assert.Equal(1, record.DeliveryCount));
-            await first.CommitAsync(Cancellation);
-            Assert.Empty(await first.PollAsync(2 * Second, Cancellation));
-        }
+            (string topic, string group) = await PrepareAsync(client, 30);
+            await using (ShareConsumer first = Member(client, Options(group), topic))
+            {
+                List<SharedRecord> read = await ReadAsync(first, 30);
+                Assert.Equal(Enumerable.Range(0, 30), read.Select(Number).Order());
+                Assert.All(read, static record => Assert.Equal(1, record.DeliveryCount));
+                await first.CommitAsync(Cancellation);
+                Assert.Empty(await first.PollAsync(2 * Second, Cancellation));
+            }
 
-        await using ShareConsumer second = Member(client, Options(group), topic);
-        Assert.Empty(await second.PollAsync(8 * Second, Cancellation));
-    }
+            await using ShareConsumer second = Member(client, Options(group), topic);
+            Assert.Empty(await second.PollAsync(8 * Second, Cancellation));
+        });
 
     [Theory, MemberData(nameof(Clusters))]
     public async Task Records_that_were_not_acknowledged_are_released_at_the_end(string cluster)
@@ -46,64 +45,61 @@ public sealed class ShareConsumerTests(Peers peers)
         Assert.All(await ReadAsync(second, 3), static record => Assert.Equal(2, record.DeliveryCount));
     }
 
-    [Theory, MemberData(nameof(Clusters))]
-    public async Task A_record_is_accepted_released_or_rejected(string cluster)
-    {
-        await using KafkaClient client = await peers.ClientAsync(cluster);
-        (string topic, string group) = await PrepareAsync(client, 3);
-        await using ShareConsumer consumer = Member(
-            client,
-            Options(group) with
-            {
-                AcknowledgementMode = AcknowledgementMode.Explicit,
-            },
-            topic
-        );
-        foreach (SharedRecord record in await ReadAsync(consumer, 3))
-            consumer.Acknowledge(
-                record,
-                Number(record) switch
-                {
-                    0 => Acknowledgement.Accept,
-                    1 => Acknowledgement.Release,
-                    _ => Acknowledgement.Reject,
-                }
-            );
-        await consumer.CommitAsync(Cancellation);
-        SharedRecord again = Assert.Single(await ReadAsync(consumer, 1));
-        Assert.Equal((1, 2), (Number(again), again.DeliveryCount));
-        consumer.Acknowledge(again);
-        Assert.Throws<InvalidOperationException>(() => consumer.Acknowledge(again));
-        await consumer.CommitAsync(Cancellation);
-        Assert.Empty(await consumer.PollAsync(2 * Second, Cancellation));
-    }
-
-    [Theory, MemberData(nameof(Clusters))]
-    [Trait("category", "full")]
-    public async Task A_renewed_record_stays_with_its_consumer(string cluster)
-    {
-        await using KafkaClient client = await peers.ClientAsync(cluster);
-        (string topic, string group) = await PrepareAsync(client, 1, ("share.record.lock.duration.ms", "15000"));
-        await using ShareConsumer consumer = Member(
-            client,
-            Options(group) with
-            {
-                AcknowledgementMode = AcknowledgementMode.Explicit,
-            },
-            topic
-        );
-        SharedRecord record = Assert.Single(await ReadAsync(consumer, 1));
-        Assert.Equal(15 * Second, consumer.LockDuration);
-        for (int i = 0; i < 2; i++)
+    [Theory, MemberData(nameof(Peers.Timed), MemberType = typeof(Peers))]
+    public Task A_record_is_accepted_released_or_rejected(string cluster) => peers.RunAsync(cluster, async client =>
         {
-            Assert.Empty(await consumer.PollAsync(9 * Second, Cancellation));
-            consumer.Acknowledge(record, Acknowledgement.Renew);
+            (string topic, string group) = await PrepareAsync(client, 3);
+            await using ShareConsumer consumer = Member(
+                client,
+                Options(group) with
+                {
+                    AcknowledgementMode = AcknowledgementMode.Explicit,
+                },
+                topic
+            );
+            foreach (SharedRecord record in await ReadAsync(consumer, 3))
+                consumer.Acknowledge(
+                    record,
+                    Number(record) switch
+                    {
+                        0 => Acknowledgement.Accept,
+                        1 => Acknowledgement.Release,
+                        _ => Acknowledgement.Reject,
+                    }
+                );
             await consumer.CommitAsync(Cancellation);
-        }
+            SharedRecord again = Assert.Single(await ReadAsync(consumer, 1));
+            Assert.Equal((1, 2), (Number(again), again.DeliveryCount));
+            consumer.Acknowledge(again);
+            Assert.Throws<InvalidOperationException>(() => consumer.Acknowledge(again));
+            await consumer.CommitAsync(Cancellation);
+            Assert.Empty(await consumer.PollAsync(2 * Second, Cancellation));
+        });
 
-        consumer.Acknowledge(record);
-        await consumer.CommitAsync(Cancellation);
-    }
+    [Theory, MemberData(nameof(Peers.Timed), MemberType = typeof(Peers))]
+    public Task A_renewed_record_stays_with_its_consumer(string cluster) => peers.RunAsync(cluster, async client =>
+        {
+            (string topic, string group) = await PrepareAsync(client, 1, ("share.record.lock.duration.ms", "15000"));
+            await using ShareConsumer consumer = Member(
+                client,
+                Options(group) with
+                {
+                    AcknowledgementMode = AcknowledgementMode.Explicit,
+                },
+                topic
+            );
+            SharedRecord record = Assert.Single(await ReadAsync(consumer, 1));
+            Assert.Equal(15 * Second, consumer.LockDuration);
+            for (int i = 0; i < 2; i++)
+            {
+                Assert.Empty(await consumer.PollAsync(9 * Second, Cancellation));
+                consumer.Acknowledge(record, Acknowledgement.Renew);
+                await consumer.CommitAsync(Cancellation);
+            }
+
+            consumer.Acknowledge(record);
+            await consumer.CommitAsync(Cancellation);
+        });
 
     [Theory, MemberData(nameof(Clusters))]
     public async Task The_record_whose_handler_throws_is_delivered_again(string cluster)

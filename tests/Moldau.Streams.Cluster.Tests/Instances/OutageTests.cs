@@ -105,20 +105,23 @@ public sealed class OutageTests
         using var stopping = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         stopping.CancelAfter(TimeSpan.FromMinutes(2));
         var app = new TopologyBuilder("app");
-        app.Stream<string, string>("in").Peek((_, _) => release.Wait(stopping.Token)).To("out");
-        await using KafkaClient client = KafkaClient.Create(kafka.BootstrapServers);
+        var blocked = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        app.Stream<string, string>("in").Peek((_, _) => Block(blocked, release, stopping.Token)).To("out");
+        await using KafkaClient client = KafkaClient.Create(ClientOptions.For(kafka.BootstrapServers), kafka.Clock);
         var options = new StreamsOptions
         {
             Storage = StateStorage.InMemory(),
             Consumer = static given =>
                 given with
                 {
-                    PollIntervalMax = TimeSpan.FromSeconds(3),
+                    PollIntervalMax = TimeSpan.FromSeconds(20),
                     HeartbeatInterval = TimeSpan.FromMilliseconds(200),
                 },
         };
         var instance = new StreamsInstance(client, app.Build(), options);
         Task running = instance.RunAsync(stopping.Token);
+        await Task.WhenAny(blocked.Task, running);
+        await kafka.AdvanceAsync(TimeSpan.FromSeconds(20));
         while (instance.Status.Phase != StreamsPhase.Blocked && !running.IsCompleted)
             await Task.Delay(50, stopping.Token);
         Mentions(string.Join('\n', instance.Status.Problems), "the group has taken its tasks");
@@ -126,6 +129,12 @@ public sealed class OutageTests
         Assert.Equal("a", (await kafka.NextAsync("out")).Key);
         await stopping.CancelAsync();
         await running;
+    }
+
+    private static void Block(TaskCompletionSource blocked, ManualResetEventSlim release, CancellationToken cancellation)
+    {
+        blocked.TrySetResult();
+        release.Wait(cancellation);
     }
 
     private static Machine Calling(SimulatedKafka kafka, Func<string, bool> fails) =>
