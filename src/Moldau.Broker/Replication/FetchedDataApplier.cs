@@ -6,7 +6,6 @@ using Moldau.Protocol.Batches;
 using Moldau.Protocol.Messages;
 using Moldau.Protocol.Transport;
 using Moldau.Storage;
-using Moldau.Storage.Repairs;
 
 namespace Moldau.Broker.Replication;
 
@@ -135,7 +134,7 @@ internal sealed class FetchedDataApplier(IScheduler scheduler, ILogger logger)
     private static bool AwaitsRepair(FollowedPartition followed, long divergence) =>
         divergence < followed.Partition.HighWatermark
         && followed.Errors < ErrorsOfOutdatedLeader
-        && followed.Partition.Log.MayLackEpochAt(divergence);
+        && followed.Partition.AwaitsEpochAt(divergence);
 
     // A leader validates the batches that a follower fetches again. If the same ones come a second time, they are what its log has.
     private static ReadOnlyMemory<byte> Plausible(FollowedPartition followed, ReadOnlyMemory<byte> records)

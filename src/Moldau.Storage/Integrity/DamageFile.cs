@@ -47,7 +47,7 @@ internal static class DamageFile
             .Split('\n', StringSplitOptions.RemoveEmptyEntries)
             .Select(static line => line.Split(' '))
             .ToLookup(static words => words[0], static words => new OffsetRange(Number(words[1]), Number(words[2])));
-        var remembered = new OpeningDamage([.. ranges[Damaged], .. ranges[Missing]], [.. ranges[Missing].Select(static range => range.To)]);
+        var remembered = new OpeningDamage([.. ranges[Damaged], .. ranges[Missing]], [.. ranges[Missing]]);
         return (remembered, ranges[Unapplied].FirstOrDefault(), ranges[Epochs].FirstOrDefault());
     }
 

@@ -89,6 +89,7 @@ internal static class EpochCheck
         {
             log.Epochs.TruncateFromEnd(latest.StartOffset);
             log.Epochs.AssignFromLog(before, latest.StartOffset);
+            log.Damage.RebuiltEpochs = new OffsetRange(latest.StartOffset, log.End.Offset).With(log.Damage.RebuiltEpochs);
         }
 
         SegmentInspection.Run(log, segment);

@@ -5,7 +5,7 @@ namespace Moldau.Storage.Integrity;
 
 /// <summary>Collects the signs of damage while a log is opened, and examines them when its end is known.</summary>
 /// <param name="remembered">The offsets that were damaged in the last run.</param>
-internal sealed class OpeningDamage(IReadOnlyList<OffsetRange> remembered, IReadOnlyList<long> missingEnds)
+internal sealed class OpeningDamage(IReadOnlyList<OffsetRange> remembered, IReadOnlyList<OffsetRange> missing)
 {
     /// <summary>Gets the offsets that were damaged in the last run. A gap there is no compaction.</summary>
     public IReadOnlyList<OffsetRange> Remembered => remembered;
@@ -13,8 +13,8 @@ internal sealed class OpeningDamage(IReadOnlyList<OffsetRange> remembered, IRead
     /// <summary>Gets the end of these offsets. The proof that they had been flushed may be gone, such as an entry of the journal.</summary>
     public long RememberedEnd => remembered.Select(static range => range.To).DefaultIfEmpty().Max();
 
-    /// <summary>Gets the ends of those ranges that had no bytes.</summary>
-    public IReadOnlyList<long> MissingEnds => missingEnds;
+    /// <summary>Gets those ranges that had no bytes.</summary>
+    public IReadOnlyList<OffsetRange> Missing => missing;
 
     /// <summary>Gets or sets the base offset of an empty segment that stands in for first segments that retention may have removed.</summary>
     public long DoubtfulStart { get; set; } = -1;

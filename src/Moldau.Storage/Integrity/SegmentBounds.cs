@@ -19,6 +19,9 @@ public readonly record struct SegmentBounds(long BaseOffset, long NextOffset, in
     /// </summary>
     public long GapsEnd { get; init; } = long.MaxValue;
 
+    /// <summary>Gets whether <see cref="GapsEnd"/> holds for later gaps too. Only a follower appends after one, and can fetch the batch again.</summary>
+    public bool IsGapsEndExact { get; init; }
+
     /// <summary>Gets whether the log may be compacted. Otherwise a first gap does not pass before a batch that is followed by damage.</summary>
     public bool IsCompacted { get; init; } = true;
 
@@ -26,10 +29,10 @@ public readonly record struct SegmentBounds(long BaseOffset, long NextOffset, in
     public long CleanedTo { get; init; } = -1;
 
     /// <summary>
-    /// Gets the ends of known damage without bytes, at which a batch may follow a gap in any case; null if there is none. At the end of
-    /// other damage, such a batch would be the damaged one with a raised base offset.
+    /// Gets known damage without bytes; null if there is none. A batch may follow a gap at its end in any case, and not within it. At the
+    /// end of other damage, such a batch would be the damaged one with a raised base offset.
     /// </summary>
-    public IReadOnlyList<long>? MissingEnds { get; init; }
+    internal IReadOnlyList<OffsetRange>? Missing { get; init; }
 
     /// <summary>Gets a function that returns the position of the first index entry at or after a position, or -1; null without an index.</summary>
     public Func<int, int>? IndexedPosition { get; init; }

@@ -74,9 +74,9 @@ internal sealed class SegmentInspection : IDisposable
         return new SegmentBounds(segment.BaseOffset, isLast ? end.Offset : log.NextOffsetOf(segment), isLast ? end.Position : segment.Size)
         {
             Epochs = log.Epochs.Entries,
-            MissingEnds = segment.Damage is []
+            Missing = segment.Damage is []
                 ? null
-                : [.. from range in segment.Damage where range.EndPosition == range.Position select range.To],
+                : [.. from range in segment.Damage where range.EndPosition == range.Position select new OffsetRange(range.From, range.To)],
             IsCompacted = log.Config.Compact || log.CleanedTo >= 0 || log.Damage.WasCompacted || log.Damage.Opening is not null,
             CleanedTo = log.CleanedTo,
             IndexedPosition = position => IndexedPosition(segment, position),

@@ -124,6 +124,9 @@ public sealed class SegmentValidator : IDisposable
     // as one that leaves no room for this batch at all, neither confirms the gap nor refutes it.
     private bool IsGapConfirmed(in PlacedBatch batch)
     {
+        long start = batch.BaseOffset;
+        if (!hasGaps && start > bounds.CleanedTo && bounds.Missing?.Any(range => range.From < start && start < range.To) == true)
+            return false;
         if (reader.ReadHeader(batch.End, out PlacedBatch next) is null)
         {
             if (next.BaseOffset > batch.LastOffset)
@@ -134,8 +137,8 @@ public sealed class SegmentValidator : IDisposable
         }
 
         return batch.IsLegacy
-            || hasGaps
-            || bounds.MissingEnds?.Contains(batch.BaseOffset) == true
+            || (hasGaps && (!bounds.IsGapsEndExact || batch.LastOffset < bounds.GapsEnd))
+            || bounds.Missing?.Any(range => range.To == start) == true
             || batch.LastOffset + 1 == bounds.GapsEnd
             || (batch.LastOffset < bounds.GapsEnd && (bounds.IsCompacted || batch.End >= bounds.Size));
     }

@@ -57,8 +57,14 @@ internal static class LogLoader
         LeaderEpoch storedEpoch = log.Epochs.Latest;
         names = LeftoverFiles.Clear(log, names, checkpoints, nowMs);
         long storedEnd = checkpoints.ProvenEnd;
-        long provenByFolder = Math.Max(LostSegments.ListedEnd(log, names), checkpoints.IsForeign ? 0 : damage.RememberedEnd);
-        checkpoints = checkpoints with { ProvenEnd = Math.Max(checkpoints.ProvenEnd, provenByFolder) };
+        long[] provenEnds =
+        [
+            storedEnd,
+            listedEpochs.End,
+            LostSegments.ListedEnd(log, names),
+            checkpoints.IsForeign ? 0 : damage.RememberedEnd,
+        ];
+        checkpoints = checkpoints with { ProvenEnd = provenEnds.Max() };
         bool complete = OpenSegments(log, names, checkpoints, nowMs);
         TopicIdCheck.Open(log, names);
         if (log.Segments.Length == 0)

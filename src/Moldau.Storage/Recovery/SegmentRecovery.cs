@@ -77,11 +77,7 @@ internal sealed class SegmentRecovery(LogState log, LogCheckpoints checkpoints, 
                 continue;
             }
 
-            if (
-                damage is null
-                && MayOverflow(validator)
-                && SegmentSplit.TryMoveRest(log, segment, validator.Position, NextOffset, validator.Header.BaseOffset)
-            )
+            if (damage is null && SegmentSplit.TryMoveRest(log, segment, validator.Position, NextOffset, validator.Header.BaseOffset))
             {
                 NextOffset = validator.Header.BaseOffset;
                 return (validator.Position, true);
@@ -103,10 +99,6 @@ internal sealed class SegmentRecovery(LogState log, LogCheckpoints checkpoints, 
         return (bounds.Size, false);
     }
 
-    // Only Apache Kafka has written batches beyond the reach of their segment. One that a later run has appended has a wrong base offset.
-    private bool MayOverflow(SegmentValidator batch) =>
-        checkpoints.IsForeign || !log.Directory.HasDurableWatermarks || batch.Header.BaseOffset < checkpoints.ProvenEnd;
-
     private SegmentBounds BoundsOf(LogSegment segment)
     {
         // A segment whose offsets an index cannot hold may overlap the next one, into which it was being split.
@@ -117,7 +109,8 @@ internal sealed class SegmentRecovery(LogState log, LogCheckpoints checkpoints, 
             IsCompacted = checkpoints.IsForeign || checkpoints.CleanedTo >= 0,
             CleanedTo = checkpoints.CleanedTo,
             // Batches that were appended after a missing tail follow a gap.
-            MissingEnds = log.Damage.Opening!.MissingEnds,
+            Missing = log.Damage.Opening!.Missing,
+            IsGapsEndExact = !checkpoints.IsForeign && log.Directory.HasDurableWatermarks,
             EpochsEnd = checkpoints.ProvenEnd,
             GapsEnd = segment != log.Active ? long.MaxValue : Math.Max(checkpoints.ProvenEnd, checkpoints.HighWatermark),
         };
@@ -195,8 +188,12 @@ internal sealed class SegmentRecovery(LogState log, LogCheckpoints checkpoints, 
             LogMessages.TailOfZeros(log.Directory.Logger, log.Partition, tail.SegmentBase, NextOffset, bytes);
         else
             LogMessages.LogTruncated(log.Directory.Logger, log.Partition, tail.SegmentBase, NextOffset, bytes);
-        if (!LooksTorn(file, tail))
-            log.Directory.Quarantine.Keep(log.Partition, tail.FileName, new FileRegion(file, tail.Position, bytes));
+        if (LooksTorn(file, tail))
+            return tail.Position;
+        log.Directory.Quarantine.Keep(log.Partition, tail.FileName, new FileRegion(file, tail.Position, bytes));
+        // No power cut leaves such bytes, so that they may have been acknowledged. How many offsets they had is not known.
+        if (tail.Kind is DamageKind.Checksum or DamageKind.Epoch && log.Partition != Directories.WellKnown.ClusterMetadata)
+            log.Directory.MayHaveLostRecords |= log.Directory.HasDurableWatermarks;
         return tail.Position;
     }
 }

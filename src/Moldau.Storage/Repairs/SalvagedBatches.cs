@@ -40,13 +40,16 @@ internal sealed class SalvagedBatches(LogState log, LogSegment segment, DamagedR
     /// <summary>Returns whether an intact batch ends at or after an offset.</summary>
     public bool HasIntact(long offset) => Find(offset) is not null;
 
-    /// <summary>Returns whether the range is a batch that only contradicts the table of epochs, and equals another one.</summary>
+    /// <summary>Returns whether the range is a batch that only contradicts the table of epochs, and equals another one, as far as is known.</summary>
     public bool Has(in RecordBatchHeader other) =>
         range.Kind == DamageKind.Epoch
         && Read(range.Position, RecordBatchLayout.HeaderBytes) is { } head
         && new RecordBatchHeader(head) is var own
         && own.Crc == other.Crc
-        && own.LeaderEpoch == other.LeaderEpoch;
+        && (
+            own.LeaderEpoch == other.LeaderEpoch
+            || (other.LeaderEpoch > log.Epochs.EpochAt(range.From) && log.Damage.MayLackEpochAt(range.From))
+        );
 
     private byte[]? Mend()
     {
@@ -84,7 +87,9 @@ internal sealed class SalvagedBatches(LogState log, LogSegment segment, DamagedR
         (long next, int end) = (range.From + batch.LastOffsetDelta + 1, position + batch.SizeInBytes);
         if (next != range.To && OffsetGaps.MayBeCompacted(log, range.From))
             return false;
-        return end == range.EndPosition || (Read(end, sizeof(long)) is { } after && BinaryPrimitives.ReadInt64BigEndian(after) == next);
+        return end == range.EndPosition
+            ? next == range.To
+            : Read(end, sizeof(long)) is { } after && BinaryPrimitives.ReadInt64BigEndian(after) == next;
     }
 
     // Returns the first intact batch that ends at or after an offset. None is trusted after one whose offsets are out of order.

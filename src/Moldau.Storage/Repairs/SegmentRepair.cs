@@ -206,7 +206,7 @@ public sealed class SegmentRepair : IDisposable
     private bool FitsBetween(DamagedRange range, LeaderEpoch epoch, LeaderEpoch own, bool isInSync) =>
         epoch < own
             ? isInSync && epoch >= log.Epochs.EpochAt(range.From - 1)
-            : range.To <= log.HighWatermark && (range.To < log.End.Offset ? epoch <= log.Epochs.EpochAt(range.To) : isInSync);
+            : range.From <= log.HighWatermark && (range.To < log.End.Offset ? epoch <= log.Epochs.EpochAt(range.To) : isInSync);
 
     // A source that has lost records without knowing it shows a gap too. It is believed if this log may be compacted, or has the same gap.
     private bool PassGap(ReplacementPart part, long to, bool isLegacy)

@@ -20,6 +20,9 @@ internal sealed class AmbiguousTails
 
     /// <summary>Returns whether a failure is the election of a leader that lacks the end of such a log.</summary>
     public bool Explain(Exception failure) =>
-        failure.GetBaseException() is BrokenPromiseException { Message: var message }
-        && uncompared.Any(log => message.StartsWith($"{log}: all below", StringComparison.Ordinal));
+        failure.GetBaseException().Message is var message
+        && uncompared.Any(log =>
+            message.StartsWith($"{log}: all below", StringComparison.Ordinal)
+            || message.StartsWith($"{log}: OUT_OF_ORDER_SEQUENCE_NUMBER", StringComparison.Ordinal)
+        );
 }
