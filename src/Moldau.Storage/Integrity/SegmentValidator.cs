@@ -211,7 +211,8 @@ public sealed class SegmentValidator : IDisposable
             // The checksum has confirmed the length. Of two batches that overlap in a compacted log, either may have the wrong offset.
             from = damaged.End;
             bool overlaps = reader.ReadHeader(from, out PlacedBatch next) is null && next.BaseOffset <= damaged.LastOffset;
-            if (kind == DamageKind.Offsets && overlaps && damaged.BaseOffset > NextOffset && next.BaseOffset != EndIfMovedDown(damaged))
+            bool mayFollowGap = next.BaseOffset != EndIfMovedDown(damaged) || damaged.BaseOffset < bounds.CleanedTo;
+            if (kind == DamageKind.Offsets && overlaps && damaged.BaseOffset > NextOffset && mayFollowGap)
                 from = next.End;
         }
 
@@ -231,14 +232,19 @@ public sealed class SegmentValidator : IDisposable
 
     // A lowered base offset of the first batch after damage would pass for a gap behind that batch. Where gaps are expected, the doubt
     // would do more harm: another replica may need this one to confirm the gap.
-    private PlacedBatch Confirmed(in PlacedBatch first) =>
-        !hasGaps
-        && !first.IsLegacy
-        && reader.TryRead(first.End, out PlacedBatch second)
-        && IsInOrder(second, first.LastOffset + 2)
-        && second.BaseOffset > bounds.CleanedTo
-            ? second
-            : first;
+    private PlacedBatch Confirmed(in PlacedBatch first)
+    {
+        if (
+            hasGaps
+            || first.IsLegacy
+            || !reader.TryRead(first.End, out PlacedBatch second)
+            || !IsInOrder(second, first.LastOffset + 2)
+            || second.BaseOffset <= bounds.CleanedTo
+        )
+            return first;
+        // Unless the last batch is the one that has moved: beyond the end that is proven, it is refused in its turn.
+        return second.End >= bounds.Size && second.LastOffset >= bounds.GapsEnd ? first : second;
+    }
 
     // A zeroed sector may end within the base offset of a batch whose checksum it leaves intact, or within the leading zeros of its length.
     private bool MayHaveZeroedOffset(in PlacedBatch batch) =>

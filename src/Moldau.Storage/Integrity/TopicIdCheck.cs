@@ -41,9 +41,12 @@ internal static class TopicIdCheck
     {
         Uuid id;
         lock (log.Gate)
-            id = log.Flush.HasNewTopicId && log.End.Offset == 0 ? Uuid.Zero : log.TopicId;
+            id = log.TopicId;
         if (id == Uuid.Zero)
             return;
+        // The scrubber reads what the disk has, and a log without records has had no flush.
+        if (log.Flush.HasNewTopicId && log.End.Offset == 0)
+            log.Files.FlushIfPresent(PathOf(log));
         if (log.Partition != WellKnown.ClusterMetadata && !log.Files.FileExists(TopicIdMark.PathOf(log.Folder, id)))
             Mark(log, id, wasLost: true);
         string path = PathOf(log);

@@ -159,7 +159,8 @@ public sealed class TailRecoveryTests
                     StringComparison.Ordinal
                 );
             },
-            ("moldau.journal.bytes", "0")
+            ("moldau.journal.bytes", "0"),
+            ("replica.high.watermark.checkpoint.interval.ms", "8000")
         );
 
     [Fact]
@@ -170,8 +171,8 @@ public sealed class TailRecoveryTests
                 await CreateAndWriteAsync(1, records: 12, 1, 2);
                 CutPower();
                 Change(SegmentOf(0), static file => file.Write(0, new byte[512]));
-                cluster.Machines[1].Start();
                 cluster.Machines[1].Disk.Damage.FlipBit(SegmentOf(0), (11 * BatchBytes) - 2, 0);
+                cluster.Machines[1].Disk.Damage.Evict(SegmentOf(0));
 
                 await RestartAsync(othersAfter: TimeSpan.FromSeconds(1));
 

@@ -79,6 +79,7 @@ public sealed class RetryAfterRestartTests
         int batchBytes = log.State.Active.Size / 5;
         await first.Close(clean: true);
         disk.Damage.FlipBit($"/data/t-0/{SegmentNames.File(0, SegmentNames.Log)}", (2 * batchBytes) + 45, 0);
+        disk.PowerCut();
 
         await using TestStore second = await TestStore.Open(disk, "/data");
 
