@@ -52,6 +52,8 @@ internal sealed class SegmentRefill(HostedPartition partition, IEnumerable<IRepa
 
     private PartitionLog Log => partition.Log;
 
+    private bool IsLeader => partition.CheckLeader(-1) == ErrorCode.None;
+
     /// <summary>
     /// Collects all batches that can be had. Returns false if they must not be committed: the damaged bytes have batches that are needed
     /// only if a source that has not answered has none.
@@ -122,7 +124,10 @@ internal sealed class SegmentRefill(HostedPartition partition, IEnumerable<IRepa
         {
             cancellation.ThrowIfCancellationRequested();
             RepairRead read = await source.ReadAsync(partition, offset, ReadBytes, cancellation);
-            CopyStanding standing = read.IsInSync ? CopyStanding.InSync : CopyStanding.Unknown;
+            CopyStanding standing =
+                !read.IsInSync ? CopyStanding.Unknown
+                : IsLeader ? CopyStanding.Undisputed
+                : CopyStanding.InSync;
             if (read.Outcome == RepairOutcome.Read && !await OnDiskAsync(() => repair.Add(read.Batches, read.CommittedEnd, standing)))
                 read = RepairRead.Absent($"its batch at offset {offset} is damaged, or is not the one that this replica had") with
                 {
@@ -134,8 +139,8 @@ internal sealed class SegmentRefill(HostedPartition partition, IEnumerable<IRepa
             refusals.Add(new Refusal(source, read));
         }
 
-        return FindLatest(refusals) is { } latest && await OnDiskAsync(() => repair.Add(FirstBatchOf(latest.Read), -1, CopyStanding.Latest))
-            ? Use(latest.Source)
+        return FindUnanimous(refusals) is { } any && await OnDiskAsync(() => repair.Add(FirstBatchOf(any.Read), 0, CopyStanding.Undisputed))
+            ? Use(any.Source)
             : refusals;
     }
 
@@ -146,12 +151,16 @@ internal sealed class SegmentRefill(HostedPartition partition, IEnumerable<IRepa
         return null;
     }
 
-    // No high watermark need show that a record was committed. A leader that has lost its epoch asks all replicas for theirs.
-    private Refusal? FindLatest(List<Refusal> refusals) =>
-        partition.CheckLeader(-1) == ErrorCode.None && HaveAllAnswered(refusals)
-            ? refusals
-                .Where(static each => !FirstBatchOf(each.Read).IsEmpty)
-                .MaxBy(static each => new RecordBatchHeader(each.Read.Batches.Span).LeaderEpoch.Value)
+    // Returns one of the sources that have a batch, if all of these have it in the same epoch. They cannot join the ISR before the repair.
+    private Refusal? FindUnanimous(List<Refusal> refusals) =>
+        IsLeader
+        && HaveAllAnswered(refusals)
+        && refusals
+            .Where(static each => !FirstBatchOf(each.Read).IsEmpty)
+            .DistinctBy(static each => new RecordBatchHeader(each.Read.Batches.Span).LeaderEpoch)
+            .ToArray()
+            is [var only]
+            ? only
             : null;
 
     private static ReadOnlyMemory<byte> FirstBatchOf(in RepairRead read)

@@ -33,6 +33,9 @@ internal sealed class LogFile(FileHandleCache cache, string path)
     // The position below which unflushed writes were without a descriptor for some time.
     private volatile int unwatchedEnd;
 
+    /// <summary>Gets or sets the end of the last append; 0 if the file is not being appended to.</summary>
+    public int AppendedEnd { get; set; }
+
     /// <summary>Gets the current path.</summary>
     public string Path
     {
@@ -207,6 +210,7 @@ internal sealed class OpenFile(Lock gate, LogFile owner, IFile file) : IRegionFi
     {
         file.Write(position, batches);
         owner.Wrote(UnflushedWrites.Of(position, batches));
+        owner.AppendedEnd = position + batches.Length;
     }
 
     /// <summary>Truncates the file at the start of a batch, or extends it.</summary>
@@ -217,8 +221,12 @@ internal sealed class OpenFile(Lock gate, LogFile owner, IFile file) : IRegionFi
     }
 
     /// <inheritdoc/>
-    public int Read(long position, Span<byte> target) =>
-        ReadCached(position, target) is >= 0 and var count ? count : file.Read(position, target);
+    /// <remarks>Some file systems report a miss while the file is written, so that recent appends are taken to be cached.</remarks>
+    public int Read(long position, Span<byte> target)
+    {
+        bool isRecent = owner.AppendedEnd is > 0 and var end && end - position <= Limits.RecentBytes;
+        return !isRecent && ReadCached(position, target) is >= 0 and var count ? count : file.Read(position, target);
+    }
 
     /// <inheritdoc/>
     /// <remarks>
@@ -229,7 +237,11 @@ internal sealed class OpenFile(Lock gate, LogFile owner, IFile file) : IRegionFi
     {
         int count = file.ReadCached(position, target);
         if (count < 0)
-            owner.Verified.Forget((int)Math.Min(file.Length, position + target.Length + Limits.ReadAheadBytes));
+        {
+            long end = owner.AppendedEnd > 0 ? owner.AppendedEnd : file.Length;
+            owner.Verified.Forget((int)Math.Min(end, position + target.Length + Limits.ReadAheadBytes));
+        }
+
         return count;
     }
 

@@ -51,8 +51,7 @@ internal static class EpochCheck
             return;
         var built = new EpochTable(damaged?.Known ?? log.Epochs.Entries);
         List<long> contradictions = [];
-        foreach (LogSegment segment in log.Segments)
-            Read(log, segment, built, contradictions);
+        LogSegment[] damagedSegments = Array.FindAll(log.Segments, segment => !Read(log, segment, built, contradictions));
         // No checksum covers the epoch of a batch either. One that stands alone against the table is the damaged part.
         if (problem is null && contradictions is [var lone] && log.Epochs.EpochAt(lone).Value >= 0)
             SegmentInspection.Run(log, log.Segments[LogState.Floor(log.Segments, lone)]);
@@ -64,6 +63,9 @@ internal static class EpochCheck
             NoteRebuilt(log);
             built.MarkDirty();
             (log.Epochs, log.Touched) = (built, true);
+            // Before anybody relies on an epoch that may have ended within the damage.
+            foreach (LogSegment segment in damagedSegments)
+                SegmentInspection.Run(log, segment);
             if (!isLate || log.Directory.WasClean)
                 Heal(log, problem ?? Contradicted, "rebuilt from the log", built.Entries);
         }
@@ -202,17 +204,19 @@ internal static class EpochCheck
             built.AssignFromLog(header.LeaderEpoch, damage.From);
     }
 
-    // Collects few contradictions: two show that the table is wrong, and a split batch counts twice.
-    private static void Read(LogState log, LogSegment segment, EpochTable built, List<long> contradictions)
+    // Collects few contradictions: two show that the table is wrong, and a split batch counts twice. Returns false if the segment is damaged.
+    private static bool Read(LogState log, LogSegment segment, EpochTable built, List<long> contradictions)
     {
+        bool isIntact = true;
         if (segment.Size == 0)
-            return;
+            return true;
         OpenFile file = segment.Log.Acquire();
         try
         {
             using var batches = new SegmentValidator(file, new SegmentBounds(segment.BaseOffset, log.NextOffsetOf(segment), segment.Size));
             while (batches.MoveNext())
             {
+                isIntact &= batches.Damage is null;
                 if (batches.Damage is { Kind: DamageKind.Checksum } damage && damage.From >= log.LocalStartOffset)
                     KeepEpoch(file, damage, built);
                 if (batches.Damage is not null || batches.Header.IsLegacy || batches.NextOffset <= log.LocalStartOffset)
@@ -223,6 +227,8 @@ internal static class EpochCheck
                 built.AssignFromLog(batches.Header.LeaderEpoch, offset);
                 built.AssignFromLog(batches.Header.LeaderEpoch, batches.Header.LastOffset);
             }
+
+            return isIntact;
         }
         finally
         {

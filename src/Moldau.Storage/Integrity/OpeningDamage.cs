@@ -22,6 +22,9 @@ internal sealed class OpeningDamage(IReadOnlyList<OffsetRange> remembered, IRead
     /// <summary>Gets or sets the sizes that <see cref="SegmentList"/> has, by base offset.</summary>
     public Dictionary<long, int> Listed { get; set; } = [];
 
+    /// <summary>Gets or sets the epochs that <see cref="SegmentList"/> has.</summary>
+    public ListedEpochs ListedEpochs { get; set; } = ListedEpochs.None;
+
     /// <summary>Returns whether a segment is shorter than it was when it was closed.</summary>
     public bool IsShort(LogSegment segment) => segment.Size < Listed.GetValueOrDefault(segment.BaseOffset);
 

@@ -196,11 +196,28 @@ public sealed class SegmentValidator : IDisposable
     private void Skip(DamageKind kind, in PlacedBatch batch)
     {
         PlacedBatch? next = FindResumption(kind, batch);
+        if (next is { } last && last.End >= bounds.Size && IsMisplaced(last, kind, batch))
+            next = null;
         if (kind == DamageKind.Missing && next is not null)
             kind = DamageKind.Header;
         (long to, int end) = (next?.BaseOffset ?? bounds.NextOffset, next?.Position ?? bounds.Size);
         Damage = new DamagedRange(NextOffset, Math.Max(NextOffset, to), kind, bounds.BaseOffset, Position, end);
         (previous, EndPosition, NextOffset) = (null, end, Damage.To);
+    }
+
+    // The last batch of a file has no neighbour if it follows damage. The end of the segment or the damaged header may still refute it.
+    private bool IsMisplaced(in PlacedBatch last, DamageKind kind, in PlacedBatch damaged)
+    {
+        if (hasGaps || last.IsLegacy || last.BaseOffset < bounds.CleanedTo)
+            return false;
+        if (bounds.NextOffset != long.MaxValue)
+            return last.LastOffset + 1 != bounds.NextOffset;
+        return kind is DamageKind.Checksum or DamageKind.Epoch
+            && last.Position == damaged.End
+            && new RecordBatchHeader(header) is { IsLegacy: false } before
+            && before.Count == before.LastOffsetDelta + 1
+            && last.BaseOffset != damaged.LastOffset + 1
+            && last.LastOffset + 1 != bounds.GapsEnd;
     }
 
     private PlacedBatch? FindResumption(DamageKind kind, in PlacedBatch damaged)

@@ -182,6 +182,7 @@ internal sealed class LogRetention(LogState log)
             log.Segments = segments[removed..];
         }
 
+        log.Damage.Save();
         log.Touched = true;
         return count;
     }

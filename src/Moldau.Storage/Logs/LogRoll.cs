@@ -36,6 +36,7 @@ internal static class LogRoll
         CutFlush.Run(log);
         active.Trim();
         active.FinishIndexes();
+        active.Log.AppendedEnd = 0;
         log.Producers.EndOffset = baseOffset;
         Snapshot(log);
         LogSegment next = Begin(log, baseOffset, nowMs);

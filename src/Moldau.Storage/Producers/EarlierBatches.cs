@@ -146,7 +146,8 @@ internal static class EarlierBatches
         }
 
         // Lost records need not have left any bytes.
-        long last = segment.Damage.LastOrDefault(range => range.From < before && range.To > range.From)?.To ?? -1;
+        long last = segment.Damage.LastOrDefault(range => range.From < before && range.To > range.From && range.EndPosition >= position)?.To
+            ?? -1;
         isWhole &= last < 0;
         return found.FindAll(batch => batch.LastOffset >= last);
     }

@@ -80,6 +80,7 @@ internal static class LeftoverFiles
         // Only another program leaves a list beside these files.
         log.SegmentList.Delete();
         log.Damage.Opening!.Listed.Clear();
+        log.Damage.Opening.ListedEpochs = Integrity.ListedEpochs.None;
         (long first, long end) = Range(log, swaps, nowMs);
         RemoveWhere(log, names, name =>
             !name.EndsWith(SegmentNames.Swap, StringComparison.Ordinal)

@@ -52,19 +52,14 @@ internal static class LogLoader
         };
         IReadOnlyList<string> names = log.Files.ListFiles(folder);
         OpeningDamage damage = log.Damage.BeginOpening(names);
-        (damage.Listed, ListedEpochs listedEpochs) = names.Contains(SegmentList.Name) ? log.SegmentList.Open() : ([], ListedEpochs.None);
-        DamagedEpochs? damagedEpochs = EpochCheck.Load(log, listedEpochs);
+        if (names.Contains(SegmentList.Name))
+            (damage.Listed, damage.ListedEpochs) = log.SegmentList.Open();
+        DamagedEpochs? damagedEpochs = EpochCheck.Load(log, damage.ListedEpochs);
         LeaderEpoch storedEpoch = log.Epochs.Latest;
         names = LeftoverFiles.Clear(log, names, checkpoints, nowMs);
         long storedEnd = checkpoints.ProvenEnd;
-        long[] provenEnds =
-        [
-            storedEnd,
-            listedEpochs.End,
-            LostSegments.ListedEnd(log, names),
-            checkpoints.IsForeign ? 0 : damage.RememberedEnd,
-        ];
-        checkpoints = checkpoints with { ProvenEnd = provenEnds.Max() };
+        long provenByFolder = Math.Max(LostSegments.ListedEnd(log, names), checkpoints.IsForeign ? 0 : damage.RememberedEnd);
+        checkpoints = checkpoints with { ProvenEnd = Math.Max(storedEnd, provenByFolder) };
         bool complete = OpenSegments(log, names, checkpoints, nowMs);
         TopicIdCheck.Open(log, names);
         if (log.Segments.Length == 0)

@@ -38,8 +38,15 @@ internal static class LostSegments
         // Retention renames the files of a segment one by one, and a crash may keep any of these renames.
         if (lost is [var orphan, ..] && orphan < first && !checkpoints.Clean && !listed.Contains(orphan))
             log.Damage.Opening!.DoubtfulStart = orphan;
-        else if (lost.Count == 0 && (DamageBegin(log, names, first, start) ?? EpochsBegin(log, checkpoints)) is { } begin && begin < first)
+        else if (
+            lost.Count == 0
+            && ((long?[])[DamageBegin(log, names, first, checkpoints), EpochsBegin(log, checkpoints)]).Min() is { } begin
+            && begin < first
+        )
             lost.Add(log.Damage.Opening!.DoubtfulStart = begin);
+        // The segment that was active when the list was written.
+        if (log.Damage.Opening!.ListedEpochs.End is > 0 and var next && logs.Concat(lost).All(offset => offset < next))
+            lost.Add(next);
         foreach (long offset in lost)
         {
             log.Files.Open(Path.Join(log.Folder, SegmentNames.File(offset, SegmentNames.Log)), FileOpen.CreateEmpty).Dispose();
@@ -51,9 +58,12 @@ internal static class LostSegments
 
     /// <summary>Returns the offset below which the list of segments proves that the log was flushed.</summary>
     public static long ListedEnd(LogState log, IReadOnlyList<string> names) =>
-        log.Damage.Opening!.Listed.Keys.DefaultIfEmpty(-1).Max() is >= 0 and var last
-            ? OffsetsOf(names, SegmentNames.Log).FirstOrDefault(offset => offset > last, last + 1)
-            : 0;
+        Math.Max(
+            log.Damage.Opening!.ListedEpochs.End,
+            log.Damage.Opening.Listed.Keys.DefaultIfEmpty(-1).Max() is >= 0 and var last
+                ? OffsetsOf(names, SegmentNames.Log).FirstOrDefault(offset => offset > last, last + 1)
+                : 0
+        );
 
     /// <summary>Returns the offset after the last batch in a log file; its base offset if it has none.</summary>
     public static long NextOffset(LogState log, string name, long offset)
@@ -81,10 +91,11 @@ internal static class LostSegments
     }
 
     // The empty file that stands for a lost first segment has no other evidence if it is lost in turn.
-    private static long? DamageBegin(LogState log, IReadOnlyList<string> names, long first, long start) =>
-        log.Damage.Opening!.Remembered.FirstOrDefault(range => range.From < first && range.To > start) is { } known
+    private static long? DamageBegin(LogState log, IReadOnlyList<string> names, long first, LogCheckpoints checkpoints) =>
+        !checkpoints.IsForeign
+        && log.Damage.Opening!.Remembered.FirstOrDefault(range => range.From < first && range.To > checkpoints.LogStartOffset) is { } known
         && !OffsetsOf(names, SegmentNames.Log + SegmentNames.Deleted).Exists(removed => removed == known.From)
-            ? Math.Max(known.From, start)
+            ? Math.Max(known.From, checkpoints.LogStartOffset)
             : null;
 
     // After a clean stop the epochs begin with the log. After a crash they may be older than the last retention.

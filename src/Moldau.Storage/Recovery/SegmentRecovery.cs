@@ -29,6 +29,8 @@ internal sealed class SegmentRecovery(LogState log, LogCheckpoints checkpoints, 
     /// <summary>Gets the offset after what was recovered so far.</summary>
     public long NextOffset { get; private set; } = next;
 
+    private bool IsDurable => !checkpoints.IsForeign && log.Directory.FlushPolicy == FlushPolicy.Fsync;
+
     /// <summary>Recovers a segment from the batch at a position on. Returns false if the log ends within it.</summary>
     public bool Run(LogSegment segment, int position)
     {
@@ -86,7 +88,7 @@ internal sealed class SegmentRecovery(LogState log, LogCheckpoints checkpoints, 
             damage ??= new DamagedRange(NextOffset, long.MaxValue, DamageKind.Offsets, segment.BaseOffset, validator.Position, bounds.Size);
             if (!IsCorruption(file, damage))
             {
-                int behind = log.Directory.HasDurableWatermarks ? Math.Min(bounds.Size - damage.EndPosition, BehindHoleBytesMax) : 0;
+                int behind = IsDurable ? Math.Min(bounds.Size - damage.EndPosition, BehindHoleBytesMax) : 0;
                 log.Recovery.BehindHole = behind > 0 ? new FileRegion(file, damage.EndPosition, behind).ReadAll() : default;
                 return (Cut(file, damage with { EndPosition = bounds.Size }), false);
             }
@@ -110,7 +112,7 @@ internal sealed class SegmentRecovery(LogState log, LogCheckpoints checkpoints, 
             CleanedTo = checkpoints.CleanedTo,
             // Batches that were appended after a missing tail follow a gap.
             Missing = log.Damage.Opening!.Missing,
-            IsGapsEndExact = !checkpoints.IsForeign && log.Directory.HasDurableWatermarks,
+            IsGapsEndExact = IsDurable && log.Directory.HasDurableWatermarks,
             EpochsEnd = checkpoints.ProvenEnd,
             GapsEnd = segment != log.Active ? long.MaxValue : Math.Max(checkpoints.ProvenEnd, checkpoints.HighWatermark),
         };

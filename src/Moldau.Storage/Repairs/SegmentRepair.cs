@@ -17,8 +17,11 @@ public enum CopyStanding
     /// <summary>The copy is a replica in the ISR, whose committed records are those of the partition.</summary>
     InSync,
 
-    /// <summary>The damaged log leads, and no replica has a later epoch at the offset. If a record was committed there, it is this one.</summary>
-    Latest,
+    /// <summary>
+    /// The damaged log leads, and the copy is in its ISR or agrees with all others. A record that was committed is then this one, although
+    /// no high watermark may show it.
+    /// </summary>
+    Undisputed,
 }
 
 /// <summary>
@@ -181,32 +184,39 @@ public sealed class SegmentRepair : IDisposable
     // The same epoch at an offset means the same records. Where this log does not know the epoch, only committed records are its own.
     private bool HasOwnEpoch(ReplacementPart part, in RecordBatchHeader batch, long committedEnd, CopyStanding standing)
     {
-        LeaderEpoch own = log.Epochs.EpochAt(batch.BaseOffset);
-        if (batch.IsLegacy || batch.LeaderEpoch == own)
+        LeaderEpoch own = log.Epochs.EpochAt(batch.BaseOffset),
+            epoch = batch.LeaderEpoch;
+        bool isOwnBytes = committedEnd < 0,
+            isCommitted = batch.LastOffset < committedEnd;
+        // A replica that has not truncated yet may have other records of the epoch that the table only guesses.
+        bool isGuess = log.Damage.MayLackEpochAt(batch.BaseOffset) && !IsEpochConfirmed(part.Range, own);
+        if (batch.IsLegacy || (epoch == own && (!isGuess || isOwnBytes || isCommitted || standing == CopyStanding.Undisputed)))
             return true;
         // The batch only shows that the source has nothing before it.
         if (batch.BaseOffset >= part.Range.To)
             return batch.BaseOffset < committedEnd;
-        bool isCommitted = committedEnd >= 0 && batch.LastOffset < committedEnd;
         bool isBelieved =
-            standing == CopyStanding.Latest
-                ? batch.LeaderEpoch > own
-                    && batch.LeaderEpoch <= log.Epochs.EpochAt(part.Range.To)
-                    && log.Damage.MayLackEpochAt(batch.BaseOffset)
-            : own.Value < 0 ? isCommitted || committedEnd < 0
-            : isCommitted && FitsBetween(part.Range, batch.LeaderEpoch, own, standing == CopyStanding.InSync);
+            standing == CopyStanding.Undisputed && isGuess ? epoch > own && epoch <= log.Epochs.EpochAt(part.Range.To)
+            : own.Value < 0 ? isCommitted || isOwnBytes
+            : isCommitted && FitsBetween(part.Range, epoch, own, standing != CopyStanding.Unknown);
         // If the batch here is the same, the table is wrong and not the batch.
         if (!isBelieved && !Salvaged.Has(batch))
             return false;
-        replacement.CorrectEpoch(batch.LeaderEpoch, batch.BaseOffset, batch.LastOffset + 1);
+        replacement.CorrectEpoch(epoch, batch.BaseOffset, batch.LastOffset + 1);
         return true;
     }
 
+    private bool IsEpochConfirmed(DamagedRange range, LeaderEpoch own) => range.To < log.End.Offset && log.Epochs.EpochAt(range.To) == own;
+
     // No batch confirms the table within the range. A rebuilt table lacks the epochs that begin there, and a damaged one has wrong ones.
+    // Other epochs would hide a divergence before the range, unless that is committed.
     private bool FitsBetween(DamagedRange range, LeaderEpoch epoch, LeaderEpoch own, bool isInSync) =>
-        epoch < own
-            ? isInSync && epoch >= log.Epochs.EpochAt(range.From - 1)
-            : range.From <= log.HighWatermark && (range.To < log.End.Offset ? epoch <= log.Epochs.EpochAt(range.To) : isInSync);
+        range.From <= log.HighWatermark
+        && (
+            epoch < own ? isInSync && epoch >= log.Epochs.EpochAt(range.From - 1)
+            : range.To < log.End.Offset ? epoch <= log.Epochs.EpochAt(range.To)
+            : isInSync
+        );
 
     // A source that has lost records without knowing it shows a gap too. It is believed if this log may be compacted, or has the same gap.
     private bool PassGap(ReplacementPart part, long to, bool isLegacy)

@@ -28,10 +28,9 @@ internal static class SegmentReplacement
                     return false;
                 bool fits = replacement.FitsInPlace && log.Files.FileLength(replacement.Segment.Log.Path) >= ranges[^1].EndPosition;
                 Quarantine(log, replacement.Segment, fits ? ranges : replacement.Segment.Damage);
-                if (!(fits ? Overwrite(replacement, ranges) : SegmentRewrite.Run(replacement)))
-                    return false;
+                // First: followers are judged by the epochs as soon as the damage is gone.
                 CorrectEpochs(replacement);
-                return true;
+                return fits ? Overwrite(replacement, ranges) : SegmentRewrite.Run(replacement);
             }
         }
         catch (CleaningAbandonedException)

@@ -146,7 +146,7 @@ internal sealed class SegmentRewrite
         // that were not in this file may have been in one that is lost with its transaction index.
         foreach (ReplacementPart part in replacement.Parts)
         {
-            if (part.HasFillers ? part.Range.To > log.HighWatermark : part is { HasMarkers: true, Fits: false })
+            if ((part.HasFillers && part.Range.To > log.HighWatermark) || part is { HasMarkers: true, Fits: false })
                 log.Damage.Miss(new OffsetRange(part.Range.From, part.Range.To));
         }
 

@@ -42,8 +42,8 @@ internal sealed class LogTail
     private readonly List<int> damaged = [];
     private readonly int[] eligible;
 
-    // The log end at which a broker is asked without the last epoch.
-    private long epochUnknownAt = -1;
+    // The broker that is asked without the last epoch, and so is the only one to be asked; -1 if there is none.
+    private int askedWithoutEpoch = -1;
 
     /// <summary>Initializes the comparison of a log with the replicas on some brokers.</summary>
     public LogTail(PartitionLog log, PartitionRegistration registration, IEnumerable<int> brokers)
@@ -74,7 +74,7 @@ internal sealed class LogTail
 
     // Not the latest epoch of the log, which may have no record.
     private LeaderEpoch LastEpoch =>
-        Log.LogEndOffset > Log.LogStartOffset && Log.LogEndOffset != epochUnknownAt
+        Log.LogEndOffset > Log.LogStartOffset && askedWithoutEpoch < 0
             ? Log.EpochForOffset((Offset)(Log.LogEndOffset.Value - 1))
             : LeaderEpoch.None;
 
@@ -87,7 +87,8 @@ internal sealed class LogTail
         IntactEnd(log) <= log.LocalStartOffset || log.EpochForOffset((Offset)(log.LogEndOffset.Value - 1)) != LeaderEpoch.None;
 
     /// <summary>Returns whether it is the turn of a broker.</summary>
-    public bool IsDue(int broker) => open.Contains(broker) && RankOf(broker) == RankOf(open[0]);
+    public bool IsDue(int broker) =>
+        askedWithoutEpoch >= 0 ? broker == askedWithoutEpoch : open.Contains(broker) && RankOf(broker) == RankOf(open[0]);
 
     /// <summary>
     /// Returns whether this broker and those that have answered are a majority of the replicas, with another eligible one if there is any.
@@ -100,7 +101,8 @@ internal sealed class LogTail
     public void Close(int broker)
     {
         open.Remove(broker);
-        epochUnknownAt = -1;
+        if (broker == askedWithoutEpoch)
+            askedWithoutEpoch = -1;
     }
 
     /// <summary>Records that the replica of a broker is damaged at the end of the log. It may have the records after that.</summary>
@@ -110,6 +112,7 @@ internal sealed class LogTail
     public void Grown()
     {
         int[] all = [.. open.Union(damaged).OrderBy(RankOf)];
+        askedWithoutEpoch = -1;
         damaged.Clear();
         open.Clear();
         open.AddRange(all);
@@ -119,9 +122,10 @@ internal sealed class LogTail
     public void CloseAll() => open.Clear();
 
     /// <summary>Judges the answer to <see cref="Next"/>.</summary>
+    /// <param name="broker">The broker that has answered.</param>
     /// <param name="answer">The answer.</param>
     /// <param name="hadRoom">Whether the response would have had records if there were any.</param>
-    public TailVerdict Judge(in ReplicaRecords answer, bool hadRoom)
+    public TailVerdict Judge(int broker, in ReplicaRecords answer, bool hadRoom)
     {
         if (answer.Error != ErrorCode.None)
             return JudgeError(answer);
@@ -133,7 +137,7 @@ internal sealed class LogTail
             && Log.MayLackEpochAt(end.StartOffset)
         )
         {
-            epochUnknownAt = Log.LogEndOffset;
+            askedWithoutEpoch = broker;
             return TailVerdict.Open;
         }
 

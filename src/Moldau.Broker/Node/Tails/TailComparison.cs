@@ -104,9 +104,10 @@ internal sealed class TailComparison(NodeContext node, IReadOnlyList<LogTail> ta
             // Apache Kafka does not name the leader, and answers only when it is registered.
             ReplicaRecords read = isKafka && tail.Leader == source.Broker ? result with { LeadsIn = tail.Epoch } : result;
             // Each of the two may have what the other has lost.
-            if (read.Error == ErrorCode.CorruptMessage && tail.Log.FindBehindHole() is { IsEmpty: false } own)
+            bool isAtEnd = hadRoom && read is { Error: ErrorCode.None, Divergence: null, LeadsIn: null };
+            if ((isAtEnd || read.Error == ErrorCode.CorruptMessage) && tail.Log.FindBehindHole() is { IsEmpty: false } own)
                 read = read with { Error = ErrorCode.None, Records = own };
-            if (Settle(source, tail, read, tail.Judge(read, hadRoom)))
+            if (Settle(source, tail, read, tail.Judge(source.Broker, read, hadRoom)))
                 appends.Add((tail, AppendAsync(tail, read.Records)));
         }
 
