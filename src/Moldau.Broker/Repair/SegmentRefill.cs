@@ -129,10 +129,7 @@ internal sealed class SegmentRefill(HostedPartition partition, IEnumerable<IRepa
                 : IsLeader ? CopyStanding.Undisputed
                 : CopyStanding.InSync;
             if (read.Outcome == RepairOutcome.Read && !await OnDiskAsync(() => repair.Add(read.Batches, read.CommittedEnd, standing)))
-                read = RepairRead.Absent($"its batch at offset {offset} is damaged, or is not the one that this replica had") with
-                {
-                    Batches = read.Batches,
-                };
+                read = Refuse(offset, read);
             Answered?.Invoke(offset, read);
             if (read.Outcome == RepairOutcome.Read)
                 return Use(source);
@@ -143,6 +140,15 @@ internal sealed class SegmentRefill(HostedPartition partition, IEnumerable<IRepa
             ? Use(any.Source)
             : refusals;
     }
+
+    // Without the epoch, a replica that does not lead has to wait until a leader has committed the batch.
+    private RepairRead Refuse(long offset, in RepairRead read) =>
+        offset >= read.CommittedEnd && !IsLeader && Log.MayLackEpochAt(offset)
+            ? RepairRead.Unreachable($"its batch at offset {offset} is not known to be committed")
+            : RepairRead.Absent($"its batch at offset {offset} is damaged, or is not the one that this replica had") with
+            {
+                Batches = read.Batches,
+            };
 
     private List<Refusal>? Use(IRepairSource source)
     {

@@ -60,7 +60,7 @@ internal static class OffsetGaps
 
     /// <summary>Returns whether offsets are missing within a segment: a leader assigns consecutive ones. May read all batch headers.</summary>
     public static bool ShowsCompaction(LogState log) =>
-        log.Damage.WasCompacted = log.Damage.WasCompacted || Array.Exists(log.Segments, ShowsCompaction);
+        log.Damage.WasCompacted = log.Damage.WasCompacted || Array.Exists(log.Segments, segment => ShowsCompaction(log, segment));
 
     /// <summary>Returns whether the last entry of an index names an offset in a range.</summary>
     public static bool IsIndexed(LogSegment segment, long from, long to)
@@ -77,7 +77,7 @@ internal static class OffsetGaps
         }
     }
 
-    private static bool ShowsCompaction(LogSegment segment)
+    private static bool ShowsCompaction(LogState log, LogSegment segment)
     {
         if (segment.Size == 0 || segment.Damage.Length > 0)
             return false;
@@ -85,7 +85,7 @@ internal static class OffsetGaps
         try
         {
             // Validated, so that a damaged header is no evidence.
-            using var batches = new SegmentValidator(file, new SegmentBounds(segment.BaseOffset, long.MaxValue, segment.Size));
+            using var batches = new SegmentValidator(file, SegmentInspection.PlainBoundsOf(log, segment));
             var walk = new BatchWalker(file, 0, segment.Size, stackalloc byte[Limits.WalkWindowBytes]);
             bool hasGap = false;
             for (long next = segment.BaseOffset; !hasGap && walk.MoveNext(); next = walk.Header.LastOffset + 1)

@@ -83,6 +83,14 @@ internal sealed class SegmentInspection : IDisposable
         };
     }
 
+    /// <summary>Returns the bounds that the names of the segments give, which hold while a log is opened too.</summary>
+    public static SegmentBounds PlainBoundsOf(LogState log, LogSegment segment)
+    {
+        // A segment whose offsets an index cannot hold may overlap the next one, into which it was being split.
+        bool isBounded = segment != log.Active && segment.Reaches(log.NextOffsetOf(segment) - 1);
+        return new SegmentBounds(segment.BaseOffset, isBounded ? log.NextOffsetOf(segment) : long.MaxValue, segment.Size);
+    }
+
     /// <summary>Moves to the next batch or damaged range. At the end it records the findings, and returns false.</summary>
     public bool MoveNext()
     {

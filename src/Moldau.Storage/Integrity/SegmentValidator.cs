@@ -1,3 +1,4 @@
+using System.Buffers.Binary;
 using Moldau.Protocol;
 using Moldau.Protocol.Batches;
 using Moldau.Storage.Epochs;
@@ -135,6 +136,11 @@ public sealed class SegmentValidator : IDisposable
             if (next.BaseOffset == end || (next.BaseOffset > end && reader.Verify(next) is null))
                 return false;
         }
+        else if (
+            reader.Window(batch.End, sizeof(long)) is { Length: >= sizeof(long) } rest
+            && BinaryPrimitives.ReadInt64BigEndian(rest) == EndIfMovedDown(batch)
+        )
+            return false;
 
         return batch.IsLegacy
             || (hasGaps && (!bounds.IsGapsEndExact || batch.LastOffset < bounds.GapsEnd))

@@ -149,7 +149,7 @@ internal static class LogLoader
             if (!SegmentNames.TryParse(name, out long offset, out ReadOnlySpan<char> suffix))
                 continue;
             if (suffix.SequenceEqual(SegmentNames.Snapshot))
-                log.Recovery.AddSnapshot(offset, isFlushed: true);
+                log.Recovery.AddSnapshot(offset, IsFlushed(offset, names, checkpoints));
             if (!suffix.SequenceEqual(SegmentNames.Log))
                 continue;
             var segment = new LogSegment(log.Directory.Handles, log.Folder, offset, nowMs);
@@ -182,6 +182,10 @@ internal static class LogLoader
 
         return complete;
     }
+
+    // A killed process may have left the snapshot of a roll at its recovery point in the page cache only.
+    private static bool IsFlushed(long snapshot, HashSet<string> names, in LogCheckpoints checkpoints) =>
+        checkpoints.Clean || snapshot != checkpoints.RecoveryPoint || !names.Contains(SegmentNames.File(snapshot, SegmentNames.Log));
 
     private static void RebuildIndexes(LogState log, LogSegment segment, in LogCheckpoints checkpoints)
     {

@@ -87,7 +87,7 @@ internal static class ProducerReplay
         long from = Math.Max(producers.EndOffset, segment.BaseOffset);
         if (from >= to)
             return true;
-        DamagedRange[] met = [.. Apply(producers, segment, from, to, aborted)];
+        DamagedRange[] met = [.. Apply(producers, segment, SegmentInspection.PlainBoundsOf(log, segment), from, to, aborted)];
         if (met.Length > 0 && log.Damage.Opening is null)
             SegmentInspection.Run(log, segment);
         // The end of a log that is being opened is not known yet, and the inspection has to wait for it.
@@ -101,6 +101,7 @@ internal static class ProducerReplay
     private static List<DamagedRange> Apply(
         ProducerStateTable producers,
         LogSegment segment,
+        SegmentBounds bounds,
         long from,
         long to,
         List<AbortedTransaction>? aborted
@@ -112,7 +113,6 @@ internal static class ProducerReplay
         OpenFile file = segment.Log.Acquire();
         try
         {
-            var bounds = new SegmentBounds(segment.BaseOffset, long.MaxValue, segment.Size);
             (int position, long offset) = Begin(segment, from);
             using var batches = new SegmentValidator(file, bounds, position, offset);
             while (batches.NextOffset < to && batches.MoveNext())

@@ -101,11 +101,8 @@ internal sealed class SegmentRecovery(LogState log, LogCheckpoints checkpoints, 
         return (bounds.Size, false);
     }
 
-    private SegmentBounds BoundsOf(LogSegment segment)
-    {
-        // A segment whose offsets an index cannot hold may overlap the next one, into which it was being split.
-        long bound = segment != log.Active && segment.Reaches(log.NextOffsetOf(segment) - 1) ? log.NextOffsetOf(segment) : long.MaxValue;
-        return new SegmentBounds(segment.BaseOffset, bound, segment.Size)
+    private SegmentBounds BoundsOf(LogSegment segment) =>
+        SegmentInspection.PlainBoundsOf(log, segment) with
         {
             Epochs = storedEpochs,
             IsCompacted = checkpoints.IsForeign || checkpoints.CleanedTo >= 0,
@@ -116,7 +113,6 @@ internal sealed class SegmentRecovery(LogState log, LogCheckpoints checkpoints, 
             EpochsEnd = checkpoints.ProvenEnd,
             GapsEnd = segment != log.Active ? long.MaxValue : Math.Max(checkpoints.ProvenEnd, checkpoints.HighWatermark),
         };
-    }
 
     private void Apply(LogSegment segment, OpenFile file, SegmentValidator batch, bool isIndexed)
     {
