@@ -36,7 +36,6 @@ internal static class LogRoll
         CutFlush.Run(log);
         active.Trim();
         active.FinishIndexes();
-        active.Log.AppendedEnd = 0;
         log.Producers.EndOffset = baseOffset;
         Snapshot(log);
         LogSegment next = Begin(log, baseOffset, nowMs);

@@ -268,6 +268,7 @@ internal sealed class LogSegment
     /// </summary>
     public void FinishIndexes()
     {
+        Log.AppendedEnd = 0;
         if (Largest.TimestampMs >= 0)
             Times.MaybeAppend(Largest, Times.Last);
         Offsets.File.Persist();
